@@ -3,9 +3,10 @@ import { WorkerService } from "../../proto/gen/nl/v1/worker.ts";
 import { type ErrorCode, type NlError, nlError } from "../lib/error-code.ts";
 import type { NodeId } from "../lib/ids.ts";
 import type { Principal } from "../security/identity.ts";
+import { type Actor, mayAccess, type Owned } from "../security/ownership.ts";
 import { accessOf } from "../security/roles.ts";
 import type { Shown } from "../security/shown.ts";
-import type { ClusterView, Job } from "../state/cluster-state.ts";
+import type { ClusterView } from "../state/cluster-state.ts";
 import { refusalError } from "./refusals.ts";
 
 /** Who asks, and how long they wait for the answer. */
@@ -25,19 +26,19 @@ export type Caller = {
 export const authorOf = (principal: Principal): string =>
   principal.kind === "node" ? `node/${principal.nodeId}` : `user/${principal.name}`;
 
-/** Null when the caller may use `method` on this job. Call `refuseMethod` first. */
-export function refuseJob(
-  caller: Caller,
-  method: string,
-  job: Pick<Job, "principal">,
-): NlError | null {
-  if (accessOf(caller.principal, method) === "all") return null;
-  return job.principal === authorOf(caller.principal) ? null : forbidden(caller, method);
-}
+/** The caller as the ownership rule sees them in a call of `method`. */
+export const actorOf = ({ principal }: Caller, method: string): Required<Actor> => ({
+  principal: authorOf(principal),
+  anyOwner: accessOf(principal, method) === "all",
+});
+
+/** Null when the caller may use `method` on this object. Call `refuseMethod` first. */
+export const refuseUnlessOwner = (caller: Caller, method: string, object: Owned): NlError | null =>
+  mayAccess(actorOf(caller, method), object) ? null : forbidden(caller, method);
 
 /** Null when the caller may use `method` on this node. Call `refuseMethod` first. */
 export const refuseNode = (caller: Caller, method: string, nodeId: NodeId): NlError | null =>
-  refuseJob(caller, method, { principal: authorOf({ kind: "node", nodeId }) });
+  refuseUnlessOwner(caller, method, { principal: authorOf({ kind: "node", nodeId }) });
 
 /** Null when the caller may use `method` at all. */
 export const refuseMethod = (caller: Caller, method: string): NlError | null =>

@@ -2,7 +2,7 @@ import type { CancelJobRequest, CancelJobResponse } from "../../../proto/gen/nl/
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { NlError } from "../../lib/error-code.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { type Caller, refuseJob } from "../caller.ts";
+import { type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { unknownJob } from "../refusals.ts";
 import { proposeOne } from "./propose.ts";
@@ -20,7 +20,7 @@ export async function cancelJob(
   const found = resolveJob(reading.value.view, request.jobId);
   if (!found.ok) return found;
   const { id } = found.value;
-  const refusal = refuseJob(caller, JobsService.cancelJob.path, found.value);
+  const refusal = refuseUnlessOwner(caller, JobsService.cancelJob.path, found.value);
   if (refusal !== null) return err(refusal);
 
   const cancelled = await proposeOne(context, caller, {

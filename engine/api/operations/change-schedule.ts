@@ -10,10 +10,9 @@ import {
 import type { NlError } from "../../lib/error-code.ts";
 import { isJobId, type JobId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { accessOf } from "../../security/roles.ts";
 import { SCHEDULE } from "../../state/kinds/schedule.ts";
 import { firingIds } from "../../state/schedule-command.ts";
-import type { Caller } from "../caller.ts";
+import { actorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { unknownSchedule } from "../schedule-refusals.ts";
 import { proposeOne } from "./propose.ts";
@@ -26,7 +25,7 @@ export async function removeSchedule(
 ): Promise<Result<RemoveScheduleResponse, NlError>> {
   // A cluster of an earlier level has none, and does not know the command.
   if (!context.replica.view.records(SCHEDULE).has(name)) return err(unknownSchedule(name));
-  const mayChangeAny = mayCallForAll(caller, SchedulesService.removeSchedule);
+  const mayChangeAny = actorOf(caller, SchedulesService.removeSchedule.path).anyOwner;
   const removed = await proposeOne(context, caller, {
     body: { kind: "remove-schedule", name, mayChangeAny },
     subject: `removing schedule ${name}`,
@@ -40,7 +39,7 @@ export async function pauseSchedule(
   { name, paused }: PauseScheduleRequest,
 ): Promise<Result<PauseScheduleResponse, NlError>> {
   if (!context.replica.view.records(SCHEDULE).has(name)) return err(unknownSchedule(name));
-  const mayChangeAny = mayCallForAll(caller, SchedulesService.pauseSchedule);
+  const mayChangeAny = actorOf(caller, SchedulesService.pauseSchedule.path).anyOwner;
   return proposeOne(context, caller, {
     body: { kind: "pause-schedule", name, paused, mayChangeAny },
     subject: `${paused ? "pausing" : "resuming"} schedule ${name}`,
@@ -62,7 +61,7 @@ export async function runSchedule(
       ...{ kind: "fire-schedule", name, revision: schedule.revision, cause: "asked" },
       ...{ instant: replica.time(), nextAt: null, missedAt: null, flowId: jobId },
       jobIds: firingIds(jobId, schedule.jobs.length),
-      mayChangeAny: mayCallForAll(caller, SchedulesService.runSchedule),
+      mayChangeAny: actorOf(caller, SchedulesService.runSchedule.path).anyOwner,
     },
     subject: `the start of schedule ${name}`,
   });
@@ -77,6 +76,3 @@ function startedBy({ replica }: ApiContext, name: string, id: JobId): readonly J
   const started = schedule?.history.findLast(({ jobIds }) => jobIds.some((one) => one === first));
   return started?.jobIds ?? [];
 }
-
-const mayCallForAll = ({ principal }: Caller, { path }: { readonly path: string }): boolean =>
-  accessOf(principal, path) === "all";

@@ -10,7 +10,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { TaskPrograms } from "../../platform/task-programs.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { needsLevel } from "../access-refusals.ts";
-import { authorOf, type Caller, refuseJob } from "../caller.ts";
+import { authorOf, type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { taskError } from "../task-error.ts";
 import { askRunner } from "./ask-node.ts";
@@ -70,7 +70,7 @@ async function findAttempt(
   const job = resolveJob(view, jobId);
   if (!job.ok) return job;
   const refusal =
-    needsLevel(view, "programs beside a job") ?? refuseJob(caller, rpc.path, job.value);
+    needsLevel(view, "programs beside a job") ?? refuseUnlessOwner(caller, rpc.path, job.value);
   if (refusal !== null) return err(refusal);
   const found = view
     .attemptsOf(job.value.id)

@@ -25,7 +25,7 @@ import { decodeSpec } from "../../state/spec-codec.ts";
 import { specOf } from "../../state/spec-of.ts";
 import { isSameBytes } from "../../state/spec-table.ts";
 import { needsLevel } from "../access-refusals.ts";
-import { authorOf, type Caller, refuseJob } from "../caller.ts";
+import { authorOf, type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { jobMessage } from "../messages/job-message.ts";
 import { whyWaiting } from "../why-waiting.ts";
@@ -138,7 +138,7 @@ async function runAgain(
   const found = findFlow(view, request.flow);
   if (!found.ok) return found;
   const flow = request.onlyFailed ? found.value : wholeOf(view, found.value);
-  const refusal = refuseJob(caller, FlowsService.rerunFlow.path, flow);
+  const refusal = refuseUnlessOwner(caller, FlowsService.rerunFlow.path, flow);
   if (refusal !== null) return err(refusal);
   if (!isJobId(request.newFlowId)) return err(notAnId(request.newFlowId));
   if (request.onlyFailed && infoOf(view, flow).state === "running") return err(stillRuns(flow));

@@ -8,7 +8,7 @@ import {
 import type { NlError } from "../../lib/error-code.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { needsLevel } from "../access-refusals.ts";
-import { type Caller, refuseJob } from "../caller.ts";
+import { type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { unknownJob } from "../refusals.ts";
 import { proposeOne } from "./propose.ts";
@@ -35,7 +35,8 @@ async function change(
   const found = resolveJob(view, asked.jobId);
   if (!found.ok) return found;
   const { id } = found.value;
-  const refusal = needsLevel(view, "holding jobs") ?? refuseJob(caller, asked.path, found.value);
+  const refusal =
+    needsLevel(view, "holding jobs") ?? refuseUnlessOwner(caller, asked.path, found.value);
   if (refusal !== null) return err(refusal);
   const changed = await proposeOne(context, caller, {
     body: { kind: asked.kind, jobId: id },
@@ -63,7 +64,7 @@ export async function dropDeadLetters(
   for (const id of request.jobIds) {
     const found = resolveJob(view, id);
     if (!found.ok) return found;
-    const refusal = refuseJob(caller, JobsService.dropDeadLetters.path, found.value);
+    const refusal = refuseUnlessOwner(caller, JobsService.dropDeadLetters.path, found.value);
     if (refusal !== null) return err(refusal);
     jobIds.push(found.value.id);
   }

@@ -12,14 +12,14 @@ import { type NlError, nlError } from "../../lib/error-code.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { OVERLAPS } from "../../lib/schedule.ts";
 import { definitionOf } from "../../records/definition.ts";
-import { accessOf } from "../../security/roles.ts";
+import { mayAccess } from "../../security/ownership.ts";
 import { bindFlow, type NamedSpec } from "../../state/bind-flow.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/kinds/schedule.ts";
 import type { ScheduleCommand } from "../../state/schedule-command.ts";
 import { decodeSpec } from "../../state/spec-codec.ts";
 import { isSameBytes } from "../../state/spec-table.ts";
 import { needsLevel } from "../access-refusals.ts";
-import { authorOf, type Caller } from "../caller.ts";
+import { actorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { whenOf, withDefaults } from "../messages/schedule-message.ts";
 import { refusalError } from "../refusals.ts";
@@ -43,14 +43,14 @@ export async function putSchedule(
   const tooOld = needsLevel(view, "scheduling jobs");
   if (tooOld !== null) return err(tooOld);
   if (schedule === undefined) return err(nlError("invalid_argument", "there is no schedule"));
-  const mayUseAll = accessOf(caller.principal, SchedulesService.putSchedule.path) === "all";
+  const actor = actorOf(caller, SchedulesService.putSchedule.path);
   const known = view.records(SCHEDULE).get(schedule.name);
-  if (known !== undefined && !mayUseAll && known.principal !== authorOf(caller.principal)) {
+  if (known !== undefined && !mayAccess(actor, known)) {
     return err(refusalError({ kind: "not-your-schedule", name: schedule.name }));
   }
   const ordered = orderOf(context, withDefaults(schedule), known);
   if (!ordered.ok) return ordered;
-  const body = { ...ordered.value, mayUseAll };
+  const body = { ...ordered.value, mayUseAll: actor.anyOwner };
   const answer = { ...compared(known, body), nextAt: body.nextAt ?? 0 };
   if (answer.change === "same" || dryRun) return ok({ index: view.appliedIndex, ...answer });
   const subject = `setting schedule ${body.name}`;

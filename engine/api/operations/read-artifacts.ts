@@ -10,7 +10,7 @@ import { attemptId, isJobId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { ArtifactPiece, ArtifactRequest } from "../../platform/artifact-reader.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
-import { type Caller, refuseJob } from "../caller.ts";
+import { type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { fromHolders } from "./output-holders.ts";
 import type { HeldHere } from "./output-source.ts";
@@ -32,7 +32,7 @@ export async function* readArtifacts(
   const { view } = reading.value;
   const job = resolveJob(view, request.jobId);
   if (!job.ok) return yield job;
-  const refusal = refuseJob(caller, JobsService.readArtifacts.path, job.value);
+  const refusal = refuseUnlessOwner(caller, JobsService.readArtifacts.path, job.value);
   if (refusal !== null) return yield err(refusal);
   const attempt = endedAttempt(view, job.value, request.attempt);
   if (!attempt.ok) return yield attempt;

@@ -7,7 +7,7 @@ import { type NlError, nlError } from "../../lib/error-code.ts";
 import type { JobId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
-import { type Caller, refuseJob } from "../caller.ts";
+import { type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { draining } from "../refusals.ts";
 import { isOver } from "./get-job.ts";
@@ -47,7 +47,7 @@ export async function* readOutput(
   if (!reading.ok) return yield reading;
   const found = resolveJob(reading.value.view, request.jobId);
   if (!found.ok) return yield found;
-  const refusal = refuseJob(caller, JobsService.readOutput.path, found.value);
+  const refusal = refuseUnlessOwner(caller, JobsService.readOutput.path, found.value);
   if (refusal !== null) return yield err(refusal);
   const signal = AbortSignal.any([caller.signal, context.stopping]);
   yield* readJob({ context, request, jobId: found.value.id, signal });

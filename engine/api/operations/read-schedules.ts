@@ -1,4 +1,3 @@
-import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import type {
   GetScheduleRequest,
   GetScheduleResponse,
@@ -9,13 +8,13 @@ import { nextInstants } from "../../calendar/instants.ts";
 import type { NlError } from "../../lib/error-code.ts";
 import type { UnixMillis } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { accessOf } from "../../security/roles.ts";
-import { SCHEDULE, type Schedule } from "../../state/kinds/schedule.ts";
-import { authorOf, type Caller } from "../caller.ts";
+import { SCHEDULE } from "../../state/kinds/schedule.ts";
+import type { Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { scheduleMessage } from "../messages/schedule-message.ts";
 import { unknownSchedule } from "../schedule-refusals.ts";
 import { readView } from "./read.ts";
+import { maySeeValues } from "./seen-by.ts";
 
 const NEXT_MAX = 1_000;
 
@@ -45,12 +44,7 @@ export async function getSchedule(
   if (schedule === undefined) return err(unknownSchedule(name));
   const from = (after || context.platform.clock.now()) as UnixMillis;
   const next = nextCount === 0 ? [] : nextInstants(schedule, from, Math.min(nextCount, NEXT_MAX));
-  const detail = maySeeAll(caller, schedule) ? "all" : "hidden";
+  const detail = maySeeValues(caller, schedule) ? "all" : "hidden";
   const message = scheduleMessage(schedule, view, detail);
   return ok({ schedule: message, next: [...next], index: view.appliedIndex });
 }
-
-/** As with jobs: what one was trusted with is seen by those who may also read its output. */
-const maySeeAll = ({ principal }: Caller, schedule: Schedule): boolean =>
-  accessOf(principal, JobsService.readOutput.path) === "all" ||
-  schedule.principal === authorOf(principal);

@@ -11,7 +11,7 @@ import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { elementId, indexesOf } from "../../state/element-id.ts";
 import { RETENTION_LEVEL } from "../../state/feature-level.ts";
 import { specOf } from "../../state/spec-of.ts";
-import { type Caller, refuseJob } from "../caller.ts";
+import { type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { proposeOne } from "./propose.ts";
 import { readView } from "./read.ts";
@@ -35,7 +35,7 @@ export async function removeJob(
   const found = resolveJob(view, jobId);
   if (!found.ok) return found;
   const { id } = found.value;
-  const refusal = refuseJob(caller, JobsService.removeJob.path, found.value);
+  const refusal = refuseUnlessOwner(caller, JobsService.removeJob.path, found.value);
   if (refusal !== null) return err(refusal);
   const subject = `the removal of job ${id}`;
   // First: while the array is there, a second try finds those that the first one has left.

@@ -14,7 +14,7 @@ import { isElement } from "../../state/job-relations.ts";
 import { encodeSpec } from "../../state/spec-codec.ts";
 import { specOf } from "../../state/spec-of.ts";
 import { needsLevel } from "../access-refusals.ts";
-import { authorOf, type Caller, refuseJob } from "../caller.ts";
+import { authorOf, type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { afterAgain } from "./after-again.ts";
 import { isOver } from "./get-job.ts";
@@ -37,7 +37,7 @@ export async function rerunJob(
   const job = found.value;
   const refusal =
     needsLevel(view, "running a job again") ??
-    refuseJob(caller, JobsService.rerunJob.path, job) ??
+    refuseUnlessOwner(caller, JobsService.rerunJob.path, job) ??
     refuseStreamed(job, request) ??
     refuseLive(job, request);
   if (refusal !== null) return err(refusal);

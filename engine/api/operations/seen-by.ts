@@ -1,8 +1,12 @@
 import { type Job as JobMessage, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { mayAccess, type Owned } from "../../security/ownership.ts";
 import type { Job } from "../../state/cluster-state.ts";
-import { type Caller, refuseJob } from "../caller.ts";
+import { actorOf, type Caller } from "../caller.ts";
 import { withoutSecrets } from "../messages/job-message.ts";
 
-/** What a job was trusted with is seen by those only who may also read its output. */
+/** Environment values, payloads and webhook addresses are visible to those who may read output. */
+export const maySeeValues = (caller: Caller, object: Owned): boolean =>
+  mayAccess(actorOf(caller, JobsService.readOutput.path), object);
+
 export const seenBy = (caller: Caller, job: Job, message: JobMessage): JobMessage =>
-  refuseJob(caller, JobsService.readOutput.path, job) === null ? message : withoutSecrets(message);
+  maySeeValues(caller, job) ? message : withoutSecrets(message);

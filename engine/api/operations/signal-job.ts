@@ -9,7 +9,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { parseSignal, TASK_SIGNALS } from "../../lib/task-signals.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { needsLevel } from "../access-refusals.ts";
-import { type Caller, refuseJob } from "../caller.ts";
+import { type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { taskError } from "../task-error.ts";
 import { askRunner } from "./ask-node.ts";
@@ -32,7 +32,7 @@ export async function signalJob(
   if (!found.ok) return found;
   const job = found.value;
   const rpc = JobsService.signalJob;
-  const refusal = needsLevel(view, "sending signals") ?? refuseJob(caller, rpc.path, job);
+  const refusal = needsLevel(view, "sending signals") ?? refuseUnlessOwner(caller, rpc.path, job);
   if (refusal !== null) return err(refusal);
   const signal = parseSignal(request.signal);
   if (signal === null) return err(unknownSignal(request.signal));

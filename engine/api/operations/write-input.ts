@@ -7,7 +7,7 @@ import { type NlError, nlError } from "../../lib/error-code.ts";
 import type { JobId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
-import { type Caller, refuseJob } from "../caller.ts";
+import { type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { askRunner } from "./ask-node.ts";
 import { isOver } from "./get-job.ts";
@@ -30,7 +30,7 @@ export async function writeInput(
 ): Promise<Result<WriteInputResponse, NlError>> {
   const found = await findJob(context, caller, request.jobId);
   if (!found.ok) return found;
-  const refusal = refuseJob(caller, JobsService.writeInput.path, found.value);
+  const refusal = refuseUnlessOwner(caller, JobsService.writeInput.path, found.value);
   if (refusal !== null) return err(refusal);
   // A few characters may be enough here, but not where no list of jobs is.
   const exact = { ...request, jobId: found.value.id };

@@ -1,6 +1,7 @@
 import { assert } from "../../lib/assert.ts";
 import type { JobId } from "../../lib/ids.ts";
 import type { JobSpec } from "../../lib/job-spec.ts";
+import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import { isJobOver } from "../attempt-lifecycle.ts";
 import { bindFlow } from "../bind-flow.ts";
@@ -10,7 +11,6 @@ import { USER } from "../kinds/user.ts";
 import type { FireSchedule } from "../schedule-command.ts";
 import { decodeSpec } from "../spec-codec.ts";
 import { applyCancelJob } from "./cancel-job.ts";
-import { isTheirs } from "./put-schedule.ts";
 import { submitFlow } from "./submit-flow.ts";
 import { submitJob } from "./submit-jobs.ts";
 
@@ -69,7 +69,8 @@ function refuseRun(
   { command, running: [jobId] }: Asked,
 ): Refusal | null {
   const { name } = command;
-  if (!isTheirs(schedule, command, principal)) return { kind: "not-your-schedule", name };
+  const actor = { principal, anyOwner: command.mayChangeAny };
+  if (!mayAccess(actor, schedule)) return { kind: "not-your-schedule", name };
   // What waits for others to end waits for ever while the schedule is paused.
   const mayReplace = schedule.overlap === "replace" && !schedule.paused;
   const mayBegin = jobId === undefined || schedule.overlap === "allow" || mayReplace;

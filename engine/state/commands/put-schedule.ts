@@ -1,7 +1,8 @@
 import type { UnixMillis } from "../../lib/ids.ts";
+import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { SCHEDULE, type Schedule } from "../kinds/schedule.ts";
+import { SCHEDULE } from "../kinds/schedule.ts";
 import type { ScheduleCommand } from "../schedule-command.ts";
 import { refuseSecrets } from "./submit-jobs.ts";
 
@@ -25,7 +26,7 @@ export function applyPutSchedule(applying: Applying, command: PutSchedule): Outc
   if (known === undefined && schedules.size >= SCHEDULES_MAX) {
     return { kind: "refused", refusal: { kind: "too-many-schedules", limit: SCHEDULES_MAX } };
   }
-  if (known !== undefined && !isTheirs(known, { mayChangeAny: mayUseAll }, principal)) {
+  if (known !== undefined && !mayAccess({ principal, anyOwner: mayUseAll }, known)) {
     return { kind: "refused", refusal: { kind: "not-your-schedule", name } };
   }
   for (const job of order.jobs) {
@@ -54,9 +55,3 @@ const LOST_MILLIS = 5_000;
  */
 const bornAt = (at: UnixMillis, { when }: PutSchedule["order"]): UnixMillis =>
   (when.kind === "at" ? at - LOST_MILLIS : at) as UnixMillis;
-
-export const isTheirs = (
-  schedule: Schedule,
-  { mayChangeAny }: { readonly mayChangeAny: boolean },
-  principal: string,
-): boolean => mayChangeAny || schedule.principal === principal;

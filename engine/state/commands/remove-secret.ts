@@ -1,7 +1,7 @@
+import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { CommandBody, Outcome } from "../command.ts";
 import { SECRET } from "../kinds/secret.ts";
-import { isTheirs } from "./set-secret.ts";
 
 type RemoveSecret = Extract<CommandBody, { kind: "remove-secret" }>;
 
@@ -10,7 +10,7 @@ export function applyRemoveSecret(applying: Applying, command: RemoveSecret): Ou
   const { name } = command;
   const known = applying.state.records(SECRET).get(name);
   if (known === undefined) return { kind: "refused", refusal: { kind: "unknown-secret", name } };
-  if (!isTheirs(known, command, applying.principal)) {
+  if (!mayAccess({ principal: applying.principal, anyOwner: command.mayChangeAny }, known)) {
     return { kind: "refused", refusal: { kind: "not-your-secret", name } };
   }
   applying.remove(SECRET, name);

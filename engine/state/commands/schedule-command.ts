@@ -1,10 +1,11 @@
 import { unreachable } from "../../lib/assert.ts";
+import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { SCHEDULE, type Schedule } from "../kinds/schedule.ts";
 import type { ScheduleCommand } from "../schedule-command.ts";
 import { applyFireSchedule } from "./fire-schedule.ts";
-import { applyPutSchedule, isTheirs } from "./put-schedule.ts";
+import { applyPutSchedule } from "./put-schedule.ts";
 
 type RemoveSchedule = Extract<ScheduleCommand, { kind: "remove-schedule" }>;
 type PauseSchedule = Extract<ScheduleCommand, { kind: "pause-schedule" }>;
@@ -48,7 +49,7 @@ function change(
   const { name } = command;
   const known = state.records(SCHEDULE).get(name);
   if (known === undefined) return { kind: "refused", refusal: { kind: "unknown-schedule", name } };
-  return isTheirs(known, command, principal)
+  return mayAccess({ principal, anyOwner: command.mayChangeAny }, known)
     ? work(known)
     : { kind: "refused", refusal: { kind: "not-your-schedule", name } };
 }

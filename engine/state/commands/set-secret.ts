@@ -1,6 +1,7 @@
+import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { CommandBody, Outcome } from "../command.ts";
-import { SECRET, type Secret } from "../kinds/secret.ts";
+import { SECRET } from "../kinds/secret.ts";
 
 type SetSecret = Extract<CommandBody, { kind: "set-secret" }>;
 
@@ -15,7 +16,7 @@ export function applySetSecret(applying: Applying, command: SetSecret): Outcome 
   if (known === undefined && secrets.size >= SECRETS_MAX) {
     return { kind: "refused", refusal: { kind: "too-many-secrets", limit: SECRETS_MAX } };
   }
-  if (known !== undefined && !isTheirs(known, command, principal)) {
+  if (known !== undefined && !mayAccess({ principal, anyOwner: command.mayChangeAny }, known)) {
     return { kind: "refused", refusal: { kind: "not-your-secret", name } };
   }
   const before = known?.users ?? [principal.replace(/^user\//, "")];
@@ -29,10 +30,3 @@ export function applySetSecret(applying: Applying, command: SetSecret): Outcome 
   });
   return applying.done(known !== undefined);
 }
-
-/** Somebody else's is for administrators to change. */
-export const isTheirs = (
-  secret: Secret,
-  { mayChangeAny }: { readonly mayChangeAny: boolean },
-  principal: string,
-): boolean => mayChangeAny || secret.principal === principal;

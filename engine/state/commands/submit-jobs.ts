@@ -1,5 +1,6 @@
 import type { JobId } from "../../lib/ids.ts";
 import type { Concurrency, JobSpec } from "../../lib/job-spec.ts";
+import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import { NO_LINKS } from "../arrays.ts";
 import type { ClusterView, SpecRecord } from "../cluster-state.ts";
@@ -136,11 +137,11 @@ function takePlace(applying: Applying, job: StoredJob, { concurrency }: JobSpec)
 
 /** Of their own: for those of somebody else it waits, and for those of its flow. */
 function cancelOthers(applying: Applying, job: StoredJob, { key }: Concurrency): void {
-  const { id, principal } = job;
+  const { id } = job;
   const { jobs, relations } = applying.state;
   const holder = jobs.get(relations.holderOf(key) ?? id);
   for (const other of [holder, ...relations.blockedWith(key)]) {
-    if (other === undefined || other.id === id || other.principal !== principal) continue;
+    if (other === undefined || other.id === id || !mayAccess(job, other)) continue;
     if (flowOf(other) !== "" && flowOf(other) === flowOf(job)) continue;
     applyCancelJob(applying, { kind: "cancel-job", jobId: other.id });
   }
