@@ -31,6 +31,7 @@ const SUITES: readonly Suite[] = [
       "tests/tidy.test.ts",
       "tests/pitfalls.test.ts",
       "tests/mutants",
+      "tests/golden",
     ],
     limit: 600,
     lanes: 2,

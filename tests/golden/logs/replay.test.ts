@@ -1,0 +1,58 @@
+import { describe, expect, test } from "bun:test";
+import { assert } from "../../../engine/lib/assert.ts";
+import { following } from "../../../engine/lib/ids.ts";
+import { apply } from "../../../engine/state/apply.ts";
+import { decodeCommand, encodeCommand } from "../../../engine/state/command-codec.ts";
+import type { ClusterState } from "../../../engine/state/create-state.ts";
+import { decodeState } from "../../../engine/state/state-loader.ts";
+import { encodeState } from "../../../engine/state/state-walk.ts";
+import { describeOutcomes, readGoldenLog } from "./golden-log.ts";
+
+function load(snapshot: string): ClusterState {
+  const loaded = decodeState(Uint8Array.fromBase64(snapshot));
+  assert(loaded.ok, "a released snapshot opens");
+  return loaded.value;
+}
+
+describe.each([
+  { level: 2, commandCount: 24 },
+  { level: 3, commandCount: 37 },
+])("the golden log of feature level $level", ({ level, commandCount }) => {
+  test("replays to the same outcomes, state hashes and snapshot", async () => {
+    const log = await readGoldenLog(level);
+    const state = load(log.before);
+
+    for (const { data, outcomes, hash } of log.entries) {
+      const index = following(state.appliedIndex);
+      const applied = apply(state, { index, kind: "normal", data: Uint8Array.fromBase64(data) });
+      assert(applied.ok, "a released command is understood");
+      const where = `entry ${index}, ${applied.value.command?.body.kind}`;
+      const actual = { where, outcomes: describeOutcomes(applied.value), hash: state.stateHash() };
+      expect(actual).toEqual({ where, outcomes, hash });
+    }
+
+    expect(encodeState(state).toBase64()).toBe(log.after);
+  });
+
+  test("ends in a snapshot that opens with the same hash and is written back unchanged", async () => {
+    const log = await readGoldenLog(level);
+
+    const state = load(log.after);
+
+    expect(state.stateHash()).toBe(log.entries.at(-1)?.hash ?? "");
+    expect(encodeState(state).toBase64()).toBe(log.after);
+  });
+
+  test("contains every released command, and each is still encoded to the same bytes", async () => {
+    const kinds = new Set<string>();
+
+    for (const { data } of (await readGoldenLog(level)).entries) {
+      const command = decodeCommand(Uint8Array.fromBase64(data));
+      assert(command.ok, "a released command is understood");
+      kinds.add(command.value.body.kind);
+      expect(encodeCommand(command.value).toBase64()).toBe(data);
+    }
+
+    expect(kinds.size).toBe(commandCount);
+  });
+});
