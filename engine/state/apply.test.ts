@@ -39,7 +39,7 @@ describe("apply", () => {
     const state = createState(founding);
     const hash = state.stateHash();
     const body = { kind: "undrain-node", nodeId: node(1) } as const;
-    const data = encodeCommand({ level: 4, at: START, principal: "", body });
+    const data = encodeCommand({ level: FEATURE_LEVEL + 1, at: START, principal: "", body });
 
     const result = apply(state, entry(2, data));
 
@@ -48,7 +48,7 @@ describe("apply", () => {
       error: {
         kind: "unknown-command",
         index: 2 as Index,
-        sentence: `entry 2 needs feature level 4, this nl supports ${FEATURE_LEVEL}: upgrade this node`,
+        sentence: `entry 2 needs feature level ${FEATURE_LEVEL + 1}, this nl supports ${FEATURE_LEVEL}: upgrade this node`,
       },
     });
     expect(state.appliedIndex).toBe(1 as Index);

@@ -13,8 +13,11 @@ export const PROGRESS_LEVEL = 3;
 /** From this level on jobs have to do with one another, and with time. */
 export const ORDER_LEVEL = 3;
 
+/** From this level on `apply` also enforces ownership and per-user limits. */
+export const ACCESS_LEVEL = 4;
+
 /** The highest level whose commands this nl understands. */
-export const FEATURE_LEVEL = 3;
+export const FEATURE_LEVEL: number = ACCESS_LEVEL;
 
 /**
  * What a node says that it understands: no more than it was told to hold the cluster at, and no
