@@ -1,3 +1,4 @@
+import { handOverToCoreutils } from "./coreutils-nl.ts";
 import { firstLook } from "./first-look.ts";
 import { type Dispatch, dispatch } from "./front.ts";
 import { TOPICS } from "./help/topics.ts";
@@ -10,6 +11,7 @@ import { VERSION } from "./version.ts";
 import type { World } from "./world.ts";
 
 const commandLine = process.argv.slice(2);
+await handOverToCoreutils(commandLine);
 if (asksVersionOnly(commandLine)) printVersion();
 else await start(commandLine);
 

@@ -11,6 +11,7 @@ cp "$2" "$1/root/root/nl.deb"
 exec chroot "$1/root" sh -euc '
   dpkg --install --force-depends /root/nl.deb
   /usr/local/bin/nl version
+  test "$(echo a | /usr/local/bin/nl)" = "$(echo a | /usr/bin/nl)"
   test "$(stat -c %U:%a /var/lib/nl)" = nl:700
   dpkg --remove nl
   test -d /var/lib/nl && ! test -e /usr/local/bin/nl
