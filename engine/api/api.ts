@@ -35,6 +35,7 @@ import { openSecrets } from "./operations/secrets.ts";
 import { type SubmitChannel, SubmitPipe } from "./operations/submit-stream.ts";
 import { watch } from "./operations/watch.ts";
 import { overloaded } from "./refusals.ts";
+import { Turns } from "./turns.ts";
 import type { WatchSink } from "./watch/subscriber.ts";
 import { WatchHub, type WatchSession } from "./watch/watch-hub.ts";
 
@@ -92,6 +93,7 @@ export function createApi(deps: ApiDeps): Api {
     jobChanges: new JobChanges(),
     removals: new Gate(1),
     rotations: new Gate(1),
+    turns: new Turns(),
     rates: new CallRates(deps.callsPerSecond, deps.platform.clock),
     startedAtMillis: deps.platform.clock.monotonicMillis(),
     stopping: stopping.signal,

@@ -25,6 +25,7 @@ import type { Gate } from "./gate.ts";
 import type { JobChanges } from "./job-changes.ts";
 import type { LeaderDuties } from "./leader-duties.ts";
 import type { Leadership } from "./leadership.ts";
+import type { Turns } from "./turns.ts";
 
 /** Everything the API needs from the node it serves. */
 export type ApiDeps = {
@@ -87,6 +88,8 @@ export type ApiContext = ApiDeps & {
   readonly removals: Gate;
   /** One change of the authority at a time. */
   readonly rotations: Gate;
+  /** Orders the proposals of one user that must be checked first. */
+  readonly turns: Turns;
   readonly digests: DigestCache;
   readonly rates: CallRates;
   readonly startedAtMillis: number;

@@ -50,7 +50,11 @@ export const overloaded = (): NlError =>
   );
 
 /** Why something is not in the log. Low on disk: it had no effect. */
-export type Unproposed = ProposeFailure | { readonly kind: "low-disk"; readonly shortage: string };
+export type Unproposed =
+  | ProposeFailure
+  | { readonly kind: "low-disk"; readonly shortage: string }
+  /** By a check of the API, before it was proposed. */
+  | { readonly kind: "rejected"; readonly error: NlError };
 
 const RETRY_WHEN_ROOM_MILLIS = 5_000;
 
@@ -70,6 +74,8 @@ export function proposeError(failure: Unproposed, subject: string): NlError {
         "nothing was done; make room there, then try again",
         RETRY_WHEN_ROOM_MILLIS,
       );
+    case "rejected":
+      return failure.error;
     case "too-large":
       return nlError("too_large", `${subject} does not fit into one log entry`, "make it smaller");
     case "indefinite":

@@ -6,6 +6,7 @@ import type { Applied } from "../../replica/replica.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { authorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
+import { hasLimits, isAddition, refuseOverLimit } from "../record-limits.ts";
 import { proposeError, refusalError, type Unproposed } from "../refusals.ts";
 
 /** What only adds to a cluster; everything else makes work end, or keeps the cluster going. */
@@ -29,6 +30,19 @@ export function propose(
   if (shortage !== null && context.leadership.leads) {
     return Promise.resolve(err({ kind: "low-disk", shortage }));
   }
+  if (!isAddition(body) || !hasLimits(caller)) return toLog(context, caller, body);
+  // One at a time, or concurrent requests would all see the same free place.
+  return context.turns.run(`records ${authorOf(caller.principal)}`, async () => {
+    const error = refuseOverLimit(context.replica.view, caller, body);
+    return error === null ? toLog(context, caller, body) : err({ kind: "rejected", error });
+  });
+}
+
+function toLog(
+  context: ApiContext,
+  caller: Caller,
+  body: CommandBody,
+): Promise<Result<Applied, Unproposed>> {
   return new Promise((resolve) => {
     context.replica.propose({ principal: authorOf(caller.principal), body }, resolve);
   });

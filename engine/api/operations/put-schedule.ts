@@ -22,6 +22,7 @@ import { needsLevel } from "../access-refusals.ts";
 import { actorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { whenOf, withDefaults } from "../messages/schedule-message.ts";
+import { refuseOverLimit } from "../record-limits.ts";
 import { refusalError } from "../refusals.ts";
 import { admitSpec } from "./admit-spec.ts";
 import { faultError } from "./flows.ts";
@@ -48,6 +49,9 @@ export async function putSchedule(
   if (known !== undefined && !mayAccess(actor, known)) {
     return err(refusalError({ kind: "not-your-schedule", name: schedule.name }));
   }
+  // Also for a dry run, which proposes nothing.
+  const overLimit = refuseOverLimit(view, caller, { kind: "put-schedule", name: schedule.name });
+  if (overLimit !== null) return err(overLimit);
   const ordered = orderOf(context, withDefaults(schedule), known);
   if (!ordered.ok) return ordered;
   const body = { ...ordered.value, mayUseAll: actor.anyOwner };

@@ -23,6 +23,7 @@ import { TEMPLATE, type TemplateRecord, versionId } from "../../state/kinds/temp
 import { needsLevel } from "../access-refusals.ts";
 import type { Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
+import { refuseOverLimit } from "../record-limits.ts";
 import { unknownTemplate } from "../template-refusals.ts";
 import { proposeOne } from "./propose.ts";
 import { readView } from "./read.ts";
@@ -38,6 +39,7 @@ export async function putTemplate(
 ): Promise<Result<PutTemplateResponse, NlError>> {
   const refusal =
     needsLevel(context.replica.view, `template ${name}`, TEMPLATE) ??
+    refuseOverLimit(context.replica.view, caller, { kind: "put-template", name }) ??
     (await refusePut(name, definition));
   if (refusal !== null) return err(refusal);
   if (onlyCheck) return ok(changeOf(context.replica.view, name, definition));

@@ -17,6 +17,7 @@ import { DigestCache } from "../digest-cache.ts";
 import { Gate } from "../gate.ts";
 import { JobChanges } from "../job-changes.ts";
 import { Leadership } from "../leadership.ts";
+import { Turns } from "../turns.ts";
 import { specOf } from "./live-cluster.ts";
 
 type Answer = (call: ForwardedCall) => Result<Uint8Array, NlError>;
@@ -109,6 +110,7 @@ export class FakeNode {
       jobChanges: new JobChanges(),
       removals: new Gate(1),
       rotations: new Gate(1),
+      turns: new Turns(),
       rates: new CallRates(deps.callsPerSecond, clock),
       startedAtMillis: clock.monotonicMillis(),
       stopping: this.stopping.signal,
