@@ -16,6 +16,10 @@ const checks: readonly Check[] = [
   { name: "types", run: () => output([bun, "--bun", bin("tsc"), "--noEmit"]) },
   { name: "types of the page", run: () => output([bun, "--bun", bin("tsc"), "-p", "engine/web"]) },
   { name: "generated code is current", run: generatedIsCurrent },
+  {
+    name: "the gRPC API is compatible with the last release",
+    run: () => output([bin("buf"), "breaking", "proto", "--against", "proto/released.binpb"]),
+  },
   { name: "the lock file names no host", run: lockNamesNoHost },
 ];
 

@@ -32,6 +32,7 @@ const SUITES: readonly Suite[] = [
       "tests/pitfalls.test.ts",
       "tests/mutants",
       "tests/golden",
+      "tests/surface",
     ],
     limit: 600,
     lanes: 2,

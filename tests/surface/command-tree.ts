@@ -1,0 +1,37 @@
+import type { ArgsDef, CommandDef } from "citty";
+import type { NlCommand, NlGroup } from "../../cmd/command.ts";
+import { tree } from "../../cmd/tree.ts";
+
+export type TreeEntry = {
+  /** As it is typed: `nl schedule ls`. */
+  readonly path: string;
+  readonly summary: string;
+  readonly isHidden: boolean;
+  readonly args: ArgsDef;
+  readonly definition: NlCommand | NlGroup;
+};
+
+/** Every command and group below `definition`, itself first. */
+export async function listCommands(
+  definition: CommandDef = tree,
+  path = "nl",
+): Promise<readonly TreeEntry[]> {
+  const meta = await resolve(definition.meta ?? {});
+  const entries: TreeEntry[] = [
+    {
+      path,
+      summary: meta.description ?? "",
+      isHidden: meta.hidden === true,
+      args: await resolve(definition.args ?? {}),
+      definition: definition as NlCommand | NlGroup,
+    },
+  ];
+  for (const [name, child] of Object.entries(await resolve(definition.subCommands ?? {}))) {
+    entries.push(...(await listCommands(await resolve<CommandDef>(child), `${path} ${name}`)));
+  }
+  return entries;
+}
+
+async function resolve<T>(value: T | Promise<T> | (() => T) | (() => Promise<T>)): Promise<T> {
+  return typeof value === "function" ? (value as () => T | Promise<T>)() : value;
+}

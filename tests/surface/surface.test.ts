@@ -1,0 +1,95 @@
+import { describe, test } from "bun:test";
+import { join } from "node:path";
+import type { ArgsDef } from "citty";
+import { GLOBAL_ARGS } from "../../cmd/command.ts";
+import { ROUTES } from "../../engine/api/http/routes/routes.ts";
+import { TABLE } from "../../engine/security/roles.ts";
+import { expectGolden } from "../support/golden-file.ts";
+import { listCommands, type TreeEntry } from "./command-tree.ts";
+
+const root = join(import.meta.dir, "../..");
+
+/** Sorted, so that moving a declaration changes nothing. */
+const expectLines = (name: string, lines: readonly string[]): Promise<void> =>
+  expectGolden(join(import.meta.dir, name), `${lines.toSorted().join("\n")}\n`);
+
+describe("the public surface is what the golden files say", () => {
+  test("commands and flags", async () => {
+    const commands = (await listCommands()).flatMap(describeCommand);
+    const globals = Object.entries(GLOBAL_ARGS).map(([name, flag]) => describeFlag(name, flag));
+
+    await expectLines("commands.txt", [...commands, ...globals.map((flag) => `global ${flag}`)]);
+  });
+
+  test("roles", async () => {
+    const rows = TABLE.map(({ operation, grants }) => {
+      const allowed = Object.entries(grants).map(([role, access]) => `${role}=${access}`);
+      return [operation, ...allowed.toSorted()].join(" ");
+    });
+
+    await expectLines("roles.txt", rows);
+  });
+
+  test("REST routes", async () => {
+    const rows = ROUTES.map(({ verb, path, query, header, body, answer }) =>
+      [
+        `${path} ${verb.toUpperCase()}`,
+        ...Object.keys(query.shape)
+          .toSorted()
+          .map((name) => `?${name}`),
+        ...(header === undefined ? [] : [`header=${header.name}`]),
+        ...Object.keys(body).map((type) => `accepts=${type}`),
+        ...Object.keys(answer).map((type) => `returns=${type}`),
+      ].join(" "),
+    );
+
+    await expectLines("routes.txt", rows);
+  });
+
+  test("exports of engine/client", async () => {
+    const paths = [...new Bun.Glob("engine/client/*.ts").scanSync(root)];
+    const modules = paths.filter((path) => !path.endsWith(".test.ts"));
+
+    await expectLines("client-exports.txt", (await Promise.all(modules.map(exportsOf))).flat());
+  });
+});
+
+function describeCommand({ path, args, definition }: TreeEntry): readonly string[] {
+  if ("words" in definition) {
+    const aliases = Object.entries(definition.words.aliases ?? {});
+    return [path, ...aliases.map(([alias, name]) => `${path} ${alias} = ${name}`)];
+  }
+  const { positionals, takesCommand, repeat, alone } = definition.strict;
+  const flags = Object.entries(args)
+    .filter(([name]) => !(name in GLOBAL_ARGS))
+    .map(([name, flag]) => describeFlag(name, flag) + (repeat.includes(name) ? " repeatable" : ""));
+  return [
+    `${path} arguments=${positionals.min}..${positionals.max}${takesCommand ? " command" : ""}`,
+    ...flags.map((flag) => `${path} ${flag}`),
+    ...Object.entries(alone).map(([short, name]) => `${path} -${short} alone = --${name}`),
+  ];
+}
+
+function describeFlag(name: string, flag: ArgsDef[string]): string {
+  const aliases = "alias" in flag ? [flag.alias ?? []].flat() : [];
+  const options = "options" in flag ? (flag.options ?? []) : [];
+  return [
+    `--${name}`,
+    ...aliases.map((alias) => (alias.length === 1 ? `-${alias}` : `--${alias}`)),
+    flag.type,
+    ...options,
+    ...("negativeDescription" in flag ? ["negatable"] : []),
+    ...(flag.default === undefined ? [] : [`default=${flag.default}`]),
+  ].join(" ");
+}
+
+/** Values come from the module itself; types leave no trace there and are read from its text. */
+async function exportsOf(path: string): Promise<readonly string[]> {
+  const text = await Bun.file(join(root, path)).text();
+  const declared = [...text.matchAll(/^export (?:type|interface) (\w+)/gm)].map(([, name]) => name);
+  const listed = [...text.matchAll(/^export type \{([^}]*)\}/gm)].flatMap(([, names = ""]) =>
+    names.split(",").flatMap((name) => /\w+$/.exec(name.trim()) ?? []),
+  );
+  const values = Object.keys(await import(join(root, path)));
+  return [...declared, ...listed, ...values].map((name) => `${path} ${name}`);
+}
