@@ -1,7 +1,17 @@
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import knownFlaky from "../tests/flaky.json";
 import { refuse } from "./command-line.ts";
+import {
+  addTallies,
+  countAsFlaky,
+  EMPTY_TALLY,
+  formatTally,
+  parseFailedFiles,
+  parseTally,
+  type Tally,
+} from "./test-report.ts";
 
 /** Runs every suite, one line of progress each; the last line is `N passed, N failed`. */
 
@@ -9,16 +19,15 @@ const root = join(import.meta.dir, "..");
 const bun = [process.execPath, `--config=${join(root, "bunfig.toml")}`, "--no-env-file"];
 const isCi = process.env["CI"] === "true";
 
-type Tally = { passed: number; failed: number; skipped: number };
 type Suite = {
   readonly name: string;
   readonly paths: readonly string[];
-  /** In seconds, several times what a quiet machine needs: a suite that takes longer hangs. */
+  /** Timeout in seconds: several times what an idle machine needs. */
   readonly limit: number;
-  /** So many files at a time. Two cores are enough for three clusters: they mostly wait. */
+  /** Files run in parallel. Two cores are enough for three clusters, which mostly wait. */
   readonly lanes: number;
-  /** Real processes under a busy machine: a file that fails beside others is asked once more, alone. */
-  readonly asksAgain?: boolean;
+  /** Failed files are rerun alone, to tell a flaky test from a broken one. */
+  readonly rerunsFailures?: boolean;
 };
 
 const SUITES: readonly Suite[] = [
@@ -33,28 +42,29 @@ const SUITES: readonly Suite[] = [
       "tests/mutants",
       "tests/golden",
       "tests/surface",
+      "tests/test-report.test.ts",
     ],
     limit: 600,
     lanes: 2,
   },
   { name: "simulator", paths: ["tests/sim"], limit: 600, lanes: 2 },
   { name: "scenarios", paths: ["tests/scenarios"], limit: 120, lanes: 1 },
-  { name: "contracts", paths: ["tests/contracts"], limit: 600, lanes: 2, asksAgain: true },
-  { name: "cluster", paths: ["tests/cluster"], limit: 1200, lanes: 3, asksAgain: true },
+  { name: "contracts", paths: ["tests/contracts"], limit: 600, lanes: 2, rerunsFailures: true },
+  { name: "cluster", paths: ["tests/cluster"], limit: 1200, lanes: 3, rerunsFailures: true },
 ];
-/** More than so many failed files are no accident. */
-const ASKED_AGAIN_MAX = 3;
+/** More failed files than this are not flakiness. */
+const RERUN_FILES_MAX = 3;
 
-/** A test without a limit of its own: the default of 5 s is short for a machine that is busy. */
-const PATIENCE = ["--timeout", "60000"];
-/** The longest first. To load all modules again for each file would double the work. */
-const SIDE_BY_SIDE = ["--no-isolate", "--timings=tests/timings.json"];
+/** The default of 5 s is too short on a busy machine. */
+const TEST_TIMEOUT = ["--timeout", "60000"];
+/** Longest files first. Reloading all modules for each file would double the work. */
+const PARALLEL_FLAGS = ["--no-isolate", "--timings=tests/timings.json"];
 
 const wanted = process.argv.slice(2);
 const names = ["checks", ...SUITES.map(({ name }) => name)];
 const unknown = wanted.find((name) => !names.includes(name));
 if (unknown !== undefined) refuse(`there is no suite ${unknown}; there are ${names.join(", ")}`);
-const total: Tally = { passed: 0, failed: 0, skipped: 0 };
+let total = EMPTY_TALLY;
 const missing = missingRequirements();
 if (missing.length > 0) reportMissing();
 
@@ -62,19 +72,16 @@ if (wanted.length === 0 || wanted.includes("checks")) add("checks", runChecks())
 for (const suite of SUITES) {
   if (wanted.length === 0 || wanted.includes(suite.name)) add(suite.name, await run(suite));
 }
-const skipped = total.skipped > 0 ? `, ${total.skipped} skipped` : "";
-console.log(`${total.passed} passed, ${total.failed} failed${skipped}`);
+console.log(formatTally(total));
 process.exit(total.failed === 0 && total.passed > 0 ? 0 : 1);
 
 function add(name: string, { tally, millis, output }: Outcome): void {
-  if (tally.failed > 0) console.log(output.trimEnd());
-  const mark = tally.failed === 0 ? "✓" : "✗";
-  const skips = tally.skipped > 0 ? `, ${tally.skipped} skipped` : "";
-  const counts = `${tally.passed} passed, ${tally.failed} failed${skips}`;
-  console.log(`${mark} ${name.padEnd(10)} ${counts} in ${(millis / 1000).toFixed(1)} s`);
-  total.passed += tally.passed;
-  total.failed += tally.failed;
-  total.skipped += tally.skipped;
+  if (tally.failed + tally.flaky > 0) console.log(output.trimEnd());
+  const mark = tally.failed > 0 ? "✗" : tally.flaky > 0 ? "!" : "✓";
+  console.log(
+    `${mark} ${name.padEnd(10)} ${formatTally(tally)} in ${(millis / 1000).toFixed(1)} s`,
+  );
+  total = addTallies(total, tally);
 }
 
 type Outcome = { readonly tally: Tally; readonly millis: number; readonly output: string };
@@ -86,7 +93,7 @@ function runChecks(): Outcome {
   const passed = output.match(/^✓/gm)?.length ?? 0;
   const failed = (output.match(/^✗/gm)?.length ?? 0) + (exitCode !== 0 && passed === 0 ? 1 : 0);
   const millis = performance.now() - started;
-  return { tally: { passed, failed, skipped: 0 }, millis, output };
+  return { tally: { ...EMPTY_TALLY, passed, failed }, millis, output };
 }
 
 async function run(suite: Suite): Promise<Outcome> {
@@ -99,32 +106,15 @@ async function run(suite: Suite): Promise<Outcome> {
     ...(suite.name === "cluster" ? { NL_TEST_PROGRAM: builtProgram() } : {}),
   };
   const first = await runFiles(suite, env);
-  const failed = filesThatFailed(first.output);
-  if (!suite.asksAgain || failed.length === 0 || failed.length > ASKED_AGAIN_MAX) return first;
+  const failed = parseFailedFiles(first.output);
+  if (!suite.rerunsFailures || failed.length === 0 || failed.length > RERUN_FILES_MAX) return first;
   const again = await runFiles({ ...suite, paths: failed, lanes: 1 }, env);
   const millis = first.millis + again.millis;
-  const output = `${first.output}\nonce more, alone:\n${again.output}`;
-  if (again.tally.failed > 0) return { tally: first.tally, millis, output };
-  // Nobody shall miss it: what fails now and then is a fault of the test or of nl.
-  console.log(`${first.output.trimEnd()}\n! failed, then passed alone: ${failed.join(", ")}`);
-  const passed = first.tally.passed + first.tally.failed;
-  return { tally: { ...first.tally, passed, failed: 0 }, millis, output };
-}
-
-/**
- * `bun test` puts the name of a file above what it says of it. None where something has not run at all,
- * as in a suite that was ended or a file that did not load: to ask the others again would hide that.
- */
-function filesThatFailed(output: string): readonly string[] {
-  const isWhole = /^Ran \d+ tests? across/m.test(output) && !/^ *\d+ errors?$/m.test(output);
-  if (!isWhole) return [];
-  const failed = new Set<string>();
-  let file = "";
-  for (const line of output.split("\n")) {
-    file = /^(\S+\.test\.tsx?):$/.exec(line)?.[1] ?? file;
-    if (line.startsWith("(fail)") && file !== "") failed.add(file);
+  if (again.tally.failed > 0) {
+    return { tally: first.tally, millis, output: `${first.output}\nrerun alone:\n${again.output}` };
   }
-  return [...failed];
+  const { tally, lines } = countAsFlaky(first.tally, failed, { isCi, known: knownFlaky });
+  return { tally, millis, output: [first.output, ...lines].join("\n") };
 }
 
 async function runFiles(suite: Suite, env: Record<string, string | undefined>): Promise<Outcome> {
@@ -132,8 +122,13 @@ async function runFiles(suite: Suite, env: Record<string, string | undefined>): 
   const paths = suite.paths.map((path) => `./${path}`);
   const child = Bun.spawn(
     [
-      ...[...bun, "test", "--only-failures", ...PATIENCE],
-      ...[`--parallel=${suite.lanes}`, ...SIDE_BY_SIDE, ...paths],
+      ...bun,
+      "test",
+      "--only-failures",
+      ...TEST_TIMEOUT,
+      `--parallel=${suite.lanes}`,
+      ...PARALLEL_FLAGS,
+      ...paths,
     ],
     { cwd: root, env, stdout: "pipe", stderr: "pipe" },
   );
@@ -143,14 +138,14 @@ async function runFiles(suite: Suite, env: Record<string, string | undefined>): 
   clearTimeout(limit);
   const millis = performance.now() - started;
   const output = `${stdout}${stderr}`;
-  const tally = tallyOf(output);
-  if (exitCode !== 0 && tally.failed === 0) tally.failed = 1;
+  const counted = parseTally(output);
+  const tally = exitCode !== 0 && counted.failed === 0 ? { ...counted, failed: 1 } : counted;
   const late =
-    millis >= suite.limit * 1000 ? `\n${suite.name}: over ${suite.limit} s, ended\n` : "";
+    millis >= suite.limit * 1000 ? `\n${suite.name}: timed out after ${suite.limit} s\n` : "";
   return { tally, millis, output: output + late };
 }
 
-/** The one binary: it starts in a fifth of the time of the source, and there are hundreds of starts. */
+/** The binary starts in a fifth of the time of the source, and the tests start it hundreds of times. */
 function builtProgram(): string {
   const folder = mkdtempSync(join(tmpdir(), "nl-built-"));
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
@@ -158,13 +153,6 @@ function builtProgram(): string {
   const { exitCode, stderr } = Bun.spawnSync([...bun, "scripts/build.ts", program], { cwd: root });
   if (exitCode !== 0) console.log(`nl could not be built: ${stderr}`);
   return program;
-}
-
-/** The closing lines of `bun test`: ` 9 pass`, ` 1 skip`, ` 0 fail`. */
-function tallyOf(output: string): Tally {
-  const count = (word: string) =>
-    Number(new RegExp(`^ *(\\d+) ${word}$`, "m").exec(output)?.[1] ?? 0);
-  return { passed: count("pass"), failed: count("fail"), skipped: count("skip") };
 }
 
 type Missing = { readonly name: string; readonly why: string };
@@ -193,5 +181,5 @@ function dockerHasImage(): boolean {
 function reportMissing(): void {
   const list = missing.map(({ name, why }) => `${name} (${why})`).join(", ");
   console.log(`${isCi ? "✗" : "!"} skipping the tests that need: ${list}`);
-  if (isCi) total.failed += missing.length;
+  if (isCi) total = addTallies(total, { ...EMPTY_TALLY, failed: missing.length });
 }

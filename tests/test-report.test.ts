@@ -1,0 +1,44 @@
+import { describe, expect, test } from "bun:test";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { countAsFlaky, formatTally, parseFailedFiles, parseTally } from "../scripts/test-report.ts";
+import flaky from "./flaky.json";
+
+const OUTPUT = [
+  "tests/cluster/a.test.ts:",
+  "(fail) elects a leader [12ms]",
+  " 9 pass",
+  " 1 fail",
+  "Ran 10 tests across 2 files.",
+].join("\n");
+
+function rerunPassed(isCi: boolean, known: Record<string, string>): string {
+  const { tally } = countAsFlaky(parseTally(OUTPUT), parseFailedFiles(OUTPUT), { isCi, known });
+  return formatTally(tally);
+}
+
+describe("a test that fails and then passes alone", () => {
+  test("is reported as flaky, not as passed", () => {
+    expect(rerunPassed(false, {})).toBe("9 passed, 0 failed, 1 flaky");
+  });
+
+  test("fails CI unless its file is listed", () => {
+    expect(rerunPassed(true, {})).toBe("9 passed, 1 failed, 1 flaky");
+    expect(rerunPassed(true, { "tests/cluster/a.test.ts": "why" })).toBe(
+      "9 passed, 0 failed, 1 flaky",
+    );
+  });
+
+  test("is not rerun when another file did not load", () => {
+    expect(parseFailedFiles(`${OUTPUT}\n 1 error`)).toEqual([]);
+  });
+});
+
+test("the list of flaky files is short, and each entry is a file with a reason", () => {
+  const entries = Object.entries<string>(flaky);
+
+  expect(entries.length).toBeLessThanOrEqual(5);
+  expect(
+    entries.filter(([file, why]) => why === "" || !existsSync(join(import.meta.dir, "..", file))),
+  ).toEqual([]);
+});
