@@ -11,10 +11,11 @@ import { benchSnapshot } from "./bench/snapshot.ts";
 import { benchSoak } from "./bench/soak.ts";
 import { benchUp } from "./bench/startup.ts";
 import { benchSubmit } from "./bench/submit.ts";
+import { benchTop } from "./bench/top.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench submit|raft|up|jobs|snapshot|failover|soak|slow-disk [options]
+const USAGE = `usage: bun run bench submit|raft|up|jobs|snapshot|failover|soak|slow-disk|top [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --profile DIR --data DIR --kills N --minutes N --jobs N`;
 
@@ -27,6 +28,7 @@ const BENCHES = new Map([
   ["failover", benchFailover],
   ["soak", benchSoak],
   ["slow-disk", benchSlowDisk],
+  ["top", benchTop],
 ]);
 
 // Replicas that run in this process find the runtime that a node gives them.

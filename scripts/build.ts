@@ -2,6 +2,7 @@ import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { BunPlugin, CompileBuildOptions } from "bun";
 import { bundlePage } from "../engine/web/bundle.ts";
+import { nativeWidth } from "../tui/native-width.ts";
 import { parseWords, refuse } from "./command-line.ts";
 
 /**
@@ -131,7 +132,7 @@ async function build(outfile: string, runtime: Runtime): Promise<void> {
     splitting: true,
     define: { "process.env.NODE_ENV": '"production"' },
     compile: { outfile, autoloadDotenv: false, autoloadBunfig: false, ...runtime },
-    plugins: [withoutDevtools, lightGrpc, pageIsMade],
+    plugins: [withoutDevtools, nativeWidth, lightGrpc, pageIsMade],
   });
   for (const log of result.logs) console.error(log);
   if (!result.success) process.exit(1);

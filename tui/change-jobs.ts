@@ -5,12 +5,12 @@ import type { Message } from "../engine/view/ui-state.ts";
 
 const IN_FLIGHT_MAX = 64;
 
-/** Does the same to each of them, some at a time, and says what became of it: a refusal holds up no other. */
+/** Applies one call to each job, a few at a time, and summarises the results. Errors do not stop it. */
 export async function changeJobs(
   jobIds: readonly string[],
   done: string,
   ask: (jobId: string) => Answer<unknown>,
-  /** The same jobs, where some come after others. */
+  /** The same jobs in dependency order: each wave finishes before the next starts. */
   waves: readonly (readonly string[])[] = [jobIds],
 ): Promise<Message> {
   const refused: NlError[] = [];

@@ -3,8 +3,8 @@ const RESTORE = "\u001b[?2026l\u001b[?1006l\u001b[?1002l\u001b[?2004l\u001b[?104
 const EXIT_BUG = 70;
 
 /**
- * Without it, an error outside React leaves the terminal in the alternate screen with raw input.
- * Returns the removal of the guard.
+ * Restores the terminal after an error outside React, which Ink would leave on the alternate screen
+ * in raw mode. Returns a function that removes the handlers.
  */
 export function guardTerminal(unmount: () => void): () => void {
   const die = (cause: unknown): void => {

@@ -2,10 +2,10 @@ import type { Client, Watching } from "../engine/client/client.ts";
 import { createModel, reduce } from "../engine/view/model.ts";
 import type { TopStore } from "./store.ts";
 
-/** Of an array with more elements those that failed, and those that are not over, come first. */
+/** For larger arrays, failed and unfinished elements are loaded first. */
 const ELEMENTS_MAX = 10_000;
 
-/** Watches the elements of the array that is open into the store, as long as it is. */
+/** Keeps the elements of the open array up to date in the store. */
 export class ElementsFollower {
   readonly #client: Client;
   readonly #store: TopStore;

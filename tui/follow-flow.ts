@@ -2,11 +2,11 @@ import type { Client } from "../engine/client/client.ts";
 import { flowMark } from "../engine/view/flow-steps.ts";
 import type { TopStore } from "./store.ts";
 
-/** Reads the flow that is open into the store, again after each change of one of its jobs. */
+/** Loads the open flow into the store, and reloads it when one of its jobs changes. */
 export class FlowFollower {
   readonly #client: Client;
   readonly #store: TopStore;
-  /** Of the flow as it was asked for. */
+  /** Identifies the state of the flow at the last request. */
   #mark = "";
   #isAsking = false;
 

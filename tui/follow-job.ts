@@ -1,7 +1,7 @@
 import type { Client, WatchEvent, Watching } from "../engine/client/client.ts";
 import type { TopStore } from "./store.ts";
 
-/** Watches the job on screen with its attempts into the store, as long as it is on screen. */
+/** Keeps the open job and its attempts up to date in the store. */
 export class JobFollower {
   readonly #client: Client;
   readonly #store: TopStore;

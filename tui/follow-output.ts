@@ -7,7 +7,7 @@ const LINES_MAX = 5_000;
 const LINE_CHARACTERS_MAX = 4_096;
 const TAIL_BYTES = 256 * 1024;
 
-/** Reads the output of the job on screen into the store, as long as that job is on screen. */
+/** Streams the output of the open job into the store. */
 export class OutputFollower {
   readonly #client: Client;
   readonly #store: TopStore;

@@ -1,7 +1,7 @@
 import type { Answer, Client } from "../engine/client/client.ts";
 import type { TopStore } from "./store.ts";
 
-/** Read again before the outcome is told: the row and the message agree, and the next key knows both. */
+/** Reloads the schedules before returning the result, so that the row and the message agree. */
 export async function changeSchedule(
   client: Pick<Client, "listSchedules">,
   store: TopStore,
@@ -14,10 +14,10 @@ export async function changeSchedule(
   return changed;
 }
 
-/** A schedule that is due moves on within a moment. */
+/** Polling interval. */
 const PAUSE_MILLIS = 2_000;
 
-/** Reads the schedules into the store, again and again while they are on screen. */
+/** Polls the schedules into the store while they are on screen. */
 export class SchedulesFollower {
   readonly #client: Client;
   readonly #store: TopStore;

@@ -18,7 +18,7 @@ const NAMED = [
 
 const DELETE = "\u007f";
 
-/** Ink names a key that comes alone; among others, as when somebody types fast, it is a character. */
+/** Ink names these keys only when they arrive alone. During fast typing they arrive as characters. */
 const CONTROLS: Readonly<Record<string, string>> = {
   "\r": "return",
   "\n": "return",
@@ -27,10 +27,10 @@ const CONTROLS: Readonly<Record<string, string>> = {
   [DELETE]: "backspace",
 };
 
-/** Mouse reports leak into input as text; nothing of them is a key. */
+/** Mouse reports arrive as text and are ignored. */
 const MOUSE = /\[<\d+;\d+;\d+[Mm]|\[M.../;
 
-/** Ink's input as the names that the keymap uses; several when keys arrived together. */
+/** Translates Ink's input into keymap names. Returns several if keys arrived together. */
 export function keysOf(input: string, key: Key): readonly string[] {
   const named = NAMED.find(([field]) => key[field]);
   if (named !== undefined) return [named[1]];

@@ -1,10 +1,7 @@
-import type { WriteStream } from "node:tty";
-import { render } from "ink";
 import type { Answer, Client, Watching } from "../engine/client/client.ts";
 import { inWaves } from "../engine/client/in-waves.ts";
 import type { JobId } from "../engine/lib/ids.ts";
 import { ok } from "../engine/lib/result.ts";
-import { frame } from "../engine/view/frame.ts";
 import type { Effect } from "../engine/view/ui-state.ts";
 import { changeJobs } from "./change-jobs.ts";
 import { guardTerminal } from "./crash-guard.ts";
@@ -13,8 +10,7 @@ import { FlowFollower } from "./follow-flow.ts";
 import { JobFollower } from "./follow-job.ts";
 import { OutputFollower } from "./follow-output.ts";
 import { changeSchedule, SchedulesFollower } from "./follow-schedules.ts";
-import { Keyboard } from "./keyboard.tsx";
-import { Painter } from "./painter.ts";
+import { nativeWidth } from "./native-width.ts";
 import { TopStore } from "./store.ts";
 
 const DRAIN_DEADLINE_MILLIS = 3_600_000;
@@ -22,41 +18,35 @@ const DRAIN_DEADLINE_MILLIS = 3_600_000;
 type TopOptions = {
   readonly useColor: boolean;
   readonly newId: () => JobId;
-  /** Has the terminal for itself until it answers. */
+  /** Opens a shell in a job. It owns the terminal until the promise settles. */
   readonly openShell: (jobId: string) => Answer<number>;
 };
 
-/** Runs `nl top` until it is left; the exit code. Needs a terminal on both ends. */
+/** Runs `nl top` until the user quits, and returns the exit code. stdin and stdout must be terminals. */
 export async function runTop(
   client: Client,
   { useColor, newId, openShell }: TopOptions,
 ): Promise<number> {
+  Bun.plugin(nativeWidth);
+  const { openDisplay } = await import("./display.tsx");
   const host: Host = { client, newId, watching: null, quit: () => {}, shell: () => {} };
   const store = new TopStore((effect, target) => perform(host, effect, target));
   const followers = [
-    ...[new OutputFollower(client, store), new JobFollower(client, store)],
-    ...[new ElementsFollower(client, store), new FlowFollower(client, store)],
+    new OutputFollower(client, store),
+    new JobFollower(client, store),
+    new ElementsFollower(client, store),
+    new FlowFollower(client, store),
     new SchedulesFollower(client, store),
   ];
-  let lend = (work: () => Promise<void>): Promise<void> => work();
-  const keyboard = <Keyboard store={store} onLend={(given) => (lend = given)} />;
-  const app = render(keyboard, { alternateScreen: true, exitOnCtrlC: false });
-  const painting = paintOn(process.stdout, store, useColor);
-  // First, or a last frame would fall on what was there before.
-  const leave = (): void => {
-    painting.end();
-    app.unmount();
-  };
-  const unguard = guardTerminal(leave);
-  host.quit = leave;
+  const display = openDisplay(store, { stdin: process.stdin, stdout: process.stdout, useColor });
+  const unguard = guardTerminal(display.close);
+  host.quit = display.close;
   host.shell = (jobId) =>
-    tell(store, `the shell beside ${jobId} has ended`, async () => {
-      painting.pause(true);
+    report(store, `the shell beside ${jobId} has ended`, async () => {
       let answer: Awaited<ReturnType<typeof openShell>> = ok(0);
-      await lend(async () => {
+      await display.suspend(async () => {
         answer = await openShell(jobId);
       });
-      painting.pause(false);
       return answer;
     });
   store.start();
@@ -68,7 +58,7 @@ export async function runTop(
     (event) => store.onWatch(event),
   );
   try {
-    await app.waitUntilExit();
+    await display.closed;
     return 0;
   } finally {
     unsubscribe();
@@ -77,43 +67,6 @@ export async function runTop(
     store.stop();
     unguard();
   }
-}
-
-type Painting = { readonly pause: (isPaused: boolean) => void; readonly end: () => void };
-
-/** Several keys that come together make one frame. */
-function paintOn(terminal: WriteStream, store: TopStore, useColor: boolean): Painting {
-  const painter = new Painter(terminal, { useColor });
-  let [isDue, isOver, isPaused] = [false, false, false];
-  const paint = (): void => {
-    isDue = false;
-    if (isOver || isPaused) return;
-    const { model, ui } = store;
-    painter.paint(frame({ model, ui, size: ui.size, now: Date.now() }));
-  };
-  const paintSoon = (): void => {
-    if (!isDue) queueMicrotask(paint);
-    isDue = true;
-  };
-  const unsubscribe = store.subscribe(paintSoon);
-  const resize = (): void => {
-    painter.forget();
-    const { columns, rows } = terminal;
-    store.resize({ columns, rows });
-  };
-  terminal.on("resize", resize);
-  resize();
-  return {
-    pause(wanted) {
-      isPaused = wanted;
-      resize();
-    },
-    end() {
-      isOver = true;
-      terminal.off("resize", resize);
-      unsubscribe();
-    },
-  };
 }
 
 type Host = {
@@ -135,14 +88,14 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
       return;
     case "copy":
       process.stdout.write(`\u001b]52;c;${btoa(effect.text)}\u0007`);
-      // No terminal says whether it does.
+      // Terminals do not acknowledge OSC 52.
       store.say({ text: "copied, if this terminal lets programs copy", tone: "plain" });
       return;
     case "reconnect":
       host.watching?.reconnect();
       return;
     case "drain":
-      tell(store, `draining ${effect.nodeId}`, () =>
+      report(store, `draining ${effect.nodeId}`, () =>
         client.drainNode({
           nodeId: effect.nodeId,
           deadlineMillis: DRAIN_DEADLINE_MILLIS,
@@ -151,10 +104,10 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
       );
       return;
     case "undrain":
-      tell(store, `${effect.nodeId} takes work again`, () => client.undrainNode(effect.nodeId));
+      report(store, `${effect.nodeId} takes work again`, () => client.undrainNode(effect.nodeId));
       return;
     case "transfer":
-      tell(store, "leadership moved", () => client.transferLeader(effect.nodeId));
+      report(store, "leadership moved", () => client.transferLeader(effect.nodeId));
       return;
     case "cancel":
       changeAll(store, effect.jobIds, "cancelling", (id) => client.cancelJob(id));
@@ -166,12 +119,12 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
       changeAll(store, effect.jobIds, "released:", (id) => client.releaseJob(id));
       return;
     case "run":
-      tell(store, `${effect.name} starts`, () =>
+      report(store, `${effect.name} starts`, () =>
         changeSchedule(client, store, client.runSchedule(effect.name, host.newId())),
       );
       return;
     case "pause":
-      tell(store, `${effect.name} ${effect.paused ? "is paused" : "goes on"}`, () =>
+      report(store, `${effect.name} ${effect.paused ? "is paused" : "goes on"}`, () =>
         changeSchedule(client, store, client.pauseSchedule(effect.name, effect.paused)),
       );
       return;
@@ -183,7 +136,7 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
   }
 }
 
-/** Jobs that others of them waited for come before those. */
+/** Reruns dependencies before the jobs that depend on them. */
 async function rerunAll(
   { client, newId }: Host,
   jobIds: readonly string[],
@@ -205,8 +158,8 @@ function changeAll(store: TopStore, ...change: Parameters<typeof changeJobs>): v
   void changeJobs(...change).then((message) => store.say(message));
 }
 
-/** The outcome of an action goes to the message line; nothing is shown as done before it is. */
-function tell(store: TopStore, done: string, call: () => Answer<unknown>): void {
+/** Shows the result of a call on the message line once the cluster has answered. */
+function report(store: TopStore, done: string, call: () => Answer<unknown>): void {
   store.say({ text: "…", tone: "plain" });
   call().then(
     (answer) =>

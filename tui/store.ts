@@ -12,14 +12,12 @@ import {
   withLog,
 } from "../engine/view/ui-state.ts";
 
-/** At most this often is data painted; keys are painted at once. */
+/** Minimum interval between redraws for new data. Keys redraw immediately. */
 const DATA_FRAME_MILLIS = 250;
-/** Ages tick. */
+/** Redraw interval that keeps ages and durations current. */
 const CLOCK_MILLIS = 1_000;
 
-/**
- * Model and choices: deltas change them in place, one timer tells who paints.
- */
+/** Holds the model, which watch events update in place, and the UI state. Notifies on changes. */
 export class TopStore {
   readonly model: Model;
   ui: UiState = INITIAL_UI;
@@ -34,7 +32,7 @@ export class TopStore {
   }
 
   start(): void {
-    this.#clock = setInterval(() => this.#paint(), CLOCK_MILLIS);
+    this.#clock = setInterval(() => this.#notify(), CLOCK_MILLIS);
   }
 
   stop(): void {
@@ -49,10 +47,10 @@ export class TopStore {
 
   onWatch(event: WatchEvent): void {
     reduce(this.model, event, Date.now());
-    // What concerns the connection is seen at once; rows may wait for the next frame.
+    // Connection changes are shown immediately; data can wait for the next frame.
     if (event.kind === "snapshot" || event.kind === "delta" || event.kind === "alive")
-      this.#paintSoon();
-    else this.#paint();
+      this.#notifySoon();
+    else this.#notify();
   }
 
   press(key: string): void {
@@ -75,41 +73,41 @@ export class TopStore {
 
   setLog(log: LogState): void {
     this.ui = withLog(this.ui, log);
-    this.#paintSoon();
+    this.#notifySoon();
   }
 
   setDetail(detail: Job | null): void {
     this.ui = { ...this.ui, detail };
-    this.#paintSoon();
+    this.#notifySoon();
   }
 
   setFlow(flow: OpenFlow): void {
     this.ui = { ...this.ui, flow };
-    this.#paintSoon();
+    this.#notifySoon();
   }
 
   setSchedules(schedules: readonly Schedule[]): void {
     this.ui = { ...this.ui, schedules };
-    this.#paintSoon();
+    this.#notifySoon();
   }
 
-  /** Null: no array is open. */
+  /** Null when no array is open. */
   setElements(elements: Model | null): void {
     this.model.elements = elements;
-    this.#paintSoon();
+    this.#notifySoon();
   }
 
   #change(ui: UiState): void {
     if (ui === this.ui) return;
     this.ui = ui;
-    this.#paint();
+    this.#notify();
   }
 
-  #paintSoon(): void {
-    this.#dataTimer ??= setTimeout(() => this.#paint(), DATA_FRAME_MILLIS);
+  #notifySoon(): void {
+    this.#dataTimer ??= setTimeout(() => this.#notify(), DATA_FRAME_MILLIS);
   }
 
-  #paint(): void {
+  #notify(): void {
     if (this.#dataTimer !== null) clearTimeout(this.#dataTimer);
     this.#dataTimer = null;
     for (const listener of this.#listeners) listener();

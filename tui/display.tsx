@@ -1,0 +1,92 @@
+import { render, useApp, useInput, usePaste } from "ink";
+import { frame } from "../engine/view/frame.ts";
+import type { Line } from "../engine/view/line.ts";
+import { keysOf } from "./keys.ts";
+import { Screen } from "./screen.tsx";
+import type { TopStore } from "./store.ts";
+
+type Suspend = (work: () => Promise<void>) => Promise<void>;
+
+export type Display = {
+  /** Hands the terminal to `work`, and redraws when it has finished. */
+  readonly suspend: Suspend;
+  /** Restores the terminal. */
+  readonly close: () => void;
+  readonly closed: Promise<unknown>;
+};
+
+type Options = {
+  readonly stdin: NodeJS.ReadStream;
+  readonly stdout: NodeJS.WriteStream;
+  readonly useColor: boolean;
+};
+
+const INK_OPTIONS = {
+  alternateScreen: true,
+  incrementalRendering: true,
+  // Ctrl-C is in the keymap.
+  exitOnCtrlC: false,
+  // By default Ink draws only the last frame when the variable CI is set, even on a terminal.
+  interactive: true,
+  // The store limits the frame rate. Ink's default of 30 would delay a key by up to 34 ms.
+  maxFps: 1_000,
+} as const;
+
+/** Shows the store on the alternate screen and sends it the keys, until it is closed. */
+export function openDisplay(store: TopStore, { stdin, stdout, useColor }: Options): Display {
+  let suspend: Suspend = (work) => work();
+  let isScheduled = false;
+  let isClosed = false;
+  const view = (lines: readonly Line[]) => (
+    <>
+      <Input store={store} onSuspend={(given) => (suspend = given)} />
+      <Screen lines={lines} useColor={useColor} />
+    </>
+  );
+  const draw = (): void => {
+    isScheduled = false;
+    // A slow terminal skips frames, and gets the newest one on "drain".
+    if (isClosed || stdout.writableNeedDrain) return;
+    const { model, ui } = store;
+    ink.rerender(view(frame({ model, ui, size: ui.size, now: Date.now() })));
+  };
+  // Keys that arrive together produce one frame.
+  const schedule = (): void => {
+    if (!isScheduled) queueMicrotask(draw);
+    isScheduled = true;
+  };
+  const resize = (): void => {
+    // The terminal may have moved or cut the rows that Ink would compare the next frame with.
+    ink.clear();
+    store.resize({ columns: stdout.columns, rows: stdout.rows });
+  };
+  const ink = render(view([]), { ...INK_OPTIONS, stdin, stdout });
+  const unsubscribe = store.subscribe(schedule);
+  stdout.on("resize", resize).on("drain", schedule);
+  resize();
+  return {
+    suspend: (work) => suspend(work),
+    close() {
+      isClosed = true;
+      unsubscribe();
+      stdout.off("resize", resize).off("drain", schedule);
+      ink.unmount();
+    },
+    closed: ink.waitUntilExit(),
+  };
+}
+
+type InputProps = {
+  readonly store: TopStore;
+  /** Receives Ink's `suspendTerminal`, which is only available inside a component. */
+  readonly onSuspend: (suspend: Suspend) => void;
+};
+
+function Input({ store, onSuspend }: InputProps) {
+  onSuspend(useApp().suspendTerminal);
+  useInput((input, key) => {
+    for (const name of keysOf(input, key)) store.press(name);
+  });
+  usePaste((text) => store.paste(text));
+  return null;
+}
