@@ -37,12 +37,14 @@ export const certsIssue = command({
     return withClient({ invocation, world }, async (client) => {
       const note = invocation.text("note") ?? "";
       const issued = orFail(await client.issueCertificate({ user, role, requestPem, note }));
-      const { certificatePem, caPem, serial } = issued;
+      const { certificatePem, caPem, serial, expiresAt } = issued;
       const saved = await saveIdentity(directory, "client", { certificatePem, keyPem, caPem });
       if (!saved.ok) throw unsaved(saved.error.path);
       world.out(`${directory}\n`);
+      const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
       world.err(
-        `${user} (${role}), serial ${serial}. Give them this directory; there it is used by:\n` +
+        `${user} (${role}), serial ${serial}, until ${end} UTC.\n` +
+          `Give them this directory; there it is used by:\n` +
           "  export NL_CA=DIR/ca.pem NL_CERT=DIR/client.pem NL_KEY=DIR/client-key.pem\n" +
           `  ${programName(world.env)} --addr HOST:PORT whoami\n`,
       );

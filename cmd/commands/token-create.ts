@@ -21,7 +21,11 @@ export const tokenCreate = command({
       valueHint: "ROLE",
       description: `${ROLES.join(", ")} (default: your own)`,
     },
-    ttl: { type: "string", valueHint: "TIME", description: "It lives so long (default 12h)" },
+    ttl: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Lifetime (default 12h); never longer than your login",
+    },
     note: { type: "string", valueHint: "TEXT", description: "What it is for: nl token ls" },
     user: { type: "string", valueHint: "NAME", description: "Whom it names (default: you)" },
   },

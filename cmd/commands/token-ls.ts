@@ -4,7 +4,7 @@ import { withClient } from "../with-client.ts";
 
 export const tokenLs = command({
   name: "ls",
-  summary: "Your tokens, without what opens; an administrator sees everybody's",
+  summary: "List your tokens (secrets are not shown); an administrator sees all",
   examples: ["nl token ls", "nl token ls -o wide"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

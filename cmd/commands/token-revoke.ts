@@ -4,7 +4,7 @@ import { withClient } from "../with-client.ts";
 
 export const tokenRevoke = command({
   name: "revoke",
-  summary: "A token opens nothing any more",
+  summary: "Revoke a token",
   examples: ["nl token revoke hT2vQ0m3Xc9aLw7e"],
   positionals: { name: "ID", min: 1, max: 1 },
   run: (invocation, world) =>

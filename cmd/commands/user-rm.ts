@@ -5,7 +5,7 @@ import { withClient } from "../with-client.ts";
 
 export const userRm = command({
   name: "rm",
-  summary: "Forget what was set for somebody: the role in their certificate holds again",
+  summary: "Delete a user's record; this does not lock them out, and enables a disabled user",
   examples: ["nl user rm alice"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>
@@ -13,7 +13,10 @@ export const userRm = command({
       const name = invocation.first();
       orFail(await client.removeUser(name));
       const disable = asTyped(`nl user disable ${name}`, world.env);
-      world.err(`the role that ${name} shows holds again; to keep them out: ${disable}\n`);
+      world.err(
+        `valid certificates and tokens of ${name} now work with their own role, ` +
+          `even if the user was disabled; to block access: ${disable}\n`,
+      );
       return 0;
     }),
 });

@@ -31,6 +31,11 @@ ${rows.join("\n")}
 
 Own: jobs that they have submitted; tokens and certificates that name them.
 
+Without the admin role, a token or browser session lists and revokes only itself,
+and a certificate only credentials of its user that are no stronger than it is.
+No credential creates one with a higher role, and what a token or login creates
+ends no later than it does.
+
 Somebody's role is that of nl user set, and without one that of the certificate
 or token they show. A token that was made for less than its user may do stays so.
 Who is disabled, or shows what has expired or was revoked, may do nothing.

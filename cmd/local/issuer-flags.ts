@@ -19,7 +19,14 @@ export const ISSUER_ARGS = {
     valueHint: "CLAIM",
     description: `The claim that names the user (default preferred_username)`,
   },
+  "oidc-require": {
+    type: "string",
+    valueHint: "CLAIM=VALUE",
+    description: "Admit only tokens with this claim, even without a user record; may be repeated",
+  },
 } as const;
+
+export const ISSUER_REPEAT: readonly string[] = ["oidc-require"];
 
 const USER_CLAIM = "preferred_username";
 
@@ -27,9 +34,11 @@ export function issuerFlags(given: Invocation): IssuerSettings | null {
   const url = given.text("oidc-issuer");
   const audience = given.text("oidc-audience");
   const userClaim = given.text("oidc-user");
+  const required = requiredClaims(given.list("oidc-require"));
   if (url === null) {
-    if (audience === null && userClaim === null) return null;
-    throw new UsageError("--oidc-audience and --oidc-user need --oidc-issuer URL");
+    const stray = Object.keys(ISSUER_ARGS).find((name) => given.isGiven(name));
+    if (stray === undefined) return null;
+    throw new UsageError(`--${stray} needs --oidc-issuer URL`);
   }
   const { protocol, search, hash } = URL.parse(url) ?? { protocol: "", search: "", hash: "" };
   if ((protocol !== "https:" && protocol !== "http:") || search !== "" || hash !== "") {
@@ -40,5 +49,18 @@ export function issuerFlags(given: Invocation): IssuerSettings | null {
     const hint = "without it, tokens for any other program would open this cluster";
     throw new UsageError("--oidc-issuer needs --oidc-audience TEXT", hint);
   }
-  return { url, audience, userClaim: userClaim ?? USER_CLAIM };
+  return { url, audience, userClaim: userClaim ?? USER_CLAIM, required };
+}
+
+function requiredClaims(texts: readonly string[]): IssuerSettings["required"] {
+  const claims = new Map<string, readonly string[]>();
+  for (const text of texts) {
+    const [, claim, value] = /^([^=\s]+)=(\S.*)$/.exec(text) ?? [];
+    if (claim === undefined || value === undefined) {
+      const hint = "for example groups=nl-users or repository_owner=my-org";
+      throw new UsageError(`--oidc-require takes CLAIM=VALUE, not "${text}"`, hint);
+    }
+    claims.set(claim, [...(claims.get(claim) ?? []), value]);
+  }
+  return Object.fromEntries(claims);
 }

@@ -3,7 +3,7 @@ import { type NodeConfig, PROFILES } from "../../engine/config/node-config.ts";
 import { DEFAULT_IMAGE, DRIVERS, PLACEMENTS } from "../../engine/lib/job-spec.ts";
 import type { Invocation } from "../invocation.ts";
 import { COMPAT_ARGS, compatFlags } from "../local/compat-flags.ts";
-import { ISSUER_ARGS, issuerFlags } from "../local/issuer-flags.ts";
+import { ISSUER_ARGS, ISSUER_REPEAT, issuerFlags } from "../local/issuer-flags.ts";
 import { labelFlags } from "../local/label-flags.ts";
 import { NOTICE_ARGS, NOTICE_REPEAT, noticeFlags } from "../local/notice-flags.ts";
 import { PERMISSION_ARGS, PERMISSION_REPEAT, permissionFlags } from "../local/permission-flags.ts";
@@ -164,7 +164,7 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
 const NO_SNAPSHOTS = { entries: null, logBytes: null, keepEntries: 0 };
 
 /** Those that may be given more than once. */
-export const SETTINGS_REPEAT = ["label", ...PERMISSION_REPEAT, ...NOTICE_REPEAT];
+export const SETTINGS_REPEAT = ["label", ...PERMISSION_REPEAT, ...NOTICE_REPEAT, ...ISSUER_REPEAT];
 
 /** The same, as flags. */
 export const SETTING_ARGS: ArgsDef = Object.fromEntries(

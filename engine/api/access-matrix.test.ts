@@ -190,7 +190,9 @@ describe("who may do what is as the table says", () => {
         for (const target of TARGETS) {
           const answers = ROUTES.map(async (route) => {
             const [path, init] = questionFor(route, target);
-            const may = route.serves.every((method) => mayDo(caller, method, target));
+            // Without the admin role a token revokes only itself, not the others of its user.
+            const whose = route.path === "/v1/credentials/revoke" ? "other" : target;
+            const may = route.serves.every((method) => mayDo(caller, method, whose));
             let status = await statusOf(path, { ...init, headers });
             // Who hears that nobody leads at the moment has heard nothing of what they may do.
             while (!may && status === 503) status = await statusOf(path, { ...init, headers });

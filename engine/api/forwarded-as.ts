@@ -13,6 +13,6 @@ export function forwardedAs({
   }
   return {
     principal: formatPrincipal({ ...principal, role: shown.role }),
-    shown: { text: formatShown(shown), until: shown.expiresAt },
+    shown: { text: formatShown(shown), until: shown.expiresAt, endsWith: shown.endsWith ?? "" },
   };
 }

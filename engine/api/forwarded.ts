@@ -40,7 +40,9 @@ function askingIn(request: ForwardRequest): Pick<Caller, "principal" | "shown"> 
   if (principal === null) return null;
   if (principal.kind === "node" || request.shown === "") return { principal, shown: null };
   const shown = parseShown(request.shown, principal.role, request.shownUntil as UnixMillis);
-  return shown === null ? null : { principal, shown };
+  if (shown === null) return null;
+  const { shownEndsWith: endsWith } = request;
+  return { principal, shown: endsWith === "" ? shown : { ...shown, endsWith } };
 }
 
 function decode(bytes: Buffer): ForwardRequest | null {

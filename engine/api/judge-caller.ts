@@ -1,7 +1,7 @@
 import { type NlError, nlError } from "../lib/error-code.ts";
 import type { UnixMillis } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { ROLES, type Role } from "../security/identity.ts";
+import { outranks, type Role } from "../security/identity.ts";
 import { credentialOf, type Shown } from "../security/shown.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import { CREDENTIAL } from "../state/kinds/credential.ts";
@@ -23,7 +23,7 @@ export function judgeCaller<C extends Caller>(
   const refusal = shown === null ? null : refuseShown(shown, view, now);
   if (refusal !== null) return err(refusal);
   const record = view.records(USER).get(principal.name);
-  if (record === undefined) return ok(caller);
+  if (record === undefined) return shown?.needsRecord ? err(unknown(principal.name)) : ok(caller);
   if (record.disabled) return err(disabled(principal.name));
   const role = roleOf(record, shown) ?? principal.role;
   return ok({ ...caller, principal: { ...principal, role } });
@@ -35,7 +35,8 @@ function refuseShown(shown: Shown, view: ClusterView, now: UnixMillis): NlError 
   if (expiresAt <= now) {
     return nlError("unauthenticated", `the ${kind} has expired`, ANOTHER[kind]);
   }
-  if (view.records(CREDENTIAL).get(credentialOf(shown))?.revoked !== true) return null;
+  const isRevoked = (id = ""): boolean => view.records(CREDENTIAL).get(id)?.revoked === true;
+  if (!isRevoked(credentialOf(shown)) && !isRevoked(shown.endsWith)) return null;
   return nlError("unauthenticated", `the ${kind} was revoked`, ANOTHER[kind]);
 }
 
@@ -43,11 +44,9 @@ function refuseShown(shown: Shown, view: ClusterView, now: UnixMillis): NlError 
 function roleOf(record: UserRecord, shown: Shown | null): Role | null {
   if (record.role === "") return null;
   // A token may have been made to open less than its user may do: it never opens more.
-  const isLess = shown?.kind === "token" && isBelow(shown.role, record.role);
+  const isLess = shown?.kind === "token" && outranks(record.role, shown.role);
   return isLess ? null : record.role;
 }
-
-const isBelow = (role: Role, other: Role): boolean => ROLES.indexOf(role) > ROLES.indexOf(other);
 
 const ANOTHER = {
   certificate: "an administrator makes another: nl certs issue --user NAME --role ROLE",
@@ -58,3 +57,10 @@ const ANOTHER = {
 
 const disabled = (name: string): NlError =>
   nlError("forbidden", `user ${name} is disabled`, `an administrator says: nl user enable ${name}`);
+
+const unknown = (name: string): NlError =>
+  nlError(
+    "forbidden",
+    `the OpenID Connect token is valid, but ${name} is not a user of this cluster`,
+    `an administrator adds the user (nl user set ${name} --role viewer) or sets --oidc-require`,
+  );

@@ -67,6 +67,11 @@ export type IssuerSettings = {
   readonly audience: string;
   /** The claim that names the user. */
   readonly userClaim: string;
+  /**
+   * Claims that every token must have, each with one of its values. If there are none, only users
+   * with a record are admitted.
+   */
+  readonly required: Readonly<Record<string, readonly string[]>>;
 };
 
 export const COMPAT_CLIENTS = ["nomad-lite", "conductor"] as const;

@@ -10,8 +10,8 @@ export const USER_LIMITS = {
   schedules: 250,
   /** With ten versions each, of 2,000 versions in the cluster. */
   templates: 150,
-  /** Tokens and certificates that have not expired, revoked ones included; of 4,000. */
-  credentials: 500,
+  /** Tokens and certificates that have not expired, revoked ones included; of 15,000. */
+  credentials: 1_500,
   /** On each server. */
   uploadBytes: 4 * 1024 ** 3,
   /** Open streams (output, artifacts, watch, submit) on each server, of 1,000 of each kind. */

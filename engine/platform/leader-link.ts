@@ -7,7 +7,11 @@ export type ForwardedCall = {
   /** `user/<name>:<role>` or `node/<id>`. */
   readonly principal: string;
   /** What a user has shown: null for a node. */
-  readonly shown: { readonly text: string; readonly until: UnixMillis } | null;
+  readonly shown: {
+    readonly text: string;
+    readonly until: UnixMillis;
+    readonly endsWith: string;
+  } | null;
   /** Full method name: `/nl.v1.Jobs/SubmitJob`. */
   readonly method: string;
   readonly request: Uint8Array;

@@ -9,11 +9,11 @@ import type { User } from "./tokens.ts";
 const HOUR_MILLIS = 3_600_000;
 const ALICE: User = { kind: "user", name: "alice", role: "operator" };
 
-const GUEST = { user: ALICE, serial: "5f1c" };
-
 let blue: Authority;
 let red: Authority;
 let now = 1_800_000_000_000 as UnixMillis;
+
+const GUEST = { user: ALICE, serial: "5f1c", until: (now + 12 * HOUR_MILLIS) as UnixMillis };
 
 beforeAll(async () => {
   [blue, red] = [await authority("blue"), await authority("blue")];
@@ -40,8 +40,8 @@ const serverOf = (ca: Authority): Access =>
 async function tokenOf(ca: Authority, use: "api" | "session" = "api"): Promise<string> {
   const server = serverOf(ca);
   const issued = await (use === "api"
-    ? server.issueToken(ALICE, HOUR_MILLIS)
-    : server.issueSession(GUEST, HOUR_MILLIS));
+    ? server.issueToken({ user: ALICE, expiresAt: (now + HOUR_MILLIS) as UnixMillis, parent: null })
+    : server.issueSession(GUEST));
   return issued.ok ? issued.value.token : "";
 }
 
@@ -102,4 +102,29 @@ describe("a code for a browser", () => {
     expect(answers).toEqual([null, GUEST, null]);
     expect(server.redeemCode(old)).toBeNull();
   });
+
+  test("is still created for others when one user requests thousands", () => {
+    const server = serverOf(blue);
+    for (let i = 0; i < 2_000; i++) server.createCode(GUEST);
+
+    expect(server.createCode({ ...GUEST, user: { ...ALICE, name: "bob" } }).ok).toBe(true);
+  });
+});
+
+test("a session keeps its id however its signature is spelled", async () => {
+  const server = serverOf(blue);
+  const token = await tokenOf(blue, "session");
+  // The last character of the signature has bits that decoders ignore.
+  const respelled =
+    token.slice(0, -1) + String.fromCharCode(token.charCodeAt(token.length - 1) + 1);
+  const idOf = async (text: string) => {
+    const verified = await server.verify(text, "session");
+    return verified.ok ? verified.value.shown.endsWith : "rejected";
+  };
+
+  const id = await idOf(token);
+
+  expect(id).toStartWith("session/");
+  expect([id, "rejected"]).toContain(await idOf(respelled));
+  expect(await idOf(await tokenOf(blue, "session"))).not.toBe(id);
 });

@@ -5,7 +5,6 @@ import type { Clock } from "../platform/clock.ts";
 import type { CertificateFileError } from "./certificate-files.ts";
 import { type Authority, certifyClient } from "./certificates.ts";
 import type { LoadAuthorities } from "./held-certificates.ts";
-import type { Role } from "./identity.ts";
 import type { Issuer } from "./issuer.ts";
 import {
   deriveTokenKeys,
@@ -23,11 +22,13 @@ export type IssuedToken = {
   readonly expiresAt: UnixMillis;
 };
 
-/** Who may open a browser session, and the certificate that it ends with. */
-export type Guest = { readonly user: User; readonly serial: string };
+/** Who may open a browser session, by which certificate, and until when it lasts. */
+export type Guest = { readonly user: User; readonly serial: string; readonly until: UnixMillis };
 
 const CODE_MILLIS = 2 * 60_000;
 const CODES_MAX = 1_000;
+/** Of one user; beyond it, their oldest unused code is dropped. */
+const USER_CODES_MAX = 50;
 const VERIFIED_MAX = 1_000;
 const CODE_BYTES = 32;
 const ID_BYTES = 12;
@@ -36,7 +37,7 @@ const ID_BYTES = 12;
 export class Access {
   readonly #authorities: LoadAuthorities;
   readonly #clock: Clock;
-  readonly #codes = new Map<string, Guest & { readonly expiresAt: UnixMillis }>();
+  readonly #codes = new Map<string, { readonly guest: Guest; readonly expiresAt: UnixMillis }>();
   /** A signature is looked at once, not for each request of its bearer. */
   readonly #verified = { api: new Map<string, Verified>(), session: new Map<string, Verified>() };
   readonly #issuer: () => Issuer | null;
@@ -56,33 +57,37 @@ export class Access {
     this.#issuer = options.issuer ?? (() => null);
   }
 
-  issueToken(user: User, lifetimeMillis: number): Promise<Result<IssuedToken, NlError>> {
+  issueToken(grant: {
+    readonly user: User;
+    readonly expiresAt: UnixMillis;
+    readonly parent: string | null;
+  }): Promise<Result<IssuedToken, NlError>> {
     // People give it to commands, where a dash would begin a flag.
     const id = randomWord(ID_BYTES).replace(/^-/, "_");
-    return this.#issue(user, { id, use: "api", lifetimeMillis });
+    const { user, expiresAt: until, parent } = grant;
+    return this.#issue(user, { id, use: "api", until, parent });
   }
 
   /** A token for a browser. It has the id of the certificate that let it in. */
-  issueSession(
-    { user, serial }: Guest,
-    lifetimeMillis: number,
-  ): Promise<Result<IssuedToken, NlError>> {
-    return this.#issue(user, { id: serial, use: "session", lifetimeMillis });
+  issueSession({ user, serial, until }: Guest): Promise<Result<IssuedToken, NlError>> {
+    return this.#issue(user, { id: serial, use: "session", until, parent: null });
   }
 
   async #issue(
     { name, role }: User,
-    token: { readonly id: string; readonly use: TokenUse; readonly lifetimeMillis: number },
+    token: {
+      readonly id: string;
+      readonly use: TokenUse;
+      readonly until: UnixMillis;
+      readonly parent: string | null;
+    },
   ): Promise<Result<IssuedToken, NlError>> {
-    const { id, use, lifetimeMillis } = token;
     const keys = await this.#loadKeys();
     if (!keys.ok) return keys;
     const [signing] = keys.value;
     if (signing === undefined) return err(noAuthority({ kind: "malformed" }));
-    const from = this.#clock.now();
-    const expiresAt = (from + lifetimeMillis) as UnixMillis;
-    const claims = { id, use, user: name, role, from, until: expiresAt };
-    return ok({ id, expiresAt, token: await signToken(signing, claims) });
+    const claims = { ...token, user: name, role, from: this.#clock.now() };
+    return ok({ id: token.id, expiresAt: token.until, token: await signToken(signing, claims) });
   }
 
   async verify(token: string, use: TokenUse): Promise<Result<Verified, NlError>> {
@@ -113,15 +118,16 @@ export class Access {
 
   /** Certifies the key of a request for a user: for a client, never for a node. */
   async certify(
-    user: { readonly name: string; readonly role: Role; readonly lifetimeMillis: number },
+    { user, expiresAt }: { readonly user: User; readonly expiresAt: UnixMillis },
     requestPem: string,
   ): Promise<Result<string, NlError>> {
     const authorities = await this.#authorities();
     if (!authorities.ok) return err(noAuthority(authorities.error));
     const [signing] = authorities.value;
     if (signing === undefined) return err(noAuthority({ kind: "malformed" }));
-    const { name, role, lifetimeMillis } = user;
-    const client = { user: name, role, lifetimeMillis, now: this.#clock.now(), requestPem };
+    const now = this.#clock.now();
+    const lifetimeMillis = expiresAt - now;
+    const client = { user: user.name, role: user.role, lifetimeMillis, now, requestPem };
     const certified = await certifyClient(signing, client);
     if (certified.ok) return certified;
     const why = "detail" in certified.error ? certified.error.detail : "a bad name";
@@ -136,12 +142,14 @@ export class Access {
     for (const [code, { expiresAt }] of this.#codes) {
       if (expiresAt <= now) this.#codes.delete(code);
     }
+    const own = [...this.#codes].filter(([, one]) => one.guest.user.name === guest.user.name);
+    for (const [code] of own.slice(0, 1 - USER_CODES_MAX)) this.#codes.delete(code);
     if (this.#codes.size >= CODES_MAX) {
       return err(nlError("overloaded", "too many logins wait for their browsers", "", 1_000));
     }
     const code = randomWord(CODE_BYTES);
     const expiresAt = (now + CODE_MILLIS) as UnixMillis;
-    this.#codes.set(code, { ...guest, expiresAt });
+    this.#codes.set(code, { guest, expiresAt });
     return ok({ code, expiresAt });
   }
 
@@ -150,7 +158,7 @@ export class Access {
     const known = this.#codes.get(code);
     this.#codes.delete(code);
     if (known === undefined || known.expiresAt <= this.#clock.now()) return null;
-    return { user: known.user, serial: known.serial };
+    return known.guest;
   }
 
   /** What was signed by an authority or an issuer that counts no more is looked at again. */

@@ -10,6 +10,9 @@ export type Principal =
 export const ROLES = ["admin", "operator", "submitter", "viewer"] as const;
 export type Role = (typeof ROLES)[number];
 
+export const outranks = (role: Role, other: Role): boolean =>
+  ROLES.indexOf(role) < ROLES.indexOf(other);
+
 export type IdentityError =
   | { readonly kind: "no-certificate" }
   | { readonly kind: "malformed-certificate"; readonly detail: string }

@@ -11,12 +11,32 @@ afterAll(() => issuer.stop());
 const { tokenOf } = issuer;
 const clock = bunClock();
 
-let access: Access;
-beforeEach(() => {
-  const settings = { url: issuer.url, audience: "nl", userClaim: "preferred_username" };
+function accessRequiring(required: Record<string, readonly string[]>): Access {
+  const settings = { url: issuer.url, audience: "nl", userClaim: "preferred_username", required };
   const authorities = async () => err({ kind: "unreadable", path: "ca", cause: null } as const);
   const known = new Issuer(settings, clock);
-  access = new Access({ clock, authorities, issuer: () => known });
+  return new Access({ clock, authorities, issuer: () => known });
+}
+
+let access: Access;
+beforeEach(() => {
+  access = accessRequiring({});
+});
+
+test.each([
+  [{ groups: ["staff", "ops"], email_verified: true }, "admitted"],
+  [{ groups: "dev", email_verified: "true" }, "admitted"],
+  [{ groups: ["ops"], email_verified: false }, "forbidden"],
+  [{ groups: ["ops"] }, "forbidden"],
+  [{ groups: "devops", email_verified: true }, "forbidden"],
+  [{ groups: [["ops"]], email_verified: true }, "forbidden"],
+])("with required claims, a token with %j is %s", async (claims, expected) => {
+  const strict = accessRequiring({ groups: ["dev", "ops"], email_verified: ["true"] });
+
+  const verified = await strict.verify(await tokenOf(claims), "api");
+
+  const isAdmitted = verified.ok && verified.value.shown.needsRecord === false;
+  expect(verified.ok ? isAdmitted && "admitted" : verified.error.code).toBe(expected);
 });
 
 test("an issuer's token names a user, who only looks until the cluster says more", async () => {

@@ -54,7 +54,7 @@ export class Issuer {
 
   async verify(token: string): Promise<Result<Verified, NlError>> {
     const { errors, jwtVerify } = await import("jose");
-    const { url, audience, userClaim } = this.#settings;
+    const { url, audience, userClaim, required } = this.#settings;
     const keys = await this.#loadKeys();
     if (!keys.ok) return keys;
     try {
@@ -62,12 +62,15 @@ export class Issuer {
         ...{ algorithms: ALGORITHMS, issuer: url, audience, requiredClaims: ["exp"] },
         currentDate: new Date(this.#clock.now()),
       });
+      const unmet = Object.entries(required).find(([claim, any]) => !has(payload[claim], any));
+      if (unmet !== undefined) return err(notAdmitted(unmet[0]));
       const name = payload[userClaim];
       if (typeof name !== "string" || !isName(name)) return err(noName(userClaim, name));
       const expiresAt = ((payload.exp ?? 0) * 1_000) as UnixMillis;
       const id = createHash("sha256").update(token).digest("hex");
       const user = { kind: "user", name, role: "viewer" } as const;
-      return ok({ user, shown: { kind: "login", id, role: user.role, expiresAt } });
+      const needsRecord = Object.keys(required).length === 0;
+      return ok({ user, shown: { kind: "login", id, role: user.role, expiresAt, needsRecord } });
     } catch (error) {
       return err(this.#refusalOf(error, errors));
     }
@@ -114,6 +117,19 @@ export class Issuer {
     return nlError("unreachable", sentence, "try again, or use a token of the cluster's own");
   }
 }
+
+/** A claim that is a list, such as `groups`, matches if one of its items does. */
+const has = (claim: unknown, allowed: readonly string[]): boolean =>
+  [claim]
+    .flat()
+    .some((item) => item !== undefined && typeof item !== "object" && allowed.includes(`${item}`));
+
+const notAdmitted = (claim: string): NlError =>
+  nlError(
+    "forbidden",
+    `the token's "${claim}" claim is missing, or has no value that this cluster admits`,
+    "an administrator sets the values: nl agent --oidc-require CLAIM=VALUE",
+  );
 
 const refused = (why: string): NlError =>
   nlError("unauthenticated", why, "get another one from its issuer");

@@ -103,7 +103,7 @@ const GRANTS: Readonly<Record<string, Grants>> = {
   "Access.RenewCertificate": EVERYONE,
   // For oneself, by what an issuer says: a certificate of the cluster's own opens no other.
   "Access.LogIn": EVERYONE,
-  // Own: tokens and certificates that name the caller.
+  // Own: a token only itself; a certificate those of its user that are no stronger.
   "Access.ListCredentials": OWN_NAME,
   "Access.RevokeCredential": OWN_NAME,
   "Access.ListUsers": OPERATORS,

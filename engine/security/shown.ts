@@ -10,6 +10,13 @@ export type Shown = {
   /** The role that it names. The user's record may say another one. */
   readonly role: Role;
   readonly expiresAt: UnixMillis;
+  /**
+   * A second id whose revocation ends it: `session/ID` of a session, and of a token the login that
+   * created it.
+   */
+  readonly endsWith?: string;
+  /** An OpenID Connect token that no required claim vouches for: its user must have a record. */
+  readonly needsRecord?: boolean;
 };
 
 /** How it is called where it can be revoked: a session ends with the certificate that opened it. */

@@ -1,4 +1,11 @@
-import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject } from "node:crypto";
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  hkdfSync,
+  type KeyObject,
+  randomUUID,
+} from "node:crypto";
 import type { UnixMillis } from "../lib/ids.ts";
 import type { Authority } from "./certificates.ts";
 import { type Principal, parsePrincipal, type Role } from "./identity.ts";
@@ -49,10 +56,14 @@ export async function signToken(
     readonly role: Role;
     readonly from: UnixMillis;
     readonly until: UnixMillis;
+    /** The credential whose revocation ends this token. */
+    readonly parent?: string | null;
   },
 ): Promise<string> {
   const { SignJWT } = await import("jose");
-  return new SignJWT({ role: token.role })
+  // The sessions of one certificate share its id, and must differ to be ended one by one.
+  const nonce = token.use === "session" ? randomUUID() : undefined;
+  return new SignJWT({ role: token.role, parent: token.parent ?? undefined, nonce })
     .setProtectedHeader({ alg: ALGORITHM, kid: keys.id, typ: "JWT" })
     .setIssuer(keys.clusterId)
     .setAudience(token.use)
@@ -84,10 +95,21 @@ export async function verifyToken(
     if (user?.kind !== "user") return { why: "the token names nobody" };
     const expiresAt = ((payload.exp ?? 0) * 1_000) as UnixMillis;
     const kind = use === "api" ? "token" : "session";
-    return { user, shown: { kind, id: payload.jti ?? "", role: user.role, expiresAt } };
+    const shown = { kind, id: payload.jti ?? "", role: user.role, expiresAt } as const;
+    const endsWith = use === "api" ? payload["parent"] : sessionId(token);
+    return { user, shown: typeof endsWith === "string" ? { ...shown, endsWith } : shown };
   } catch (error) {
     if (error instanceof errors.JWTExpired) return { why: "the token has expired" };
     if (!(error instanceof errors.JOSEError)) throw error;
     return { why: "the token is not one of this cluster" };
   }
+}
+
+/**
+ * Derived, so that sessions opened by earlier versions have one too. The signature is left out: it
+ * has several valid spellings.
+ */
+function sessionId(token: string): string {
+  const signed = token.slice(0, token.lastIndexOf("."));
+  return `session/${createHash("sha256").update(signed).digest("hex").slice(0, 32)}`;
 }

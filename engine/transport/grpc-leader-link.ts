@@ -85,7 +85,9 @@ function send(client: Client, hop: Hop, done: Done<Uint8Array, NlError>): void {
     responseDeserialize,
     {
       ...{ principal, method, request, deadlineMillis: Math.round(timeoutMillis) },
-      ...{ shown: shown?.text ?? "", shownUntil: shown?.until ?? 0 },
+      shown: shown?.text ?? "",
+      shownUntil: shown?.until ?? 0,
+      shownEndsWith: shown?.endsWith ?? "",
     },
     { deadline: hop.deadline },
     (failure, response) => {

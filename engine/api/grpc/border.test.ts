@@ -77,6 +77,7 @@ const forward = (principal: string, method: string): Buffer =>
     deadlineMillis: 1_000,
     shown: "",
     shownUntil: 0,
+    shownEndsWith: "",
   });
 
 const beat = (nodeId: string): Buffer =>

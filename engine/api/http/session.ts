@@ -1,9 +1,9 @@
-import { nlError } from "../../lib/error-code.ts";
+import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
+import { type NlError, nlError } from "../../lib/error-code.ts";
 import { identify, sessionCookie } from "./identify.ts";
 import { problemResponse } from "./problem.ts";
+import { ask } from "./route.ts";
 import type { WebDeps } from "./web-deps.ts";
-
-const SESSION_MILLIS = 12 * 3_600_000;
 
 /** Exchanges the code that `nl ui` made for a session, which is a token that scripts cannot read. */
 export async function login(deps: WebDeps, request: Request): Promise<Response> {
@@ -15,9 +15,9 @@ export async function login(deps: WebDeps, request: Request): Promise<Response> 
     const sentence = "this address opens once, and soon after it was made";
     return problemResponse(nlError("unauthenticated", sentence, "make another: nl ui"));
   }
-  const session = await deps.access.issueSession(guest, SESSION_MILLIS);
+  const session = await deps.access.issueSession(guest);
   if (!session.ok) return problemResponse(session.error);
-  const seconds = SESSION_MILLIS / 1_000;
+  const seconds = Math.floor((guest.until - deps.platform.clock.now()) / 1_000);
   const secure = url.protocol === "https:" ? "; Secure" : "";
   return turnTo(cookie(deps, session.value.token, `; Max-Age=${seconds}${secure}`));
 }
@@ -25,7 +25,27 @@ export async function login(deps: WebDeps, request: Request): Promise<Response> 
 const isForPeople = ({ headers }: Request): boolean =>
   headers.get("accept")?.includes("text/html") ?? false;
 
-export const endSession = (deps: WebDeps): Response => turnTo(cookie(deps, "", "; Max-Age=0"));
+/** Revokes the session for all servers. The browser drops its cookie even if that fails. */
+export async function endSession(deps: WebDeps, request: Request): Promise<Response> {
+  const failure = await revokeSession(deps, request);
+  const response = failure === null ? turnTo() : problemResponse(failure);
+  response.headers.set("set-cookie", cookie(deps, "", "; Max-Age=0"));
+  return response;
+}
+
+async function revokeSession(deps: WebDeps, request: Request): Promise<NlError | null> {
+  // Only the cookie: an Authorization header would take precedence over it.
+  const headers = { cookie: request.headers.get("cookie") ?? "" };
+  const caller = await identify(deps, new Request(request.url, { headers }));
+  const revoked = caller.ok
+    ? await ask({ deps, caller: caller.value }, AccessService.revokeCredential, {
+        id: caller.value.shown?.endsWith ?? "",
+      })
+    : caller;
+  if (revoked.ok || revoked.error.code === "unauthenticated") return null;
+  const { error } = revoked;
+  return { ...error, message: `the session is still valid on the server: ${error.message}` };
+}
 
 const cookie = ({ clusterId }: WebDeps, value: string, more: string): string =>
   `${sessionCookie(clusterId)}=${value}; Path=/; HttpOnly; SameSite=Strict${more}`;

@@ -36,7 +36,7 @@ export function createWebApp(deps: WebDeps): WebApp {
   app.get("/metrics", ({ req, env }) => metrics(deps, req.raw, env));
   app.get("/v1/openapi.json", () => Response.json(openApi()));
   app.get("/login", ({ req }) => login(deps, req.raw));
-  app.post("/logout", () => endSession(deps));
+  app.post("/logout", ({ req }) => endSession(deps, req.raw));
   servePages(app, deps.loadAssets);
   for (const route of ROUTES) {
     const path = route.path.replace("{id}", ":id").replace("{path}", ":path{.+}");

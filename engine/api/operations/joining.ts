@@ -20,15 +20,17 @@ import type { NodeRecord } from "../../state/cluster-state.ts";
 import type { JoiningNode } from "../../state/command.ts";
 import type { Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
+import { grantCredential } from "../credential-grant.ts";
 import { refusalError } from "../refusals.ts";
 import { serversOf } from "./hold-tasks.ts";
 import { proposeOne } from "./propose.ts";
 
 /** From this level on every server knows them. */
 const WORKERS_LEVEL = 3;
-const LIFETIME_MILLIS = 3_600_000;
 const LIFETIME_MILLIS_MAX = 30 * 24 * 3_600_000;
 export const USES_MAX = 1_000;
+/** The lifetime counts from the time of the log entry, which is taken a moment later. */
+const PROPOSAL_MILLIS = 1_000;
 
 /** Runs at the leader. The secret leaves it in this answer only; the log gets its hash. */
 export async function createJoinToken(
@@ -37,7 +39,6 @@ export async function createJoinToken(
   request: CreateJoinTokenRequest,
 ): Promise<Result<CreateJoinTokenResponse, NlError>> {
   const role = request.role || "server";
-  const lifetimeMillis = request.lifetimeMillis || LIFETIME_MILLIS;
   const uses = request.uses || 1;
   if (role !== "server" && role !== "worker") {
     return err(nlError("invalid_argument", "role: server or worker"));
@@ -47,11 +48,16 @@ export async function createJoinToken(
     const sentence = `nodes that only work need feature level ${WORKERS_LEVEL}`;
     return err(nlError("refused", sentence, "upgrade every node: nl help upgrades"));
   }
-  if (lifetimeMillis > LIFETIME_MILLIS_MAX || uses > USES_MAX) {
+  if (request.lifetimeMillis > LIFETIME_MILLIS_MAX || uses > USES_MAX) {
     return err(
       nlError("invalid_argument", `a token lives 30 days and opens ${USES_MAX} times at most`),
     );
   }
+  const wanted = { kind: "join-token", lifetimeMillis: request.lifetimeMillis } as const;
+  const grant = grantCredential(context, caller, wanted);
+  if (!grant.ok) return grant;
+  const isCapped = grant.value.expiresAt === caller.shown?.expiresAt;
+  const lifetimeMillis = Math.max(0, grant.value.lifetimeMillis - (isCapped ? PROPOSAL_MILLIS : 0));
   const token = mintJoinToken(context.platform.random, context.certificates.caPem);
   const created = await proposeOne(context, caller, {
     body: {

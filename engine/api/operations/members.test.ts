@@ -236,6 +236,7 @@ describe("leaving", () => {
         deadlineMillis: 1_000,
         shown: "",
         shownUntil: 0,
+        shownEndsWith: "",
       });
       return fake.settle(api.forwarded(caller, Buffer.from(request.finish())));
     };

@@ -4,7 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { bunRandom, bunTimers } from "../../bun-platform.ts";
 import { connect, type GrpcClient } from "../../client/grpc-client.ts";
-import { type CompatSettings, defaultNodeConfig } from "../../config/node-config.ts";
+import {
+  type CompatSettings,
+  defaultNodeConfig,
+  type NodeConfig,
+} from "../../config/node-config.ts";
 import { type JobId, mintJobId, type NodeId, type PeerId, type UnixMillis } from "../../lib/ids.ts";
 import { type JobSpec, SPEC_DEFAULTS } from "../../lib/job-spec.ts";
 import { ok, type Result } from "../../lib/result.ts";
@@ -52,6 +56,8 @@ export class LiveCluster {
       readonly tickMillis?: number;
       /** By node; the others serve nl's own clients only. */
       readonly compat?: readonly CompatSettings[];
+      /** Overrides the defaults on every node; the cluster starts at `holdLevel`. */
+      readonly node?: Partial<NodeConfig>;
     } = {},
   ): Promise<LiveCluster> {
     const now = Date.now() as UnixMillis;
@@ -70,7 +76,7 @@ export class LiveCluster {
       clusterId: CLUSTER_ID,
       clusterName: "live",
       at: now,
-      featureLevel: FEATURE_LEVEL,
+      featureLevel: config.node?.holdLevel ?? FEATURE_LEVEL,
       members,
     };
     for (const [at, fresh] of newNodes(founding).entries()) {
@@ -98,6 +104,7 @@ export class LiveCluster {
           tickMillis: config.tickMillis ?? 20,
           slots: 4,
           compat: config.compat?.[at] ?? null,
+          ...config.node,
         },
         reload: async () => ok({ changed: [], waiting: [] }),
         version: "0.0.0-test",

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { UnixMillis } from "../../lib/ids.ts";
 import type { CommandBody, Outcome } from "../command.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
 import { CREDENTIAL } from "../kinds/credential.ts";
 import { USER, type UserRecord } from "../kinds/user.ts";
 import { START, TestCluster } from "../state-fixture.ts";
@@ -126,6 +127,15 @@ describe("tokens and certificates", () => {
     expect(cluster.credentials).toHaveLength(500);
     expect(cluster.credentials[0]).toBe("token/bad revoked");
     expect(cluster.credentials.at(-1)).toBe("token/bob-599");
+  });
+
+  test("from the access level on, no valid credential is dropped and the table is larger", () => {
+    const cluster = new AccessCluster();
+    for (let i = 0; i < 4_000; i++) cluster.give(`${i}`, `user-${i % 8}`);
+    cluster.run({ kind: "raise-feature-level", featureLevel: ACCESS_LEVEL });
+
+    expect(cluster.give("more", "user-0")).toMatchObject({ kind: "ok" });
+    expect(cluster.credentials).toHaveLength(4_001);
   });
 
   test("what was given out leaves room for what must be refused", () => {

@@ -2,11 +2,12 @@ import type { Applying } from "../applying.ts";
 import type { CommandBody, Outcome } from "../command.ts";
 import { forgetExpired } from "../forget-expired.ts";
 import { CREDENTIAL } from "../kinds/credential.ts";
+import { credentialsMax } from "./add-credential.ts";
 
 type RevokeCredential = Extract<CommandBody, { kind: "revoke-credential" }>;
 
 /** Above what may be listed: what was given out never takes the room of what must be refused. */
-const WITH_REVOKED_MAX = 5_000;
+const REVOKED_EXTRA = 1_000;
 
 /** It is remembered as worthless until it would have expired, also when it was never listed. */
 export function applyRevokeCredential(applying: Applying, command: RevokeCredential): Outcome {
@@ -15,8 +16,9 @@ export function applyRevokeCredential(applying: Applying, command: RevokeCredent
   const known = state.records(CREDENTIAL).get(id);
   if (known?.revoked === true) return applying.done(true);
   forgetExpired(applying);
-  if (known === undefined && state.records(CREDENTIAL).size >= WITH_REVOKED_MAX) {
-    return { kind: "refused", refusal: { kind: "too-many-credentials", limit: WITH_REVOKED_MAX } };
+  const limit = credentialsMax(state.featureLevel) + REVOKED_EXTRA;
+  if (known === undefined && state.records(CREDENTIAL).size >= limit) {
+    return { kind: "refused", refusal: { kind: "too-many-credentials", limit } };
   }
   const unlisted = { id, user: "", role: "", note: "", createdAt, expiresAt } as const;
   applying.put(CREDENTIAL, { ...(known ?? unlisted), revoked: true, principal });

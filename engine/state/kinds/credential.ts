@@ -5,7 +5,7 @@ import type { UserRole } from "./user.ts";
 
 /** A token or a certificate that was given out, or that is worth nothing any more. Never itself. */
 export type CredentialRecord = {
-  /** `token/ID` or `certificate/SERIAL`. */
+  /** `token/ID`, `certificate/SERIAL`, or `session/ID` after a logout. */
   readonly id: string;
   /** Empty, as its role: it was revoked, and nobody knows here whom it names. */
   readonly user: string;

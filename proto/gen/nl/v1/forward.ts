@@ -36,6 +36,8 @@ export interface ForwardRequest {
    */
   shown: string;
   shownUntil: number;
+  /** A second credential id whose revocation ends it, or empty. */
+  shownEndsWith: string;
 }
 
 export interface ForwardResponse {
@@ -43,7 +45,15 @@ export interface ForwardResponse {
 }
 
 function createBaseForwardRequest(): ForwardRequest {
-  return { principal: "", method: "", request: new Uint8Array(0), deadlineMillis: 0, shown: "", shownUntil: 0 };
+  return {
+    principal: "",
+    method: "",
+    request: new Uint8Array(0),
+    deadlineMillis: 0,
+    shown: "",
+    shownUntil: 0,
+    shownEndsWith: "",
+  };
 }
 
 export const ForwardRequest: MessageFns<ForwardRequest> = {
@@ -65,6 +75,9 @@ export const ForwardRequest: MessageFns<ForwardRequest> = {
     }
     if (message.shownUntil !== 0) {
       writer.uint32(48).uint64(message.shownUntil);
+    }
+    if (message.shownEndsWith !== "") {
+      writer.uint32(58).string(message.shownEndsWith);
     }
     return writer;
   },
@@ -130,6 +143,14 @@ export const ForwardRequest: MessageFns<ForwardRequest> = {
             message.shownUntil = longToNumber(reader.uint64());
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.shownEndsWith = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -153,6 +174,7 @@ export const ForwardRequest: MessageFns<ForwardRequest> = {
     message.deadlineMillis = object.deadlineMillis ?? 0;
     message.shown = object.shown ?? "";
     message.shownUntil = object.shownUntil ?? 0;
+    message.shownEndsWith = object.shownEndsWith ?? "";
     return message;
   },
 };
