@@ -41,7 +41,7 @@ import type { Replica } from "./replica/replica.ts";
 import type { TlsIdentity } from "./security/certificate-files.ts";
 import type { HeldCertificates } from "./security/held-certificates.ts";
 import { supportedLevel } from "./state/feature-level.ts";
-import { lastingUploads } from "./state/lasting-uploads.ts";
+import { neededUploads } from "./state/lasting-uploads.ts";
 import { specOf } from "./state/spec-of.ts";
 import { CopyFiles } from "./storage/copy-files.ts";
 import { LastInputs } from "./storage/last-inputs.ts";
@@ -286,7 +286,7 @@ function serve({ parts, platform, replica, links, server, doors, metrics, audit 
     ...{ taskSignaller: working, taskPrograms: working },
     copies: new CopyFiles(join(parts.directory, COPIES_FOLDER)),
     uploads: new UploadFiles(join(parts.directory, UPLOADS_FOLDER), () =>
-      lastingUploads(replica.view),
+      neededUploads(replica.view),
     ),
     platform: { ...platform, logger },
     diskShortage: () => parts.disk.shortage(),

@@ -15,8 +15,6 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
-import { nlError } from "../../engine/lib/error-code.ts";
-import { err } from "../../engine/lib/result.ts";
 import { UploadFiles } from "../../engine/storage/upload-files.ts";
 import { realWorld } from "../real-world.ts";
 import { uploadFolder } from "./upload-folder.ts";
@@ -41,8 +39,7 @@ function node() {
   const client: Pick<Client, "putUpload"> = {
     async putUpload(piece) {
       sentBytes += piece.data.length;
-      const taken = await files.put(piece);
-      return taken.ok ? taken : err(nlError("invalid_argument", taken.error));
+      return files.put(piece);
     },
   };
   return { client, sentBytes: () => sentBytes };
@@ -95,9 +92,9 @@ test("what arrives under a hash that is not its own is not kept", async () => {
   const files = new UploadFiles(at("uploads"));
   const piece = { hash: "0".repeat(64), totalBytes: 3, offset: 0, data: Buffer.from("abc") };
 
-  expect(await files.put(piece)).toEqual({
+  expect(await files.put(piece)).toMatchObject({
     ok: false,
-    error: "the folder has changed while it was sent",
+    error: { message: "the folder has changed while it was sent" },
   });
   expect(await files.read(piece.hash, 0)).toBeNull();
 });

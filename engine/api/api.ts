@@ -18,7 +18,7 @@ import type { Caller } from "./caller.ts";
 import type { ApiContext, ApiDeps } from "./context.ts";
 import { CopyKeeper } from "./copy-keeper.ts";
 import { DigestCache } from "./digest-cache.ts";
-import { answerForwarded, refuseHop } from "./forwarded.ts";
+import { answerForwarded } from "./forwarded.ts";
 import { Gate } from "./gate.ts";
 import { JobChanges } from "./job-changes.ts";
 import { LastingCalls } from "./lasting-calls.ts";
@@ -94,6 +94,7 @@ export function createApi(deps: ApiDeps): Api {
     removals: new Gate(1),
     rotations: new Gate(1),
     turns: new Turns(),
+    gatheredFor: new Map(),
     rates: new CallRates(deps.callsPerSecond, deps.platform.clock),
     startedAtMillis: deps.platform.clock.monotonicMillis(),
     stopping: stopping.signal,
@@ -162,8 +163,6 @@ function operations(
     forwarded: (hop, request) => {
       const caller = admit(hop, ForwardService.call.path);
       if (!caller.ok) return Promise.resolve(caller);
-      const refusal = refuseHop(context, hop);
-      if (refusal !== null) return Promise.resolve(err(refusal));
       return answerForwarded(call, hop, request);
     },
     ...lastingOperations(context, lasting),

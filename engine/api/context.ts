@@ -1,4 +1,4 @@
-import type { NodeId } from "../lib/ids.ts";
+import type { AttemptId, NodeId } from "../lib/ids.ts";
 import type { NoticeSettings } from "../lib/notice-settings.ts";
 import type { ArtifactReader } from "../platform/artifact-reader.ts";
 import type { Clock } from "../platform/clock.ts";
@@ -90,6 +90,8 @@ export type ApiContext = ApiDeps & {
   readonly rotations: Gate;
   /** Orders the proposals of one user that must be checked first. */
   readonly turns: Turns;
+  /** The uploads that this node has built for attempts on workers, from what earlier jobs left. */
+  readonly gatheredFor: Map<AttemptId, Set<string>>;
   readonly digests: DigestCache;
   readonly rates: CallRates;
   readonly startedAtMillis: number;

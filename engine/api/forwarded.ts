@@ -5,17 +5,7 @@ import type { UnixMillis } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { parsePrincipal } from "../security/identity.ts";
 import { parseShown } from "../security/shown.ts";
-import { authorOf, type Caller } from "./caller.ts";
-import type { ApiContext } from "./context.ts";
-
-/** Only a server relays: a worker's certificate must not lend itself to every user. */
-export function refuseHop(context: ApiContext, caller: Caller): NlError | null {
-  const { principal } = caller;
-  const { nodes } = context.replica.view;
-  const node = principal.kind === "node" ? nodes.get(principal.nodeId) : undefined;
-  if (node?.roles.includes("server")) return null;
-  return nlError("forbidden", `${authorOf(principal)} is not a server of this cluster`);
-}
+import type { Caller } from "./caller.ts";
 
 /** Answers a call of the principal inside, authorised like any other; it goes no further. */
 export async function answerForwarded(

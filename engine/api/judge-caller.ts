@@ -19,7 +19,11 @@ export function judgeCaller<C extends Caller>(
   now: UnixMillis,
 ): Result<C, NlError> {
   const { principal, shown } = caller;
-  if (principal.kind === "node") return ok(caller);
+  if (principal.kind === "node") {
+    // A node that the table does not know gets the weaker rights.
+    const isServer = view.nodes.get(principal.nodeId)?.roles.includes("server") ?? false;
+    return ok({ ...caller, principal: { ...principal, isWorker: !isServer } });
+  }
   const refusal = shown === null ? null : refuseShown(shown, view, now);
   if (refusal !== null) return err(refusal);
   const record = view.records(USER).get(principal.name);

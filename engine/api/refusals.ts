@@ -134,6 +134,8 @@ export function refusalError(refusal: Refusal): NlError {
     case "not-your-secret":
     case "secret-of-others":
       return secretRefusal(refusal);
+    case "not-your-upload":
+      return notYourUpload(refusal.hash);
     case "feature-level":
       return nlError(
         "refused",
@@ -144,6 +146,14 @@ export function refusalError(refusal: Refusal): NlError {
       return scheduleRefusal(refusal);
   }
 }
+
+/** The same whether or not somebody else has uploaded it. */
+export const notYourUpload = (hash: string): NlError =>
+  nlError(
+    "forbidden",
+    `upload: you have not uploaded ${hash}, or it has expired`,
+    "send it yourself first: --upload DIR, or POST its tar to /v1/uploads/HASH",
+  );
 
 type JobRefusal = Extract<
   Refusal,

@@ -5,7 +5,8 @@ import { type SpecError, specError } from "./spec-error.ts";
 const AS_CONTENT = Buffer.from(HIDDEN, "utf8").toString("base64");
 
 /** A definition that was read by somebody else than its owner is no definition any more. */
-export function checkHidden({ env, files, notify, stdin }: JobSpec): SpecError | null {
+export function checkHidden({ env, files, notify, stdin, upload }: JobSpec): SpecError | null {
+  if (upload === HIDDEN) return hidden("upload");
   if (notify.some(({ to }) => to.endsWith(HIDDEN))) return hidden("notify");
   const variable = Object.keys(env).find((name) => env[name] === HIDDEN);
   if (variable !== undefined) return hidden(`env.${variable}`);

@@ -1,3 +1,4 @@
+import type { NlError } from "../lib/error-code.ts";
 import type { Result } from "../lib/result.ts";
 
 export type UploadPiece = {
@@ -11,10 +12,18 @@ export type UploadPiece = {
 /** The next piece begins at `offset`; where that is somewhere else than expected, sending goes on there. */
 export type UploadTaken = { readonly offset: number; readonly complete: boolean };
 
+/** A user who sends an upload, and how much of their uploads this machine keeps. */
+export type Uploader = { readonly user: string; readonly limitBytes: number };
+
 /** Folders that go along with jobs, each one tar by the name of its hash, on this machine. */
 export interface UploadStore {
-  /** Without data: asks what is there. The error is one sentence. */
-  put(piece: UploadPiece): Promise<Result<UploadTaken, string>>;
+  /**
+   * Without data: asks how much this uploader has sent. What others have sent does not count.
+   * Without an uploader: this node stores it for its own tasks.
+   */
+  put(piece: UploadPiece, uploader?: Uploader): Promise<Result<UploadTaken, NlError>>;
+  /** Whether it is here, and this user has sent all of it. */
+  has(hash: string, user: string): Promise<boolean>;
   /** Null: it is not here, or not whole. */
   read(
     hash: string,

@@ -4,7 +4,8 @@ import { type DerElement, readDer } from "./der.ts";
 
 /** Who is calling, as its certificate (or token) says. */
 export type Principal =
-  | { readonly kind: "node"; readonly nodeId: NodeId }
+  /** `isWorker`: it is no server. The API sets it from the table of nodes, for each call. */
+  | { readonly kind: "node"; readonly nodeId: NodeId; readonly isWorker?: boolean }
   | { readonly kind: "user"; readonly name: string; readonly role: Role };
 
 export const ROLES = ["admin", "operator", "submitter", "viewer"] as const;

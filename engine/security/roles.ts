@@ -2,13 +2,15 @@ import type { Principal, Role } from "./identity.ts";
 
 /**
  * What a role may do with an operation; `own` = only on jobs that this user submitted, and for a node
- * only on itself.
+ * only on itself and the attempts that are assigned to it.
  */
 export type Access = "all" | "own" | "none";
 
-export type Grants = Partial<Record<Role | "node", Exclude<Access, "none">>>;
+export type Grants = Partial<Record<Role | "server" | "worker", Exclude<Access, "none">>>;
 
-const NODES: Grants = { node: "all" };
+const SERVERS: Grants = { server: "all" };
+const NODES: Grants = { server: "all", worker: "all" };
+const ITSELF: Grants = { server: "own", worker: "own" };
 const EVERYONE: Grants = { admin: "all", operator: "all", submitter: "all", viewer: "all" };
 const SUBMITTERS: Grants = { admin: "all", operator: "all", submitter: "all" };
 const OWNERS: Grants = { admin: "all", operator: "all", submitter: "own" };
@@ -17,7 +19,7 @@ const SECRET_OWNERS: Grants = { admin: "all", operator: "own", submitter: "own" 
 const OWN_NAME: Grants = { admin: "all", operator: "own", submitter: "own", viewer: "own" };
 const OPERATORS: Grants = { admin: "all", operator: "all" };
 /** A node that is told to end drains first. */
-const OPERATORS_AND_ITSELF: Grants = { ...OPERATORS, node: "own" };
+const OPERATORS_AND_ITSELF: Grants = { ...OPERATORS, ...ITSELF };
 const ADMINS: Grants = { admin: "all" };
 const NOBODY: Grants = {};
 
@@ -63,15 +65,15 @@ const GRANTS: Readonly<Record<string, Grants>> = {
   "Nodes.DrainNode": OPERATORS_AND_ITSELF,
   "Nodes.UndrainNode": OPERATORS_AND_ITSELF,
   // Nodes, too: for what works on the data of one that is stopped, and asks the others first.
-  "Cluster.GetStatus": { ...EVERYONE, node: "all" },
+  "Cluster.GetStatus": { ...EVERYONE, ...NODES },
   // What only the leader knows, fetched by the other nodes.
-  "Cluster.GetDigest": NODES,
+  "Cluster.GetDigest": SERVERS,
   "Cluster.TransferLeader": ADMINS,
   "Cluster.ListMembers": EVERYONE,
   "Cluster.CreateJoinToken": ADMINS,
   "Cluster.RevokeJoinToken": ADMINS,
   // The listener that nodes join at has checked the token; the leader does it again.
-  "Cluster.Join": NODES,
+  "Cluster.Join": SERVERS,
   "Cluster.PromoteMember": ADMINS,
   "Cluster.RemoveMember": ADMINS,
   // Raw entries hold every job's specification.
@@ -110,18 +112,19 @@ const GRANTS: Readonly<Record<string, Grants>> = {
   "Access.SetUser": ADMINS,
   "Access.RemoveUser": ADMINS,
   // The leader, too, which changes the authority of all.
-  "Upkeep.RenewNode": { ...ADMINS, ...NODES },
+  "Upkeep.RenewNode": { ...ADMINS, ...SERVERS, worker: "own" },
   "Upkeep.RotateAuthority": ADMINS,
   "Upkeep.ReloadSettings": ADMINS,
-  "Upkeep.HoldAuthorities": NODES,
-  "Worker.Heartbeat": NODES,
-  "Worker.Report": NODES,
-  "Worker.Register": NODES,
-  "Hosts.HoldTasks": NODES,
-  "Worker.ReadLocalOutput": NODES,
-  "Worker.ReadLocalArtifacts": NODES,
-  "Worker.ReadUpload": NODES,
-  "Forward.Call": NODES,
+  "Upkeep.HoldAuthorities": SERVERS,
+  "Worker.Heartbeat": ITSELF,
+  "Worker.Report": ITSELF,
+  "Worker.Register": ITSELF,
+  "Hosts.HoldTasks": ITSELF,
+  "Worker.ReadLocalOutput": SERVERS,
+  "Worker.ReadLocalArtifacts": SERVERS,
+  "Worker.ReadUpload": { ...SERVERS, worker: "own" },
+  // Whoever relays can speak for every user.
+  "Forward.Call": SERVERS,
   // Served on a 0600 unix socket only, whose mode is the check; never on the mTLS port.
   "TaskHost.Hello": NOBODY,
   "TaskHost.Start": NOBODY,
@@ -150,8 +153,12 @@ export const hasRow = (method: string): boolean => BY_METHOD.has(method);
 
 /** How far `principal` may go with a full gRPC method name. Unknown methods: `none`. */
 export function accessOf(principal: Principal, method: string): Access {
-  const caller = principal.kind === "node" ? "node" : principal.role;
-  return BY_METHOD.get(method)?.[caller] ?? "none";
+  return BY_METHOD.get(method)?.[columnOf(principal)] ?? "none";
+}
+
+function columnOf(principal: Principal): keyof Grants {
+  if (principal.kind === "user") return principal.role;
+  return principal.isWorker === true ? "worker" : "server";
 }
 
 /** Whether `principal` may call the method at all; `own` must still be checked on the job. */

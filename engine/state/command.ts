@@ -241,6 +241,8 @@ export type Refusal =
   | { readonly kind: "unknown-secret"; readonly name: string }
   | { readonly kind: "not-your-secret"; readonly name: string }
   | { readonly kind: "secret-of-others"; readonly name: string }
+  /** Decided by the API: which user has sent an upload is not in the replicated state. */
+  | { readonly kind: "not-your-upload"; readonly hash: string }
   | { readonly kind: "too-many-templates" }
   | { readonly kind: "unknown-template"; readonly name: string }
   | ScheduleRefusal

@@ -1,4 +1,5 @@
-import type { ClusterView } from "./cluster-state.ts";
+import { isJobOver } from "./attempt-lifecycle.ts";
+import type { ClusterView, SpecRecord } from "./cluster-state.ts";
 import { SCHEDULE } from "./kinds/schedule.ts";
 import { TEMPLATE } from "./kinds/template.ts";
 import { fieldsOf } from "./spec-fields.ts";
@@ -6,16 +7,42 @@ import { fieldsOf } from "./spec-fields.ts";
 const UPLOAD_FIELD = 28;
 const IN_DEFINITION = /"upload"\s*:\s*"([0-9a-f]{64})"/g;
 
+/** The hash that canonical spec bytes name; empty = none. */
+export function uploadOf(spec: Uint8Array): string {
+  const [hash] = fieldsOf(spec, UPLOAD_FIELD);
+  return hash === undefined ? "" : new TextDecoder().decode(hash);
+}
+
+const known = new WeakMap<SpecRecord, string>();
+
+/** The same for those who look through all jobs: equal specs share one record. */
+export function uploadOfRecord(spec: SpecRecord): string {
+  const hash = known.get(spec) ?? uploadOf(spec.bytes);
+  known.set(spec, hash);
+  return hash;
+}
+
+export const uploadsOfTemplate = (definition: string): readonly string[] =>
+  [...definition.matchAll(IN_DEFINITION)].map(([, hash = ""]) => hash);
+
+export const templateUploads = (view: ClusterView): readonly string[] =>
+  [...view.records(TEMPLATE).values()].flatMap(({ definition }) => uploadsOfTemplate(definition));
+
 /** The hashes of folders that schedules and templates name: jobs may need them at any time. */
-export function lastingUploads(view: ClusterView): ReadonlySet<string> {
+export function lastingUploads(view: ClusterView): Set<string> {
   const hashes = new Set<string>();
   for (const { jobs } of view.records(SCHEDULE).values()) {
-    for (const { spec } of jobs) {
-      for (const hash of fieldsOf(spec, UPLOAD_FIELD)) hashes.add(new TextDecoder().decode(hash));
-    }
+    for (const { spec } of jobs) hashes.add(uploadOf(spec));
   }
-  for (const { definition } of view.records(TEMPLATE).values()) {
-    for (const [, hash = ""] of definition.matchAll(IN_DEFINITION)) hashes.add(hash);
-  }
+  for (const hash of templateUploads(view)) hashes.add(hash);
+  hashes.delete("");
+  return hashes;
+}
+
+/** Those, and the uploads of jobs that have not finished. */
+export function neededUploads(view: ClusterView): ReadonlySet<string> {
+  const hashes = lastingUploads(view);
+  for (const job of view.jobs.values()) if (!isJobOver(job)) hashes.add(uploadOfRecord(job.spec));
+  hashes.delete("");
   return hashes;
 }

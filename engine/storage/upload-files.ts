@@ -1,55 +1,85 @@
-import { mkdir, open, readdir, rename, rm, stat, utimes } from "node:fs/promises";
-import { join, parse } from "node:path";
+import { mkdir, open, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { type NlError, nlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import {
   UPLOAD_BYTES_MAX,
   UPLOAD_PIECE_BYTES,
+  type Uploader,
   type UploadPiece,
   type UploadStore,
   type UploadTaken,
 } from "../platform/upload-store.ts";
+import { chargedBytes, UploadDirectory } from "./upload-directory.ts";
 
-const DAY_MILLIS = 24 * 3_600_000;
-/** After so long without a job that used it. */
-const UNUSED_MILLIS = 7 * DAY_MILLIS;
-/** Of all uploads on this machine but those that last; what was not used for longest goes first. */
-const KEPT_BYTES_MAX = 10 * 1024 ** 3;
-/** Under way at the same time; who began first has most likely given up. */
+/** Of one uploader at the same time; the one that began first was most likely abandoned. */
 const UNFINISHED_MAX = 32;
+/** An unfinished upload that has been idle this long no longer takes up space. */
+const ABANDONED_MILLIS = 10 * 60_000;
 
-type Unfinished = { readonly hasher: Bun.CryptoHasher; bytes: number; writing: Promise<unknown> };
+/** What a node fetches or builds for its own tasks belongs to no user. */
+const THIS_NODE: Uploader = { user: "", limitBytes: Number.POSITIVE_INFINITY };
 
-/** `<hash>.tar` once its bytes are those of its name; `<hash>.part` until then. */
+type Unfinished = {
+  readonly key: string;
+  readonly user: string;
+  readonly totalBytes: number;
+  /** Never reused, so that a writer that was dropped cannot touch the bytes of another. */
+  readonly path: string;
+  readonly hasher: Bun.CryptoHasher;
+  bytes: number;
+  writtenAt: number;
+  writing: Promise<unknown>;
+};
+
+type Taking = Promise<Result<UploadTaken, NlError>>;
+
+/** Receives uploads. Each user sends all the bytes, also of an archive that is here already. */
 export class UploadFiles implements UploadStore {
   readonly #folder: string;
-  readonly #lasting: () => ReadonlySet<string>;
+  readonly #directory: UploadDirectory;
   readonly #unfinished = new Map<string, Unfinished>();
+  #beginning: Promise<unknown> = Promise.resolve();
 
-  /** `lasting`: the hashes of those that stay, used or not. */
-  constructor(folder: string, lasting: () => ReadonlySet<string> = () => new Set()) {
+  /** `needed`: the hashes of the uploads that must not be evicted. */
+  constructor(folder: string, needed: () => ReadonlySet<string> = () => new Set()) {
     this.#folder = folder;
-    this.#lasting = lasting;
+    this.#directory = new UploadDirectory(folder, needed);
   }
 
-  async put(piece: UploadPiece): Promise<Result<UploadTaken, string>> {
-    const { hash, totalBytes } = piece;
-    if (!/^[0-9a-f]{64}$/.test(hash)) return err("an upload is named by its SHA-256");
-    if (totalBytes > UPLOAD_BYTES_MAX) return err("an upload has at most 1 GiB");
-    if (await this.#touch(hash)) return ok({ offset: totalBytes, complete: true });
-    const unfinished = this.#unfinished.get(hash) ?? this.#begin(hash);
-    // One after the other: two clients may send the same folder.
-    const taken = unfinished.writing.then(() => this.#append(unfinished, piece));
-    unfinished.writing = taken.catch(() => undefined);
+  async put(piece: UploadPiece, uploader = THIS_NODE): Taking {
+    const { hash, totalBytes, offset, data } = piece;
+    if (!/^[0-9a-f]{64}$/.test(hash)) return invalid("an upload is named by its SHA-256");
+    if (totalBytes > UPLOAD_BYTES_MAX) return invalid("an upload has at most 1 GiB");
+    if (await this.has(hash, uploader.user)) return ok({ offset: totalBytes, complete: true });
+    const key = `${uploader.user} ${hash} ${totalBytes}`;
+    const isFirst = offset === 0 && (data.length > 0 || totalBytes === 0);
     try {
+      if (isFirst && !this.#unfinished.has(key)) {
+        // One at a time, or concurrent uploads would all see the same free space.
+        const begun = this.#beginning.then(() => this.#begin(key, piece, uploader));
+        this.#beginning = begun.catch(() => undefined);
+        if (!(await begun)) return err(overLimit(uploader));
+      }
+      const unfinished = this.#unfinished.get(key);
+      if (unfinished === undefined) return ok({ offset: 0, complete: false });
+      // One after the other: two clients may send the same folder.
+      const taken = unfinished.writing.then(() => this.#append(unfinished, piece));
+      unfinished.writing = taken.catch(() => undefined);
       return await taken;
     } catch (error) {
-      this.#unfinished.delete(hash);
-      return err(`the upload cannot be written: ${String(error)}`);
+      this.#unfinished.delete(key);
+      return invalid(`the upload cannot be written: ${String(error)}`);
     }
   }
 
+  async has(hash: string, user: string): Promise<boolean> {
+    const isOwner = user === THIS_NODE.user || (await exists(this.#directory.claim(hash, user)));
+    return isOwner && this.#touch(hash);
+  }
+
   async read(hash: string, offset: number): ReturnType<UploadStore["read"]> {
-    const file = await open(this.#path(hash, "tar"), "r").catch(() => null);
+    const file = await open(this.#directory.archive(hash), "r").catch(() => null);
     if (file === null) return null;
     if (offset === 0) await this.#touch(hash);
     try {
@@ -64,84 +94,92 @@ export class UploadFiles implements UploadStore {
     }
   }
 
-  #begin(hash: string): Unfinished {
-    const hasher = new Bun.CryptoHasher("sha256");
-    const begun = { hasher, bytes: 0, writing: this.#makeRoom(hash) };
-    const [oldest] = this.#unfinished.keys();
-    if (this.#unfinished.size >= UNFINISHED_MAX && oldest !== undefined) {
-      this.#unfinished.delete(oldest);
-    }
-    this.#unfinished.set(hash, begun);
-    return begun;
-  }
-
-  async #makeRoom(hash: string): Promise<void> {
+  /** False: the uploader has no space left for it. */
+  async #begin(key: string, { totalBytes }: UploadPiece, uploader: Uploader): Promise<boolean> {
+    if (this.#unfinished.has(key)) return true;
+    const { user, limitBytes } = uploader;
+    const reserved = this.#dropAbandoned(user).reduce(
+      (sum, one) => sum + chargedBytes(one.totalBytes),
+      chargedBytes(totalBytes),
+    );
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
-    await this.#sweep();
-    await rm(this.#path(hash, "part"), { force: true });
+    const parts = new Set([...this.#unfinished.values()].map(({ path }) => path));
+    if (!(await this.#directory.evict({ user, keepBytes: limitBytes - reserved, parts }))) {
+      return false;
+    }
+    const path = join(this.#folder, `${crypto.randomUUID()}.part`);
+    await writeFile(path, "", { mode: 0o600 });
+    this.#unfinished.set(key, {
+      key,
+      user,
+      totalBytes,
+      path,
+      hasher: new Bun.CryptoHasher("sha256"),
+      bytes: 0,
+      writtenAt: Date.now(),
+      writing: Promise.resolve(),
+    });
+    return true;
   }
 
-  async #append(
-    unfinished: Unfinished,
-    { hash, totalBytes, offset, data }: UploadPiece,
-  ): Promise<Result<UploadTaken, string>> {
-    if (this.#unfinished.get(hash) !== unfinished || offset !== unfinished.bytes) {
-      return ok({ offset: unfinished.bytes, complete: await this.#touch(hash) });
+  /** Returns the unfinished uploads that the user still has. */
+  #dropAbandoned(user: string): readonly Unfinished[] {
+    for (const { key, writtenAt } of this.#unfinished.values()) {
+      if (writtenAt < Date.now() - ABANDONED_MILLIS) this.#unfinished.delete(key);
     }
-    const part = this.#path(hash, "part");
-    const file = await open(part, "a", 0o600);
+    const own = [...this.#unfinished.values()].filter((one) => one.user === user);
+    const oldest = own.length >= UNFINISHED_MAX ? own.shift() : undefined;
+    if (oldest !== undefined) this.#unfinished.delete(oldest.key);
+    return own;
+  }
+
+  async #append(unfinished: Unfinished, { hash, totalBytes, offset, data }: UploadPiece): Taking {
+    const { key, user, path } = unfinished;
+    if (this.#unfinished.get(key) !== unfinished) {
+      const complete = await this.has(hash, user);
+      return ok({ offset: complete ? totalBytes : 0, complete });
+    }
+    if (offset !== unfinished.bytes) return ok({ offset: unfinished.bytes, complete: false });
+    const file = await open(path, "r+");
     try {
-      await file.appendFile(data);
+      const { bytesWritten } = await file.write(data, 0, data.length, offset);
+      if (bytesWritten < data.length) throw new Error("the disk is full");
       unfinished.hasher.update(data);
       unfinished.bytes += data.length;
+      unfinished.writtenAt = Date.now();
       if (unfinished.bytes < totalBytes) return ok({ offset: unfinished.bytes, complete: false });
       await file.sync();
     } finally {
       await file.close();
     }
-    this.#unfinished.delete(hash);
-    if (unfinished.hasher.digest("hex") === hash) {
-      await rename(part, this.#path(hash, "tar"));
-      return ok({ offset: totalBytes, complete: true });
-    }
-    await rm(part, { force: true });
-    return err("the folder has changed while it was sent");
+    const isIntact = unfinished.hasher.digest("hex") === hash;
+    await (isIntact ? rename(path, this.#directory.archive(hash)) : rm(path, { force: true }));
+    if (isIntact && user !== THIS_NODE.user) await writeFile(this.#directory.claim(hash, user), "");
+    this.#unfinished.delete(key);
+    return isIntact
+      ? ok({ offset: totalBytes, complete: true })
+      : invalid("the folder has changed while it was sent");
   }
 
   /** False: it is not here. What is asked for is used. */
   async #touch(hash: string): Promise<boolean> {
     const now = new Date();
-    return utimes(this.#path(hash, "tar"), now, now).then(
+    return utimes(this.#directory.archive(hash), now, now).then(
       () => true,
       () => false,
     );
   }
-
-  async #sweep(): Promise<void> {
-    const lasting = this.#lasting();
-    const names = (await readdir(this.#folder)).filter(
-      (name) => !this.#isUnderWay(name) && !lasting.has(parse(name).name),
-    );
-    const files = await Promise.all(
-      names.map(async (name) => {
-        const path = join(this.#folder, name);
-        const { size = 0, mtimeMs = 0 } = (await stat(path).catch(() => null)) ?? {};
-        return { path, size, usedAt: mtimeMs };
-      }),
-    );
-    let keptBytes = UPLOAD_BYTES_MAX;
-    for (const { path, size, usedAt } of files.sort((a, b) => b.usedAt - a.usedAt)) {
-      keptBytes += size;
-      const isUnused = usedAt < Date.now() - UNUSED_MILLIS;
-      if (isUnused || keptBytes > KEPT_BYTES_MAX) await rm(path, { force: true });
-    }
-  }
-
-  #isUnderWay(name: string): boolean {
-    return name.endsWith(".part") && this.#unfinished.has(name.slice(0, -".part".length));
-  }
-
-  #path(hash: string, kind: "tar" | "part"): string {
-    return join(this.#folder, `${hash}.${kind}`);
-  }
 }
+
+const exists = async (path: string): Promise<boolean> =>
+  (await stat(path).catch(() => null)) !== null;
+
+const invalid = (sentence: string): Result<never, NlError> =>
+  err(nlError("invalid_argument", sentence, "try again, or send less"));
+
+const overLimit = ({ limitBytes }: Uploader): NlError =>
+  nlError(
+    "refused",
+    `this upload would take you over the limit of ${limitBytes / 1024 ** 3} GiB of uploads per user`,
+    "uploads count while they are being sent, or an unfinished job, a schedule or a template uses them: wait, or remove some",
+  );

@@ -50,8 +50,10 @@ export function specWithoutSecrets(spec: SpecMessage): SpecMessage {
   const files = spec.files.map((file) => ({ ...file, content: HIDDEN }));
   const stdin = spec.stdin === "" ? "" : HIDDEN;
   const notify = spec.notify.map((one) => ({ ...one, to: hostOf(one.to) }));
-  return { ...spec, env, files, stdin, notify };
+  return { ...spec, env, files, stdin, notify, upload: hiddenUpload(spec) };
 }
+
+const hiddenUpload = ({ upload }: SpecMessage): string => (upload === "" ? "" : HIDDEN);
 
 /** The rest of an address often is a password. */
 const hostOf = (to: string): string => (URL.canParse(to) ? `${new URL(to).origin}/${HIDDEN}` : to);
@@ -104,7 +106,7 @@ function summary(spec: SpecRecord): SpecMessage {
   const known = summaries.get(spec);
   if (known !== undefined) return known;
   const whole = SpecMessage.decode(spec.bytes);
-  const nothing = { env: {}, files: [], stdin: "", notify: [] };
+  const nothing = { env: {}, files: [], stdin: "", notify: [], upload: hiddenUpload(whole) };
   const labels = firstOf(whole.labels);
   const array = whole.array && { ...whole.array, count: sizeOf(whole.array), items: [], only: [] };
   const message = { ...whole, ...nothing, labels, command: cut(whole.command), array };

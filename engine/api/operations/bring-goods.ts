@@ -194,7 +194,7 @@ async function gatherIn(
       const buffer = Buffer.alloc(Math.min(UPLOAD_PIECE_BYTES, totalBytes - offset));
       await file.read(buffer, 0, buffer.length, offset);
       const taken = await context.uploads.put({ hash, totalBytes, offset, data: buffer });
-      if (!taken.ok) throw new Error(taken.error);
+      if (!taken.ok) throw new Error(taken.error.message);
       if (taken.value.complete) break;
     }
     return { hash, env };

@@ -6,6 +6,7 @@ import type { NodeId } from "../../lib/ids.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
+import { isOver } from "../../state/attempt-lifecycle.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { reportFromWire } from "../../state/command-codec.ts";
 import { encodeRequest } from "../../task-host/wire.ts";
@@ -57,7 +58,25 @@ async function withGoods(
     context.platform.timers.after(GATHER_MILLIS, () => resolve(null));
   });
   const brought = await Promise.race([bringGoods(context, start), late]);
-  return brought?.ok ? [encodeRequest(brought.value, opened)] : [];
+  if (brought === null || !brought.ok) return [];
+  noteGathered(context, brought.value);
+  return [encodeRequest(brought.value, opened)];
+}
+
+/** Above it, the entries of attempts that have ended are dropped. */
+const GATHERED_PRUNE_SIZE = 1_024;
+
+/** No spec names this upload, and the worker must be allowed to read it. */
+function noteGathered(
+  { gatheredFor, replica }: ApiContext,
+  { attemptId, spec }: TaskRequest,
+): void {
+  gatheredFor.set(attemptId, (gatheredFor.get(attemptId) ?? new Set<string>()).add(spec.upload));
+  if (gatheredFor.size <= GATHERED_PRUNE_SIZE) return;
+  for (const id of gatheredFor.keys()) {
+    const attempt = replica.view.attempt(id);
+    if (attempt === undefined || isOver(attempt)) gatheredFor.delete(id);
+  }
 }
 
 type HoldDone = Parameters<ApiContext["duties"]["holdTasks"]>[1];

@@ -7,7 +7,8 @@ import type { CommandBody } from "../../state/command.ts";
 import { authorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { hasLimits, isAddition, refuseOverLimit } from "../record-limits.ts";
-import { proposeError, refusalError, type Unproposed } from "../refusals.ts";
+import { notYourUpload, proposeError, refusalError, type Unproposed } from "../refusals.ts";
+import { foreignUploads, newUploadOf, uploadsNamedBy } from "../upload-access.ts";
 
 /** What only adds to a cluster; everything else makes work end, or keeps the cluster going. */
 const ADDING: ReadonlySet<CommandBody["kind"]> = new Set([
@@ -19,7 +20,8 @@ const ADDING: ReadonlySet<CommandBody["kind"]> = new Set([
 
 /**
  * Proposes in the caller's name; answered after commit and apply. A leader that is low on disk takes
- * nothing that only adds.
+ * nothing that only adds. Every command passes here, so this is where the uploads that it names
+ * and the per-user limits are checked.
  */
 export function propose(
   context: ApiContext,
@@ -30,11 +32,55 @@ export function propose(
   if (shortage !== null && context.leadership.leads) {
     return Promise.resolve(err({ kind: "low-disk", shortage }));
   }
+  const key = `uploads ${authorOf(caller.principal)}`;
+  const hashes = uploadsNamedBy(context.replica.view, body);
+  if (hashes.size === 0 && !context.turns.isBusy(key)) return withinLimits(context, caller, body);
+  // A later job may depend on an earlier one, so none overtakes a check that is under way.
+  const checked = context.turns.run(key, async () => {
+    const foreign = await foreignUploads(context, caller, hashes);
+    const applied = foreign.ok
+      ? withoutUploads(context, caller, { body, foreign: foreign.value })
+      : rejected(foreign.error);
+    // Wrapped, because the turn ends when the command is proposed, not when it is applied.
+    return { applied };
+  });
+  return checked.then(({ applied }) => applied);
+}
+
+/** Each job of a batch is rejected on its own; any other command as a whole. */
+async function withoutUploads(
+  context: ApiContext,
+  caller: Caller,
+  { body, foreign }: { readonly body: CommandBody; readonly foreign: ReadonlySet<string> },
+): Promise<Result<Applied, Unproposed>> {
+  const [first] = foreign;
+  if (first === undefined) return withinLimits(context, caller, body);
+  if (body.kind !== "submit-jobs") return rejected(notYourUpload(first));
+  const hashes = body.jobs.map((job) => newUploadOf(context.replica.view, job));
+  const jobs = body.jobs.filter((_, i) => !foreign.has(hashes[i] ?? ""));
+  if (jobs.length === 0) return rejected(notYourUpload(first));
+  const applied = await toLog(context, caller, { ...body, jobs });
+  if (!applied.ok) return applied;
+  const outcomes = [...applied.value.outcomes];
+  for (const [i, hash] of hashes.entries()) {
+    if (!foreign.has(hash)) continue;
+    outcomes.splice(i, 0, { kind: "refused", refusal: { kind: "not-your-upload", hash } });
+  }
+  return ok({ ...applied.value, outcomes });
+}
+
+const rejected = (error: NlError): Result<never, Unproposed> => err({ kind: "rejected", error });
+
+function withinLimits(
+  context: ApiContext,
+  caller: Caller,
+  body: CommandBody,
+): Promise<Result<Applied, Unproposed>> {
   if (!isAddition(body) || !hasLimits(caller)) return toLog(context, caller, body);
   // One at a time, or concurrent requests would all see the same free place.
   return context.turns.run(`records ${authorOf(caller.principal)}`, async () => {
     const error = refuseOverLimit(context.replica.view, caller, body);
-    return error === null ? toLog(context, caller, body) : err({ kind: "rejected", error });
+    return error === null ? toLog(context, caller, body) : rejected(error);
   });
 }
 

@@ -9,9 +9,8 @@ import { type NlError, nlError } from "../../lib/error-code.ts";
 import type { NodeId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { caFingerprint } from "../../security/join-token.ts";
-import type { Caller } from "../caller.ts";
+import { type Caller, refuseNode } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
-import { refuseHop } from "../forwarded.ts";
 import { askNamed } from "./ask-node.ts";
 import { isWorker, renewWorker, unchanged } from "./renew-worker.ts";
 
@@ -21,6 +20,8 @@ export async function renewNode(
   caller: Caller,
   request: RenewNodeRequest,
 ): Promise<Result<RenewNodeResponse, NlError>> {
+  const refusal = refuseNode(caller, UpkeepService.renewNode.path, request.nodeId as NodeId);
+  if (refusal !== null) return err(refusal);
   const { nodeId, certificates, platform } = context;
   if (request.nodeId !== nodeId) {
     const named = context.replica.view.nodes.get(request.nodeId as NodeId);
@@ -37,11 +38,9 @@ export async function renewNode(
 /** The leader tells each server. Whoever holds the key of an authority can make nodes and users. */
 export async function holdAuthorities(
   context: ApiContext,
-  caller: Caller,
+  _caller: Caller,
   { authorities }: HoldAuthoritiesRequest,
 ): Promise<Result<HoldAuthoritiesResponse, NlError>> {
-  const refusal = refuseHop(context, caller);
-  if (refusal !== null) return err(refusal);
   if (authorities.length === 0) return err(nlError("invalid_argument", "no authority is named"));
   const { nodeId, certificates, platform } = context;
   const held = await certificates.hold(authorities);

@@ -8,15 +8,21 @@ import {
   type ReadUploadResponse,
   WorkerService,
 } from "../../../proto/gen/nl/v1/worker.ts";
+import { assert } from "../../lib/assert.ts";
 import { type NlError, nlError } from "../../lib/error-code.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { USER_LIMITS } from "../../lib/user-limits.ts";
 import type { ForwardedCall } from "../../platform/leader-link.ts";
 import { formatPrincipal } from "../../security/identity.ts";
+import { accessOf } from "../../security/roles.ts";
 import type { NodeRecord } from "../../state/cluster-state.ts";
-import type { Caller } from "../caller.ts";
+import { uploadOfRecord } from "../../state/lasting-uploads.ts";
+import { authorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { forwardedAs } from "../forwarded-as.ts";
+import { hasLimits } from "../record-limits.ts";
 import { membersAfter } from "./members-after.ts";
+import { readView } from "./read.ts";
 
 const HOP_MILLIS = 5_000;
 
@@ -26,25 +32,70 @@ export async function putUpload(
   caller: Caller,
   request: PutUploadRequest,
 ): Promise<Result<PutUploadResponse, NlError>> {
-  const shortage = context.diskShortage();
+  const { principal, forwarded } = caller;
+  assert(principal.kind === "user", "only users may send uploads");
+  // Asking what is here takes no space, and the leader asks before it accepts a job.
+  const shortage = forwarded && request.data.length === 0 ? null : context.diskShortage();
   if (shortage !== null) return err(nlError("low_disk", shortage, "upload through another node"));
+  const limitBytes = hasLimits(caller) ? USER_LIMITS.uploadBytes : Number.POSITIVE_INFINITY;
   const [taken] = await Promise.all([
-    context.uploads.put(request),
-    caller.forwarded ? null : copy(context, caller, request),
+    context.uploads.put(request, { user: principal.name, limitBytes }),
+    forwarded ? null : copy(context, caller, request),
   ]);
-  if (taken.ok) return taken;
-  return err(nlError("invalid_argument", taken.error, "try again, or send less"));
+  return taken.ok && forwarded ? ok({ ...taken.value, perUser: true }) : taken;
+}
+
+/**
+ * Whether the caller has sent this upload to another server. Asks as a client does, so that every
+ * version answers. An older server only knows that somebody has: `trustsOlder` accepts that.
+ */
+export async function hasUploadAt(
+  context: ApiContext,
+  caller: Caller,
+  {
+    node,
+    hash,
+    trustsOlder,
+  }: { readonly node: NodeRecord; readonly hash: string; readonly trustsOlder: boolean },
+): Promise<Result<boolean, NlError>> {
+  const { path, requestSerialize, responseDeserialize } = JobsService.putUpload;
+  const request = requestSerialize({ hash, totalBytes: 1, offset: 0, data: Buffer.alloc(0) });
+  const answer = await hop(context, node, { ...forwardedAs(caller), method: path, request });
+  if (answer.ok) {
+    const { complete, perUser = false } = responseDeserialize(Buffer.from(answer.value));
+    return ok(complete && (perUser || trustsOlder));
+  }
+  const sentence = `node ${node.id}, which may have upload ${hash}, does not answer`;
+  return err(nlError("unreachable", sentence, "try again, or send the upload again"));
 }
 
 /** For the node that runs the job. */
 export async function readUpload(
   context: ApiContext,
-  _caller: Caller,
+  caller: Caller,
   { hash, offset }: ReadUploadRequest,
 ): Promise<Result<ReadUploadResponse, NlError>> {
+  // A worker hears of an attempt from the leader, possibly before this server has applied it.
+  if (!mayRead(context, caller, hash)) await readView(context, caller, false);
+  if (!mayRead(context, caller, hash)) {
+    const sentence = `no attempt that is assigned to ${authorOf(caller.principal)} uses this upload`;
+    return err(
+      nlError("forbidden", sentence, "a worker reads only the uploads of its own attempts"),
+    );
+  }
   const found = /^[0-9a-f]{64}$/.test(hash) ? await context.uploads.read(hash, offset) : null;
   if (found === null) return err(nlError("not_found", `there is no upload ${hash} on this node`));
   return ok({ data: Buffer.from(found.data), totalBytes: found.totalBytes });
+}
+
+function mayRead({ replica, gatheredFor }: ApiContext, caller: Caller, hash: string): boolean {
+  const { principal } = caller;
+  if (accessOf(principal, WorkerService.readUpload.path) === "all") return true;
+  if (principal.kind !== "node") return false;
+  return replica.view.liveAttempts(principal.nodeId).some(({ id, jobId }) => {
+    const job = replica.view.jobs.get(jobId);
+    return gatheredFor.get(id)?.has(hash) || (job && uploadOfRecord(job.spec) === hash);
+  });
 }
 
 /**

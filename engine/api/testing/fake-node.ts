@@ -28,6 +28,21 @@ const NO_TASKS: Pick<ApiContext, "inputWriter" | "taskSignaller" | "taskPrograms
   taskPrograms: { exchange: async () => err({ kind: "refused", detail: "no task here" }) },
 };
 
+const NO_DUTIES: ApiContext["duties"] = {
+  heartbeat: (_beat, done) => done(err(nlError("no_leader", "no duties here"))),
+  holdTasks: (_beat, done) => done(err(nlError("no_leader", "no duties here"))),
+  report: (_reports, done) => done(err(nlError("no_leader", "no duties here"))),
+  register: (_node, done) => done(err(nlError("no_leader", "no duties here"))),
+  hearings: () => new Map(),
+  hearDisk: () => {},
+};
+
+const NO_UPLOADS: ApiContext["uploads"] = {
+  put: async () => err(nlError("low_disk", "no disk")),
+  has: async () => false,
+  read: async () => null,
+};
+
 /** What operations work with, on a real replica in virtual time. */
 export class FakeNode {
   readonly cluster: FakeCluster;
@@ -60,14 +75,7 @@ export class FakeNode {
       nodeId,
       version: "test",
       replica,
-      duties: {
-        heartbeat: (_beat, done) => done(err(nlError("no_leader", "no duties here"))),
-        holdTasks: (_beat, done) => done(err(nlError("no_leader", "no duties here"))),
-        report: (_reports, done) => done(err(nlError("no_leader", "no duties here"))),
-        register: (_node, done) => done(err(nlError("no_leader", "no duties here"))),
-        hearings: () => new Map(),
-        hearDisk: () => {},
-      },
+      duties: { ...NO_DUTIES },
       leaderLink: {
         call: (_leader, call, done) => {
           this.hops.push(call);
@@ -85,7 +93,7 @@ export class FakeNode {
         ...{ keep: async () => {}, remove: async () => {} },
         ...{ find: async () => null, list: async () => [] },
       },
-      uploads: { put: async () => err("no disk"), read: async () => null },
+      uploads: { ...NO_UPLOADS },
       notices: NO_NOTICES,
       ...NO_TASKS,
       platform: { clock, timers, random, logger: { log: () => {} } },
@@ -111,6 +119,7 @@ export class FakeNode {
       removals: new Gate(1),
       rotations: new Gate(1),
       turns: new Turns(),
+      gatheredFor: new Map(),
       rates: new CallRates(deps.callsPerSecond, clock),
       startedAtMillis: clock.monotonicMillis(),
       stopping: this.stopping.signal,

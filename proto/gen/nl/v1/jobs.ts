@@ -297,6 +297,8 @@ export interface PutUploadResponse {
   /** The next piece begins here. */
   offset: number;
   complete: boolean;
+  /** Between servers: the answer counts only what this caller has sent. Older servers count what anybody has. */
+  perUser?: boolean | undefined;
 }
 
 export interface WriteInputRequest {
@@ -3212,7 +3214,7 @@ export const PutUploadRequest: MessageFns<PutUploadRequest> = {
 };
 
 function createBasePutUploadResponse(): PutUploadResponse {
-  return { offset: 0, complete: false };
+  return { offset: 0, complete: false, perUser: undefined };
 }
 
 export const PutUploadResponse: MessageFns<PutUploadResponse> = {
@@ -3222,6 +3224,9 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
     }
     if (message.complete !== false) {
       writer.uint32(16).bool(message.complete);
+    }
+    if (message.perUser !== undefined) {
+      writer.uint32(24).bool(message.perUser);
     }
     return writer;
   },
@@ -3255,6 +3260,14 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
             message.complete = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.perUser = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -3274,6 +3287,7 @@ export const PutUploadResponse: MessageFns<PutUploadResponse> = {
     const message = createBasePutUploadResponse();
     message.offset = object.offset ?? 0;
     message.complete = object.complete ?? false;
+    message.perUser = object.perUser ?? undefined;
     return message;
   },
 };
