@@ -1,3 +1,4 @@
+import { JOB_PARTS } from "../../engine/config/each-job.ts";
 import { FIELD_WORDS } from "../../engine/config/field-words.ts";
 import { type NlError, nlError } from "../../engine/lib/error-code.ts";
 import { nearest } from "../../engine/lib/nearest.ts";
@@ -6,8 +7,7 @@ import { faultIn } from "../jobs/fault-in.ts";
 import { nameOf, readDocumentFile } from "../jobs/spec-file.ts";
 import { withTypes } from "../jobs/typed-jobs.ts";
 import { NlFailure } from "../nl-failure.ts";
-import { withLastingFolders } from "../upload/file-uploads.ts";
-import type { PackedFolder } from "../upload/upload-folder.ts";
+import { Uploads } from "../upload/uploads.ts";
 import type { World } from "../world.ts";
 import { SECTIONS } from "./sections.ts";
 import type { Section, Wish } from "./wish.ts";
@@ -17,7 +17,7 @@ export type NamedWish = { readonly section: Section; readonly name: string; read
 type Wishes = {
   readonly wishes: readonly NamedWish[];
   /** Those that its jobs name: to be sent before they are asked for. */
-  readonly folders: readonly PackedFolder[];
+  readonly uploads: Uploads;
 };
 
 /** Everything that the file asks for; the first fault is named with its place. */
@@ -26,8 +26,10 @@ export async function readWishes(
   asked: { readonly invocation: Invocation; readonly world: World },
 ): Promise<Wishes> {
   const where = nameOf(file);
-  const read = await withLastingFolders(await readDocumentFile(file, asked.world), file);
-  const document = await withTypes(read.document, { ...asked, where });
+  const uploads = new Uploads(asked, "fixed-times");
+  const read = await readDocumentFile(file, asked.world);
+  const packed = await uploads.packDocument(read, file, ["templates", ...JOB_PARTS]);
+  const document = await withTypes(packed, { ...asked, where });
   const wishes: NamedWish[] = [];
   const parts = entriesOf(document.value, where, "schedules:");
   if (parts.some(([part]) => part === "jobs")) throw new NlFailure(aFlow(file, where));
@@ -42,7 +44,7 @@ export async function readWishes(
       wishes.push({ section, name, wish: wish.value });
     }
   }
-  return { wishes, folders: read.folders };
+  return { wishes, uploads };
 }
 
 function entriesOf(value: unknown, where: string, example: string): [string, unknown][] {

@@ -4,7 +4,6 @@ import { SECTIONS } from "../apply/sections.ts";
 import type { Change } from "../apply/wish.ts";
 import { command } from "../command.ts";
 import { formatOf, isForPeople, type Printing, printRows } from "../print.ts";
-import { sendFolder } from "../upload/upload-folder.ts";
 import { UsageError } from "../usage-error.ts";
 import { withClient } from "../with-client.ts";
 
@@ -37,7 +36,7 @@ export const apply = command({
       throw new UsageError("two files are named", "one at a time");
     if (file === null) throw new UsageError("no file is named", "nl apply -f jobs.yaml");
     const format = formatOf(invocation);
-    const { wishes, folders } = await readWishes(file, { invocation, world });
+    const { wishes, uploads } = await readWishes(file, { invocation, world });
     return withClient({ invocation, world }, async (client) => {
       const steps = [
         ...(await planned(client, wishes)),
@@ -47,7 +46,7 @@ export const apply = command({
       const changes = steps.filter(({ change }) => change !== "same");
       if (invocation.isSet("dry-run")) return 0;
       // Also when nothing changes: the nodes that had them may be gone.
-      for (const folder of folders) await sendFolder(client, folder, world);
+      await uploads.send(client);
       for (const step of changes) await step.take(client);
       const done = changes.length === 0 ? "nothing to change" : `${changes.length} changed`;
       if (isForPeople(format)) world.err(`${done}\n`);

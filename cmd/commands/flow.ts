@@ -10,6 +10,7 @@ import { chosenId, printId } from "../jobs/run-job.ts";
 import { orFail } from "../nl-failure.ts";
 import { formatOf, isForPeople, type Printing, printRows } from "../print.ts";
 import { printData } from "../print-data.ts";
+import { Uploads } from "../upload/uploads.ts";
 import { withClient } from "../with-client.ts";
 import { newId } from "./rerun.ts";
 
@@ -27,9 +28,11 @@ export const flowRun = command({
   },
   positionals: { name: "FILE", min: 1, max: 1 },
   run: async (invocation, world) => {
-    const { name, jobs } = await readFlowFile(invocation.first(), { invocation, world });
+    const uploads = new Uploads({ invocation, world });
+    const { name, jobs } = await readFlowFile(invocation.first(), { invocation, world, uploads });
     return withClient({ invocation, world }, async (client) => {
       const flowId = chosenId(invocation);
+      await uploads.send(client);
       orFail(await client.submitFlow({ flowId, name, jobs }));
       printId(flowId, formatOf(invocation), world);
       return invocation.isSet("wait") ? waitForFlow(client, flowId, world) : 0;

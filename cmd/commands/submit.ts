@@ -14,7 +14,7 @@ import { typesOfLines } from "../jobs/typed-jobs.ts";
 import { typedSpec } from "../jobs/typed-spec.ts";
 import { orFail } from "../nl-failure.ts";
 import { formatOf } from "../print.ts";
-import { uploadsOfLines } from "../upload/file-uploads.ts";
+import { Uploads } from "../upload/uploads.ts";
 import { UsageError } from "../usage-error.ts";
 import { withClient } from "../with-client.ts";
 import type { World } from "../world.ts";
@@ -70,22 +70,25 @@ async function submitMany(invocation: Invocation, world: World): Promise<number>
   const source = openSource(file, world);
   const [flags, format] = [specFlags(invocation, world.env), invocation.text("output")];
   return withClient({ invocation, world }, (client) => {
-    const [withTypes, withUploads] = [
-      typesOfLines(client),
-      uploadsOfLines(client, { file, world }),
-    ];
-    const complete = async (spec: SpecDocument) => withUploads(await withTypes(spec));
+    const withTypes = typesOfLines(client);
+    const uploads = new Uploads({ invocation, world });
+    const complete = {
+      document: async (line: SpecDocument) => uploads.packDocument(await withTypes(line), file),
+      validated: ({ upload }: JobSpec) => uploads.send(client, upload),
+    };
     return submitLines(client, { source, flags, complete, world, format });
   });
 }
 
 async function submitOne(invocation: Invocation, world: World): Promise<number> {
   const format = formatOf(invocation);
-  const own = () => bodyOf(invocation, world);
+  const uploads = new Uploads({ invocation, world });
+  const own = () => bodyOf(invocation, world, uploads);
   const wanted = await wantedSpec({ invocation, world, own });
   return withClient({ invocation, world }, async (client) => {
     const jobId = await idFor(invocation, client);
-    const whole = await completeSpec(await wanted(client), client, { invocation, world });
+    const whole = await completeSpec(await wanted(client), client, { invocation, uploads });
+    await uploads.send(client, whole.upload);
     await submitted(client.submitJob({ jobId, spec: whole }), { jobId, world, patienceMillis: 0 });
     printId(jobId, format, world);
     if (!invocation.isSet("wait")) return 0;
@@ -100,11 +103,11 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
 }
 
 /** What is to run, before the flags are looked at; a command after `--` wins over the file's. */
-async function bodyOf(invocation: Invocation, world: World): Promise<JobSpec> {
+async function bodyOf(invocation: Invocation, world: World, uploads: Uploads): Promise<JobSpec> {
   const file = invocation.text("file");
   const { command: words } = invocation;
   if (file !== null) {
-    const { fields, written, faultOf } = await readSpecFile(file, { invocation, world });
+    const { fields, written, faultOf } = await readSpecFile(file, { invocation, world, uploads });
     const body = words.length === 0 ? fields : { ...fields, run: undefined, command: words };
     return parseSpec(body, written, faultOf);
   }

@@ -3,8 +3,7 @@ import { command } from "../command.ts";
 import { readDocumentFile } from "../jobs/spec-file.ts";
 import { orFail } from "../nl-failure.ts";
 import { programName } from "../program-name.ts";
-import { withLastingFolders } from "../upload/file-uploads.ts";
-import { sendFolder } from "../upload/upload-folder.ts";
+import { Uploads } from "../upload/uploads.ts";
 import { UsageError } from "../usage-error.ts";
 import { withClient } from "../with-client.ts";
 
@@ -32,10 +31,12 @@ export const templateApply = command({
     }
     return withClient({ invocation, world }, async (client) => {
       for (const file of files) {
-        const read = await withLastingFolders(await readDocumentFile(file, world), file);
-        for (const folder of read.folders) await sendFolder(client, folder, world);
+        const uploads = new Uploads({ invocation, world }, "fixed-times");
+        const document = await uploads.packDocument(await readDocumentFile(file, world), file);
         const called = name ?? basename(file).replace(/\.(?:ya?ml|json)$/, "");
-        const definition = JSON.stringify(read.document.value);
+        const definition = JSON.stringify(document.value);
+        orFail(await client.putTemplate({ name: called, definition, onlyCheck: true }));
+        await uploads.send(client);
         const put = orFail(await client.putTemplate({ name: called, definition }));
         const change = put.unchanged ? "is unchanged" : `has version ${put.version}`;
         const use = `${programName(world.env)} submit --type ${called}`;

@@ -27,8 +27,8 @@ function networkFinding(): Finding {
 }
 
 function gitFinding(): Finding {
-  if (Bun.which("git") !== null) return fine("git", "says what --upload leaves out");
-  const lacks = "not found: --upload sends a folder with all that is in it";
+  if (Bun.which("git") !== null) return fine("git", "tells --upload which files are tracked");
+  const lacks = "not found: --upload also leaves out tracked files that match an ignore rule";
   return warning("git", lacks, installCommand("git"));
 }
 

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import type { JobSpec } from "../../engine/lib/job-spec.ts";
 import { Invocation } from "../invocation.ts";
+import { Uploads } from "../upload/uploads.ts";
 import type { World } from "../world.ts";
 import { parseSpec, readSpecFile } from "./spec-file.ts";
 
@@ -14,7 +15,11 @@ async function jobOf(...options: readonly string[]) {
     err: (line: string) => void said.push(line),
   } as unknown as World;
   const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
-  const { fields, written, faultOf } = await readSpecFile("-", { invocation, world });
+  const { fields, written, faultOf } = await readSpecFile("-", {
+    invocation,
+    world,
+    uploads: new Uploads({ invocation, world }),
+  });
   return { job: await parseSpec(fields, written, faultOf), said, text };
 }
 

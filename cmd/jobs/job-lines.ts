@@ -6,6 +6,7 @@ import { isMapping } from "../../engine/config/each-job.ts";
 import { specLineFault, withoutComma } from "../../engine/config/spec-line.ts";
 import { ERROR_CODES, nlError } from "../../engine/lib/error-code.ts";
 import { isJobId, mintJobId } from "../../engine/lib/ids.ts";
+import type { JobSpec } from "../../engine/lib/job-spec.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { whyNot } from "../fs-failure.ts";
 import { linesOf } from "../lines-of.ts";
@@ -57,7 +58,11 @@ const cannotRead = (file: string, why: string): NlFailure =>
   new NlFailure(nlError("invalid_argument", `cannot read ${file}: ${why}`, "check the path"));
 
 /** Puts in what a spec names: the fields of its type, the hash of its folder. */
-export type Completion = (document: SpecDocument) => Promise<SpecDocument>;
+export type Completion = {
+  readonly document: (document: SpecDocument) => Promise<SpecDocument>;
+  /** Runs only for a line that is valid. */
+  readonly validated: (spec: JobSpec) => Promise<void>;
+};
 
 /**
  * One spec as JSON. It may carry an `id`: then the same file can be sent again, and no job is there
@@ -66,7 +71,7 @@ export type Completion = (document: SpecDocument) => Promise<SpecDocument>;
 export async function parseLine(
   text: string,
   flags: SpecChange,
-  complete: Completion = async (document) => document,
+  complete?: Completion,
 ): Promise<Result<Submission, string>> {
   const fault = faultOfLine(text);
   if (fault !== null) return err(fault);
@@ -79,8 +84,10 @@ export async function parseLine(
     return err("id: must be 12 characters of 0-9 a-z without i, l, o, u");
   }
   try {
-    const { value, written } = await complete({ ...document.value, value: fields });
+    const line = { ...document.value, value: fields };
+    const { value, written } = (await complete?.document(line)) ?? line;
     const spec = flags(await parseSpec(value, written));
+    await complete?.validated(spec);
     return ok({ jobId: id ?? mintJobId((n) => bunRandom().below(n)), spec });
   } catch (cause) {
     if (cause instanceof NlFailure && isOfLine(cause))

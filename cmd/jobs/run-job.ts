@@ -12,6 +12,7 @@ import { NlFailure, orFail } from "../nl-failure.ts";
 import { type Format, formatOf, isJsonFormat } from "../print.ts";
 import { asTyped } from "../program-name.ts";
 import { EXIT_INTERRUPTED } from "../report-error.ts";
+import { Uploads } from "../upload/uploads.ts";
 import { UsageError } from "../usage-error.ts";
 import { endOf } from "../wait-limit.ts";
 import type { World } from "../world.ts";
@@ -47,8 +48,10 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
   const client = await openClient(invocation, world);
   try {
     const jobId = await idFor(invocation, client);
-    const whole = await completeSpec(await wanted(client), client, { invocation, world });
+    const uploads = new Uploads({ invocation, world });
+    const whole = await completeSpec(await wanted(client), client, { invocation, uploads });
     if (!detach) refuseArray(whole);
+    await uploads.send(client);
     const submission = { jobId, spec: detach ? whole : { ...whole, held: true } };
     await submitted(submitHeld(client, submission), { jobId, world, patienceMillis: 5_000 });
     if (detach) {
@@ -79,17 +82,16 @@ function refuseArray({ array }: JobSpec): void {
   throw new UsageError("the output of an array is that of its elements", "nl submit --array");
 }
 
-/** The spec with whole ids, and with the folder of `--upload`, which is sent first. */
+/** The spec with whole ids and the hash of `--upload`. The caller sends the upload. */
 export async function completeSpec(
   spec: JobSpec,
   client: Client,
-  { invocation, world }: Pick<RunJob, "invocation" | "world">,
+  { invocation, uploads }: { readonly invocation: Invocation; readonly uploads: Uploads },
 ): Promise<JobSpec> {
-  const folder = invocation.text("upload");
+  const path = invocation.text("upload");
   const whole = await withWholeIds(spec, client);
-  if (folder === null) return whole;
-  const { uploadFolder } = await import("../upload/upload-folder.ts");
-  return orRefuse(validateSpec({ ...whole, upload: await uploadFolder(client, folder, world) }));
+  if (path === null) return whole;
+  return orRefuse(validateSpec({ ...whole, upload: await uploads.pack(path) }));
 }
 
 /** A cluster of an earlier version refuses a job that is to be held back for its reader: it runs as ever. */

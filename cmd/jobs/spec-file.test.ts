@@ -1,11 +1,13 @@
 import { expect, test } from "bun:test";
 import { readFlowFile } from "../flows/flow-file.ts";
 import type { Invocation } from "../invocation.ts";
+import { Uploads } from "../upload/uploads.ts";
 import type { World } from "../world.ts";
 import { parseSpec, readSpecFile } from "./spec-file.ts";
 
 const asked = (text: string) => ({
   invocation: {} as Invocation,
+  uploads: new Uploads({} as never),
   world: { readInput: async () => text } as unknown as World,
 });
 

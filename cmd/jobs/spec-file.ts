@@ -13,7 +13,7 @@ import { whyNot } from "../fs-failure.ts";
 import type { Invocation } from "../invocation.ts";
 import { NlFailure } from "../nl-failure.ts";
 import { textOf } from "../text-of.ts";
-import { withUploads } from "../upload/file-uploads.ts";
+import type { Uploads } from "../upload/uploads.ts";
 import type { World } from "../world.ts";
 import { isBatchScript, readBatchScript } from "./batch-script.ts";
 import { faultIn } from "./fault-in.ts";
@@ -32,7 +32,7 @@ export type SpecFields = {
 /** A spec document from a file, or from standard input with `-`. */
 export async function readSpecFile(
   file: string,
-  asked: { readonly invocation: Invocation; readonly world: World },
+  asked: { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads },
 ): Promise<SpecFields> {
   const name = nameOf(file);
   const text = await readText(file, asked.world);
@@ -40,7 +40,7 @@ export async function readSpecFile(
   const read = await readDocument(text, name);
   refuseOtherKind(read.value, file, ["schedules", "templates", "jobs"]);
   const typed = await withTypes(read, { ...asked, where: name });
-  const document = await withUploads(typed, { ...asked, file });
+  const document = await asked.uploads.packDocument(typed, file);
   const { value, written } = document;
   if (typeof value === "object" && value !== null && !Array.isArray(value)) {
     const faultOf = (fault: SpecError) => faultIn(document, [], { where: name, fault });

@@ -70,7 +70,7 @@ export const SPEC_ARGS = {
   upload: {
     type: "string",
     valueHint: "DIR",
-    description: "A folder that goes along, as /work; .gitignore counts",
+    description: "Directory, .tar or .tar.gz to send as /work; .gitignore applies",
   },
   id: {
     type: "string",

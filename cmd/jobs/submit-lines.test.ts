@@ -76,7 +76,7 @@ test("lines may be of a type, of which the cluster is asked once", async () => {
       yield { number: 4, text: '{"command": ["true"]}' };
     },
   };
-  const complete = typesOfLines(client);
+  const complete = { document: typesOfLines(client), validated: async () => {} };
 
   const options = { source, flags: (spec: JobSpec) => spec, complete, world, format: null };
   const code = await submitLines(client, options);

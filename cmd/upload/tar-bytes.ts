@@ -45,7 +45,9 @@ function entryOf(folder: TarSource, name: string): TarEntry {
   const stats = lstatSync(path);
   const link = stats.isSymbolicLink() ? readlinkSync(path) : "";
   return {
-    ...{ name, link, size: link === "" ? stats.size : 0 },
+    name,
+    link,
+    size: stats.isFile() ? stats.size : 0,
     isExecutable: (stats.mode & 0o100) !== 0,
     modifiedMillis: folder.modifiedMillis ?? stats.mtimeMs,
   };

@@ -1,13 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import { nlError } from "../../engine/lib/error-code.ts";
 import type { JobSpec } from "../../engine/lib/job-spec.ts";
-import { carryLargePayload } from "../../engine/lib/large-payload.ts";
+import { carryLargePayload, payloadTar } from "../../engine/lib/large-payload.ts";
 import { NlFailure } from "../nl-failure.ts";
 import type { World } from "../world.ts";
-import { uploadFolder } from "./upload-folder.ts";
+import { sendUpload } from "./send-upload.ts";
 
 type Payload = {
   readonly payload: Uint8Array;
@@ -27,24 +24,12 @@ export async function withLargePayload(
     const sentence = `the payload is larger than the 64 KiB that this template takes at ${place}`;
     throw new NlFailure(nlError("too_large", sentence, "payload: /work/input in the template"));
   }
-  const upload = await uploadFile(client, { payload, name: carried.name }, world);
-  return { ...carried.spec, upload };
-}
-
-async function uploadFile(
-  client: Pick<Client, "putUpload">,
-  { payload, name }: { readonly payload: Uint8Array; readonly name: string },
-  world: World,
-): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), "nl-payload-"));
-  try {
-    const file = join(folder, name);
-    mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, payload, { mode: 0o755 });
-    // The same payload is the same upload.
-    utimesSync(file, 0, 0);
-    return await uploadFolder(client, folder, world);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const tar = payloadTar(carried, payload);
+  const hash = new Bun.CryptoHasher("sha256").update(tar).digest("hex");
+  const bytes = async function* () {
+    yield tar;
+  };
+  const packed = { path: "of the payload", hash, totalBytes: tar.length, listing: null, bytes };
+  await sendUpload(client, packed, world);
+  return { ...carried.spec, upload: hash };
 }

@@ -3,6 +3,7 @@ const NAME_BYTES_MAX = 100;
 
 /** The parts of a tar (POSIX pax) beside the bytes of its files: the same files give the same bytes. */
 export type TarEntry = {
+  /** A trailing slash makes it a directory. */
   readonly name: string;
   readonly link: string;
   readonly size: number;
@@ -41,7 +42,7 @@ function paxRecord(key: string, value: string): Buffer {
   return Buffer.concat([Buffer.from(`${length}`), rest]);
 }
 
-function header(entry: TarEntry, type = entry.link === "" ? "0" : "2"): Uint8Array {
+function header(entry: TarEntry, type = typeOf(entry)): Uint8Array {
   const { name, link, size, isExecutable, modifiedMillis } = entry;
   const block = Buffer.alloc(BLOCK_BYTES);
   const octal = (value: number, at: number, length: number): void => {
@@ -60,6 +61,11 @@ function header(entry: TarEntry, type = entry.link === "" ? "0" : "2"): Uint8Arr
   const sum = block.reduce((total, byte) => total + byte, 0);
   block.write(`${sum.toString(8).padStart(6, "0")}\0 `, 148, "latin1");
   return block;
+}
+
+function typeOf({ name, link }: TarEntry): string {
+  if (link !== "") return "2";
+  return name.endsWith("/") ? "5" : "0";
 }
 
 const padded = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { chmodSync, existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -120,6 +120,31 @@ describe.each(drivers)("a job in %s", (driver) => {
     expect(job.code).toBe(125);
     expect(job.stderr).toContain(`volumes: ${lab.directory} would show the job ${cluster.root}`);
   });
+});
+
+test("nothing is uploaded for a spec that is not valid", async () => {
+  mkdirSync(lab.path("unsent"));
+  writeFileSync(lab.path("unsent", "a.txt"), "never sent\n");
+  const job = { run: "true", upload: "unsent", timeout: "soon" };
+  const file = lab.path("invalid.json");
+  const stored = () => [...new Bun.Glob("*/uploads/**").scanSync(cluster.root)];
+  const before = new Set(stored().map((path) => basename(path)));
+  const attempts = [
+    [job, "submit", "-f", file],
+    [job, "submit", "--jsonl", "-f", file],
+    [job, "template", "apply", file],
+    [{ jobs: { job } }, "flow", "run", file],
+    [{ schedules: { job: { ...job, cron: "@daily" } } }, "apply", "-f", file],
+    [{}, "run", "--upload", lab.path("unsent"), "-v", `${lab.path("shared")}:/work`, "--", "true"],
+  ] as const;
+
+  for (const [document, ...words] of attempts) {
+    writeFileSync(file, JSON.stringify(document));
+    const { stderr } = await cluster.nl(words);
+    const added = stored().filter((path) => !before.has(basename(path)));
+
+    expect([words, stderr, added]).toEqual([words, expect.stringMatching(/timeout|volumes/), []]);
+  }
 });
 
 test.skipIf(drivers.length === 0)("a schedule keeps the folder beside its file", async () => {
