@@ -376,7 +376,8 @@ function startExecutor(executing: Executing): Executor {
         return worker === null ? 0 : config.slots;
       },
       get labels() {
-        return { ...config.labels, ...labelsOfNode(config.permissions), "nl.web": webAddress };
+        const offered = labelsOfNode(config.permissions, config.drivers.plainFor);
+        return { ...config.labels, ...offered, "nl.web": webAddress };
       },
       get featureLevel() {
         return supportedLevel(config.holdLevel, replica.view.featureLevel);

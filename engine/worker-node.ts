@@ -144,7 +144,7 @@ const registrationOf = ({ identity, config, rpcAddress, version }: WorkerParts) 
     return config.slots;
   },
   get labels() {
-    return { ...config.labels, ...labelsOfNode(config.permissions) };
+    return { ...config.labels, ...labelsOfNode(config.permissions, config.drivers.plainFor) };
   },
   featureLevel: FEATURE_LEVEL,
   version,

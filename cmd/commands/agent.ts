@@ -189,14 +189,15 @@ function bug(): Promise<never> {
 
 async function taskHostsOf({ directory, config, logger }: Serving, nodeId: string) {
   const { TaskHosts } = await import("../../engine/task-host/task-hosts.ts");
-  const { choice, plainAllowed } = config.drivers;
+  const { choice, plainFor } = config.drivers;
   return new TaskHosts({
     directory,
     command: (folder) =>
       selfCommand(
         ...["task-host", "--dir", folder, "--node", nodeId, "--driver", choice],
         ...["--min-free", String(config.minFreeBytes)],
-        ...(plainAllowed ? ["--allow-plain"] : []),
+        // Narrower permissions reach the host in its settings file.
+        ...(plainFor === "everyone" ? ["--allow-plain"] : []),
       ),
     permissions: withSealed(config.permissions, directory),
     settings: { ...config.drivers, minFreeBytes: config.minFreeBytes },

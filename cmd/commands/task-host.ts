@@ -32,7 +32,7 @@ export const taskHost = command({
       nodeId,
       driver,
       minFreeBytes: invocation.integer("min-free", 0, Number.MAX_SAFE_INTEGER) ?? 0,
-      plainAllowed: invocation.isSet("allow-plain"),
+      plainFor: invocation.isSet("allow-plain") ? "everyone" : "nobody",
       version: VERSION,
       link: (servers) => linkOfHost(directory, servers),
     });

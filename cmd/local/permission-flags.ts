@@ -13,7 +13,7 @@ export const PERMISSION_ARGS = {
   allow: {
     type: "string",
     valueHint: "LIST",
-    description: "What jobs may have: root-user, host-network, device=/dev/NAME, gpus, none",
+    description: "What jobs may have: root-user, host-network, device=/dev/NAME, gpus, plain, none",
   },
   volume: {
     type: "string",
@@ -28,7 +28,8 @@ export const PERMISSION_ARGS = {
   owner: {
     type: "string",
     valueHint: "USER",
-    description: "Whose machine it is: their jobs may mount any folder, as the user nl runs as",
+    description:
+      "Whose machine it is: with the admin role, their jobs may mount any folder as nl's user",
   },
 } as const satisfies ArgsDef;
 
@@ -56,7 +57,7 @@ export function permissionFlags(invocation: Invocation): Permissions {
   };
 }
 
-const ALLOWED = ["root-user", "host-network", "gpus", "plain-as-root", "none"] as const;
+const ALLOWED = ["root-user", "host-network", "gpus", "plain", "plain-as-root", "none"] as const;
 
 function allow(permissions: Permissions, text: string): Permissions {
   if (text.startsWith("device=/dev/")) {
@@ -70,6 +71,8 @@ function allow(permissions: Permissions, text: string): Permissions {
       return { ...permissions, hostNetwork: true };
     case "gpus":
       return { ...permissions, gpus: true };
+    case "plain":
+      return { ...permissions, plain: true };
     case "plain-as-root":
       return { ...permissions, plainAsRoot: true };
     case "none":

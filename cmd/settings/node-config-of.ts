@@ -4,6 +4,7 @@ import { imageFault } from "../../engine/config/image-reference.ts";
 import { defaultNodeConfig, type NodeConfig, PROFILES } from "../../engine/config/node-config.ts";
 import { parseSize } from "../../engine/config/sizes.ts";
 import { DRIVERS, PLACEMENTS } from "../../engine/lib/job-spec.ts";
+import type { PlainAccess } from "../../engine/lib/plain-access.ts";
 import { parseAddresses } from "../connect.ts";
 import { durationFlag } from "../duration-flag.ts";
 import type { Invocation } from "../invocation.ts";
@@ -35,6 +36,7 @@ export function nodeConfigOf(given: Invocation): NodeConfig {
     drivers: {
       ...base.drivers,
       choice: driverOf(given),
+      plainFor: plainAccessOf(given),
       defaultImage: imageOf(given) ?? base.drivers.defaultImage,
     },
     permissions: permissionFlags(given),
@@ -52,6 +54,19 @@ export const profileOf = (given: Invocation): NodeConfig["profile"] =>
 
 export const driverOf = (given: Invocation): NodeConfig["drivers"]["choice"] =>
   oneOf("driver", DRIVERS, given.text("driver") ?? "auto");
+
+/** Only by permission, in every profile. `--driver plain` is one, except on a node with an owner. */
+function plainAccessOf(given: Invocation): PlainAccess {
+  const { plain, plainAsRoot, owner } = permissionFlags(given);
+  const isChosen = driverOf(given) === "plain";
+  if (plain || (owner === null && (isChosen || plainAsRoot))) {
+    // Only root can run a job as another user; nl's own account can read its keys.
+    return process.getuid?.() === 0 && !plainAsRoot ? "everyone" : "admins";
+  }
+  const isLocal = profileOf(given) === "development";
+  if (owner !== null && (isLocal || isChosen)) return owner.principal;
+  return isLocal && given.isSet("ephemeral") ? "admins" : "nobody";
+}
 
 export function imageOf(given: Invocation): string | null {
   const image = given.text("image");

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from "bun:test";
+import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -47,7 +47,7 @@ test("a flag wins over the environment, that over the file, and that over the pr
 
   expect(config).toMatchObject({
     ...{ profile: "staging", slots: 3, minFreeBytes: 3 * 2 ** 30, keepJobsMillis: 7_200_000 },
-    ...{ campaigns: false, drivers: { plainAllowed: false } },
+    ...{ campaigns: false, drivers: { plainFor: "nobody" } },
     permissions: { volumes: { c: "/srv/c" } },
   });
   expect(["slots", "min-free", "keep-jobs"].map((name) => givens?.get(name)?.origin)).toEqual([
@@ -155,8 +155,27 @@ test("without a file or a variable a node is set as it always was", async () => 
 
   expect(config).toMatchObject({
     ...{ profile: "development", minFreeBytes: 512 * 2 ** 20, webPort: "beside", compat: null },
-    drivers: { choice: "auto", plainAllowed: true },
+    drivers: { choice: "auto", plainFor: "nobody" },
   });
+});
+
+test.each([
+  ["", 0, "nobody"],
+  ["profile: staging", 0, "nobody"],
+  ["owner: alice", 0, "user/alice"],
+  ["owner: alice\ndriver: plain", 0, "user/alice"],
+  ["owner: alice\nallow: plain", 0, "everyone"],
+  ["driver: plain", 0, "everyone"],
+  ["allow: plain", 1000, "admins"],
+  ["allow: plain,plain-as-root", 0, "admins"],
+] as const)("with %j and uid %d, the plain driver is for %s", async (file, uid, plainFor) => {
+  const getuid = spyOn(process, "getuid").mockReturnValue(uid);
+
+  const { config } = await settled({ file: `slots: 1\n${file}\n` }).finally(() =>
+    getuid.mockRestore(),
+  );
+
+  expect(config?.drivers.plainFor).toBe(plainFor);
 });
 
 test("what the manual calls the default is the default", async () => {

@@ -11,7 +11,7 @@ describe("node config", () => {
 
       expect(validateNodeConfig(config)).toEqual({ ok: true, value: config });
       expect(config.slots).toBe(4);
-      expect(config.drivers.plainAllowed).toBe(profile === "development");
+      expect(config.drivers.plainFor).toBe("nobody");
     },
   );
 
@@ -29,7 +29,8 @@ describe("node config", () => {
     ["snapshots", { snapshots: { ...base.snapshots, entries: 99 } }],
     ["snapshots", { snapshots: { ...base.snapshots, logBytes: 0 } }],
     ["snapshots", { snapshots: { ...base.snapshots, keepEntries: -1 } }],
-    ["drivers", { profile: "production" }],
+    ["drivers", { profile: "production", drivers: { ...base.drivers, choice: "plain" } }],
+    ["permissions", { profile: "production", permissions: { ...base.permissions, plain: true } }],
   ])("%s is refused in %j", (field, change) => {
     const result = validateNodeConfig({ ...base, ...change });
 

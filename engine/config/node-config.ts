@@ -1,6 +1,7 @@
 import { DEFAULT_IMAGE, type Placement } from "../lib/job-spec.ts";
 import { NO_NOTICES, type NoticeSettings } from "../lib/notice-settings.ts";
 import { NO_PERMISSIONS, type Permissions } from "../lib/permissions.ts";
+import type { PlainAccess } from "../lib/plain-access.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 
 /** What one node is set to. Times in milliseconds, counts in ticks where the name says so. */
@@ -108,8 +109,8 @@ type SnapshotSettings = {
 
 type DriverPolicy = {
   readonly choice: "auto" | "docker" | "process" | "plain";
-  /** Whether `auto` may end at `plain`, which has no sandbox. */
-  readonly plainAllowed: boolean;
+  /** Whose jobs may use `plain`, which has no sandbox: by name, or when `auto` finds nothing else. */
+  readonly plainFor: PlainAccess;
   /** Of jobs that name none. */
   readonly defaultImage: string;
 };
@@ -160,7 +161,7 @@ export function defaultNodeConfig(machine: {
     snapshots: { entries: null, logBytes: null, keepEntries: 10_000 },
     drivers: {
       choice: "auto",
-      plainAllowed: machine.profile === "development",
+      plainFor: "nobody",
       defaultImage: DEFAULT_IMAGE,
     },
     permissions: NO_PERMISSIONS,
@@ -287,8 +288,14 @@ const SAFETY: readonly Rule[] = [
   {
     field: "drivers",
     setting: "driver",
-    holds: ({ drivers }) => !drivers.plainAllowed && drivers.choice !== "plain",
+    holds: ({ drivers }) => drivers.choice !== "plain",
     message: () => "jobs may run in plain, which has no sandbox: driver docker, process or auto",
+  },
+  {
+    field: "permissions",
+    setting: "allow",
+    holds: ({ permissions }) => !permissions.plain,
+    message: () => "plain lets jobs run without a sandbox: leave it out",
   },
   {
     field: "permissions",

@@ -1,4 +1,5 @@
 import { COMMAND_BYTES_MAX, type JobSpec, SPEC_BYTES_MAX } from "../lib/job-spec.ts";
+import { withoutRestriction } from "../lib/restricted.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { isVariableName } from "../lib/variable-name.ts";
 import { checkHidden } from "./hidden-rule.ts";
@@ -110,7 +111,8 @@ function checkEnv({ env }: JobSpec): SpecError | null {
   return null;
 }
 
-function checkLabels({ labels }: JobSpec): SpecError | null {
+function checkLabels(spec: JobSpec): SpecError | null {
+  const { labels } = withoutRestriction(spec);
   const keys = Object.keys(labels);
   if (keys.length > LABEL_COUNT_MAX) return specError("labels", `are over ${LABEL_COUNT_MAX}`);
   for (const key of keys) {

@@ -259,7 +259,7 @@ class RunningExecutor implements Executor {
     const call = this.#tasks.begin(attempt.id);
     const { principal } = job;
     const request = { attemptId: attempt.id, fence: attempt.fence, clusterId, principal };
-    const spec = taskSpec(job, specOf(job.spec));
+    const spec = taskSpec(feed.view, job, specOf(job.spec));
     taskHost.startTask({ ...request, spec }, (started) => {
       if (started.ok) return;
       const { kind, detail } = started.error;

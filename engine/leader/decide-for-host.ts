@@ -58,7 +58,7 @@ function requestOf(view: ClusterView, { attempt }: WantedAttempt): readonly Task
   if (job === undefined) return [];
   const { id: attemptId, fence } = attempt;
   const { clusterId } = view;
-  const spec = taskSpec(job, specOf(job.spec));
+  const spec = taskSpec(view, job, specOf(job.spec));
   return [{ attemptId, fence, clusterId, principal: job.principal, spec }];
 }
 

@@ -2,7 +2,7 @@
  * Rises with every field that a task host must obey: of a spec, or of the request around it. A host
  * of an earlier version would drop it in silence, so each has a folder of its own.
  */
-export const HOST_PROTOCOL = 3;
+export const HOST_PROTOCOL = 4;
 
 /** The first whose hosts speak for their agent while it is away. */
 export const STANDS_IN_SINCE = 3;

@@ -10,6 +10,8 @@ export type Permissions = {
   readonly folders: readonly { readonly path: string; readonly readOnly: boolean }[];
   /** Folders by the names that jobs know them by. */
   readonly volumes: Readonly<Record<string, string>>;
+  /** Jobs may run without a sandbox. */
+  readonly plain: boolean;
   /** Tasks without a sandbox may run where nl is root, and then as root. */
   readonly plainAsRoot: boolean;
   /** Whose machine this is; null = nobody's in particular. */
@@ -18,15 +20,18 @@ export type Permissions = {
   readonly sealed: readonly string[];
 };
 
-/** May mount any folder and use the machine's network: as this user, who could do so anyway. */
+/** With the admin role, may mount any directory and use the host network, as this local user. */
 export type Owner = {
   /** As a job names it: `user/alice`. */
-  readonly principal: string;
+  readonly principal: `user/${string}`;
   readonly uid: number;
   readonly gid: number;
 };
 
 export const NO_PERMISSIONS: Permissions = {
   ...{ rootUser: false, hostNetwork: false, gpus: false, devices: [], folders: [], volumes: {} },
-  ...{ plainAsRoot: false, owner: null, sealed: [] },
+  plain: false,
+  plainAsRoot: false,
+  owner: null,
+  sealed: [],
 };

@@ -1,5 +1,6 @@
 import type { JobSpec, Volume } from "./job-spec.ts";
 import type { Permissions } from "./permissions.ts";
+import { type PlainAccess, plainLabels } from "./plain-access.ts";
 
 /**
  * What a job needs of its node beyond room, and what a node has: labels, by which the leader places
@@ -36,10 +37,14 @@ export const plainPath = (path: string): string =>
     .filter((part) => part !== "" && part !== ".")
     .join("/")}`;
 
-export function labelsOfNode(permissions: Permissions): NodeLabels {
+export function labelsOfNode(
+  permissions: Permissions,
+  plainFor: PlainAccess = "nobody",
+): NodeLabels {
   const { rootUser, hostNetwork, gpus, devices, folders, volumes, owner } = permissions;
   return {
     ...(owner === null ? {} : { [OWNER]: owner.principal }),
+    ...plainLabels(plainFor),
     ...(rootUser ? { [ROOT_USER]: "" } : {}),
     ...(hostNetwork ? { [HOST_NETWORK]: "" } : {}),
     ...(gpus ? { [GPUS]: "" } : {}),

@@ -1,4 +1,5 @@
 import { firstLack, type Need } from "../lib/place-needs.ts";
+import { isPlainReserved } from "../lib/plain-access.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { Asks, Demand } from "../state/demand.ts";
 import type { Room } from "./room.ts";
@@ -77,10 +78,11 @@ export function closedTo({ node, isSuspect, isLowOnDisk }: Room): Obstacle | nul
   return isLowOnDisk ? { kind: "low-disk" } : null;
 }
 
-export const hasDriver = ({ node }: Room, { drivers }: Asks): boolean =>
-  drivers.length === 0
-    ? node.drivers.length > 0
-    : drivers.some((driver) => node.drivers.includes(driver));
+export function hasDriver({ node }: Room, { drivers, isRestricted }: Asks): boolean {
+  if (drivers.length > 0) return drivers.some((driver) => node.drivers.includes(driver));
+  if (!isRestricted || !isPlainReserved(node.labels)) return node.drivers.length > 0;
+  return node.drivers.some((driver) => driver !== "plain");
+}
 
 function missingFrom(
   demand: Demand,

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import type { JobSpec } from "../lib/job-spec.ts";
 import { NO_PERMISSIONS, type Permissions } from "../lib/permissions.ts";
 import { labelsOfNode } from "../lib/place-needs.ts";
+import { restricted } from "../lib/restricted.ts";
 import { encodeSpec } from "../state/spec-codec.ts";
 import { job, node, nodeInfo, specWith, TestCluster } from "../state/state-fixture.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "./plan.ts";
@@ -72,4 +73,24 @@ test("the owner of a machine mounts any folder there; others who ask the same de
   }
 
   expect(plan(inputOf(cluster)).assignments.map(({ jobId }) => jobId)).toEqual([job(2)]);
+});
+
+test("a job submitted without the admin role is not placed by the owner's rights", () => {
+  const cluster = clusterOf({ owner: { principal: "user/alice", uid: 1000, gid: 1000 } });
+  cluster.submit(1, restricted(specWith(mounting("/home/alice"))));
+
+  expect(placesOf(cluster)).toEqual([]);
+});
+
+test("a job submitted without the admin role avoids nodes that reserve the plain driver", () => {
+  const cluster = clusterOf({}, {});
+  for (const [i, plainFor] of (["user/alice", "everyone"] as const).entries()) {
+    const labels = labelsOfNode(NO_PERMISSIONS, plainFor);
+    cluster.run({ kind: "register-node", node: nodeInfo(i + 1, { labels, drivers: ["plain"] }) });
+  }
+  for (const [i, driver] of (["auto", "auto", "plain"] as const).entries()) {
+    cluster.submit(i + 1, restricted(specWith({ driver })));
+  }
+
+  expect(placesOf(cluster)).toEqual(["n2", "n2", "n2"]);
 });

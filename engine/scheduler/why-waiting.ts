@@ -155,7 +155,9 @@ function reasonFor(obstacle: Obstacle): string {
     case "draining":
       return "is draining";
     case "no-driver":
-      return `has none of the drivers ${obstacle.drivers.join(", ")}`;
+      return obstacle.drivers.length === 0
+        ? "has no sandbox, and does not allow this job to run without one"
+        : `has none of the drivers ${obstacle.drivers.join(", ")}`;
     case "lacks":
       return `does not offer ${obstacle.need.what}`;
     case "unlabelled":

@@ -1,7 +1,9 @@
 import type { DriverChoice, Placement } from "../lib/job-spec.ts";
 import { type Need, needsOf } from "../lib/place-needs.ts";
+import { PLAIN_FOR_EVERYONE } from "../lib/plain-access.ts";
 import { placementOf } from "./placement.ts";
 import { RecentMap } from "./recent-map.ts";
+import { isRestrictedSpec } from "./restricted-spec.ts";
 import { decodeSpec } from "./spec-codec.ts";
 
 /** What a job asks of its node, for as long as an attempt of it lives there. */
@@ -20,6 +22,8 @@ export type Asks = {
   readonly needs: readonly Need[];
   /** Whose job it is, where one user may have what another one may not; else empty. */
   readonly principal: string;
+  /** Submitted without the admin role: it cannot use a plain driver that a node reserves. */
+  readonly isRestricted: boolean;
   /** Labels of nodes, of which it must have all. */
   readonly requires: readonly string[];
   /** Of the nodes with room, those that have most of these come first. */
@@ -31,7 +35,13 @@ export type Asks = {
 const SANDBOXES = ["process", "bubblewrap", "unshare"];
 
 const NOTHING: Asks = {
-  ...{ drivers: [], needs: [], principal: "", requires: [], prefers: [], placement: "" },
+  drivers: [],
+  needs: [],
+  principal: "",
+  isRestricted: false,
+  requires: [],
+  prefers: [],
+  placement: "",
 };
 
 const ASKS_FOR_DRIVER: Readonly<Record<DriverChoice, Asks>> = {
@@ -39,6 +49,13 @@ const ASKS_FOR_DRIVER: Readonly<Record<DriverChoice, Asks>> = {
   docker: { ...NOTHING, drivers: ["docker"] },
   process: { ...NOTHING, drivers: SANDBOXES },
   plain: { ...NOTHING, drivers: ["plain"] },
+};
+
+/** A job that asks for plain by name goes where it may have it, or else is rejected by its node at once. */
+const ASKS_IF_RESTRICTED: Readonly<Record<DriverChoice, Asks>> = {
+  ...ASKS_FOR_DRIVER,
+  auto: { ...NOTHING, isRestricted: true },
+  plain: { ...ASKS_FOR_DRIVER.plain, prefers: [PLAIN_FOR_EVERYONE] },
 };
 
 /** A memo of a pure function. Equal demands are mostly one record, and nothing depends on it. */
@@ -50,7 +67,10 @@ export function readDemand(spec: Uint8Array, principal: string): Demand {
   const { cpuMillis, memoryBytes, driver, isPlain } = placementOf(spec);
   const room = `${cpuMillis} ${memoryBytes}`;
   if (isPlain) {
-    return remembered(`${driver} ${room}`, cpuMillis, memoryBytes, ASKS_FOR_DRIVER[driver]);
+    const isRestricted = isRestrictedSpec(spec);
+    const asks = (isRestricted ? ASKS_IF_RESTRICTED : ASKS_FOR_DRIVER)[driver];
+    const key = `${driver}${isRestricted ? " restricted" : ""} ${room}`;
+    return remembered(key, cpuMillis, memoryBytes, asks);
   }
   const { asks, key } = readAsks(spec, driver, principal);
   return remembered(`${key} ${room}`, cpuMillis, memoryBytes, asks);
@@ -72,14 +92,26 @@ function readAsks(
   // A copy, because reading hangs an ArrayBuffer on the bytes, which outlives the decoded spec.
   const decoded = decodeSpec(new Uint8Array(bytes));
   if (!decoded.ok) return { asks: ASKS_FOR_DRIVER[driver], key: driver };
-  const { require: requires, prefer: prefers, placement } = decoded.value;
+  const { require: requires, prefer, placement } = decoded.value;
+  const isRestricted = isRestrictedSpec(bytes);
+  const base = (isRestricted ? ASKS_IF_RESTRICTED : ASKS_FOR_DRIVER)[driver];
+  const prefers = [...base.prefers, ...prefer];
   const needs = needsOf(decoded.value);
-  const principal = needs.some(({ isFreeToOwner }) => isFreeToOwner) ? submitter : "";
+  const mayBeOwner = !isRestricted && needs.some(({ isFreeToOwner }) => isFreeToOwner);
+  const principal = mayBeOwner ? submitter : "";
   const labels = needs.map(({ label, writes }) => [label, writes]);
-  const key = JSON.stringify([driver, principal, labels, requires, prefers, placement]);
+  const key = JSON.stringify([
+    driver,
+    isRestricted,
+    principal,
+    labels,
+    requires,
+    prefers,
+    placement,
+  ]);
   const known = recentAsks.get(key);
   if (known !== undefined) return { asks: known, key };
-  const asks = { ...ASKS_FOR_DRIVER[driver], needs, principal, requires, prefers, placement };
+  const asks = { ...base, needs, principal, requires, prefers, placement };
   recentAsks.set(key, asks);
   return { asks, key };
 }

@@ -4,30 +4,37 @@ import { BYTES, VARINT, varintAt } from "./spec-fields.ts";
 const LABELS_FIELD = 16;
 const KEY = new TextEncoder().encode(PROJECT_LABEL);
 
-/**
- * `project=NAME`, when canonical spec bytes have this label; else empty. Reads them where they are: a
- * part that was cut out would hang an ArrayBuffer on them, for as long as the spec is kept.
- */
+/** `project=NAME`, when canonical spec bytes have this label; else empty. */
 export function projectOf(spec: Uint8Array): string {
+  const name = labelOf(spec, KEY);
+  return name === null ? "" : `${PROJECT_LABEL}=${name}`;
+}
+
+/**
+ * The value of a label in canonical spec bytes, or null. Reads them where they are: a part that was cut
+ * out would hang an ArrayBuffer on them, for as long as the spec is kept.
+ */
+export function labelOf(spec: Uint8Array, key: Uint8Array): string | null {
   let position = 0;
   while (position < spec.length) {
     const tag = varintAt(spec, position);
     const value = varintAt(spec, tag.end);
     const field = Math.floor(tag.value / 8);
     const isBytes = (tag.value & 7) === BYTES;
-    if (field > LABELS_FIELD || !(isBytes || (tag.value & 7) === VARINT)) return "";
+    if (field > LABELS_FIELD || !(isBytes || (tag.value & 7) === VARINT)) return null;
     position = isBytes ? value.end + value.value : value.end;
     if (field !== LABELS_FIELD) continue;
-    const name = valueIn(spec, value.end, position);
-    if (name !== null) return `${PROJECT_LABEL}=${name}`;
+    const found = valueIn(spec, key, value.end, position);
+    if (found !== null) return found;
   }
-  return "";
+  return null;
 }
 
 /** A label is its name and its value, each behind a tag and its length. Null: it is another one. */
-function valueIn(spec: Uint8Array, start: number, end: number): string | null {
+function valueIn(spec: Uint8Array, name: Uint8Array, start: number, end: number): string | null {
   const key = varintAt(spec, start + 1);
-  if (key.value !== KEY.length || !KEY.every((byte, i) => spec[key.end + i] === byte)) return null;
+  if (key.value !== name.length || !name.every((byte, i) => spec[key.end + i] === byte))
+    return null;
   const after = key.end + key.value;
   if (after >= end) return "";
   const value = varintAt(spec, after + 1);

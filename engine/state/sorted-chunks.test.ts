@@ -107,7 +107,15 @@ describe("PendingQueue", () => {
 
 const DEMAND: Demand = {
   ...{ key: "", cpuMillis: 1, memoryBytes: 1 },
-  asks: { drivers: [], needs: [], principal: "", requires: [], prefers: [], placement: "" },
+  asks: {
+    drivers: [],
+    needs: [],
+    principal: "",
+    isRestricted: false,
+    requires: [],
+    prefers: [],
+    placement: "",
+  },
 };
 
 const waiting = (key: number, notBefore: UnixMillis | null = null): Waiting => ({

@@ -1,13 +1,34 @@
 import type { JobSpec } from "../lib/job-spec.ts";
-import type { Job } from "./cluster-state.ts";
+import { isRestricted, restricted } from "../lib/restricted.ts";
+import type { ClusterView, Job } from "./cluster-state.ts";
+import { SCHEDULE } from "./kinds/schedule.ts";
+import { USER } from "./kinds/user.ts";
 
-/** What a task is started with: the job's spec, and what tells it from others that have the same. */
-export function taskSpec(job: Job, spec: JobSpec): JobSpec {
+/** What a task is started with: the job's spec, with the rights that its user has now. */
+export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
+  const keepsRights = isRestricted(spec) || hasAdminRights(view, job);
+  return withLinks(job, keepsRights ? spec : restricted(spec));
+}
+
+/** False after a demotion, and for schedules that an earlier version stored without the mark. */
+function hasAdminRights(view: ClusterView, { id, principal, links }: Job): boolean {
+  const user = view.records(USER).get(principal.replace(/^user\//, ""));
+  if (user !== undefined && (user.disabled || !["", "admin"].includes(user.role))) return false;
+  const fired = links?.array || id;
+  for (const schedule of view.records(SCHEDULE).values()) {
+    if (schedule.mayUseAll || schedule.principal !== principal) continue;
+    if (schedule.running.some((jobId) => jobId === fired)) return false;
+  }
+  return true;
+}
+
+/** Adds what tells the job from others that have the same spec. */
+function withLinks(job: Job, spec: JobSpec): JobSpec {
   const { links } = job;
   const { result, artifacts } = spec;
   // It is kept as every artifact is.
   if (result !== "" && !artifacts.includes(result)) {
-    return taskSpec(job, { ...spec, artifacts: [...artifacts, result] });
+    return withLinks(job, { ...spec, artifacts: [...artifacts, result] });
   }
   if (links === null) return spec;
   const told = {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { type JobSpec, SPEC_DEFAULTS } from "../lib/job-spec.ts";
+import { restricted } from "../lib/restricted.ts";
 import { err } from "../lib/result.ts";
 import type { DriverStatus } from "../platform/task-host.ts";
 import { DriverLadder, type DriverPolicy } from "./driver-ladder.ts";
@@ -26,7 +27,7 @@ function driver(name: DriverStatus["name"], works: Works): TaskDriver {
   };
 }
 
-const ALLOWED: DriverPolicy = { choice: "auto", plainAllowed: true };
+const ALLOWED: DriverPolicy = { choice: "auto", plainFor: "everyone" };
 
 function ladder(works: Record<DriverStatus["name"], Works>, policy = ALLOWED): DriverLadder {
   const { docker, bubblewrap, unshare, plain } = works;
@@ -41,10 +42,12 @@ function ladder(works: Record<DriverStatus["name"], Works>, policy = ALLOWED): D
 
 const { signal } = new AbortController();
 
+const byAlice = (spec: JobSpec) => ({ spec, principal: "user/alice" });
+
 const ALL = { docker: true, bubblewrap: true, unshare: true, plain: true } as const;
 
 async function chosen(steps: DriverLadder, spec: JobSpec): Promise<string> {
-  const choice = await steps.choose(spec, signal);
+  const choice = await steps.choose(byAlice(spec), signal);
   return choice.ok ? choice.value.name : choice.error.kind;
 }
 
@@ -63,9 +66,9 @@ test.each([
 
 test("plain is never taken where it is not allowed", async () => {
   const works = { docker: false, bubblewrap: false, unshare: false, plain: true };
-  const steps = ladder(works, { choice: "auto", plainAllowed: false });
+  const steps = ladder(works, { choice: "auto", plainFor: "nobody" });
 
-  const refusal = await steps.choose(job(), signal);
+  const refusal = await steps.choose(byAlice(job()), signal);
 
   expect(refusal).toMatchObject({ ok: false, error: { kind: "not-started" } });
   expect(await chosen(steps, job({ driver: "plain" }))).toBe("not-started");
@@ -86,7 +89,7 @@ test("a named image needs no default image", async () => {
 });
 
 test("the node's own choice bounds the job's", async () => {
-  const steps = ladder(ALL, { choice: "process", plainAllowed: true });
+  const steps = ladder(ALL, { choice: "process", plainFor: "everyone" });
 
   expect(await chosen(steps, job())).toBe("bubblewrap");
   expect(await chosen(steps, job({ driver: "docker" }))).toBe("no-docker");
@@ -96,7 +99,7 @@ test("the node's own choice bounds the job's", async () => {
 test("when nothing works the sentence says why for each step", async () => {
   const steps = ladder({ docker: false, bubblewrap: false, unshare: false, plain: false });
 
-  const refusal = await steps.choose(job(), signal);
+  const refusal = await steps.choose(byAlice(job()), signal);
 
   expect(refusal.ok ? "" : refusal.error.detail).toContain("docker: absent; bubblewrap: absent");
 });
@@ -124,7 +127,7 @@ describe("a Docker daemon that is being started anew", () => {
     const steps = restarting([true, false]);
     await steps.statuses();
 
-    const choice = await steps.choose(job({ image: "python:3" }), AbortSignal.abort());
+    const choice = await steps.choose(byAlice(job({ image: "python:3" })), AbortSignal.abort());
 
     expect(choice).toMatchObject({ ok: false, error: { kind: "no-docker" } });
   });
@@ -137,7 +140,7 @@ describe("a Docker daemon that is being started anew", () => {
   });
 
   test("is waited for where the node may run jobs in nothing else", async () => {
-    const steps = restarting([true, false, true], { choice: "docker", plainAllowed: true });
+    const steps = restarting([true, false, true], { choice: "docker", plainFor: "everyone" });
     await steps.statuses();
 
     expect(await chosen(steps, job())).toBe("docker");
@@ -153,7 +156,26 @@ test("a Docker daemon that hangs is not asked for each job that can go without i
   const docker = { ...driver("docker", false), probe };
   const steps = new DriverLadder([docker, driver("bubblewrap", true)], ALLOWED);
 
-  for (let i = 0; i < 3; i++) await steps.choose(job(), signal);
+  for (let i = 0; i < 3; i++) await steps.choose(byAlice(job()), signal);
 
   expect(looks).toBe(1);
 });
+
+test.each<[DriverPolicy["plainFor"], boolean, boolean]>([
+  ["everyone", true, true],
+  ["admins", true, false],
+  ["user/alice", true, false],
+  ["user/bob", false, false],
+  ["nobody", false, false],
+])(
+  "plain for %s: alice with the admin role %p, without it %p",
+  async (plainFor, asAdmin, without) => {
+    const onlyPlain = { docker: false, bubblewrap: false, unshare: false, plain: true } as const;
+    const steps = ladder(onlyPlain, { choice: "auto", plainFor });
+    const runs = async (spec: JobSpec) => (await steps.choose(byAlice(spec), signal)).ok;
+
+    for (const spec of [job({ driver: "plain" }), job()]) {
+      expect([await runs(spec), await runs(restricted(spec))]).toEqual([asAdmin, without]);
+    }
+  },
+);

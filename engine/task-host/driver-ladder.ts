@@ -1,7 +1,9 @@
 import { unreachable } from "../lib/assert.ts";
 import type { DriverChoice, JobSpec } from "../lib/job-spec.ts";
+import { mayRunPlain, type PlainAccess } from "../lib/plain-access.ts";
+import { privilegedPrincipal } from "../lib/restricted.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import type { DriverStatus } from "../platform/task-host.ts";
+import type { DriverStatus, TaskRequest } from "../platform/task-host.ts";
 import type { DriverProbe, StartFailure, TaskDriver } from "./task-driver.ts";
 
 type DriverName = DriverStatus["name"];
@@ -10,8 +12,7 @@ type DriverName = DriverStatus["name"];
 export type DriverPolicy = {
   /** `auto` allows all; another choice allows only that. */
   readonly choice: DriverChoice;
-  /** Jobs may run without a sandbox when there is none. */
-  readonly plainAllowed: boolean;
+  readonly plainFor: PlainAccess;
 };
 
 /** What does not work may be installed while the host lives. A daemon that hangs takes seconds to ask. */
@@ -20,6 +21,8 @@ const PROBE_VALID_MILLIS = 10_000;
 /** How long a job waits for a Docker daemon that has worked: an upgrade starts it anew. */
 const DOCKER_PATIENCE_MILLIS = 30_000;
 const DOCKER_LOOK_MILLIS = 200;
+
+type Chooser = Pick<TaskRequest, "spec" | "principal">;
 
 type Known = { readonly probe: Promise<DriverProbe>; readonly at: number };
 
@@ -71,7 +74,8 @@ export class DriverLadder {
    * comes while it is away fails and leaves its place to the next one at once: a restart of seconds
    * would cost the whole queue.
    */
-  async choose(spec: JobSpec, signal: AbortSignal): Promise<Result<TaskDriver, StartFailure>> {
+  async choose(job: Chooser, signal: AbortSignal): Promise<Result<TaskDriver, StartFailure>> {
+    const { spec } = job;
     const steps = stepsFor(spec);
     if (spec.image !== "" && !steps.includes("docker")) {
       const detail = `an image needs Docker, and the job asks for the driver ${spec.driver}`;
@@ -79,7 +83,7 @@ export class DriverLadder {
     }
     const until = performance.now() + DOCKER_PATIENCE_MILLIS;
     for (;;) {
-      const tried = await this.#firstOf(steps, spec);
+      const tried = await this.#firstOf(steps, job);
       if (tried.ok) return tried;
       const isWorthWaiting = this.#isDockerAway(tried.error) && performance.now() < until;
       if (!isWorthWaiting || signal.aborted) return err(summaryOf(tried.error));
@@ -91,20 +95,21 @@ export class DriverLadder {
   /** The first step that works; else what each of them lacks. */
   async #firstOf(
     steps: readonly DriverName[],
-    spec: JobSpec,
+    job: Chooser,
   ): Promise<Result<TaskDriver, readonly StartFailure[]>> {
     const failures: StartFailure[] = [];
     for (const name of steps) {
-      const tried = await this.#try(name, spec);
+      const tried = await this.#try(name, job);
       if (tried.ok) return tried;
       failures.push(tried.error);
     }
     return err(failures);
   }
 
-  async #try(name: DriverName, spec: JobSpec): Promise<Result<TaskDriver, StartFailure>> {
+  async #try(name: DriverName, job: Chooser): Promise<Result<TaskDriver, StartFailure>> {
+    const { spec } = job;
     const kind = name === "docker" ? "no-docker" : "not-started";
-    const refusal = this.#refusal(name);
+    const refusal = this.#refusal(name) ?? (name === "plain" ? this.#plainRefusal(job) : null);
     if (refusal !== null) return err({ kind, detail: refusal });
     const driver = this.#drivers.get(name);
     if (driver === undefined) return err({ kind, detail: `this node has no driver ${name}` });
@@ -116,14 +121,21 @@ export class DriverLadder {
 
   /** Null: the operator allows it. */
   #refusal(name: DriverName): string | null {
-    const { choice, plainAllowed } = this.#policy;
+    const { choice, plainFor } = this.#policy;
     if (!allowedBy(choice).includes(name)) {
       return `this node is configured to run jobs with the driver ${choice} only`;
     }
-    if (name === "plain" && !plainAllowed) {
-      return "jobs without a sandbox are not allowed by this node's configuration";
+    if (name === "plain" && plainFor === "nobody") {
+      return "jobs without a sandbox are not allowed by this node's configuration: nl agent --allow plain";
     }
     return null;
+  }
+
+  #plainRefusal({ spec, principal }: Chooser): string | null {
+    const { plainFor } = this.#policy;
+    if (mayRunPlain(plainFor, privilegedPrincipal(spec, principal))) return null;
+    const who = plainFor === "admins" ? "users" : `its owner, ${plainFor},`;
+    return `this node runs jobs without a sandbox only for ${who} with the admin role: use --driver process or docker`;
   }
 
   /** It has worked and is allowed, but was not there when a job asked. */

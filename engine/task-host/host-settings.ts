@@ -29,8 +29,8 @@ export function currentSettings(
     get choice() {
       return now().choice;
     },
-    get plainAllowed() {
-      return now().plainAllowed;
+    get plainFor() {
+      return now().plainFor;
     },
     get defaultImage() {
       return now().defaultImage;

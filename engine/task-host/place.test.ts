@@ -28,7 +28,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(machine, { recursive: true, force: true }));
 
-const ALICE = { owner: { principal: "user/alice", uid: 1000, gid: 1001 } };
+const ALICE = { owner: { principal: "user/alice", uid: 1000, gid: 1001 } } as const;
 
 async function prepare(
   wanted: Partial<JobSpec>,
@@ -145,6 +145,13 @@ describe("the place of a task", () => {
     expect(
       await refusal({ volumes }, { owner: { ...ALICE.owner, principal: "user/bob" } }),
     ).toContain(`not-started volumes: this node does not offer the folder ${at("data")}`);
+  });
+
+  test("has none of the owner's rights when it was submitted without the admin role", async () => {
+    const labels = { "nl.restricted": "true" };
+
+    expect(await refusal({ labels, volumes: [volume(at("data"))] })).toContain("does not offer");
+    expect(await refusal({ labels, network: "host" })).toContain("does not offer");
   });
 
   test("never holds nl's own data: not by name, link, parent, or from within", async () => {

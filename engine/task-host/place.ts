@@ -3,6 +3,7 @@ import { startFolder, WORK_FOLDER } from "../lib/artifact-places.ts";
 import type { JobSpec, Volume } from "../lib/job-spec.ts";
 import type { Owner, Permissions } from "../lib/permissions.ts";
 import { firstLack, isFolder, labelsOfNode, needsOf, plainPath } from "../lib/place-needs.ts";
+import { privilegedPrincipal } from "../lib/restricted.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { RUNTIME_PATH } from "../lib/runtime-path.ts";
 import type { TaskRequest } from "../platform/task-host.ts";
@@ -42,7 +43,8 @@ export async function preparePlace(preparing: Preparing): Promise<Result<Place, 
   const { spec, principal, missing = "" } = request;
   if (missing !== "") return err({ kind: "not-started", detail: missing });
   // The leader has looked as well, but this node may have been set anew since.
-  const lack = firstLack(needsOf(spec), labelsOfNode(permissions), principal);
+  const privileged = privilegedPrincipal(spec, principal);
+  const lack = firstLack(needsOf(spec), labelsOfNode(permissions), privileged);
   if (lack !== null) {
     return refused(lack.field, `this node does not offer ${lack.what}`, lack.remedy);
   }

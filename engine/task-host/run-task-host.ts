@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { NodeId } from "../lib/ids.ts";
 import { DEFAULT_IMAGE, type DriverChoice } from "../lib/job-spec.ts";
+import type { PlainAccess } from "../lib/plain-access.ts";
 import type { HostLink } from "../platform/host-link.ts";
 import type { LinkedNode } from "../platform/leader-link.ts";
 import type { DriverStatus } from "../platform/task-host.ts";
@@ -37,7 +38,7 @@ export type TaskHostOptions = {
   readonly directory: string;
   readonly nodeId: string;
   readonly driver: DriverChoice;
-  readonly plainAllowed: boolean;
+  readonly plainFor: PlainAccess;
   /** With less room on its disk, new output is not kept. */
   readonly minFreeBytes: number;
   readonly version: string;
@@ -136,7 +137,7 @@ export async function tryDrivers(): Promise<readonly DriverStatus[]> {
   const hostKey = hostKeyOf(folder);
   const cgroups = Cgroups.open(hostKey);
   try {
-    const settings = { choice: "auto", plainAllowed: true, defaultImage: DEFAULT_IMAGE } as const;
+    const settings = { choice: "auto", plainFor: "everyone", defaultImage: DEFAULT_IMAGE } as const;
     return await ladderOf(settings, { folder, hostKey, cgroups }).statuses();
   } finally {
     await cgroups?.removeAll();

@@ -33,7 +33,7 @@ beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), "nl-client-"));
   const journal = await Journal.open(join(folder, "tasks.journal"));
   if (!journal.ok) throw new Error(journal.error.detail);
-  const ladder = new DriverLadder([], { choice: "plain", plainAllowed: true });
+  const ladder = new DriverLadder([], { choice: "plain", plainFor: "everyone" });
   const leaseFile = new LeaseFile(join(folder, "lease.json"));
   const parts = { folder, journal: journal.value, ladder, leaseFile };
   server = new TaskHostServer({

@@ -34,7 +34,7 @@ beforeEach(async () => {
   const opened = await Journal.open(join(folder, "tasks.journal"));
   if (!opened.ok) throw new Error(opened.error.detail);
   journal = opened.value;
-  const ladder = new DriverLadder([], { choice: "plain", plainAllowed: true });
+  const ladder = new DriverLadder([], { choice: "plain", plainFor: "everyone" });
   const leaseFile = new LeaseFile(join(folder, "lease.json"));
   const parts = { folder, journal, ladder, leaseFile };
   tasks = new UnreadableTasks({

@@ -120,7 +120,7 @@ function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
     folder,
     output: new TaskOutput(folder, { keepBytes: 1024 }),
     world: {
-      ladder: new DriverLadder([driver], { choice: "plain", plainAllowed: true }),
+      ladder: new DriverLadder([driver], { choice: "plain", plainFor: "everyone" }),
       now: () => Date.now() as UnixMillis,
       leaseHolds: world.leaseHolds ?? (() => true),
       hasRoom: world.hasRoom ?? (() => true),

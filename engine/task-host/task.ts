@@ -189,7 +189,7 @@ export class Task {
   }
 
   async #start(): Promise<Result<RunningTask, StartFailure>> {
-    const chosen = await this.#world.ladder.choose(this.request.spec, this.#abort.signal);
+    const chosen = await this.#world.ladder.choose(this.request, this.#abort.signal);
     if (!chosen.ok) return chosen;
     if (this.#ending !== null) return err({ kind: "aborted", detail: "" });
     const driver = chosen.value;

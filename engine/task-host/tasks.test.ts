@@ -54,7 +54,7 @@ async function opened(drivers: readonly TaskDriver[] = []) {
   const journal = await Journal.open(join(folder, "tasks.journal"));
   if (!journal.ok) throw new Error(journal.error.detail);
   journals.push(journal.value);
-  const ladder = new DriverLadder(drivers, { choice: "auto", plainAllowed: true });
+  const ladder = new DriverLadder(drivers, { choice: "auto", plainFor: "everyone" });
   const leaseFile = new LeaseFile(join(folder, "lease.json"));
   const parts = {
     folder,

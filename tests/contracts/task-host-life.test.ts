@@ -139,7 +139,7 @@ test("a host that goes on runs jobs as its next agent is set", async () => {
   const { promise, resolve } = Promise.withResolvers<readonly DriverStatus[]>();
   const set = {
     choice: "process",
-    plainAllowed: false,
+    plainFor: "nobody",
     defaultImage: "x",
     minFreeBytes: 0,
   } as const;

@@ -9,7 +9,7 @@ process.exit(
     directory,
     nodeId: "n1",
     driver: driver as DriverChoice,
-    plainAllowed: true,
+    plainFor: "everyone",
     minFreeBytes: 0,
     version: "test",
     link: () => ({ holdTasks: () => undefined }),

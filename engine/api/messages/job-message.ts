@@ -5,6 +5,7 @@ import type {
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { HIDDEN } from "../../lib/hidden.ts";
+import { withoutRestriction } from "../../lib/restricted.ts";
 import { howFar } from "../../scheduler/why-waiting.ts";
 import { sizeOf } from "../../state/arrays.ts";
 import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/cluster-state.ts";
@@ -24,7 +25,7 @@ const summaries = new Map<SpecRecord, SpecMessage>();
 function specMessage(spec: SpecRecord): SpecMessage {
   const known = decoded.get(spec);
   if (known !== undefined) return known;
-  const message = SpecMessage.decode(spec.bytes);
+  const message = withoutRestriction(SpecMessage.decode(spec.bytes));
   if (decoded.size >= DECODED_MAX) decoded.clear();
   decoded.set(spec, message);
   return message;
@@ -105,7 +106,7 @@ function progressOf({ links }: Job, { array }: SpecMessage): ArrayProgress | und
 function summary(spec: SpecRecord): SpecMessage {
   const known = summaries.get(spec);
   if (known !== undefined) return known;
-  const whole = SpecMessage.decode(spec.bytes);
+  const whole = withoutRestriction(SpecMessage.decode(spec.bytes));
   const nothing = { env: {}, files: [], stdin: "", notify: [], upload: hiddenUpload(whole) };
   const labels = firstOf(whole.labels);
   const array = whole.array && { ...whole.array, count: sizeOf(whole.array), items: [], only: [] };

@@ -4,6 +4,7 @@ import type {
 } from "../../../proto/gen/nl/v1/schedules.ts";
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import type { UnixMillis } from "../../lib/ids.ts";
+import { withoutRestriction } from "../../lib/restricted.ts";
 import { SCHEDULE_DEFAULTS, type When } from "../../lib/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Firing, Schedule, ScheduledJob } from "../../state/kinds/schedule.ts";
@@ -46,7 +47,7 @@ function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessag
 
 function specMessage({ spec }: ScheduledJob, detail: Detail): SpecMessage | undefined {
   if (detail === "names") return undefined;
-  const message = SpecMessage.decode(spec);
+  const message = withoutRestriction(SpecMessage.decode(spec));
   return detail === "all" ? message : specWithoutSecrets(message);
 }
 

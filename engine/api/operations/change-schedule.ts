@@ -14,6 +14,7 @@ import { SCHEDULE } from "../../state/kinds/schedule.ts";
 import { firingIds } from "../../state/schedule-command.ts";
 import { actorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
+import { refuseStart } from "../node-account.ts";
 import { unknownSchedule } from "../schedule-refusals.ts";
 import { proposeOne } from "./propose.ts";
 import { notAnId } from "./resolve-job.ts";
@@ -56,6 +57,8 @@ export async function runSchedule(
   const schedule = replica.view.records(SCHEDULE).get(name);
   if (schedule === undefined) return err(unknownSchedule(name));
   if (!isJobId(jobId)) return err(notAnId(jobId));
+  const needsAdmin = refuseStart(caller, replica.view, schedule);
+  if (needsAdmin !== null) return err(needsAdmin);
   const ran = await proposeOne(context, caller, {
     body: {
       ...{ kind: "fire-schedule", name, revision: schedule.revision, cause: "asked" },

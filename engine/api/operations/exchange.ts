@@ -12,6 +12,7 @@ import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { needsLevel } from "../access-refusals.ts";
 import { authorOf, type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
+import { refuseEntry } from "../node-account.ts";
 import { taskError } from "../task-error.ts";
 import { askRunner } from "./ask-node.ts";
 import { readView } from "./read.ts";
@@ -75,7 +76,9 @@ async function findAttempt(
   const found = view
     .attemptsOf(job.value.id)
     .find(({ state, number }) => (attempt === 0 ? state === "running" : number === attempt));
-  return found === undefined ? err(notRunning(job.value)) : ok(found);
+  if (found === undefined) return err(notRunning(job.value));
+  const needsAdmin = refuseEntry(caller, view, found);
+  return needsAdmin === null ? ok(found) : err(needsAdmin);
 }
 
 function notRunning({ id, state, links }: Job): NlError {

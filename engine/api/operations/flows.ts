@@ -23,11 +23,11 @@ import type { SubmittedFlow } from "../../state/command.ts";
 import { FLOW, type Flow, type FlowMember } from "../../state/kinds/flow.ts";
 import { decodeSpec } from "../../state/spec-codec.ts";
 import { specOf } from "../../state/spec-of.ts";
-import { isSameBytes } from "../../state/spec-table.ts";
 import { needsLevel } from "../access-refusals.ts";
 import { authorOf, type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { jobMessage } from "../messages/job-message.ts";
+import { isSameWork } from "../node-account.ts";
 import { whyWaiting } from "../why-waiting.ts";
 import { admitSpec } from "./admit-spec.ts";
 import { afterAgain } from "./after-again.ts";
@@ -74,7 +74,7 @@ function isAsBefore(view: ClusterView, flow: SubmittedFlow): boolean {
     known.length === flow.jobs.length &&
     flow.jobs.every(({ name, jobId, spec }, i) => {
       const before = view.jobs.get(jobId)?.spec.bytes ?? spec;
-      return known[i]?.name === name && isSameBytes(before, spec);
+      return known[i]?.name === name && isSameWork(before, spec);
     })
   );
 }

@@ -6,6 +6,7 @@ import type { Applied } from "../../replica/replica.ts";
 import type { CommandBody } from "../../state/command.ts";
 import { authorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
+import { restrictJobs } from "../node-account.ts";
 import { hasLimits, isAddition, refuseOverLimit } from "../record-limits.ts";
 import { notYourUpload, proposeError, refusalError, type Unproposed } from "../refusals.ts";
 import { foreignUploads, newUploadOf, uploadsNamedBy } from "../upload-access.ts";
@@ -26,8 +27,9 @@ const ADDING: ReadonlySet<CommandBody["kind"]> = new Set([
 export function propose(
   context: ApiContext,
   caller: Caller,
-  body: CommandBody,
+  wanted: CommandBody,
 ): Promise<Result<Applied, Unproposed>> {
+  const body = restrictJobs(wanted, caller, context.replica.view);
   const shortage = ADDING.has(body.kind) ? context.diskShortage() : null;
   if (shortage !== null && context.leadership.leads) {
     return Promise.resolve(err({ kind: "low-disk", shortage }));

@@ -9,19 +9,21 @@ import { nextInstant } from "../../calendar/instants.ts";
 import { refuseSchedule } from "../../config/schedule-rules.ts";
 import { notOneOf, type SpecError, specError } from "../../config/spec-error.ts";
 import { type NlError, nlError } from "../../lib/error-code.ts";
+import { withoutRestriction } from "../../lib/restricted.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { OVERLAPS } from "../../lib/schedule.ts";
 import { definitionOf } from "../../records/definition.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { bindFlow, type NamedSpec } from "../../state/bind-flow.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/kinds/schedule.ts";
+import { isRestrictedSpec } from "../../state/restricted-spec.ts";
 import type { ScheduleCommand } from "../../state/schedule-command.ts";
 import { decodeSpec } from "../../state/spec-codec.ts";
-import { isSameBytes } from "../../state/spec-table.ts";
 import { needsLevel } from "../access-refusals.ts";
-import { actorOf, type Caller } from "../caller.ts";
+import { actorOf, authorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { whenOf, withDefaults } from "../messages/schedule-message.ts";
+import { isSameWork, restrictFor } from "../node-account.ts";
 import { refuseOverLimit } from "../record-limits.ts";
 import { refusalError } from "../refusals.ts";
 import { admitSpec } from "./admit-spec.ts";
@@ -54,8 +56,10 @@ export async function putSchedule(
   if (overLimit !== null) return err(overLimit);
   const ordered = orderOf(context, withDefaults(schedule), known);
   if (!ordered.ok) return ordered;
-  const body = { ...ordered.value, mayUseAll: actor.anyOwner };
-  const answer = { ...compared(known, body), nextAt: body.nextAt ?? 0 };
+  const { order } = ordered.value;
+  const jobs = order.jobs.map((job) => ({ ...job, spec: restrictFor(caller, job.spec) }));
+  const body = { ...ordered.value, order: { ...order, jobs }, mayUseAll: actor.anyOwner };
+  const answer = { ...compared(known, body, authorOf(caller.principal)), nextAt: body.nextAt ?? 0 };
   if (answer.change === "same" || dryRun) return ok({ index: view.appliedIndex, ...answer });
   const subject = `setting schedule ${body.name}`;
   const put = await proposeOne(context, caller, { body, subject });
@@ -65,9 +69,15 @@ export async function putSchedule(
 function compared(
   known: Schedule | undefined,
   body: PutSchedule,
+  author: string,
 ): Pick<PutScheduleResponse, "change" | "fields"> {
   if (known === undefined) return { change: "created", fields: [] };
   const fields = [...differences(known, body)];
+  const hasMark = (jobs: readonly ScheduledJob[]) =>
+    jobs.some(({ spec }) => isRestrictedSpec(spec));
+  // Its owner lifts the restriction by setting it again with the admin role.
+  const isLifted = known.principal === author && hasMark(known.jobs) && !hasMark(body.order.jobs);
+  if (fields.length === 0 && isLifted) fields.push("role");
   return { change: fields.length > 0 ? "changed" : "same", fields };
 }
 
@@ -159,8 +169,10 @@ function jobDifferences(
   wanted: Uint8Array | undefined,
 ): readonly (readonly string[])[] {
   if (known === undefined || wanted === undefined) return [[]];
-  if (isSameBytes(known, wanted)) return [];
-  const [before, after] = [known, wanted].map((spec) => definitionOf(SpecMessage.decode(spec)));
+  if (isSameWork(known, wanted)) return [];
+  const [before, after] = [known, wanted].map((spec) =>
+    definitionOf(withoutRestriction(SpecMessage.decode(spec))),
+  );
   const fields = new Set([...Object.keys(before ?? {}), ...Object.keys(after ?? {})]);
   const isOther = (field: string): boolean =>
     JSON.stringify(before?.[field]) !== JSON.stringify(after?.[field]);

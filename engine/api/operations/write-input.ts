@@ -9,6 +9,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
 import { type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
+import { refuseEntry } from "../node-account.ts";
 import { askRunner } from "./ask-node.ts";
 import { isOver } from "./get-job.ts";
 import { readView } from "./read.ts";
@@ -37,6 +38,8 @@ export async function writeInput(
   const attempt = await startedAttempt(context, found.value.id);
   if (attempt === "over") return ok({ offset: request.offset, closed: true });
   if (attempt === "waits") return ok({ offset: request.offset, closed: false, waits: true });
+  const needsAdmin = refuseEntry(caller, context.replica.view, attempt);
+  if (needsAdmin !== null) return err(needsAdmin);
   const { nodeId } = attempt;
   if (nodeId !== context.nodeId) {
     return askRunner(context, caller, { nodeId, rpc: JobsService.writeInput, request: exact });
