@@ -1,8 +1,8 @@
-import type { ArgsDef, CommandDef } from "citty";
+import type { CommandDef } from "citty";
 import type { Client } from "../engine/client/client.ts";
 import { TASK_SIGNALS } from "../engine/lib/task-signals.ts";
 import { JOB_STATES } from "../engine/view/filter.ts";
-import type { NlCommand } from "./command.ts";
+import { type NlCommand, resolve } from "./command.ts";
 import { findCommand } from "./front.ts";
 import { readContexts } from "./local/contexts.ts";
 import { FORMATS } from "./print.ts";
@@ -11,7 +11,7 @@ const IDS_MAX = 50;
 
 type Ask = (work: (client: Client) => Promise<readonly string[]>) => Promise<readonly string[]>;
 
-/** What the last word may become. Whatever is wrong with the others: nothing, and no error. */
+/** Candidates for the last word. Returns none if the words before it are invalid. */
 export async function completions(
   root: CommandDef,
   words: readonly string[],
@@ -27,7 +27,7 @@ export async function completions(
         : await wordsOf(leaf, { last, previous: before.at(-1) ?? "", group: path[1] ?? "", ask });
     return found.filter((word) => word.startsWith(last));
   } catch {
-    // A shell shows what is printed here in the middle of the line that somebody types.
+    // An error message would appear in the middle of the line that the user is typing.
     return [];
   }
 }
@@ -43,11 +43,7 @@ async function namesIn({ subCommands = {} }: CommandDef): Promise<readonly strin
   return names.flat();
 }
 
-async function resolve<T>(value: T | Promise<T> | (() => T) | (() => Promise<T>)): Promise<T> {
-  return typeof value === "function" ? (value as () => T | Promise<T>)() : value;
-}
-
-type Place = {
+type Cursor = {
   readonly last: string;
   readonly previous: string;
   /** The first word of the command. */
@@ -57,9 +53,9 @@ type Place = {
 
 async function wordsOf(
   leaf: NlCommand,
-  { last, previous, group, ask }: Place,
+  { last, previous, group, ask }: Cursor,
 ): Promise<readonly string[]> {
-  const args = Object.entries(leaf.args as ArgsDef);
+  const args = Object.entries(leaf.args);
   const isPrevious = ([name, definition]: (typeof args)[number]): boolean => {
     const aliases = "alias" in definition ? [definition.alias ?? []].flat() : [];
     return previous === `--${name}` || aliases.some((alias) => previous === `-${alias}`);
@@ -73,11 +69,11 @@ async function wordsOf(
   return thing?.(ask, last) ?? [];
 }
 
-type Words = (ask: Ask, begun: string) => readonly string[] | Promise<readonly string[]>;
+type Words = (ask: Ask, prefix: string) => readonly string[] | Promise<readonly string[]>;
 
 const contextNames = (): readonly string[] => Object.keys(readContexts(process.env).contexts);
 
-/** What a flag takes. */
+/** Candidates for the value of a flag. */
 const VALUES: Readonly<Record<string, Words>> = {
   state: () => JOB_STATES,
   output: () => FORMATS,
@@ -88,10 +84,10 @@ const VALUES: Readonly<Record<string, Words>> = {
   flow: (ask) => ask(flowNames),
 };
 
-/** What a command is about, by its word for it; a name is one of its group's. */
+/** Candidates for a positional argument, by its name in the usage line. NAME depends on the group. */
 const NAMED: Readonly<Record<string, Words>> = {
   CONTEXT: contextNames,
-  ID: (ask, begun) => ask((client) => jobIds(client, begun)),
+  ID: (ask, prefix) => ask((client) => jobIds(client, prefix)),
   NODE: (ask) => ask(nodeNames),
   FLOW: (ask) => ask(flowNames),
   "schedule NAME": (ask) => ask(scheduleNames),
@@ -115,12 +111,12 @@ async function templateNames(client: Client): Promise<readonly string[]> {
   return listed.ok ? listed.value.templates.map(({ name }) => name) : [];
 }
 
-/** The newest jobs; of the others the one whose id begins so. */
-async function jobIds(client: Client, begun: string): Promise<readonly string[]> {
+/** The ids of the newest jobs or, if none matches, of an older job with this prefix. */
+async function jobIds(client: Client, prefix: string): Promise<readonly string[]> {
   const listed = await client.listJobs({ limit: IDS_MAX, stale: true });
   const ids = listed.ok ? listed.value.jobs.map(({ id }) => id) : [];
-  if (begun === "" || ids.some((id) => id.startsWith(begun))) return ids;
-  const found = await client.getJob(begun, { stale: true });
+  if (prefix === "" || ids.some((id) => id.startsWith(prefix))) return ids;
+  const found = await client.getJob(prefix, { stale: true });
   return found.ok ? [found.value.job?.id ?? ""] : [];
 }
 

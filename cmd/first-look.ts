@@ -1,15 +1,12 @@
 import { GLOBAL_ARGS } from "./command.ts";
 
-/**
- * What a command line says about how its failure is told, also when the rest of it is wrong: known
- * before it is understood.
- */
+/** How to report an error, read without parsing so that it also works for an invalid command line. */
 export type FirstLook = {
-  /** The first word that is no flag; empty when there is none. */
+  /** The first word that is not a flag, or empty. */
   readonly name: string;
-  /** nl's own trouble is 125 here, so that it cannot be taken for the job's code. */
+  /** The command exits with the job's code, so nl's own errors use 125. */
   readonly exitsAsJob: boolean;
-  /** What `-o` says; null when it says nothing. */
+  /** The value of `-o`, or null. */
   readonly format: string | null;
 };
 

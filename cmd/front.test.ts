@@ -81,6 +81,36 @@ test("-a of ps lists all, and is an address where one follows", async () => {
   expect(await parsePs("-a=n1:7171")).toEqual([false, "n1:7171", false]);
 });
 
+test("a value may look like a flag", async () => {
+  const invocation = await parse("logs", "--image", "--no-follow", "-e", "-q", "--", "--no-color");
+
+  expect([invocation.text("image"), invocation.list("env")]).toEqual(["--no-follow", ["-q"]]);
+  expect([invocation.isGiven("follow"), invocation.isGiven("quiet")]).toEqual([false, false]);
+  expect(invocation.positionals).toEqual(["--no-color"]);
+});
+
+test("a flag whose name starts with no- is not a negation", async () => {
+  const agent = leaf("agent", { args: { "no-campaign": { type: "boolean" } } });
+
+  const found = await dispatch(group({ subCommands: { agent } }), ["agent", "--no-campaign"]);
+
+  expect(found.kind === "run" && found.invocation.toggle("no-campaign")).toBe(true);
+});
+
+test("citty runs the command with its arguments and returns its exit code", async () => {
+  const found = await dispatch(root, ["-o", "json", "run", "-e", "A=1", "-e", "B=2", "ls", "-l"]);
+  if (found.kind !== "run") throw new Error("not a command");
+  let seen: unknown;
+
+  const code = await found.run(async (leaf, invocation) => {
+    seen = [leaf, invocation.text("output"), invocation.list("env"), invocation.command];
+    return 7;
+  });
+
+  expect(code).toBe(7);
+  expect(seen).toEqual([found.command, "json", ["A=1", "B=2"], ["ls", "-l"]]);
+});
+
 test("a boolean can be switched off", async () => {
   expect((await parse("logs", "--no-color")).toggle("color")).toBe(false);
 });
@@ -89,6 +119,9 @@ test.each([
   [["lgos"], 'unknown command "lgos"', 'did you mean "logs"?'],
   [["cluster", "statsu"], 'unknown command "cluster statsu"', 'did you mean "status"?'],
   [["logs", "--folow"], "unknown flag --folow", "did you mean --follow?"],
+  [["logs", "--caCert=x"], "unknown flag --caCert", "did you mean --ca-cert?"],
+  [["logs", "-ojson"], "unknown flag -ojson", "see --help"],
+  [["logs", "--no-image"], "unknown flag --no-image", "did you mean --image?"],
   [["logs", "a", "b"], 'unexpected argument "b"', "see: nl logs --help"],
   [["logs", "--image"], "--image needs a value", ""],
   [["outptu"], 'unknown command "outptu"', 'did you mean "output"?'],

@@ -1,11 +1,11 @@
 import { UsageError } from "./usage-error.ts";
 
-type FlagValue = string | boolean | readonly string[];
+export type FlagValue = string | boolean | readonly string[];
 
-/** One command line after the strict front: every flag known, every value of its kind. */
+/** The parsed and checked arguments of one command. */
 export class Invocation {
   readonly positionals: readonly string[];
-  /** The words of a command to run. */
+  /** The job's command and its arguments. */
   readonly command: readonly string[];
   readonly #flags: ReadonlyMap<string, FlagValue>;
 
@@ -19,7 +19,7 @@ export class Invocation {
     this.command = parsed.command;
   }
 
-  /** The same, with these flags as well. */
+  /** Returns a copy with these flags added or replaced. */
   with(flags: ReadonlyMap<string, FlagValue>): Invocation {
     const { positionals, command } = this;
     return new Invocation({ flags: new Map([...this.#flags, ...flags]), positionals, command });
@@ -29,7 +29,7 @@ export class Invocation {
     return new Invocation({ flags: this.#flags, positionals: this.positionals, command });
   }
 
-  /** The same as if this flag had not been given: where it has another meaning. */
+  /** Returns a copy without this flag. */
   without(name: string): Invocation {
     const { positionals, command } = this;
     const flags = new Map([...this.#flags].filter(([given]) => given !== name));
@@ -71,7 +71,7 @@ export class Invocation {
     return value;
   }
 
-  /** The one positional of a command that takes exactly one. */
+  /** The argument of a command that takes exactly one. */
   first(): string {
     const [first] = this.positionals;
     if (first === undefined) throw new UsageError("one argument is missing");

@@ -15,7 +15,7 @@ await handOverToCoreutils(commandLine);
 if (asksVersionOnly(commandLine)) printVersion();
 else await start(commandLine);
 
-/** What is asked on every machine, often by scripts: answered before anything else is loaded. */
+/** Scripts call this often, so it is answered before anything else is loaded. */
 function asksVersionOnly(words: readonly string[]): boolean {
   return words.length === 1 && words[0] === "version";
 }
@@ -33,14 +33,12 @@ async function main(words: readonly string[], world: World): Promise<number> {
   try {
     const found = await dispatch(tree, words);
     if (found.kind === "run") {
-      // Wrong on every machine: said before anything is looked for on this one.
-      formatOf(found.invocation);
-      const { command, invocation } = found;
-      const { ignoresContext } = command.strict;
-      return await command.start(
-        ignoresContext ? invocation : inContext(invocation, world.env),
-        world,
-      );
+      return await found.run((command, invocation) => {
+        // Reject an unknown output format before reading any configuration.
+        formatOf(invocation);
+        const { ignoresContext } = command.strict;
+        return command.start(ignoresContext ? invocation : inContext(invocation, world.env), world);
+      });
     }
     world.out(
       found.kind === "topic" ? await topicText(found.name, world) : await helpText(found, world),

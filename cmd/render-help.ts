@@ -1,44 +1,44 @@
-import type { ArgsDef, CommandDef, CommandMeta } from "citty";
-import { GLOBAL_ARGS, type NlCommand, type OtherWords } from "./command.ts";
+import type { ArgsDef, CommandDef } from "citty";
+import { GLOBAL_ARGS, isLeaf, type NlCommand, resolve, wordsOf } from "./command.ts";
 import { TOPICS } from "./help/topics.ts";
-import { wrap } from "./wrap.ts";
+import { SECTIONS } from "./help-sections.ts";
 
-type Placed = {
+type HelpOptions = {
   readonly path: readonly string[];
   readonly columns: number;
-  /** A line with commands as they can be pasted here. */
+  /** Replaces `nl` in a line with the name that the program was started by. */
   readonly asTyped: (line: string) => string;
 };
 
-/** Help as text: what it does, examples first, then the flags. */
-export async function renderHelp(command: CommandDef, placed: Placed): Promise<string> {
-  const meta = (await resolve(command.meta)) as CommandMeta | undefined;
-  const lines = [...wrap(meta?.description ?? "", { columns: placed.columns }), ""];
-  if ("strict" in command) lines.push(...leafHelp(command as NlCommand, placed));
-  else lines.push(...(await groupHelp(command, placed)));
+/** Renders `--help`: the summary, then examples and flags, or the subcommands of a group. */
+export async function renderHelp(command: CommandDef, options: HelpOptions): Promise<string> {
+  const meta = await resolve(command.meta ?? {});
+  const lines = [...wrap(meta.description ?? "", options.columns), ""];
+  if (isLeaf(command)) lines.push(...leafHelp(command, options));
+  else lines.push(...(await groupHelp(command, options)));
   return `${lines.join("\n").trimEnd()}\n`;
 }
 
-function leafHelp(command: NlCommand, placed: Placed): readonly string[] {
+function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
   const { examples, positionals, takesCommand } = command.strict;
-  const words = [...placed.path, "[flags]"];
+  const words = [...options.path, "[flags]"];
   if (positionals.max > 0) {
-    // A name of several words says each of them.
+    // A name with spaces already lists every argument.
     const many = positionals.max > 1 && !positionals.name.includes(" ") ? "..." : "";
     words.push(positionals.min > 0 ? `${positionals.name}${many}` : `[${positionals.name}${many}]`);
   }
   if (takesCommand) words.push("[-- CMD...]");
-  const own = Object.entries(command.args as ArgsDef).filter(([name]) => !(name in GLOBAL_ARGS));
+  const own = Object.entries(command.args).filter(([name]) => !(name in GLOBAL_ARGS));
   return [
     "Usage",
-    placed.asTyped(`  ${words.join(" ")}`),
+    options.asTyped(`  ${words.join(" ")}`),
     "",
     ...(examples.length > 0
-      ? ["Examples", ...examples.map((line) => placed.asTyped(`  ${line}`)), ""]
+      ? ["Examples", ...examples.map((line) => options.asTyped(`  ${line}`)), ""]
       : []),
-    ...(own.length > 0 ? ["Flags", ...flagLines(own, placed), ""] : []),
+    ...(own.length > 0 ? ["Flags", ...flagLines(own, options), ""] : []),
     "Global flags",
-    ...flagLines(Object.entries(GLOBAL_ARGS), placed),
+    ...flagLines(Object.entries(GLOBAL_ARGS), options),
   ];
 }
 
@@ -47,7 +47,7 @@ const NAME_COLUMNS = 18;
 
 function flagLines(
   args: readonly (readonly [string, ArgsDef[string]])[],
-  { columns }: Placed,
+  { columns }: HelpOptions,
 ): readonly string[] {
   return args.flatMap(([name, definition]) => {
     const aliases = "alias" in definition ? [definition.alias ?? []].flat() : [];
@@ -59,53 +59,60 @@ function flagLines(
   });
 }
 
-/** What is on by itself is shown as the flag that turns it off. */
+/** A flag that is on by default is shown in its `--no-` form. */
 function asShown(name: string, definition: ArgsDef[string]): readonly [string, string] {
   const off = "negativeDescription" in definition ? definition.negativeDescription : undefined;
   return off === undefined ? [name, definition.description ?? ""] : [`no-${name}`, off];
 }
 
-async function groupHelp(command: CommandDef, placed: Placed): Promise<readonly string[]> {
-  const { path, columns } = placed;
-  const table = (await resolve(command.subCommands)) ?? {};
-  const aliases = "words" in command ? ((command.words as OtherWords).aliases ?? {}) : {};
-  const rows: string[] = [];
-  for (const [name, entry] of Object.entries(table)) {
-    const child = (await resolve(entry)) as CommandDef;
-    const meta = (await resolve(child.meta)) as CommandMeta | undefined;
-    if (meta?.hidden === true) continue;
+async function groupHelp(command: CommandDef, options: HelpOptions): Promise<readonly string[]> {
+  const { path, columns } = options;
+  const { aliases = {} } = wordsOf(command);
+  const rows = new Map<string, readonly string[]>();
+  for (const [name, entry] of Object.entries(await resolve(command.subCommands ?? {}))) {
+    const { hidden, description = "" } = await resolve(
+      (await resolve<CommandDef>(entry)).meta ?? {},
+    );
+    if (hidden === true) continue;
     const others = Object.keys(aliases).filter((alias) => aliases[alias] === name);
     const also = others.length === 0 ? "" : ` (also: ${others.join(", ")})`;
-    rows.push(...row(name, `${meta?.description ?? ""}${also}`, { left: NAME_COLUMNS, columns }));
+    rows.set(name, row(name, `${description}${also}`, { left: NAME_COLUMNS, columns }));
   }
   const isRoot = path.length === 1;
   return [
     "Usage",
-    placed.asTyped(`  ${path.join(" ")} COMMAND [flags]`),
+    options.asTyped(`  ${path.join(" ")} COMMAND [flags]`),
     "",
-    "Commands",
-    ...rows,
-    "",
-    placed.asTyped(`More: ${path.join(" ")} COMMAND --help`),
-    ...(isRoot ? ["", placed.asTyped("Manual: nl help PAGE"), ...pages(columns)] : []),
+    ...(isRoot ? inSections(rows) : ["Commands", ...[...rows.values()].flat(), ""]),
+    options.asTyped(`More: ${path.join(" ")} COMMAND --help`),
+    ...(isRoot ? ["", options.asTyped("Manual: nl help PAGE"), ...pages(columns)] : []),
   ];
 }
 
-const pages = (columns: number): readonly string[] =>
-  wrap([...TOPICS.keys()].join(" "), { columns: columns - 2 }).map((line) => `  ${line}`);
+function inSections(rows: ReadonlyMap<string, readonly string[]>): readonly string[] {
+  const listed = Object.values(SECTIONS).flat();
+  const others = [...rows.keys()].filter((name) => !listed.includes(name));
+  return Object.entries({ ...SECTIONS, "Other commands": others }).flatMap(([title, names]) => [
+    title,
+    ...names.flatMap((name) => rows.get(name) ?? []),
+    "",
+  ]);
+}
 
-/** Two columns; the right one is wrapped below itself. */
+const pages = (columns: number): readonly string[] =>
+  wrap([...TOPICS.keys()].join(" "), columns - 2).map((line) => `  ${line}`);
+
+/** Formats a name and its description as two columns, and wraps the description. */
 function row(
   name: string,
   text: string,
   { left, columns }: { readonly left: number; readonly columns: number },
 ): readonly string[] {
   const indent = left + 3;
-  const [first = "", ...rest] = wrap(text, { columns: Math.max(20, columns - indent) });
+  const [first = "", ...rest] = wrap(text, Math.max(20, columns - indent));
   const head = `  ${name.padEnd(left)} ${first}`;
   return [head, ...rest.map((line) => `${" ".repeat(indent)}${line}`)];
 }
 
-async function resolve<T>(value: T | Promise<T> | (() => T | Promise<T>)): Promise<T> {
-  return typeof value === "function" ? (value as () => T | Promise<T>)() : value;
-}
+const wrap = (text: string, columns: number): readonly string[] =>
+  Bun.wrapAnsi(text, columns).split("\n");

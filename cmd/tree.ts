@@ -1,6 +1,6 @@
 import { group, type NlGroup, type OtherWords } from "./command.ts";
 
-/** Many look for these beside the other commands of a noun. */
+/** Verbs that users expect in these groups, but that belong to other commands. */
 const SCHEDULE_WORDS: OtherWords = {
   guesses: { add: "nl apply", apply: "nl apply", create: "nl apply", set: "nl apply" },
 };
@@ -40,7 +40,7 @@ const WORDS: OtherWords = {
   },
 };
 
-/** The command tree as it is typed. Commands are loaded only when they run. */
+/** The command tree. Subcommands are lazy, so only the command that runs is loaded. */
 export const tree: NlGroup = group(
   {
     meta: { name: "nl", description: "nl: a terminal-first distributed job scheduler" },
@@ -55,7 +55,7 @@ export const tree: NlGroup = group(
       schedule: () =>
         group(
           {
-            meta: { name: "schedule", description: "Jobs that start when it is time" },
+            meta: { name: "schedule", description: "Manage schedules (cron jobs)" },
             subCommands: {
               ls: async () => (await import("./commands/schedule-ls.ts")).scheduleLs,
               get: async () => (await import("./commands/schedule-get.ts")).scheduleGet,
@@ -87,7 +87,7 @@ export const tree: NlGroup = group(
       release: async () => (await import("./commands/hold.ts")).release,
       flow: () =>
         group({
-          meta: { name: "flow", description: "Jobs that wait for one another" },
+          meta: { name: "flow", description: "Run and manage flows of dependent jobs" },
           subCommands: {
             run: async () => (await import("./commands/flow.ts")).flowRun,
             ls: async () => (await import("./commands/flow.ts")).flowLs,
@@ -98,7 +98,7 @@ export const tree: NlGroup = group(
         }),
       dlq: () =>
         group({
-          meta: { name: "dlq", description: "Jobs that have failed for good" },
+          meta: { name: "dlq", description: "Manage failed jobs in the dead-letter queue" },
           subCommands: {
             ls: async () => (await import("./commands/dlq.ts")).dlqLs,
             get: async () => (await import("./commands/dlq.ts")).dlqGet,
@@ -109,8 +109,9 @@ export const tree: NlGroup = group(
       job: () =>
         group({
           meta: {
-            ...{ name: "job", hidden: true },
-            description: "Jobs in the words of nomad-lite (nl help nomad-lite)",
+            name: "job",
+            hidden: true,
+            description: "Manage jobs with nomad-lite commands (nl help nomad-lite)",
           },
           subCommands: {
             submit: async () => (await import("./commands/job.ts")).jobSubmit,
@@ -122,7 +123,7 @@ export const tree: NlGroup = group(
       node: () =>
         group(
           {
-            meta: { name: "node", description: "Nodes of the cluster" },
+            meta: { name: "node", description: "List nodes; kill or start local ones" },
             subCommands: {
               ls: async () => (await import("./commands/node-ls.ts")).nodeLs,
               kill: async () => (await import("./commands/node-kill.ts")).nodeKill,
@@ -135,7 +136,7 @@ export const tree: NlGroup = group(
       undrain: async () => (await import("./commands/undrain.ts")).undrain,
       cluster: () =>
         group({
-          meta: { name: "cluster", description: "The Raft group behind the cluster" },
+          meta: { name: "cluster", description: "Manage cluster membership and the Raft log" },
           subCommands: {
             status: async () => (await import("./commands/cluster-status.ts")).clusterStatus,
             members: async () => (await import("./commands/cluster-members.ts")).clusterMembers,
@@ -151,7 +152,7 @@ export const tree: NlGroup = group(
       "transfer-leader": async () => (await import("./commands/transfer-leader.ts")).transferLeader,
       snapshot: () =>
         group({
-          meta: { name: "snapshot", description: "The jobs of a cluster in one file" },
+          meta: { name: "snapshot", description: "Back up and restore the cluster state" },
           subCommands: {
             save: async () => (await import("./commands/snapshot-save.ts")).snapshotSave,
             inspect: async () => (await import("./commands/snapshot-inspect.ts")).snapshotInspect,
@@ -160,7 +161,7 @@ export const tree: NlGroup = group(
         }),
       certs: () =>
         group({
-          meta: { name: "certs", description: "Certificates of nodes and users" },
+          meta: { name: "certs", description: "Manage node and user certificates" },
           subCommands: {
             init: async () => (await import("./commands/certs-init.ts")).certsInit,
             issue: async () => (await import("./commands/certs-issue.ts")).certsIssue,
@@ -172,7 +173,7 @@ export const tree: NlGroup = group(
         }),
       token: () =>
         group({
-          meta: { name: "token", description: "Tokens for curl, scripts and other programs" },
+          meta: { name: "token", description: "Manage API tokens" },
           subCommands: {
             create: async () => (await import("./commands/token-create.ts")).tokenCreate,
             ls: async () => (await import("./commands/token-ls.ts")).tokenLs,
@@ -181,7 +182,7 @@ export const tree: NlGroup = group(
         }),
       secret: () =>
         group({
-          meta: { name: "secret", description: "Values that jobs are trusted with" },
+          meta: { name: "secret", description: "Manage secrets for jobs" },
           subCommands: {
             set: async () => (await import("./commands/secret-set.ts")).secretSet,
             ls: async () => (await import("./commands/secret-ls.ts")).secretLs,
@@ -190,7 +191,7 @@ export const tree: NlGroup = group(
         }),
       template: () =>
         group({
-          meta: { name: "template", description: "Job files with parameters: nl submit --type" },
+          meta: { name: "template", description: "Manage job templates (nl submit --type)" },
           subCommands: {
             ls: async () => (await import("./commands/template-ls.ts")).templateLs,
             get: async () => (await import("./commands/template-get.ts")).templateGet,
@@ -202,7 +203,7 @@ export const tree: NlGroup = group(
       usage: async () => (await import("./commands/usage.ts")).usage,
       quota: () =>
         group({
-          meta: { name: "quota", description: "How much of the cluster users may have" },
+          meta: { name: "quota", description: "Manage resource quotas" },
           subCommands: {
             ls: async () => (await import("./commands/quota.ts")).quotaLs,
             set: async () => (await import("./commands/quota.ts")).quotaSet,
@@ -211,7 +212,7 @@ export const tree: NlGroup = group(
         }),
       config: () =>
         group({
-          meta: { name: "config", description: "What a node is set to" },
+          meta: { name: "config", description: "Show, validate and reload node configuration" },
           subCommands: {
             show: async () => (await import("./commands/config-show.ts")).configShow,
             validate: async () => (await import("./commands/config-validate.ts")).configValidate,
@@ -220,7 +221,7 @@ export const tree: NlGroup = group(
         }),
       user: () =>
         group({
-          meta: { name: "user", description: "Who may do what" },
+          meta: { name: "user", description: "Manage users and their roles" },
           subCommands: {
             ls: async () => (await import("./commands/user-ls.ts")).userLs,
             set: async () => (await import("./commands/user-set.ts")).userSet,
@@ -231,7 +232,7 @@ export const tree: NlGroup = group(
         }),
       audit: () =>
         group({
-          meta: { name: "audit", description: "Who did what, and who was refused" },
+          meta: { name: "audit", description: "Read and verify the audit log" },
           subCommands: {
             tail: async () => (await import("./commands/audit-tail.ts")).auditTail,
             verify: async () => (await import("./commands/audit-verify.ts")).auditVerify,
@@ -239,7 +240,7 @@ export const tree: NlGroup = group(
         }),
       context: () =>
         group({
-          meta: { name: "context", description: "Names for clusters, and which one is meant" },
+          meta: { name: "context", description: "Name clusters and switch between them" },
           subCommands: {
             ls: async () => (await import("./commands/context.ts")).contextLs,
             use: async () => (await import("./commands/context.ts")).contextUse,
@@ -254,7 +255,7 @@ export const tree: NlGroup = group(
       doctor: async () => (await import("./commands/doctor.ts")).doctor,
       service: () =>
         group({
-          meta: { name: "service", description: "A node as a service of this machine" },
+          meta: { name: "service", description: "Install a node as a system service" },
           subCommands: {
             install: async () => (await import("./commands/service-install.ts")).serviceInstall,
           },

@@ -1,5 +1,4 @@
 import { SETTINGS } from "../settings/settings.ts";
-import { wrap } from "../wrap.ts";
 
 const COLUMNS = 80;
 const INDENT = 20;
@@ -35,7 +34,7 @@ keep 2Gi of the disk free.
 export function configPage(): string {
   const entries = Object.entries(SETTINGS).map(([setting, { description, reloads }]) => {
     const name = reloads === undefined ? setting : `${setting} *`;
-    const lines = wrap(description, { columns: COLUMNS - INDENT });
+    const lines = Bun.wrapAnsi(description, COLUMNS - INDENT).split("\n");
     const [first = "", ...others] = lines.map((line) => `${" ".repeat(INDENT)}${line}`);
     return [`  ${name.padEnd(INDENT - 2)}${first.trimStart()}`, ...others].join("\n");
   });

@@ -1,0 +1,30 @@
+/** The titled groups of `nl --help`. Commands that are not listed appear under "Other commands". */
+export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
+  "Getting started": ["up", "down", "status", "top", "ui", "doctor"],
+  "Run jobs": ["run", "submit", "wait", "rerun", "flow", "schedule", "template", "apply"],
+  "Inspect jobs": ["ps", "queue", "explain", "inspect", "logs", "result", "cp"],
+  "Control jobs": ["cancel", "signal", "hold", "release", "exec", "rm", "dlq"],
+  "Manage the cluster": [
+    "node",
+    "drain",
+    "undrain",
+    "cluster",
+    "transfer-leader",
+    "snapshot",
+    "agent",
+    "service",
+    "config",
+  ],
+  "Access and quotas": [
+    "login",
+    "whoami",
+    "context",
+    "user",
+    "token",
+    "certs",
+    "secret",
+    "quota",
+    "usage",
+    "audit",
+  ],
+};
