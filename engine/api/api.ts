@@ -11,6 +11,7 @@ import { type WatchRequest, WatchService } from "../../proto/gen/nl/v1/watch.ts"
 import { WorkerService } from "../../proto/gen/nl/v1/worker.ts";
 import { type NlError, nlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { USER_LIMITS } from "../lib/user-limits.ts";
 import type { TaskRequest, TaskSecret } from "../platform/task-host.ts";
 import { admitAfterAll, admitCaller, judge, noteRefusal } from "./admit-caller.ts";
 import { CallRates } from "./call-rates.ts";
@@ -36,11 +37,14 @@ import { type SubmitChannel, SubmitPipe } from "./operations/submit-stream.ts";
 import { watch } from "./operations/watch.ts";
 import { overloaded } from "./refusals.ts";
 import { Turns } from "./turns.ts";
+import { UserGate } from "./user-gate.ts";
 import type { WatchSink } from "./watch/subscriber.ts";
 import { WatchHub, type WatchSession } from "./watch/watch-hub.ts";
 
 /** Streams of a kind on one node; watchers are counted by the hub. */
 const READERS_MAX = 1_000;
+/** Other servers read for their users, each within its own limits. */
+const RELAYS_MAX = 5 * READERS_MAX;
 const SUBMIT_STREAMS_MAX = 1_000;
 const SAVERS_MAX = 4;
 
@@ -135,7 +139,9 @@ function operations(
   lasting: LastingCalls,
 ): Omit<Api, "start" | "stop"> {
   const admit = <C extends Caller>(caller: C, path: string) => admitCaller(context, caller, path);
-  const methods = new Map([...METHODS].map(([path, method]) => [path, noted(method)]));
+  const waits = new UserGate(USER_LIMITS.waits, "calls that wait for jobs");
+  const userStreams = new UserGate(USER_LIMITS.streams, "open streams");
+  const methods = new Map([...METHODS].map(([path, one]) => [path, noted(counted(one, waits))]));
   const call: Api["call"] = async (path, asking, request) => {
     const method = methods.get(path);
     const tooOften = context.rates.refuse(asking);
@@ -165,18 +171,41 @@ function operations(
       if (!caller.ok) return Promise.resolve(caller);
       return answerForwarded(call, hop, request);
     },
-    ...lastingOperations(context, lasting),
+    ...lastingOperations(context, lasting, userStreams),
     bringGoods: (request) => bringGoods(context, request),
     openSecrets: (request) => openSecrets(context, request),
     submitStream: (asking, channel) => {
       const admitted = admit(asking, JobsService.submitStream.path);
       if (!admitted.ok) return admitted;
-      const onOver = streams.enter();
-      if (onOver === null) return err(overloaded());
+      const left = enterBoth(admitted.value, userStreams, streams);
+      if (!left.ok) return left;
+      const onOver = left.value;
       // As they came: each of their entries is judged by what is known then.
       const pipe = { context, caller: asking, submitJobs: submitJobsMethod, channel, onOver };
       return ok(new SubmitPipe(pipe));
     },
+  };
+}
+
+function enterBoth(caller: Caller, own: UserGate, shared: Gate): Result<() => void, NlError> {
+  const leaveOwn = own.enter(caller);
+  if (!leaveOwn.ok) return leaveOwn;
+  const leaveShared = shared.enter();
+  const leave = (): void => {
+    leaveOwn.value();
+    leaveShared?.();
+  };
+  if (leaveShared !== null) return ok(leave);
+  leave();
+  return err(overloaded());
+}
+
+function counted(method: Method, waits: UserGate): Method {
+  if (!method.waits) return method;
+  return {
+    ...method,
+    run: (context, caller, request) =>
+      waits.answer(caller, () => method.run(context, caller, request)),
   };
 }
 
@@ -213,14 +242,19 @@ type Lasting = Pick<
 function lastingOperations(
   context: ApiContext & { readonly hub: WatchHub },
   lasting: LastingCalls,
+  streams: UserGate,
 ): Lasting {
+  const relays = new Gate(RELAYS_MAX);
   const [readers, savers] = [new Gate(READERS_MAX), new Gate(SAVERS_MAX)];
   const read = <T>(
     caller: Reader,
     { path }: { readonly path: string },
     open: (caller: Reader) => AsyncIterable<Result<T, NlError>>,
-    gate = readers,
-  ): AsyncIterable<Result<T, NlError>> => lasting.read(caller, { path, gate }, open);
+    gate = caller.principal.kind === "node" ? relays : readers,
+  ): AsyncIterable<Result<T, NlError>> =>
+    lasting.read(caller, { path, gate }, (admitted) =>
+      streams.read(admitted, () => open(admitted)),
+    );
   return {
     readOutput: (asking, request) =>
       read(asking, JobsService.readOutput, (caller) => readOutput(context, caller, request)),
@@ -236,7 +270,9 @@ function lastingOperations(
       read(asking, ClusterService.saveSnapshot, (caller) => saveSnapshot(context, caller), savers),
     watch: (asking, request, sink) =>
       lasting.watch(asking, { path: WatchService.watch.path, sink }, (caller, inner) =>
-        watch(context, caller, { request, sink: inner }),
+        streams.watch(caller, inner, (counting) =>
+          watch(context, caller, { request, sink: counting }),
+        ),
       ),
   };
 }

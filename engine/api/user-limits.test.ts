@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { connect, type Socket } from "node:net";
 import type { GrpcClient } from "../client/grpc-client.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../lib/schedule.ts";
 import { USER_LIMITS } from "../lib/user-limits.ts";
@@ -65,3 +66,38 @@ test("a dry run reports the limit", async () => {
 
   expect(planned).toMatchObject({ error: { code: "refused" } });
 }, 60_000);
+
+test("a user's open streams are limited, and a closed one frees its place", async () => {
+  const admin = await cluster.client();
+  const { webAddress } = value(await admin.getStatus());
+  const watchAs = async (user: string) => {
+    const { token } = value(await admin.createToken({ user, role: "viewer", lifetimeMillis: 0 }));
+    return () => openWatch(webAddress, token);
+  };
+  const [dave, erin] = [await watchAs("dave"), await watchAs("erin")];
+
+  const open = await Promise.all(Array.from({ length: USER_LIMITS.streams }, dave));
+  const [more, hers] = [await dave(), await erin()];
+  for (const { socket } of [...open, more, hers]) socket.destroy();
+
+  expect(new Set(open.map(({ status }) => status))).toEqual(new Set([200]));
+  expect([more.status, hers.status]).toEqual([429, 200]);
+  for (let status = 0; status !== 200; ) {
+    const again = await dave();
+    again.socket.destroy();
+    status = again.status;
+  }
+}, 60_000);
+
+/** On a socket of its own: `fetch` queues requests beyond 256. */
+function openWatch(webAddress: string, token: string): Promise<{ status: number; socket: Socket }> {
+  const { hostname, port, host } = new URL(webAddress);
+  const socket = connect(Number(port), hostname);
+  socket.write(`GET /v1/watch HTTP/1.1\r\nHost: ${host}\r\nAuthorization: Bearer ${token}\r\n\r\n`);
+  return new Promise((resolve, reject) => {
+    socket.once("error", reject);
+    socket.once("data", (head) =>
+      resolve({ status: Number(head.toString().split(" ")[1]), socket }),
+    );
+  });
+}

@@ -1,21 +1,17 @@
 import type { JobId } from "../lib/ids.ts";
 import type { Applying } from "./applying.ts";
 import { DEAD_LETTER } from "./kinds/dead-letter.ts";
+import { makeRoom } from "./make-room.ts";
 import type { StoredJob } from "./state-store.ts";
 
-/** The oldest goes: its job is there as long as every other. */
+/** A job whose dead letter is dropped to make room stays as long as every other job. */
 export const DEAD_LETTERS_MAX = 10_000;
 
 export function addDeadLetter(applying: Applying, job: StoredJob): void {
   const { state, at } = applying;
   if (state.featureLevel < DEAD_LETTER.level) return;
-  const letters = state.records(DEAD_LETTER);
-  if (letters.size >= DEAD_LETTERS_MAX) {
-    for (const oldest of letters.keys()) {
-      applying.remove(DEAD_LETTER, oldest);
-      break;
-    }
-  }
+  if (state.records(DEAD_LETTER).size >= DEAD_LETTERS_MAX)
+    makeRoom(applying, DEAD_LETTER, ({ id }) => id);
   applying.put(DEAD_LETTER, { id: job.id, failedAt: at });
 }
 

@@ -1,0 +1,46 @@
+import { expect, test } from "bun:test";
+import { DEAD_LETTERS_MAX } from "./dead-letters.ts";
+import { ACCESS_LEVEL } from "./feature-level.ts";
+import { DEAD_LETTER } from "./kinds/dead-letter.ts";
+import { NOTICE } from "./kinds/notice.ts";
+import { NOTICES_MAX } from "./notices.ts";
+import { encodeSpec } from "./spec-codec.ts";
+import { job, node, reportOf, specWith, TestCluster } from "./state-fixture.ts";
+
+const spec = encodeSpec(
+  specWith({ notify: [{ to: "https://example.com/hook", when: "any", secret: "" }] }),
+);
+
+function fail(cluster: TestCluster, principal: string, numbers: readonly number[]): void {
+  const jobs = numbers.map((number) => ({ jobId: job(number), spec }));
+  cluster.change({ kind: "submit-jobs", jobs }, { principal });
+  const assignments = jobs.map(
+    ({ jobId }) => ({ jobId, number: 1, nodeId: node(1), cause: "first" }) as const,
+  );
+  cluster.change({ kind: "assign-attempts", assignments });
+  const reports = numbers.map((number) =>
+    reportOf(cluster.newest(number), { end: "exited", exitCode: 1 }),
+  );
+  cluster.change({ kind: "report-attempts", reports });
+}
+
+test.each([
+  [ACCESS_LEVEL, true],
+  [ACCESS_LEVEL - 1, false],
+])(
+  "at level %d, another user's dead letter and notification survive a flood: %p",
+  (featureLevel, survives) => {
+    const cluster = new TestCluster({ nodes: 1, featureLevel });
+    fail(cluster, "user/alice", [1]);
+    const flood = Array.from({ length: DEAD_LETTERS_MAX + 200 }, (_, i) => i + 2);
+
+    fail(cluster, "user/bob", flood);
+
+    const [letters, notices] = [cluster.state.records(DEAD_LETTER), cluster.state.records(NOTICE)];
+    expect([letters.has(job(1)), notices.has(`${job(1)}/0`)]).toEqual([survives, survives]);
+    expect(letters.has(job(flood.length + 1))).toBe(true);
+    expect(letters.size).toBeLessThanOrEqual(DEAD_LETTERS_MAX);
+    expect(notices.size).toBeLessThanOrEqual(NOTICES_MAX);
+  },
+  30_000,
+);
