@@ -42,18 +42,40 @@ export const apply = command({
         ...(await planned(client, wishes)),
         ...(invocation.isSet("prune") ? await pruned(client, wishes) : []),
       ];
-      printRows(steps, PRINTING, { invocation, world });
-      const changes = steps.filter(({ change }) => change !== "same");
-      if (invocation.isSet("dry-run")) return 0;
+      const print = (rows: readonly Step[]) => printRows(rows, PRINTING, { invocation, world });
+      if (invocation.isSet("dry-run")) {
+        print(steps);
+        return 0;
+      }
       // Also when nothing changes: the nodes that had them may be gone.
       await uploads.send(client);
-      for (const step of changes) await step.take(client);
+      await takeAll(client, steps, print);
+      const changes = steps.filter(({ change }) => change !== "same");
       const done = changes.length === 0 ? "nothing to change" : `${changes.length} changed`;
       if (isForPeople(format)) world.err(`${done}\n`);
       return 0;
     });
   },
 });
+
+/** Prints only what has happened: the cluster may still reject a step that it accepted in the plan. */
+async function takeAll(
+  client: Client,
+  steps: readonly Step[],
+  print: (rows: readonly Step[]) => void,
+): Promise<void> {
+  const taken: Step[] = [];
+  try {
+    for (const step of steps) {
+      if (step.change !== "same") await step.take(client);
+      taken.push(step);
+    }
+  } catch (failure) {
+    if (taken.length > 0) print(taken);
+    throw failure;
+  }
+  print(taken);
+}
 
 /** The cluster has judged all of it before the first change. */
 async function planned(client: Client, wishes: readonly NamedWish[]): Promise<readonly Step[]> {

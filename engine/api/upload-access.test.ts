@@ -1,12 +1,19 @@
-import { afterAll, beforeAll, expect, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { JobsService } from "../../proto/gen/nl/v1/jobs.ts";
 import type { GrpcClient } from "../client/grpc-client.ts";
+import { nlError } from "../lib/error-code.ts";
 import { HIDDEN } from "../lib/hidden.ts";
 import { UPLOADS_FOLDER } from "../lib/host-folders.ts";
 import type { JobSpec } from "../lib/job-spec.ts";
+import { err, ok } from "../lib/result.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../lib/schedule.ts";
+import { FEATURE_LEVEL } from "../state/feature-level.ts";
+import { encodeSpec } from "../state/spec-codec.ts";
+import { FakeNode } from "./testing/fake-node.ts";
 import { LiveCluster, newJobId, specOf, value } from "./testing/live-cluster.ts";
+import { foreignUploads } from "./upload-access.ts";
 
 const FORBIDDEN = { ok: false, error: { code: "forbidden" } };
 const ACCEPTED = { ok: true };
@@ -145,4 +152,36 @@ test("uploads without a recorded owner belong to the users of their jobs and sch
   expect(await admin.putSchedule(scheduleWith("old", ofSchedule, "@monthly"), false)).toMatchObject(
     ACCEPTED,
   );
+});
+
+describe("when another server may have the upload", () => {
+  const HASH = "a".repeat(64);
+
+  /** Alice has a job with the upload when `isUsed`. Returns the hashes that bob may not name. */
+  function askAsBob(answer: FakeNode["answerHop"], isUsed: boolean) {
+    const node = new FakeNode({ size: 2 });
+    for (const member of node.cluster.nodes) node.register(member, FEATURE_LEVEL);
+    const jobs = [{ jobId: newJobId(), spec: encodeSpec(specWith(HASH)) }];
+    if (isUsed) node.apply({ kind: "submit-jobs", jobs });
+    node.answerHop = answer;
+    const principal = { kind: "user", name: "bob", role: "submitter" } as const;
+    return node.settle(
+      foreignUploads(node.context, { ...node.caller, principal }, new Set([HASH])),
+    );
+  }
+
+  const yes = (perUser?: true) => () =>
+    ok(JobsService.putUpload.responseSerialize({ offset: 1, complete: true, perUser }));
+
+  test("an older one is believed, except about an upload that another user's job names", async () => {
+    expect(await askAsBob(yes(), false)).toEqual(ok(new Set()));
+    expect(await askAsBob(yes(), true)).toEqual(ok(new Set([HASH])));
+    expect(await askAsBob(yes(true), true)).toEqual(ok(new Set()));
+  });
+
+  test("and does not answer, the client is told to try again", async () => {
+    const answer = await askAsBob(() => err(nlError("no_leader", "no answer")), false);
+
+    expect(answer).toMatchObject({ error: { code: "unreachable" } });
+  });
 });

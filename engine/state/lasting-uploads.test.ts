@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { lastingUploads } from "./lasting-uploads.ts";
+import { lastingUploads, neededUploads } from "./lasting-uploads.ts";
 import { encodeSpec } from "./spec-codec.ts";
 import { START, specWith, TestCluster } from "./state-fixture.ts";
 
@@ -24,4 +24,15 @@ test("a folder lasts for as long as a schedule or a template names it", () => {
 
   expect(both).toEqual([SCHEDULED, TEMPLATED]);
   expect(lastingUploads(cluster.state).size).toBe(0);
+});
+
+test("the upload of a job is needed until the job has finished", () => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
+  cluster.submit(1, { upload: SCHEDULED });
+  const waiting = [...neededUploads(cluster.state)];
+
+  cluster.start(1);
+  cluster.finish(1, 0);
+
+  expect([waiting, [...neededUploads(cluster.state)]]).toEqual([[SCHEDULED], []]);
 });

@@ -59,6 +59,15 @@ test("its jobs read, write and end like those of others", async () => {
   expect(await Bun.file(lab.path("left")).text()).toBe("left\n");
 });
 
+test("its jobs get what the jobs before them have left", async () => {
+  const make = ["--name", "make", "--artifact", "made", "--", "sh", "-c", "echo made >made"];
+  const id = (await cluster.nl(["submit", ...make])).stdout.trim();
+
+  const ran = await cluster.nl(["run", "--after", id, "--", "cat", "/work/make/made"]);
+
+  expect(ran).toMatchObject({ code: 0, stdout: "made\n" });
+});
+
 test("it follows the cluster to another authority", async () => {
   const begun = await cluster.nl(["certs", "rotate", "--authority"]);
   const ended = await cluster.nl(["certs", "rotate", "--authority", "--finish"]);
