@@ -35,7 +35,7 @@ export type World = {
   /** Aborted at the first interrupt; a second one ends the process at once. */
   readonly interrupted: AbortSignal;
   /** Runs the whole command again with this environment: nothing after the call happens. */
-  readonly beginAgain: (env: World["env"]) => void;
+  readonly beginAgain: (env: World["env"], rewrite?: (word: string) => string) => void;
   /** Runs when a second interrupt ends the process; answers how to take that back. */
   readonly atForcedEnd: (work: () => void) => () => void;
 };

@@ -8,7 +8,7 @@ import { command } from "../command.ts";
 import type { Invocation } from "../invocation.ts";
 import { connectAsNode, toldToEnd } from "../local/drain-on-exit.ts";
 import { ephemeralDirectory } from "../local/ephemeral-directory.ts";
-import { JOIN_ARGS, joinOrMove } from "../local/join-first.ts";
+import { hideJoinSecret, JOIN_ARGS, joinOrMove } from "../local/join-first.ts";
 import { joinedDirectory } from "../local/join-place.ts";
 import { withSealed } from "../local/permission-flags.ts";
 import { writeProcessFile } from "../local/process-file.ts";
@@ -68,11 +68,12 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
   const logger = bunLogger({ level: () => config.logLevel, write: writeLog, fields: {} });
   // A runtime reads its settings when it starts: `nl up` gives them, systemd and users do not.
   if (!isNodeEnvironment(world.env)) world.beginAgain(nodeEnvironment(world.env));
+  if (given !== null) await joinOrMove(given, invocation, world);
+  hideJoinSecret(invocation, world);
   for (const warning of warnings) logger.log("warn", warning);
   const place = given === null ? await ephemeralDirectory(world) : null;
   const directory = given ?? place?.nodeDirectory ?? "";
   try {
-    if (given !== null) await joinOrMove(given, invocation, world);
     return await serve({ directory, isEphemeral, roles, config, reload, logger, world });
   } finally {
     await place?.remove();

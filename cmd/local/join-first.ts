@@ -58,6 +58,19 @@ export async function joinOrMove(
   world.err(`joined cluster "${clusterName}" as ${nodeId}, at ${rpcAddress}, in ${directory}\n`);
 }
 
+/**
+ * Restarts the agent without the secret of a join token that it has used. The token may have uses
+ * left, and every user of the machine can read the process list.
+ */
+export function hideJoinSecret(invocation: Invocation, world: World): void {
+  const secret = parseJoinToken(invocation.text("join") ?? "")?.secret ?? "";
+  // Still a well-formed token, whose id and fingerprint the restarted agent compares.
+  const zeros = "0".repeat(secret.length);
+  // A restart would forget a signal that has already arrived.
+  if (secret === zeros || world.interrupted.aborted) return;
+  world.beginAgain(world.env, (word) => word.replace(secret, zeros));
+}
+
 async function planOf(directory: string, token: string, invocation: Invocation): Promise<JoinPlan> {
   const members = parseAddresses(invocation.text("addr") ?? "127.0.0.1:7181");
   const addresses = listenAddresses(invocation) ?? (await ownAddresses(members));

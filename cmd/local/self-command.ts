@@ -19,8 +19,11 @@ export function selfCommand(...words: readonly string[]): readonly string[] {
   ];
 }
 
-/** Ends this program and runs it again as the same process, with the same words and open files. */
-export function beginAgain(env: Readonly<Record<string, string | undefined>>): void {
-  const words = process.argv.slice(isCompiled ? 2 : 1);
+/** Ends this program and runs it again as the same process, with the same open files. */
+export function beginAgain(
+  env: Readonly<Record<string, string | undefined>>,
+  rewrite = (word: string): string => word,
+): void {
+  const words = process.argv.slice(isCompiled ? 2 : 1).map((word) => rewrite(word));
   process.execve?.(process.execPath, [process.execPath, ...process.execArgv, ...words], env);
 }

@@ -217,3 +217,12 @@ test("a certificate for HTTPS that cannot be used is refused by its cause, befor
   ]);
   expect(good.config?.ownCertificate).toEqual({ certificate, key });
 });
+
+test("a required claim needs a value and an issuer", async () => {
+  const issuer = { NL_OIDC_ISSUER: "https://id.example.com", NL_OIDC_AUDIENCE: "nl" };
+  const noValue = await settled({ env: { ...issuer, NL_OIDC_REQUIRE: "groups=" } });
+  const noIssuer = await settled({ env: { NL_OIDC_REQUIRE: "groups=ops" } });
+
+  expect(noValue.said).toContain('takes CLAIM=VALUE, not "groups="');
+  expect(noIssuer.said).toBe("Error: NL_OIDC_REQUIRE needs NL_OIDC_ISSUER URL");
+});

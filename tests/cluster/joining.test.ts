@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { newJob } from "./harness/jobs.ts";
 import { type JoiningAgent, startJoining } from "./harness/joining-agent.ts";
@@ -86,6 +86,12 @@ describe("two more servers", () => {
     await until("n2 votes", async () => (await rolesOf())["n2"] === "voter");
 
     expect(await refusedWith(token)).toEqual([6, "this join token has been used already"]);
+  });
+
+  test("the secret of its token is no longer in the process list", () => {
+    const words = readFileSync(`/proc/${agents.get(lab.path("n2"))?.pid}/cmdline`, "utf8");
+
+    expect(words).toMatch(/--join\0\w{8}\.0{40}\./);
   });
 
   test("one that could not listen where it said joins from elsewhere", async () => {
