@@ -1,12 +1,17 @@
 import { nearest } from "../lib/nearest.ts";
+import { codeArguments } from "./code-readers.ts";
 import type { Values } from "./parameter-values.ts";
-import { PLACE, withVariables } from "./script-places.ts";
+import { PLACE } from "./placeholder.ts";
+import { evaluatedBy, wayOut, withVariables } from "./script-places.ts";
+import type { Hazard } from "./shell-scanner.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
 export type Filling = {
   readonly values: Values;
   /** Where a value that is a number, or true or false, is to be one. */
   readonly numbers: ReadonlySet<string>;
+  /** Parameters whose type allows arbitrary text. */
+  readonly freeTexts: ReadonlySet<string>;
 };
 
 /** Thrown and caught in this folder only: a place stands deep within a document. */
@@ -48,16 +53,25 @@ type Here = Filling & { readonly path: readonly string[]; readonly code: Code };
 const WHOLE = /^\$\{([A-Za-z][A-Za-z0-9_]*)\}$/;
 
 function fillText(text: string, here: Here): unknown {
-  const { path, values, numbers } = here;
+  const { path, values, numbers, freeTexts } = here;
   const field = path.join(".");
-  const kind = kindOf(field, here);
-  if (kind === "shell") {
-    const script = withVariables(text, (name) => values.has(name));
+  const code = here.code.get(field);
+  if (field === "run" || code?.isScript === true) {
+    const script = withVariables(text, {
+      isParameter: (name) => values.has(name),
+      isFreeText: (name) => freeTexts.has(name),
+    });
     if (script.ok) return script.value;
-    throw new BadPlace(specError(field, script.error));
+    throw rejected(field, script.error);
+  }
+  if (code !== undefined) {
+    const parameter = namesIn(text).find((name) => freeTexts.has(name));
+    if (parameter !== undefined)
+      throw rejected(field, { parameter, where: evaluatedBy(code.program) });
+    return text.replace(PLACE, (place, name: string) => values.get(name) ?? place);
   }
   const only = WHOLE.exec(text)?.[1];
-  if (kind === "program" || (kind === "text" && only === undefined)) {
+  if (hasOwnPlaces(path) && only === undefined) {
     refuseInside(text, field, here);
     return text;
   }
@@ -66,10 +80,11 @@ function fillText(text: string, here: Here): unknown {
   return text.replace(PLACE, (place, name: string) => valueAt(place, name, here));
 }
 
-function kindOf(field: string, { path, code }: Here): CodeKind | undefined {
-  if (field === "run") return "shell";
-  return hasOwnPlaces(path) ? "text" : code.get(field);
-}
+const namesIn = (text: string): readonly string[] =>
+  [...text.matchAll(PLACE)].map(([, name = ""]) => name);
+
+const rejected = (field: string, { parameter, where }: Hazard): BadPlace =>
+  new BadPlace(specError(field, `has \${${parameter}} ${where}`, wayOut(parameter)));
 
 const hasOwnPlaces = ([first]: readonly string[]): boolean =>
   first === "files" || first === "stdin";
@@ -119,41 +134,23 @@ const plainValue = (text: string): unknown => {
   return text.trim() !== "" && Number.isFinite(Number(text)) ? Number(text) : text;
 };
 
-/**
- * Words of a command that are read as code: by a shell, by another program, or, as by `awk`, wherever
- * they are more than one value.
- */
-type CodeKind = "shell" | "program" | "text";
-type Code = ReadonlyMap<string, CodeKind>;
-
-const READERS: readonly {
-  readonly kind: CodeKind;
-  readonly name: RegExp;
-  /** Stands before the code; without one every word may be some. */
-  readonly flag?: RegExp;
-}[] = [
-  { kind: "shell", name: /^(?:sh|bash|dash|ash|zsh|ksh|su|runuser)$/, flag: /^-[a-z]*c$/ },
-  {
-    ...{ kind: "program", name: /^(?:python[\d.]*|perl|ruby|node|bun|deno|php|lua)$/ },
-    flag: /^-[A-Za-z]*[ceEpr]$|^--(?:eval|print|run)$/,
-  },
-  { kind: "text", name: /^(?:[gmn]?awk|sed|jq|yq)$/ },
-];
+/** The fields of `entrypoint` and `command` that a program evaluates. */
+type Code = ReadonlyMap<string, { readonly program: string; readonly isScript: boolean }>;
 
 function codeAt({ entrypoint, command }: Readonly<Record<string, unknown>>): Code {
   const listed = (name: string, words: unknown) =>
     Array.isArray(words) ? words.map((word, at) => ({ field: `${name}.${at}`, word })) : [];
-  const code = new Map<string, CodeKind>();
-  let reader: (typeof READERS)[number] | undefined;
-  let before = "";
-  for (const { field, word } of [
-    ...listed("entrypoint", entrypoint),
-    ...listed("command", command),
-  ]) {
-    if (reader !== undefined && (reader.flag?.test(before) ?? true)) code.set(field, reader.kind);
-    before = String(word);
-    const program = before.slice(before.lastIndexOf("/") + 1);
-    reader = READERS.find(({ name }) => name.test(program)) ?? reader;
-  }
-  return code;
+  const all = [...listed("entrypoint", entrypoint), ...listed("command", command)];
+  // An empty entrypoint only removes that of the image.
+  const fields = all[0]?.word === "" ? all.slice(1) : all;
+  const words = fields.map(({ word }) => String(word));
+  // Reversed, so that the outermost program decides: `ssh host sh -c …` is not a local script.
+  return new Map(
+    codeArguments(words)
+      .toReversed()
+      .map(({ index, reader, isScript }) => [
+        fields[index]?.field ?? "",
+        { program: words[reader] ?? "", isScript },
+      ]),
+  );
 }

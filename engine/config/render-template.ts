@@ -1,9 +1,10 @@
+import { parseExactJson } from "../lib/exact-json.ts";
 import type { JobSpec } from "../lib/job-spec.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { BadPlace, fillPlaces } from "./fill-places.ts";
 import { parseJobSpec, placesOfNumbers } from "./job-spec-schema.ts";
 import { type Values, valuesOf } from "./parameter-values.ts";
-import { variableOf } from "./script-places.ts";
+import { variableOf } from "./placeholder.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 import { validateSpec } from "./spec-rules.ts";
 import type { Parameter, Template } from "./template.ts";
@@ -47,11 +48,16 @@ function sampleOf({ type, choices, default: value }: Parameter): string {
   return type === "string" ? "text" : (choices[0] ?? "1");
 }
 
-function jobWith({ job }: Template, values: Values): Result<JobSpec, SpecError> {
+/** Numbers, booleans and choices that are plain words cannot break out of the code around them. */
+const isFreeText = ({ type, choices }: Parameter): boolean =>
+  type === "string" || type === "json" || choices.some((choice) => /[^\w.,:/@+=-]/.test(choice));
+
+function jobWith({ job, parameters }: Template, values: Values): Result<JobSpec, SpecError> {
+  const freeTexts = new Set(parameters.filter(isFreeText).map(({ name }) => name));
   try {
     // First every value is a text; where the schema wants a number, it becomes one.
-    const numbers = placesOfNumbers(fillPlaces(job, { values, numbers: new Set() }));
-    return parseJobSpec(fillPlaces(job, { values, numbers }));
+    const numbers = placesOfNumbers(fillPlaces(job, { values, freeTexts, numbers: new Set() }));
+    return parseJobSpec(fillPlaces(job, { values, freeTexts, numbers }));
   } catch (error) {
     if (error instanceof BadPlace) return err(error.fault);
     throw error;
@@ -66,10 +72,13 @@ function parametersIn(
   const fields = payload === null ? null : objectIn(payload);
   const names = parameters.map(({ name }) => name);
   if (fields === null || !Object.keys(fields).every((name) => names.includes(name))) return {};
-  const texts = Object.entries(fields).map(([name, value]) => [
-    name,
-    typeof value === "string" ? value : JSON.stringify(value),
-  ]);
+  const texts = Object.entries(fields).map(([name, value]) => {
+    if (typeof value === "string") return [name, value];
+    const text = JSON.stringify(value);
+    // JSON writers spell whole numbers as 1.0 or 1e3, too.
+    const isInteger = parameters.some((one) => one.name === name && one.type === "integer");
+    return [name, isInteger && Number.isSafeInteger(Number(text)) ? `${Number(text)}` : text];
+  });
   return Object.fromEntries(texts);
 }
 
@@ -79,7 +88,7 @@ function objectIn(payload: Uint8Array): object | null {
   const first = payload.find((byte) => byte > 0x20);
   if (first !== BRACE) return null;
   try {
-    return JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(payload)) as object;
+    return parseExactJson(payload) as object;
   } catch {
     // Then it is data that begins with a brace.
     return null;

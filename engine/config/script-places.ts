@@ -1,76 +1,67 @@
 import { err, ok, type Result } from "../lib/result.ts";
+import { codeArguments, programOf } from "./code-readers.ts";
+import { PLACE, variableOf } from "./placeholder.ts";
+import { type Hazard, type ShellCommand, ShellScanner } from "./shell-scanner.ts";
 
-export const PLACE = /\$\{([A-Za-z][A-Za-z0-9_]*)\}/g;
-
-export const variableOf = (name: string): string => `NL_PARAM_${name}`;
-
-/** Ends what `"`, `(` and a backtick have begun. */
-const ENDS: Readonly<Record<string, string>> = { '"': '"', "(": ")", "`": "`" };
+export type Placeholders = {
+  readonly isParameter: (name: string) => boolean;
+  /** Its type allows arbitrary text, which a program could mistake for code. */
+  readonly isFreeText: (name: string) => boolean;
+};
 
 /**
- * A script in which each place of a parameter has become the variable that holds its value, in quotes:
- * so the shell takes the value for one word, whatever it says, and never for code. Other `${…}` are the
- * script's own. An error says where a place cannot stand.
+ * Rewrites each placeholder of a shell script to the quoted variable that holds its value, so that
+ * the shell treats the value as one word. Other `${…}` belong to the script. Fails where the value
+ * would be evaluated in spite of the quotes.
  */
 export function withVariables(
   script: string,
-  isParameter: (name: string) => boolean,
-): Result<string, string> {
-  const found = script.matchAll(PLACE).find(([, name = ""]) => isParameter(name));
-  if (found === undefined) return ok(script);
+  { isParameter, isFreeText }: Placeholders,
+): Result<string, Hazard> {
+  const [, first] = script.matchAll(PLACE).find(([, name = ""]) => isParameter(name)) ?? [];
+  if (first === undefined) return ok(script);
   if (/<<|\$\(\(/.test(script)) {
-    // There quotes would be part of the text, or of the sum.
-    const name = variableOf(found[1] ?? "");
-    return err(`has ${found[0]} beside << or $((, where it cannot be quoted: write $${name}`);
+    return err({ parameter: first, where: "beside << or $((, where it cannot be quoted" });
   }
-  return ok(quotePlaces(script, isParameter));
+  const { output, hazards, commands } = new ShellScanner(script, isParameter);
+  const hazard = [...hazards, ...commands.flatMap(hazardsOf)].find(({ parameter }) =>
+    isFreeText(parameter),
+  );
+  if (hazard !== undefined) return err(hazard);
+  // `$'…'` is copied as it is, whatever the type of the parameter.
+  const skipped = hazards.find(({ where }) => where.includes("$'"));
+  return skipped === undefined ? ok(output) : err(skipped);
 }
 
-function quotePlaces(script: string, isParameter: (name: string) => boolean): string {
-  // What is open at this character, the innermost last: `"`, `(` or a backtick.
-  const open: string[] = [];
-  let text = "";
-  for (let at = 0; at < script.length; ) {
-    const isQuoted = open.at(-1) === '"';
-    const place = placeAt(script, at);
-    const isOurs = place !== null && isParameter(place);
-    const piece = isOurs ? `\${${place}}` : pieceAt(script, at, isQuoted);
-    if (isOurs) text += isQuoted ? expansionOf(place) : `"${expansionOf(place)}"`;
-    // In `'…'` nothing is a variable: these quotes end before it, and begin again after it.
-    else if (piece.startsWith("'")) text += piece.replace(PLACE, outOfQuotes(isParameter));
-    else text += piece;
-    turn(open, piece);
-    at += piece.length;
+/** What to write instead of a placeholder that was rejected. */
+export const wayOut = (name: string): string =>
+  `read it from the environment (in a shell: "$${variableOf(name)}", inside single quotes for a nested one), pass it as a separate argument, or give it the type integer or choice`;
+
+export const evaluatedBy = (program: string): string =>
+  `where ${programOf(program)} would evaluate its value as code`;
+
+function hazardsOf(command: ShellCommand): readonly Hazard[] {
+  const { words, input } = withXargsInput(command);
+  const texts = words.map(({ text }) => text);
+  return codeArguments(texts).flatMap(({ index, reader }) => {
+    // `echo ${x} | grep sh` names a shell without running it.
+    const readsInput = reader === 0 || /^(?:sudo|env|exec|busybox|timeout)$/.test(texts[0] ?? "");
+    const parameters = words[index]?.parameters ?? (readsInput ? input : []);
+    return parameters.map((parameter) => ({ parameter, where: evaluatedBy(texts[reader] ?? "") }));
+  });
+}
+
+/** xargs turns its input into arguments: in place of the marker of `-I`, or at the end. */
+function withXargsInput({ words, input }: ShellCommand): ShellCommand {
+  if (programOf(words[0]?.text ?? "") !== "xargs") return { words, input };
+  const line = words.map(({ text }) => text).join(" ");
+  const [option, marker = "{}"] = / -\w*I ?(\S+)| -i\b| --replace\b/.exec(line) ?? [];
+  if (option === undefined) {
+    return { words: [...words, { text: "input", parameters: [...input] }], input: [] };
   }
-  return text;
-}
-
-const expansionOf = (name: string): string => `\${${variableOf(name)}}`;
-
-const outOfQuotes =
-  (isParameter: (name: string) => boolean) =>
-  (whole: string, name: string): string =>
-    isParameter(name) ? `'"${expansionOf(name)}"'` : whole;
-
-function placeAt(script: string, at: number): string | null {
-  const place = new RegExp(PLACE, "y");
-  place.lastIndex = at;
-  return place.exec(script)?.[1] ?? null;
-}
-
-/**
- * What is read as one: a character, one after a backslash, and outside of `"…"` a comment, or all
- * of `'…'`.
- */
-function pieceAt(script: string, at: number, isQuoted: boolean): string {
-  const piece = isQuoted ? /\\.|\$\(|./sy : /\\.|'[^']*'|(?<![^\s;&|(])#[^\n]*|./sy;
-  piece.lastIndex = at;
-  return piece.exec(script)?.[0] ?? "";
-}
-
-function turn(open: string[], piece: string): void {
-  const last = open.at(-1) ?? "";
-  if (ENDS[last] === piece) open.pop();
-  else if (piece === "$(") open.push("(");
-  else if (Object.hasOwn(ENDS, piece) && !(last === '"' && piece === "(")) open.push(piece);
+  const filled = words.map(({ text, parameters }) => ({
+    text,
+    parameters: text.includes(marker) ? [...parameters, ...input] : parameters,
+  }));
+  return { words: filled, input: [] };
 }

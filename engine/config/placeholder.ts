@@ -1,0 +1,5 @@
+/** `${name}` in a template. */
+export const PLACE = /\$\{([A-Za-z][A-Za-z0-9_]*)\}/g;
+
+/** The environment variable in which a job finds the value of a parameter. */
+export const variableOf = (name: string): string => `NL_PARAM_${name}`;
