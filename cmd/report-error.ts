@@ -13,7 +13,6 @@ export const EXIT_PARTLY_FAILED = 8;
 export const EXIT_NOT_MET = 9;
 export const EXIT_BUG = 70;
 export const EXIT_DISK = 74;
-export const EXIT_JOB_TIMEOUT = 124;
 export const EXIT_NL_TROUBLE = 125;
 export const EXIT_INTERRUPTED = 130;
 /** What a shell says of a program that SIGPIPE ended. */

@@ -1,35 +1,20 @@
-import { constants } from "node:os";
 import type { Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { EXIT_FAILED, EXIT_JOB_TIMEOUT, EXIT_NL_TROUBLE } from "../report-error.ts";
+import { failureExitCode } from "../../engine/lib/failure-exit-code.ts";
+import { EXIT_FAILED, EXIT_NL_TROUBLE } from "../report-error.ts";
 
-const SIGNAL_BASE = 128;
-const EXIT_KILLED = 137;
 const EXIT_TERMINATED = 143;
 
 /** What `run`, `submit --wait` and `wait` exit with: the job's own code where it has one. */
 export function jobExitCode(job: Job): number {
   if (job.state === "completed") return 0;
-  switch (job.reason) {
-    case "timeout":
-      return EXIT_JOB_TIMEOUT;
-    case "oom-killed":
-    case "killed":
-    case "output-limit":
-      return EXIT_KILLED;
-    case "elements":
-      return EXIT_FAILED;
-    default:
-      break;
-  }
+  if (job.reason === "elements") return EXIT_FAILED;
   if (job.state === "cancelled") return EXIT_TERMINATED;
-  if (job.exitCode !== undefined) return job.exitCode;
-  return job.signal === "" ? EXIT_NL_TROUBLE : SIGNAL_BASE + signalNumber(job.signal);
-}
-
-function signalNumber(name: string): number {
-  const numbers: Readonly<Record<string, number>> = constants.signals;
-  return numbers[name] ?? 0;
+  return failureExitCode({
+    reason: job.reason,
+    exitCode: job.exitCode ?? null,
+    signal: job.signal,
+  });
 }
 
 /** The stable code of a job that never ran, for scripts; null when there was an attempt to speak of. */

@@ -1,9 +1,16 @@
 import { unreachable } from "../lib/assert.ts";
+import { EXIT_KILLED, failureExitCode } from "../lib/failure-exit-code.ts";
 import type { AttemptId } from "../lib/ids.ts";
 import type { JobSpec } from "../lib/job-spec.ts";
 import type { AttemptEnd } from "../lib/run-facts.ts";
 import type { AttemptCause, JobReason } from "./cluster-state.ts";
-import { declineDelayMillis, LOSSES_MAX, mayRetry, retryDelayMillis } from "./retry-policy.ts";
+import {
+  declineDelayMillis,
+  fullJitterDelayMillis,
+  LOSSES_MAX,
+  mayRetry,
+  retryDelayMillis,
+} from "./retry-policy.ts";
 
 /** How an attempt came to its end, whoever said so. */
 export type Ending =
@@ -26,6 +33,8 @@ export type Charges = {
   readonly isCancelling: boolean;
   /** As for the first nl: a drain, or a shutdown, is charged like a loss. */
   readonly drainsCount: boolean;
+  /** From feature level 4: the whole backoff is waited, and every failure has an exit code. */
+  readonly hasExactRetries: boolean;
 };
 
 /** What becomes of the job. */
@@ -86,11 +95,14 @@ function judgeExit(
   if (ending.end === "exited" && ending.exitCode === 0) return { kind: "completed" };
 
   const failures = charges.failures + 1;
-  const { losses } = charges;
-  if (spec.once || !mayRetry(spec.retries, failures, ending.exitCode)) {
-    return { kind: "failed", reason: reasonFor(ending), failures, losses };
+  const { losses, hasExactRetries } = charges;
+  const reason = reasonFor(ending);
+  const exitCode = hasExactRetries ? failureExitCode({ ...ending, reason }) : ending.exitCode;
+  if (spec.once || !mayRetry(spec.retries, failures, exitCode)) {
+    return { kind: "failed", reason, failures, losses };
   }
-  const delayMillis = retryDelayMillis(spec.retries, failures, charges.attemptId);
+  const delayOf = hasExactRetries ? retryDelayMillis : fullJitterDelayMillis;
+  const delayMillis = delayOf(spec.retries, failures, charges.attemptId);
   return { kind: "again", cause: "retry", failures, losses, delayMillis };
 }
 
@@ -133,7 +145,7 @@ function reasonFor(ending: {
 }): JobReason {
   switch (ending.end) {
     case "exited":
-      return ending.exitCode === KILLED_CODE ? "killed" : "exit-code";
+      return ending.exitCode === EXIT_KILLED ? "killed" : "exit-code";
     case "signalled":
       return ending.signal === "SIGKILL" ? "killed" : "signal";
     case "timeout":
@@ -153,6 +165,3 @@ function reasonFor(ending: {
       return unreachable(ending.end);
   }
 }
-
-/** 128 + SIGKILL, as a shell or a container runtime reports it. */
-const KILLED_CODE = 137;

@@ -9,7 +9,10 @@ export const LOSSES_MAX = 3;
 const DECLINE_BASE_MILLIS = 1_000;
 const DECLINE_MAX_MILLIS = 60_000;
 
-/** `failures` counts this one. A start failure or a signal has no exit code to match. */
+/** Jobs that failed together do not all come back at once: each waits up to this much longer. */
+const JITTER = 0.1;
+
+/** `failures` counts this one. Below level 4 a start failure or a signal has no exit code to match. */
 export function mayRetry(policy: RetryPolicy, failures: number, exitCode: number | null): boolean {
   if (failures > policy.count) return false;
   if (exitCode === null) return policy.onExit.length === 0;
@@ -17,8 +20,20 @@ export function mayRetry(policy: RetryPolicy, failures: number, exitCode: number
   return policy.onExit.length === 0 || policy.onExit.includes(exitCode);
 }
 
-/** Full jitter, but drawn from the attempt's name: every replica must arrive at the same time. */
-export const retryDelayMillis = (
+/** The jitter is drawn from the attempt's id: every replica must arrive at the same time. */
+export function retryDelayMillis(
+  policy: RetryPolicy,
+  failures: number,
+  attempt: AttemptId,
+): number {
+  const backoff = policy.backoffMillis * 2 ** (failures - 1);
+  return Math.floor(
+    Math.min(policy.maxBackoffMillis, backoff * (1 + JITTER * fractionOf(attempt))),
+  );
+}
+
+/** Below feature level 4: any time from zero to the backoff. */
+export const fullJitterDelayMillis = (
   policy: RetryPolicy,
   failures: number,
   attempt: AttemptId,

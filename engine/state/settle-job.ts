@@ -3,7 +3,7 @@ import type { UnixMillis } from "../lib/ids.ts";
 import { addUsage } from "./add-usage.ts";
 import type { Applying } from "./applying.ts";
 import type { Attempt, JobRun, JobState } from "./cluster-state.ts";
-import { RETENTION_LEVEL } from "./feature-level.ts";
+import { ACCESS_LEVEL, RETENTION_LEVEL } from "./feature-level.ts";
 import { type Ending, judgeAttempt, type Verdict } from "./judge-attempt.ts";
 import { isParked } from "./pending-queue.ts";
 import { specOf } from "./spec-of.ts";
@@ -26,6 +26,7 @@ export function settleJob(applying: Applying, attempt: Attempt, ending: Ending):
     losses: job.state === "pending" ? run.losses - 1 : run.losses,
     isCancelling: run.cancelRequestedAt !== null,
     drainsCount: applying.state.featureLevel < RETENTION_LEVEL,
+    hasExactRetries: applying.state.featureLevel >= ACCESS_LEVEL,
   };
   const verdict = judgeAttempt(specOf(job.spec), charges, ending);
   applying.putJob(
