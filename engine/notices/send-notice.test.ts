@@ -26,9 +26,13 @@ const sender = new NoticeSender({
   now: () => 1_000 as UnixMillis,
 });
 
-const tell = (to: string, secret: Message["secret"] = null): Promise<string | null> => {
+const tell = (
+  to: string,
+  secret: Message["secret"] = null,
+  name = "nightly <!all>",
+): Promise<string | null> => {
   const job = {
-    ...{ id: "0123456789ab", name: "nightly <!all>", state: "failed", reason: "exit-code" },
+    ...{ id: "0123456789ab", name, state: "failed", reason: "exit-code" },
     ...{ by: "user/alice", exitCode: 1, node: "n1", detail: "" },
     ...{ submittedAt: 0 as UnixMillis, finishedAt: null },
   };
@@ -74,4 +78,14 @@ test("no redirection is followed, and no other host is asked", async () => {
 
 test("the node's command gets the message on its standard input", async () => {
   expect(await tell("command")).toBeNull();
+});
+
+test("mentions and Markdown links in a job's name stay text", async () => {
+  const name = "@channel [bill](https://example.com) [3]x";
+
+  await tell(`${server.url}x`, null, name);
+
+  const { text, jobs } = JSON.parse(taken.at(-1)?.body ?? "");
+  expect(text).toStartWith("dev: @\u200bchannel [bill]\u200b(https://example.com) [3]x (");
+  expect(jobs).toMatchObject([{ name }]);
 });

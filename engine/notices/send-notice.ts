@@ -76,9 +76,17 @@ function textOf(cluster: string, jobs: readonly EndedJob[]): string {
   });
   const more = jobs.length - lines.length;
   const all = more === 0 ? lines : [...lines, `and ${more} more`];
-  // In a chat angle brackets are commands, and a name may be anything.
-  return all.map((line) => `${cluster}: ${cleanLine(line).replaceAll(/[<>]/g, "'")}`).join("\n");
+  return all.map((line) => `${cluster}: ${asPlainText(line)}`).join("\n");
 }
+
+/**
+ * Chats act on `<!here>`, `@channel` and `[text](url)`, and a job's name may contain any of them. A
+ * zero-width space breaks the markup; backslashes would show in chats without Markdown.
+ */
+const asPlainText = (line: string): string =>
+  cleanLine(line)
+    .replaceAll(/[<>]/g, "'")
+    .replaceAll(/@|\](?=\s*\()/g, "$&\u200b");
 
 const timeOf = (millis: number): string => new Date(millis).toISOString();
 
