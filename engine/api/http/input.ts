@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { z } from "zod";
 import {
   type DocumentFault,
@@ -87,6 +88,14 @@ const fieldsOf = (schema: z.ZodType): readonly string[] =>
 export function knownFields(schema: z.ZodType): string {
   const fields = fieldsOf(schema).join(", ");
   return fields === "" ? "leave it out: nothing is asked for here" : `known here: ${fields}`;
+}
+
+/** URL parsing would replace such bytes with U+FFFD, and a job would get another value. */
+export function refuseInvalidUtf8(url: string): NlError | null {
+  const runs = url.match(/(?:%[0-9a-f]{2})+/gi) ?? [];
+  const wrong = runs.find((run) => !isUtf8(Buffer.from(run.replaceAll("%", ""), "hex")));
+  if (wrong === undefined) return null;
+  return invalid(`the URL has bytes that are not UTF-8: ${wrong}`, "percent-encode UTF-8 text");
 }
 
 /** Repeated names stand as one, with commas between their values. */

@@ -5,6 +5,7 @@ import { serveCompat } from "../compat/rest.ts";
 import { internalError } from "../grpc/status.ts";
 import { health } from "./health.ts";
 import { identify } from "./identify.ts";
+import { refuseInvalidUtf8 } from "./input.ts";
 import { openApi } from "./open-api.ts";
 import { servePages } from "./pages.ts";
 import { problemResponse } from "./problem.ts";
@@ -28,7 +29,7 @@ export type WebApp = (request: Request, arrival: Arrival) => Promise<Response>;
 export function createWebApp(deps: WebDeps): WebApp {
   const app = new Hono<{ Bindings: Arrival }>({ strict: false });
   app.use(async ({ req, env }, next) => {
-    const refusal = refuseOtherSites(req.raw, env);
+    const refusal = refuseOtherSites(req.raw, env) ?? refuseInvalidUtf8(req.url);
     return refusal === null ? next() : problemResponse(refusal);
   });
   for (const path of ["/health/live", "/health"]) app.get(path, () => new Response("OK\n"));
@@ -48,7 +49,12 @@ export function createWebApp(deps: WebDeps): WebApp {
     deps.onBug(bug);
     return problemResponse(internalError());
   });
-  return async (request, arrival) => app.fetch(request, arrival);
+  return async (request, arrival) => {
+    const response = await app.fetch(request, arrival);
+    // JSON and events contain other users' text, too.
+    response.headers.set("x-content-type-options", "nosniff");
+    return response;
+  };
 }
 
 function nothingFor(verb: string, path: string): Response {

@@ -55,6 +55,23 @@ describe("REST", () => {
     expect(output).toContain("hello");
   });
 
+  test("serves output as a download that no browser renders", async () => {
+    const id = await submitted(["echo", "<script>"]);
+    await ask(`/v1/jobs/${id}/wait`);
+
+    const { headers } = await ask(`/v1/jobs/${id}/output`);
+
+    expect(headers.get("x-content-type-options")).toBe("nosniff");
+    expect(headers.get("content-disposition")).toStartWith("attachment;");
+  });
+
+  test("rejects a query that is not UTF-8", async () => {
+    const latin = await ask("/v1/jobs?name=%A7");
+    const valid = await ask("/v1/jobs?name=%C2%A7");
+
+    expect([latin.status, valid.status]).toEqual([400, 200]);
+  });
+
   test("removes a job that is over; who waits for it still learns how it ended", async () => {
     const id = await submitted(["exit", "3"]);
     await ask(`/v1/jobs/${id}/wait`);

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { asBuffer } from "../../../lib/as-buffer.ts";
 import { begin } from "../begin.ts";
+import { downloadHeaders } from "../download-headers.ts";
 import { count, invalid, queryOf, understand } from "../input.ts";
 import { problemResponse } from "../problem.ts";
 import { type Call, json, type Route } from "../route.ts";
@@ -66,6 +67,6 @@ async function file(call: Call): Promise<Response> {
       if (piece.value.data.length > 0) yield asBuffer(piece.value.data);
     }
   };
-  const headers = { "content-type": "application/octet-stream", "cache-control": "no-store" };
+  const headers = downloadHeaders(call.path);
   return new Response(streamOf(bytes()), { headers });
 }

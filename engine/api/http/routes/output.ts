@@ -2,6 +2,7 @@ import { z } from "zod";
 import { JobsService, type OutputChunk } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { asBuffer } from "../../../lib/as-buffer.ts";
 import { begin } from "../begin.ts";
+import { downloadHeaders } from "../download-headers.ts";
 import { count, flag, invalid, queryOf, understand } from "../input.ts";
 import { problemOf, problemResponse } from "../problem.ts";
 import { type Call, LAST_EVENT_ID, type Route } from "../route.ts";
@@ -71,7 +72,7 @@ async function bytes(call: Call, query: Query): Promise<Response> {
       if (isWanted && data.length > 0) yield data;
     }
   };
-  const headers = { "content-type": "application/octet-stream", "cache-control": "no-store" };
+  const headers = downloadHeaders(`${call.id}.log`);
   return new Response(streamOf(wanted()), { headers });
 }
 
