@@ -4,6 +4,7 @@ import { Invocation } from "./invocation.ts";
 import { printRecord, printRows } from "./print.ts";
 import { reportError } from "./report-error.ts";
 import type { World } from "./world.ts";
+import { yamlText } from "./yaml-text.ts";
 
 /** Clears the screen of who lists jobs, and writes what follows from right to left. */
 const HOSTILE = "\u001b[2J\u202ename";
@@ -26,4 +27,13 @@ test.each(["table", "wide", "name"])("text from outside cannot move the cursor: 
 
   expect(text.match(/␛\[2J/g)).toHaveLength(4);
   for (const control of ["\u001b", "\u202e"]) expect(text).not.toContain(control);
+});
+
+test("YAML escapes control characters and still parses to the same data", () => {
+  const data = { "k\u202e": ["a\\\u202e", "\u009b31m $&", "plain"], text: HOSTILE };
+
+  const text = yamlText(data);
+
+  expect(text).not.toMatch(/[\u009b\u202e]/);
+  expect(Bun.YAML.parse(text)).toEqual(data);
 });

@@ -1,9 +1,9 @@
 import { cut } from "./cut.ts";
+import { afterControl, CLEAR_LINE } from "./terminal-controls.ts";
 import type { World } from "./world.ts";
 
 const REDRAW_MILLIS = 100;
 const BAR_CELLS = 24;
-const CLEAR_LINE = "\r\u001b[K";
 
 /** One line on stderr that is drawn over; nothing where stderr is no terminal. */
 export class ProgressLine {
@@ -22,7 +22,7 @@ export class ProgressLine {
     this.#shownAt = now;
     this.#isShown = true;
     const line = fraction === null ? text : `${bar(fraction)} ${text}`;
-    this.#world.err(`${CLEAR_LINE}${cut(line, this.#world.errColumns - 1)}`);
+    this.#world.err(afterControl(CLEAR_LINE, cut(line, this.#world.errColumns - 1)));
   }
 
   /** Makes room for another line; the next `show` draws below it. */

@@ -30,6 +30,43 @@ test.each([
   expect(await shell.stderr.text()).toEndWith(`${code}\n`);
 });
 
+const inWorld = (code: string): readonly string[] => [
+  process.execPath,
+  "-e",
+  `const { leave, realWorld } = await import("${REAL_WORLD}"); const world = realWorld(); ${code}`,
+];
+
+test.each(["out", "err"])("a failure keeps its exit code when nobody reads std%s", async (name) => {
+  const program = inWorld(`world.${name}("y".repeat(1 << 17)); leave(3);`);
+  const script = '{ "$@" 2>&1; echo $? >&2; } | :';
+
+  const shell = Bun.spawn(["sh", "-c", script, "sh", ...program], { stderr: "pipe" });
+
+  expect(await shell.stderr.text()).toBe("3\n");
+});
+
+test("an endless listing ends successfully when nobody reads it", async () => {
+  const program = inWorld('for (;;) world.out("y".repeat(1 << 16));');
+  const script = '{ "$@"; echo $? >&2; } | :';
+
+  const shell = Bun.spawn(["sh", "-c", script, "sh", ...program], { stderr: "pipe" });
+
+  expect(await shell.stderr.text()).toBe("0\n");
+});
+
+test("text is written with control characters escaped, bytes unchanged", async () => {
+  const text = "\u001b[2J\r\u009b\u202e\u2066 👩‍💻\t\n";
+  const code = `const text = ${JSON.stringify(text)};
+    world.out(JSON.stringify(text)); world.err(text); world.err(Buffer.from(text));`;
+
+  const child = Bun.spawn([...inWorld(code)], { stdout: "pipe", stderr: "pipe" });
+
+  const [out, err] = await Promise.all([child.stdout.text(), child.stderr.text()]);
+  expect(out).not.toMatch(/[\u009b\u202e\u2066]/);
+  expect(JSON.parse(out)).toBe(text);
+  expect(err).toBe(`\\u001b[2J\\u000d\\u009b\\u202e\\u2066 👩‍💻\t\n${text}`);
+});
+
 test("what does not end when it is told to ends with a later signal", async () => {
   const program = `
     const { realWorld } = await import("${REAL_WORLD}");

@@ -1,5 +1,6 @@
 import { existsSync, fstatSync, write as writeLater, writeSync } from "node:fs";
 import { asBuffer } from "../engine/lib/as-buffer.ts";
+import { escapeControls } from "../engine/lib/clean-text.ts";
 import { nlError } from "../engine/lib/error-code.ts";
 import { UNREAD } from "./interrupted.ts";
 import { linesOf } from "./lines-of.ts";
@@ -95,9 +96,12 @@ function passKeysOn(onResize: () => void): PassedKeys {
 /** Descriptors whose reader is gone. */
 const unread = new Set<number>();
 
-/** Synchronous, so that nothing is lost when the process exits; a closed pipe ends it quietly. */
+/**
+ * Synchronous, so that nothing is lost when the process exits. All text passes through here, so no
+ * command can print another user's control characters; bytes are written unchanged.
+ */
 function write(fd: number, text: string | Uint8Array): void {
-  let rest = typeof text === "string" ? Buffer.from(text) : asBuffer(text);
+  let rest = typeof text === "string" ? Buffer.from(escapeControls(text)) : asBuffer(text);
   while (rest.length > 0 && !unread.has(fd)) {
     const written = tryWrite(fd, rest);
     rest = rest.subarray(written);
@@ -108,7 +112,7 @@ function tryWrite(fd: number, bytes: Buffer): number {
   try {
     return writeSync(fd, bytes);
   } catch (error) {
-    if (!isFull(fd, error)) return 0;
+    if (!isFull(fd, error)) return discard(bytes.length);
     Bun.sleepSync(FULL_MILLIS);
     return 0;
   }
@@ -141,6 +145,7 @@ async function writeAll(fd: number, bytes: Uint8Array): Promise<void> {
       rest = rest.subarray(await writeSome(fd, rest));
     } catch (error) {
       if (isFull(fd, error)) await Bun.sleep(FULL_MILLIS);
+      else rest = rest.subarray(discard(rest.length));
     }
   }
 }
@@ -152,9 +157,24 @@ const writeSome = (fd: number, bytes: Uint8Array): Promise<number> =>
 
 /** As SIGPIPE would: but what a command follows or has begun is ended first, as by Ctrl-C. */
 function stopUnread(fd: number): void {
-  if (controller === null) process.exit(0);
+  if (controller === null) return;
   unread.add(fd);
   controller.abort(UNREAD);
+}
+
+/** Listings and downloads write pieces at least this large; reports of changes write lines. */
+const BULK_BYTES = 4 * 1024;
+const DISCARDED_BYTES_MAX = 1024 * 1024;
+let discardedBytes = 0;
+
+/**
+ * A command whose reader is gone still finishes, so that `nl apply … | head -1` makes its changes and
+ * a rejected command keeps its exit code. Only a long listing or download is cut short.
+ */
+function discard(bytes: number): number {
+  if (bytes >= BULK_BYTES) discardedBytes += bytes;
+  if (controller === null && discardedBytes > DISCARDED_BYTES_MAX) process.exit(0);
+  return bytes;
 }
 
 /** A TMPDIR that is gone, as after a session has ended: the system's own folder serves as well. */

@@ -1,5 +1,6 @@
 import { cut } from "./cut.ts";
 import { Interrupted } from "./interrupted.ts";
+import { afterControl, CLEAR_LINE } from "./terminal-controls.ts";
 import type { World } from "./world.ts";
 
 const SPINNER = ["⠋", "⠙", "⠹", "⠸", "⠼", "⠴", "⠦", "⠧", "⠇", "⠏"] as const;
@@ -43,8 +44,8 @@ export class Steps {
   }
 
   warn(text: string): void {
-    const overSpinner = this.#timer === null ? "" : "\r\u001b[K";
-    this.#world.err(`${overSpinner}  ! ${text}\n`);
+    if (this.#timer !== null) this.#world.err(CLEAR_LINE);
+    this.#world.err(`  ! ${text}\n`);
   }
 
   #spin(doing: string): void {
@@ -53,7 +54,9 @@ export class Steps {
     // A line that wraps could not be drawn over.
     const text = cut(doing, this.#world.errColumns - SPINNER_COLUMNS);
     this.#timer = setInterval(() => {
-      this.#world.err(`\r  ${SPINNER[frame % SPINNER.length] ?? ""} ${text}\u001b[K`);
+      this.#world.err(
+        afterControl(CLEAR_LINE, `  ${SPINNER[frame % SPINNER.length] ?? ""} ${text}`),
+      );
       frame += 1;
     }, FRAME_MILLIS);
   }
@@ -62,7 +65,7 @@ export class Steps {
     if (this.#timer === null) return;
     clearInterval(this.#timer);
     this.#timer = null;
-    this.#world.err("\r\u001b[K");
+    this.#world.err(CLEAR_LINE);
   }
 
   #elapsed(): string {

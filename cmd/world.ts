@@ -7,7 +7,7 @@ export type PassedKeys = {
 
 /** What a command may touch besides the cluster: injected, so that it is tested without a terminal. */
 export type World = {
-  /** Data. */
+  /** Data. Control characters in a string are escaped; bytes are written unchanged. */
   readonly out: (text: string | Uint8Array) => void;
   /** Talk. */
   readonly err: (text: string | Uint8Array) => void;

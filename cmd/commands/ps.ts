@@ -12,6 +12,7 @@ import { orderOf } from "../jobs/sort-jobs.ts";
 import { formatOf, isForPeople, PrintedList } from "../print.ts";
 import { programName } from "../program-name.ts";
 import { EXIT_INTERRUPTED } from "../report-error.ts";
+import { afterControl, CLEAR_SCREEN } from "../terminal-controls.ts";
 import { UsageError } from "../usage-error.ts";
 import { withClient } from "../with-client.ts";
 import type { World } from "../world.ts";
@@ -58,7 +59,6 @@ export const ps = command({
 type Lister = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
 const WATCH_MILLIS = 2_000;
-const CLEAR_SCREEN = "\u001b[H\u001b[2J";
 /** The titles, what is said below them, and the line of the cursor. */
 const ROWS_BESIDE_JOBS = 4;
 
@@ -68,13 +68,13 @@ async function watchJobs(client: Lister, invocation: Invocation, world: World): 
     throw new UsageError("--watch draws on a terminal", "nl wait answers once jobs are over");
   }
   while (!world.interrupted.aborted) {
-    let screen = CLEAR_SCREEN;
+    let screen = "";
     const draw = (text: string | Uint8Array): void => {
       screen += text;
     };
     const limit = Math.max(1, world.rows - ROWS_BESIDE_JOBS);
     await listJobs(client, invocation, { ...world, out: draw, err: draw }, limit);
-    world.out(screen);
+    world.out(afterControl(CLEAR_SCREEN, screen));
     await pause(WATCH_MILLIS, world.interrupted);
   }
   return EXIT_INTERRUPTED;

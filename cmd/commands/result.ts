@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import type { Client } from "../../engine/client/client.ts";
 import { nlError } from "../../engine/lib/error-code.ts";
 import { command } from "../command.ts";
@@ -38,8 +39,12 @@ async function readResult(
     if (sizeBytes > BYTES_MAX) throw failure("has a result of over 64 KiB", hint);
     parts.push(data);
   }
-  const text = Buffer.concat(parts).toString("utf8");
-  if (!isJson(text)) throw failure("has left no JSON", hint);
+  const bytes = Buffer.concat(parts);
+  if (!isUtf8(bytes)) throw failure("has left a result that is not UTF-8", hint);
+  const written = bytes.toString("utf8");
+  if (!isJson(written)) throw failure("has left no JSON", hint);
+  // In JSON a carriage return is only whitespace, and escaping it would make the text invalid.
+  const text = written.replaceAll("\r", "");
   return text.endsWith("\n") ? text : `${text}\n`;
 }
 

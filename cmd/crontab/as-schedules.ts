@@ -1,6 +1,6 @@
 import { parseSchedule } from "../../engine/config/schedule-document.ts";
 import type { SpecError } from "../../engine/config/spec-error.ts";
-import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { cleanLine, escapeControls } from "../../engine/lib/clean-text.ts";
 import type { Fields, Item } from "./read-crontab.ts";
 import { scheduleName } from "./schedule-name.ts";
 
@@ -47,7 +47,7 @@ const yamlOf = (name: string, fields: Fields): string =>
   ].join("\n");
 
 const textOf = (value: unknown): string =>
-  typeof value === "string"
+  typeof value === "string" && escapeControls(value) === value
     ? Bun.YAML.stringify(value)
     : JSON.stringify(value, null, 1)
         .replace(/^(.)\n\s*|\n(.)$/g, "$1$2")

@@ -21,3 +21,14 @@ function visible(character: string): string {
   if (code === 0x7f) return "␡";
   return "�";
 }
+
+// Controls except tab and newline, direction overrides, line and paragraph separators. Joiners stay:
+// they are part of emoji and of ordinary words in some scripts.
+const CONTROLS = /[^\P{Cc}\t\n]|[\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
+
+/**
+ * Writes the characters that can drive a terminal as `\uXXXX`. Unlike `cleanText` it loses nothing:
+ * inside a JSON string, or a double-quoted YAML string, the escape means the same character.
+ */
+export const escapeControls = (text: string): string =>
+  text.replace(CONTROLS, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);

@@ -46,6 +46,16 @@ test.each(SCREENS)("draws the screen %p as reviewed", async (name, keys) => {
   await expectGolden(name, draw(model, pressed(model, ...keys)));
 });
 
+test("no screen passes control characters on to the terminal", () => {
+  const model = sampleModel();
+  model.clusterName = "\u001b[2J\u202e";
+
+  const text = draw(model, INITIAL_UI).join("");
+
+  expect(text).toContain("␛[2J");
+  expect(text).not.toContain("\u202e");
+});
+
 test.each(BUSY)("draws %p as reviewed, on 80×24 and on 200×60", async (name, keys) => {
   const model = busyModel(300);
   const lines = Array.from({ length: 90 }, (_, at) => `step ${at + 1} loss=0.${90 - at}`);

@@ -57,11 +57,14 @@ export function frame(scene: Scene): readonly Line[] {
     messageLine(scene).map((part) => ({ ...part, text: cleanLine(part.text) })),
     footer(scene),
   ];
-  return lines.map((line) => cutLine(line.map(withoutTabs), columns));
+  return lines.map((line) => cutLine(line.map(printable), columns));
 }
 
-/** A tab would jump further than the one cell that it counts for. */
-const withoutTabs = (part: Span): Span => ({ ...part, text: part.text.replaceAll("\t", " ") });
+/** Covers any text that a screen forgot to clean. A tab would take more than its one cell. */
+const printable = (part: Span): Span => ({
+  ...part,
+  text: cleanLine(part.text).replaceAll("\t", " "),
+});
 
 function bodyOf(scene: Scene, rows: number): readonly Line[] {
   if (scene.ui.help) return helpScreen(scene.ui.view);
