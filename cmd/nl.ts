@@ -2,6 +2,7 @@ import { handOverToCoreutils } from "./coreutils-nl.ts";
 import { firstLook } from "./first-look.ts";
 import { type Dispatch, dispatch } from "./front.ts";
 import { TOPICS } from "./help/topics.ts";
+import { requireUtf8Arguments } from "./invalid-utf8.ts";
 import { inContext } from "./local/contexts.ts";
 import { formatOf } from "./print.ts";
 import { asTyped } from "./program-name.ts";
@@ -36,6 +37,7 @@ async function main(words: readonly string[], world: World): Promise<number> {
       return await found.run((command, invocation) => {
         // Reject an unknown output format before reading any configuration.
         formatOf(invocation);
+        requireUtf8Arguments(words);
         const { ignoresContext } = command.strict;
         return command.start(ignoresContext ? invocation : inContext(invocation, world.env), world);
       });

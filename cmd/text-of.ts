@@ -1,5 +1,36 @@
-/** Text as editors and shells save it: UTF-8, or UTF-16 where a mark at its beginning says so. */
-export const textOf = (bytes: Uint8Array): string => decoderOf(bytes).decode(bytes);
+import { isUtf8 } from "node:buffer";
+
+/**
+ * Text as editors and shells save it: UTF-8, or UTF-16 with a byte order mark. Each byte that is not
+ * UTF-8 becomes a lone surrogate (as in Python's surrogateescape), so that it is harmless in a comment,
+ * fails `isWellFormed` in a value, and can be restored by `bytesOf`.
+ */
+export function textOf(bytes: Uint8Array): string {
+  const decoder = decoderOf(bytes);
+  if (decoder.encoding !== "utf-8" || isUtf8(bytes)) return decoder.decode(bytes);
+  return Buffer.from(bytes)
+    .toString("latin1")
+    .replace(SEQUENCE, (sequence) => {
+      const piece = Buffer.from(sequence, "latin1");
+      if (isUtf8(piece)) return piece.toString();
+      return String.fromCharCode(...[...piece].map((byte) => ESCAPE_BASE + byte));
+    })
+    .replace(/^\uFEFF/, "");
+}
+
+const SEQUENCE =
+  /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff]/g;
+const ESCAPE_BASE = 0xdc00;
+
+/** UTF-8, with the bytes that `textOf` could not decode back in place. */
+export const bytesOf = (text: string): Buffer =>
+  Buffer.concat(
+    text
+      .split(/(\p{Cs})/u)
+      .map((part, at) =>
+        at % 2 === 0 ? Buffer.from(part) : Buffer.of(part.charCodeAt(0) - ESCAPE_BASE),
+      ),
+  );
 
 /** For bytes that begin like these. */
 export function decoderOf([first, second]: Uint8Array): TextDecoder {

@@ -1,6 +1,7 @@
 import { type SpecError, specError } from "../../engine/config/spec-error.ts";
 import { ARRAY_COUNT_MAX } from "../../engine/lib/job-spec.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
+import { bytesOf } from "../text-of.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -41,10 +42,11 @@ export function readBatchScript(
   const memory = take("mem", mebibytesOf) ?? (perCore === undefined ? undefined : perCore * cpu);
   const array = take("array", arrayOf);
   for (const one of ["ntasks", "nodes", "ntasks-per-node"]) take(one, onlyOne);
+  const content = text.isWellFormed() ? { text } : { base64: bytesOf(text).toBase64() };
   const fields = {
     name,
     ...{ command: ["sh", "-c", array === undefined ? START : START_ELEMENT, PLACE] },
-    files: { [PLACE]: { text, executable: true } },
+    files: { [PLACE]: { ...content, executable: true } },
     env: { SLURM_JOB_NAME: name, SLURM_CPUS_PER_TASK: `${cpu}`, SLURM_NTASKS: "1" },
     resources: { cpu, memory: memory === undefined ? undefined : `${memory}Mi` },
     timeout: take("time", durationOf),

@@ -16,6 +16,7 @@ import {
 } from "../../engine/lib/job-spec.ts";
 import type { Result } from "../../engine/lib/result.ts";
 import { whyNot } from "../fs-failure.ts";
+import { inheritedValue } from "../invalid-utf8.ts";
 import type { Invocation } from "../invocation.ts";
 import { NlFailure } from "../nl-failure.ts";
 import { textOf } from "../text-of.ts";
@@ -159,7 +160,7 @@ function readCopied(pair: string): SpecFile {
 }
 
 function readEnvFile(file: string, own: World["env"]): Readonly<Record<string, string>> {
-  const parsedFile = parseEnvFile(textOf(readSmall(file)), own);
+  const parsedFile = parseEnvFile(textOf(readSmall(file)), (name) => inheritedValue(name, own));
   if (parsedFile.ok) return parsedFile.value;
   throw new NlFailure(nlError("invalid_argument", `${file}: ${parsedFile.error}`, "NAME=VALUE"));
 }

@@ -32,7 +32,8 @@ export function relationFlags(invocation: Invocation): SpecChange {
   const maxParallel = invocation.integer("max-parallel", 0, ARRAY_MAX);
   const key = invocation.text("concurrency");
   return (spec) => {
-    const array = count === null ? spec.array : { count, maxParallel: 0, items: [], only: [] };
+    const array =
+      count === null ? spec.array : { maxParallel: 0, items: [], only: [], ...spec.array, count };
     if (array === null && maxParallel !== null) {
       throw new UsageError("--max-parallel says something of an array only", "--array 200");
     }
@@ -40,7 +41,7 @@ export function relationFlags(invocation: Invocation): SpecChange {
       ...spec,
       after: [...spec.after, ...after],
       array: array === null || maxParallel === null ? array : { ...array, maxParallel },
-      concurrency: key === null ? spec.concurrency : { key, overlap: "queue" },
+      concurrency: key === null ? spec.concurrency : { overlap: "queue", ...spec.concurrency, key },
     };
   };
 }

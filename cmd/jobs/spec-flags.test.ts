@@ -24,6 +24,19 @@ describe("specFlags", () => {
     expect(specFlags(given({}), {})(plainSpec(command))).toEqual(fromDocument({ command }));
   });
 
+  test("--array and --concurrency keep what else the file says about them", () => {
+    const file = fromDocument({
+      run: "true",
+      array: { count: 5, max_parallel: 2 },
+      concurrency: { key: "a", overlap: "refuse" },
+    });
+
+    expect(specFlags(given({ array: "9", concurrency: "b" }), {})(file)).toMatchObject({
+      array: { count: 9, maxParallel: 2 },
+      concurrency: { key: "b", overlap: "refuse" },
+    });
+  });
+
   test("what the help calls the default is the default", () => {
     const defaults = Object.entries(SPEC_ARGS).flatMap(([flag, { description }]) => {
       const [, value] = /\(default ([^)]+)\)/.exec(description) ?? [];

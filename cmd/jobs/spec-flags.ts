@@ -3,6 +3,7 @@ import { parseDuration } from "../../engine/config/durations.ts";
 import { parseCpu, parseSize } from "../../engine/config/sizes.ts";
 import { validateSpec } from "../../engine/config/spec-rules.ts";
 import { DRIVERS, ON_LOST } from "../../engine/lib/job-spec.ts";
+import { inheritedValue } from "../invalid-utf8.ts";
 import type { Invocation } from "../invocation.ts";
 import { UsageError } from "../usage-error.ts";
 import type { World } from "../world.ts";
@@ -127,7 +128,7 @@ export function specFlags(invocation: Invocation, env: World["env"]): SpecChange
         killGraceMillis: killGraceMillis ?? spec.killGraceMillis,
         retries: { ...spec.retries, count: retryCount ?? spec.retries.count },
         onLost: onLost ?? spec.onLost,
-        once: invocation.isSet("once") || spec.once,
+        once: invocation.toggle("once") ?? spec.once,
         priority: priority ?? spec.priority,
         labels: { ...spec.labels, ...labels },
         outputKeepBytes: outputKeepBytes ?? spec.outputKeepBytes,
@@ -139,7 +140,7 @@ export function specFlags(invocation: Invocation, env: World["env"]): SpecChange
 /** A name alone is a variable of the one who types, as for docker. */
 function withOwnValue(text: string, own: World["env"]): string {
   if (text.includes("=")) return text;
-  const value = own[text];
+  const value = inheritedValue(text, own);
   if (value !== undefined) return `${text}=${value}`;
   throw new UsageError(`the variable ${text} is not set here`, `--env ${text}=VALUE`);
 }

@@ -8,12 +8,13 @@ export const FIELD_WORDS: Readonly<Record<keyof JobSpecDocument, string>> = {
   image: "the container image; without one the node's default, or a process sandbox",
   driver: "`auto`, `docker`, `process` (a sandbox without Docker) or `plain` (none)",
   env: "variables; those that begin with NL_ are nl's own",
-  resources: "`cpu` (0.5), `memory` (256Mi) and `pids` (128): reserved, and not exceeded",
+  resources:
+    "`cpu` (0.5), `memory` (256Mi) and `pids` (128): reserved, and not exceeded; the smallest CPU limit is 10m",
   timeout: "per attempt, from its start (1h)",
   start_timeout: "for what comes before, pulling the image among it (10m)",
-  kill_grace: "between TERM and KILL (10s)",
+  kill_grace: "between TERM and KILL (10s); shorter when its node shuts down or loses the cluster",
   retries:
-    "`count` (0), `backoff` (5s, then twice as long each time), `max_backoff` (5m), `on_exit`, `not_on_exit`; or just a number",
+    "`count` (0), `backoff` (5s, then twice as long each time), `max_backoff` (5m, or `backoff` if longer), `on_exit`, `not_on_exit`; or just a number",
   on_lost: "when its node is lost: `rerun`, `fail` or `wait` for the node",
   once: "never starts a second time",
   priority: "0 to 100, higher first (50)",

@@ -1,5 +1,6 @@
 import type { JobSpec } from "../lib/job-spec.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { resultVariable } from "../lib/variable-name.ts";
 import type { Written } from "./document-fault.ts";
 import { parseJobSpec } from "./job-spec-schema.ts";
 import { type SpecError, specError } from "./spec-error.ts";
@@ -11,6 +12,9 @@ export type FlowDocument = {
 };
 
 const NAME = /^[A-Za-z0-9_][A-Za-z0-9_. -]{0,127}$/;
+/** Unlike the names of its jobs, that of a flow never becomes a directory or a variable. */
+const FLOW_NAME = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_. -]{0,127}$/u;
+const NAME_RULE = "digits, spaces, _ . and -, and begin with a letter, a digit or _";
 const EXAMPLE = "jobs: {build: {run: make}, test: {run: make test, after: build}}";
 
 /** The error names the first field that is wrong, from the document's top. */
@@ -24,8 +28,10 @@ export function parseFlow(
   if (unknown !== undefined) {
     return err(specError(unknown, "is not a field of a flow", "fields: name, jobs, notify"));
   }
-  if (typeof name !== "string" || !NAME.test(name)) {
-    return err(specError("name", "must be a short text", "name: nightly"));
+  if (typeof name !== "string" || !FLOW_NAME.test(name)) {
+    return err(
+      specError("name", `must be text of 1 to 128 letters, ${NAME_RULE}`, "name: nightly"),
+    );
   }
   const parsed = parseJobs(jobs, notify, (path) => written(["jobs", ...path]));
   return parsed.ok ? ok({ name, jobs: parsed.value }) : parsed;
@@ -43,14 +49,31 @@ export function parseJobs(
   const jobs: FlowDocument["jobs"][number][] = [];
   for (const [name, document] of Object.entries(input)) {
     const field = `jobs.${name}`;
-    if (!NAME.test(name)) return err(specError(field, "is no name", "letters, digits, - and _"));
+    if (!NAME.test(name)) {
+      return err(specError(field, `must be named with 1 to 128 ASCII letters, ${NAME_RULE}`));
+    }
     const shared = notify === undefined ? {} : { notify };
     const whole = isMapping(document) ? { name, ...shared, ...document } : document;
     const spec = parseJobSpec(whole, (path) => written([name, ...path]));
     if (!spec.ok) return err({ ...spec.error, field: placeOf(spec.error.field, field, document) });
     jobs.push({ name, spec: spec.value });
   }
-  return ok(jobs);
+  const clash = sharedResult(jobs);
+  return clash === null ? ok(jobs) : err(clash);
+}
+
+/** `a-b` and `a_b` have the same variable, so one result would overwrite the other. */
+function sharedResult(jobs: FlowDocument["jobs"]): SpecError | null {
+  const withResult = new Set(jobs.filter(({ spec }) => spec.result !== "").map(({ name }) => name));
+  for (const { name, spec } of jobs) {
+    const before = spec.after.map(({ job }) => job).filter((job) => withResult.has(job));
+    for (const [variable, names] of Map.groupBy(before, resultVariable)) {
+      if (names.length === 1) continue;
+      const message = `names ${names.join(" and ")}, whose results would share ${variable}`;
+      return specError(`jobs.${name}.after`, message, "rename one of them");
+    }
+  }
+  return null;
 }
 
 /** A fault in what all jobs share is not one of the job. */

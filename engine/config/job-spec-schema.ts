@@ -1,6 +1,7 @@
 import { z } from "zod";
 import {
   DRIVERS,
+  defaultMaxBackoffMillis,
   type JobSpec,
   NETWORKS,
   ON_LOST,
@@ -49,7 +50,7 @@ const resources = z.strictObject({
 const retries = z.strictObject({
   count: z.number().default(defaults.retries.count),
   backoff: duration(defaults.retries.backoffMillis),
-  max_backoff: duration(defaults.retries.maxBackoffMillis),
+  max_backoff: parsed(parseDuration).optional(),
   on_exit: exitCodes,
   not_on_exit: exitCodes,
 });
@@ -154,22 +155,30 @@ function refuseOddity(input: unknown): SpecError | null {
   if (!isMapping(input)) {
     return specError("", "a job spec is a mapping of fields", "run: echo hello");
   }
-  return refuseProto(input, []);
+  return refuseLossy(input, []);
 }
 
 const DEPTH_MAX = 32;
 
-/** zod leaves this one key out without a word. */
-function refuseProto(value: object, path: readonly string[]): SpecError | null {
+/** zod silently drops the key `__proto__`, and encoding replaces a lone surrogate with U+FFFD. */
+function refuseLossy(value: object, path: readonly string[]): SpecError | null {
   if (path.length > DEPTH_MAX) return specError("", `is nested deeper than ${DEPTH_MAX} levels`);
   for (const key of Object.keys(value)) {
     const inner: unknown = Reflect.get(value, key);
     const here = [...path, key];
     if (key === "__proto__") return specError(here.join("."), "is reserved", "choose another name");
-    const fault = isMapping(inner) ? refuseProto(inner, here) : null;
+    const fault = refuseValue(inner, here);
     if (fault !== null) return fault;
   }
   return null;
+}
+
+function refuseValue(value: unknown, path: readonly string[]): SpecError | null {
+  const isText = typeof value !== "string" || value.isWellFormed();
+  if (!isText || path.at(-1)?.isWellFormed() === false) {
+    return specError(path.join("."), "is not valid UTF-8", "binary data goes into files as base64");
+  }
+  return typeof value === "object" && value !== null ? refuseLossy(value, path) : null;
 }
 
 const isMapping = (value: unknown): value is object =>
@@ -237,7 +246,7 @@ function specFrom(document: JobSpecDocument, command: readonly string[], more: M
     retries: {
       count: again.count,
       backoffMillis: again.backoff,
-      maxBackoffMillis: again.max_backoff,
+      maxBackoffMillis: again.max_backoff ?? defaultMaxBackoffMillis(again.backoff),
       onExit: again.on_exit,
       notOnExit: again.not_on_exit,
     },

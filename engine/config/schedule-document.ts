@@ -121,7 +121,8 @@ class FieldReader {
   }
 
   overlap(): Overlap {
-    const text = this.text("overlap") ?? "skip";
+    // Missed runs all become due at once: `skip` would drop all but the oldest.
+    const text = this.text("overlap") ?? (this.catchUp() > 1 ? "queue" : "skip");
     const known = OVERLAPS.find((word) => word === text);
     if (known === undefined) this.#refuse(notOneOf("overlap", OVERLAPS, text));
     return known ?? "skip";

@@ -5,8 +5,9 @@ export const SCHEDULE_WORDS = {
   at: "instead of `cron`: once, such as 2026-12-24 18:00",
   timezone: "where `cron` and `at` are read (UTC), such as Europe/Paris",
   overlap:
-    "while the last start still runs: `skip` this one, `queue`, `replace` that one, or `allow` both",
-  catch_up: "of starts that were missed: the `latest`, `all`, `none`, or a number of the newest",
+    "while the last start still runs: `skip` this one, `queue` (up to 100), `replace` that one, or `allow` both",
+  catch_up:
+    "of starts that were missed: the `latest`, `all` (up to 100), `none`, or a number of the newest",
   jitter: "each start comes later by a part of this, so that not all begin at once (0)",
   paused: "true or false; without it, as it is",
   jobs: "several jobs, by name; without it the job's own fields stand here",

@@ -25,7 +25,7 @@ function refuseText(text: string): DocumentFault | null {
     return whole(`the document is larger than ${DOCUMENT_BYTES_MAX / 1024} KiB`);
   }
   if (text.trim() === "") return whole("the document is empty", "run: echo hello");
-  const unreadable = text.search(/[\0\uFFFD]/);
+  const unreadable = text.search(/[\0\uFFFD\p{Cs}]/u);
   if (unreadable === -1) return null;
   const what = text[unreadable] === "\0" ? "a NUL byte" : "a byte that is not UTF-8";
   const line = lineAt(text, unreadable);

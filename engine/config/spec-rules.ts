@@ -44,6 +44,7 @@ const RULES: readonly Rule[] = [
   checkHidden,
   checkName,
   checkCommand,
+  checkOtherWords,
   checkImage,
   checkDriver,
   checkEnv,
@@ -84,6 +85,12 @@ function checkCommand({ command }: JobSpec): SpecError | null {
     return specError("command", `is longer than ${COMMAND_BYTES_MAX / 1024} KiB`, "use a file");
   }
   return command.every(isPassable) ? null : specError("command", UNPASSABLE);
+}
+
+function checkOtherWords({ entrypoint, array }: JobSpec): SpecError | null {
+  if (!entrypoint.every(isPassable)) return specError("entrypoint", UNPASSABLE);
+  const at = array?.items.findIndex((item) => !isPassable(item)) ?? -1;
+  return at < 0 ? null : specError(`array.items.${at}`, UNPASSABLE);
 }
 
 function checkImage({ image }: JobSpec): SpecError | null {

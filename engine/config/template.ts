@@ -66,10 +66,26 @@ export function parseTemplate(
   if (payload !== "stdin" && !payload.startsWith("/")) {
     return err(specError("payload", "must be stdin or the path of a file", "payload: /work/input"));
   }
+  const changed = changedDefault(result.data.parameters, written);
+  if (changed !== null) return err(changed);
   const parameters = parametersOf(result.data.parameters);
   if (!parameters.ok) return parameters;
   const { description: _, parameters: __, payload: ___, ...job } = input;
   return ok({ description, payload, parameters: parameters.value, job });
+}
+
+/** YAML reads `3.10` and `007` as numbers, which would reach the job as 3.1 and 7. */
+function changedDefault(
+  given: readonly z.infer<typeof parameter>[],
+  written: Written,
+): SpecError | null {
+  for (const [at, { type, default: value }] of given.entries()) {
+    if (typeof value !== "number" || (type !== "string" && type !== "choice")) continue;
+    const text = written(["parameters", `${at}`, "default"]) ?? `${value}`;
+    if (text === `${value}`) continue;
+    return specError(`parameters.${at}.default`, `is the number ${value}`, `quote it: "${text}"`);
+  }
+  return null;
 }
 
 function parametersOf(

@@ -93,6 +93,11 @@ async function typedJob(
   if (!isMapping(parameters)) {
     return wrong(specError("parameters", "must be a mapping", "parameters: {width: 200}"));
   }
+  if (typeof payload === "string" && !payload.isWellFormed()) {
+    return wrong(
+      specError("payload", "is not valid UTF-8", "send binary data with --payload FILE"),
+    );
+  }
   const found = (await ownTemplate(document, type)) ?? (await find(type));
   if (!found.ok) return found;
   const [{ textOf }, { renderTemplate }] = await Promise.all([

@@ -196,6 +196,10 @@ export const SPEC_DEFAULTS = {
   concurrency: null,
 } as const satisfies Partial<JobSpec>;
 
+/** The default never shortens the backoff that was asked for. */
+export const defaultMaxBackoffMillis = (backoffMillis: number): number =>
+  Math.max(SPEC_DEFAULTS.retries.maxBackoffMillis, backoffMillis);
+
 /**
  * The feature level that brought a field; the others are as old as nl. A spec that uses one goes to
  * clusters of that level only, and is never sent to who would drop it.

@@ -6,3 +6,7 @@ export const isVariableName = (text: string): boolean =>
 
 /** A shell can set these by itself. */
 export const isShellName = (text: string): boolean => /^[A-Za-z_][A-Za-z0-9_]*$/.test(text);
+
+/** The variable in which later jobs find the result of the job with this name. */
+export const resultVariable = (name: string): string =>
+  `NL_RESULT_${name.toUpperCase().replaceAll(/[^A-Z0-9]/g, "_")}`;

@@ -1,6 +1,6 @@
 import type { JobSpec } from "../../proto/gen/nl/v1/spec.ts";
 import { HIDDEN } from "../lib/hidden.ts";
-import { SPEC_DEFAULTS } from "../lib/job-spec.ts";
+import { defaultMaxBackoffMillis, SPEC_DEFAULTS } from "../lib/job-spec.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -62,7 +62,7 @@ function retriesOf({ retries }: JobSpec): Fields {
   return said({
     ...(count === 0 ? {} : { count }),
     backoff: duration(backoffMillis, SPEC_DEFAULTS.retries.backoffMillis),
-    max_backoff: duration(maxBackoffMillis, SPEC_DEFAULTS.retries.maxBackoffMillis),
+    max_backoff: duration(maxBackoffMillis, defaultMaxBackoffMillis(backoffMillis)),
     on_exit: onExit,
     not_on_exit: notOnExit,
   });

@@ -1,10 +1,12 @@
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parseExactJson } from "../../lib/exact-json.ts";
 import { type JobId, parseAttemptId } from "../../lib/ids.ts";
 import type { JobSpec } from "../../lib/job-spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { paddingAfter, TAR_END_BYTES, tarHeader } from "../../lib/tar-header.ts";
+import { resultVariable } from "../../lib/variable-name.ts";
 import type { ArtifactPiece } from "../../platform/artifact-reader.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { UPLOAD_BYTES_MAX, UPLOAD_PIECE_BYTES } from "../../platform/upload-store.ts";
@@ -235,7 +237,9 @@ async function writeLeaving(
     left = sizeBytes - offset - data.length;
     if (path === result && sizeBytes <= RESULT_BYTES_MAX) value.push(data);
   }
-  return value.length === 0 ? {} : { [variableOf(folder)]: asJson(folder, Buffer.concat(value)) };
+  return value.length === 0
+    ? {}
+    : { [resultVariable(folder)]: asJson(folder, Buffer.concat(value)) };
 }
 
 /** A node that has left the cluster never comes back; but what it had may be on its way again. */
@@ -261,13 +265,10 @@ async function writePiece(folder: string, piece: ArtifactPiece, write: Write): P
   if (offset + data.length === size) await write(Buffer.alloc(paddingAfter(size)));
 }
 
-const variableOf = (name: string): string =>
-  `NL_RESULT_${name.toUpperCase().replaceAll(/[^A-Z0-9]/g, "_")}`;
-
 /** In one line. */
 function asJson(folder: string, bytes: Buffer): string {
   try {
-    return JSON.stringify(JSON.parse(bytes.toString("utf8")));
+    return JSON.stringify(parseExactJson(bytes));
   } catch {
     throw new LastingError(`the result of ${folder} is no JSON`);
   }
