@@ -11,7 +11,7 @@ const job = (state: string, waitingFor: string) =>
 /** What is said of a job that is each of these in turn, and then runs. */
 async function said(errIsTerminal: boolean, jobs: readonly Job[]): Promise<string[]> {
   const lines: string[] = [];
-  const err = (text: string) => lines.push(text);
+  const err = (text: string | Buffer) => lines.push(`${text}`);
   const world = { err, errIsTerminal, errColumns: 80 } as unknown as World;
   const left = [...jobs];
   const runs = Promise.withResolvers<void>();

@@ -32,7 +32,7 @@ export function retryDelayMillis(
   );
 }
 
-/** Below feature level 4: any time from zero to the backoff. */
+/** Below feature level 4: a time from zero to the backoff. */
 export const fullJitterDelayMillis = (
   policy: RetryPolicy,
   failures: number,
