@@ -116,6 +116,7 @@ export function createApi(deps: ApiDeps): Api {
     onRestored: (view) => {
       context.jobChanges.onRestored();
       hub.onRestored(view);
+      lasting.judgeAll();
     },
   });
   return {
@@ -223,9 +224,7 @@ function answered(
 ): Promise<Result<Uint8Array, NlError>> {
   if (method.place === "leader") return callAtLeader(context, method, { caller, request });
   if (!method.waits) return method.run(context, caller, request);
-  return lasting.answer(asking, method.path, (signal) =>
-    method.run(context, { ...caller, signal }, request),
-  );
+  return lasting.answer(asking, method.path, (current) => method.run(context, current, request));
 }
 
 type Lasting = Pick<

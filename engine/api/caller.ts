@@ -20,6 +20,8 @@ export type Caller = {
   readonly signal: AbortSignal | null;
   /** True when another node sent the call here: it goes no further. */
   readonly forwarded: boolean;
+  /** Set on calls that last: told of each ownership check, to repeat it when roles change. */
+  readonly onOwnerCheck?: (method: string, object: Owned) => void;
 };
 
 /** How a caller stands in the log: without the role, which may be another one tomorrow. */
@@ -33,8 +35,11 @@ export const actorOf = ({ principal }: Caller, method: string): Required<Actor> 
 });
 
 /** Null when the caller may use `method` on this object. Call `refuseMethod` first. */
-export const refuseUnlessOwner = (caller: Caller, method: string, object: Owned): NlError | null =>
-  mayAccess(actorOf(caller, method), object) ? null : forbidden(caller, method);
+export function refuseUnlessOwner(caller: Caller, method: string, object: Owned): NlError | null {
+  if (!mayAccess(actorOf(caller, method), object)) return forbidden(caller, method);
+  caller.onOwnerCheck?.(method, object);
+  return null;
+}
 
 /** Null when the caller may use `method` on this node. Call `refuseMethod` first. */
 export const refuseNode = (caller: Caller, method: string, nodeId: NodeId): NlError | null =>

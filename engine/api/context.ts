@@ -74,7 +74,7 @@ export type ApiDeps = {
   readonly onRateLimited: () => void;
   /** Told of everybody who may not do what they ask. */
   readonly onRefused: (refused: Refused) => void;
-  /** Told of every program that somebody runs beside a job. */
+  /** For the audit log: `nl exec`, and who triggered an entry that is in another user's name. */
   readonly onProgram: (begun: { readonly by: string; readonly what: string }) => void;
   /** Told of every exception that is nobody's expected failure: the node stops. */
   readonly onBug: (bug: unknown) => void;

@@ -50,7 +50,7 @@ describe("a call that lasts", () => {
 
   test("ends when the token behind it expires: a wait for a job", async () => {
     const { world, calls, caller } = start();
-    const waiting = calls.answer(caller, JobsService.waitJob.path, async (signal) => {
+    const waiting = calls.answer(caller, JobsService.waitJob.path, async ({ signal }) => {
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
       return { ok: true, value: "not over" };
     });
@@ -58,6 +58,19 @@ describe("a call that lasts", () => {
     world.advance(LIFE_MILLIS + 1_000);
 
     expect(await waiting).toMatchObject({ ok: false, error: { code: "unauthenticated" } });
+  });
+
+  test("sends nothing more from a source that ignores the signal, such as artifacts", async () => {
+    const { world, calls, caller } = start();
+    async function* endless(): AsyncGenerator<Result<string, NlError>> {
+      for (;;) yield { ok: true, value: "piece" };
+    }
+    const items = calls.read(caller, { path, gate: new Gate(1) }, endless);
+    await items.next();
+
+    world.advance(LIFE_MILLIS + 1_000);
+
+    expect((await items.next()).value).toMatchObject({ error: { code: "unauthenticated" } });
   });
 
   test("ends when the token behind it expires: the output of a job", async () => {

@@ -1,10 +1,12 @@
 import type { NlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { formatPrincipal } from "../security/identity.ts";
+import type { Owned } from "../security/ownership.ts";
 import type { Fact } from "../state/fact.ts";
 import { CREDENTIAL } from "../state/kinds/credential.ts";
 import { USER } from "../state/kinds/user.ts";
-import { admitAfterAll, judge } from "./admit-caller.ts";
-import type { Caller } from "./caller.ts";
+import { admitAfterAll, judge, judgeAgain } from "./admit-caller.ts";
+import { type Caller, refuseUnlessOwner } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import type { Gate } from "./gate.ts";
 import { overloaded } from "./refusals.ts";
@@ -16,6 +18,8 @@ type Reader = Caller & { readonly signal: AbortSignal };
 type Lasting = {
   readonly caller: Caller;
   readonly path: string;
+  /** The ownership checks that the call has passed. */
+  readonly uses: { readonly method: string; readonly object: Owned }[];
   readonly end: (why: NlError) => void;
 };
 
@@ -33,14 +37,27 @@ export class LastingCalls {
   }
 
   onFacts(facts: readonly Fact[]): void {
-    if (!facts.some(isAboutAccess)) return;
+    if (facts.some(isAboutAccess)) this.judgeAll();
+  }
+
+  /** Also after a snapshot was installed: no facts tell what it changed. */
+  judgeAll(): void {
     for (const one of [...this.#open.keys()]) this.#judge(one);
   }
 
   #judge(one: Lasting): void {
     const admitted = judge(this.#context, one.caller, one.path);
-    if (admitted.ok || !this.#forget(one)) return;
-    one.end(admitted.error);
+    const refusal = admitted.ok ? refuseUses(admitted.value, one) : admitted.error;
+    if (refusal !== null && this.#forget(one)) one.end(refusal);
+  }
+
+  /** The caller for the operation. Its role may be outdated by the time it checks an owner. */
+  #tracked(one: Lasting, caller: Caller, signal: AbortSignal): Reader {
+    const onOwnerCheck = (method: string, { principal }: Owned): void => {
+      one.uses.push({ method, object: { principal } });
+      this.#judge(one);
+    };
+    return { ...caller, signal, onOwnerCheck };
   }
 
   #keep(one: Lasting): void {
@@ -82,11 +99,15 @@ export class LastingCalls {
     const leave = gate.enter();
     if (leave === null) return yield err(overloaded());
     const refused = new AbortController();
-    const one = { caller: reader, path, end: (why: NlError) => refused.abort(why) };
+    const one = { caller: reader, path, uses: [], end: (why: NlError) => refused.abort(why) };
     this.#keep(one);
     try {
       const signal = AbortSignal.any([reader.signal, refused.signal]);
-      yield* open({ ...caller.value, signal });
+      for await (const item of open(this.#tracked(one, caller.value, signal))) {
+        // Not every source stops at the signal: files are read to their end.
+        if (refused.signal.aborted) break;
+        yield item;
+      }
       if (refused.signal.aborted) yield err(refused.signal.reason as NlError);
     } finally {
       this.#forget(one);
@@ -94,19 +115,29 @@ export class LastingCalls {
     }
   }
 
-  /** A call with one answer that may be long in coming. */
+  /**
+   * A call with one answer that may be long in coming, and that can be repeated. It is repeated if
+   * the caller's role changed meanwhile, because the role decides what the answer shows.
+   */
   async answer<T>(
-    caller: Caller,
+    asking: Caller,
     path: string,
-    run: (signal: AbortSignal) => Promise<Result<T, NlError>>,
+    run: (caller: Reader) => Promise<Result<T, NlError>>,
   ): Promise<Result<T, NlError>> {
     const refused = new AbortController();
-    const one = { caller, path, end: (why: NlError) => refused.abort(why) };
+    const one = { caller: asking, path, uses: [], end: (why: NlError) => refused.abort(why) };
+    const signal = AbortSignal.any([refused.signal, ...(asking.signal ? [asking.signal] : [])]);
     this.#keep(one);
     try {
-      const gone = caller.signal === null ? [] : [caller.signal];
-      const answer = await run(AbortSignal.any([refused.signal, ...gone]));
-      return refused.signal.aborted ? err(refused.signal.reason as NlError) : answer;
+      let caller = judgeAgain(this.#context, asking, path);
+      while (caller.ok) {
+        const before = formatPrincipal(caller.value.principal);
+        const answer = await run(this.#tracked(one, caller.value, signal));
+        if (refused.signal.aborted) return err(refused.signal.reason as NlError);
+        caller = judgeAgain(this.#context, asking, path);
+        if (caller.ok && formatPrincipal(caller.value.principal) === before) return answer;
+      }
+      return caller;
     } finally {
       this.#forget(one);
     }
@@ -133,7 +164,7 @@ export class LastingCalls {
       close();
       sink.end(why);
     };
-    const one = { caller: asking, path, end };
+    const one = { caller: asking, path, uses: [], end };
     this.#keep(one);
     forget = () => void this.#forget(one);
     return ok({
@@ -144,6 +175,14 @@ export class LastingCalls {
       },
     });
   }
+}
+
+function refuseUses(caller: Caller, { uses }: Lasting): NlError | null {
+  for (const { method, object } of uses) {
+    const refusal = refuseUnlessOwner(caller, method, object);
+    if (refusal !== null) return refusal;
+  }
+  return null;
 }
 
 const isAboutAccess = (fact: Fact): boolean =>

@@ -87,7 +87,6 @@ test("a submission repeated with another credential is the same job, with its fi
 
 test.each<[Role, Role, boolean]>([
   ["admin", "admin", false],
-  ["admin", "submitter", true],
   ["submitter", "admin", true],
 ])("a job of an %s, rerun by a %s, is restricted: %p", async (first, second, expected) => {
   const { fake, context, as, submit, runsRestricted } = machine();
@@ -97,6 +96,16 @@ test.each<[Role, Role, boolean]>([
   await fake.settle(rerunJob(context, as(second), request));
 
   expect(runsRestricted(id(2))).toBe(expected);
+});
+
+test("a job with the owner's rights is rerun only with the admin role, not silently without them", async () => {
+  const { fake, context, as, submit } = machine();
+  await submit("admin", id(1));
+
+  const request = { jobId: id(1), newJobId: id(2), onlyFailed: false, spec: undefined };
+  const answer = await fake.settle(rerunJob(context, as("operator"), request));
+
+  expect(answer).toMatchObject({ error: { message: expect.stringContaining("the admin role") } });
 });
 
 test("the jobs of a submitter's flow are restricted, and the flow may be sent again", async () => {

@@ -5,7 +5,6 @@ import { isPlainReserved } from "../lib/plain-access.ts";
 import { isRestricted } from "../lib/restricted.ts";
 import type { Attempt, ClusterView, NodeRecord } from "../state/cluster-state.ts";
 import type { CommandBody, SubmittedJob } from "../state/command.ts";
-import type { Schedule } from "../state/kinds/schedule.ts";
 import { isRestrictedSpec, restrictSpec } from "../state/restricted-spec.ts";
 import { decodeSpec } from "../state/spec-codec.ts";
 import { specOf } from "../state/spec-of.ts";
@@ -14,7 +13,7 @@ import type { Caller } from "./caller.ts";
 
 /** Whatever runs under a node's own account can read the CA key, so it needs the admin role. */
 
-const isAdmin = ({ principal }: Caller): boolean =>
+export const isAdmin = ({ principal }: Caller): boolean =>
   principal.kind === "user" && principal.role === "admin";
 
 /** Marks the jobs in a command as restricted, unless an administrator submits them. */
@@ -57,18 +56,25 @@ export function refuseEntry(caller: Caller, view: ClusterView, attempt: Attempt)
     : null;
 }
 
-/** Starting a schedule submits its jobs with the rights of the credential that defined it. */
-export function refuseStart(caller: Caller, view: ClusterView, schedule: Schedule): NlError | null {
+/** A schedule, or a job or flow that is to run again. `subject` names it in the error. */
+type StoredWork = {
+  readonly subject: string;
+  readonly principal: string;
+  readonly specs: readonly Uint8Array[];
+};
+
+/** Starting stored work submits its jobs with the rights of the credential that defined it. */
+export function refuseStart(caller: Caller, view: ClusterView, work: StoredWork): NlError | null {
   if (isAdmin(caller)) return null;
-  const { principal } = schedule;
-  for (const job of schedule.jobs) {
-    const spec = decodeSpec(job.spec);
+  const { subject, principal, specs } = work;
+  for (const bytes of specs) {
+    const spec = decodeSpec(bytes);
     if (!spec.ok) continue;
     for (const node of view.nodes.values()) {
       const hasSandbox = node.drivers.some((name) => name !== "plain" && name !== "docker");
       const mayBePlain = spec.value.driver === "plain" || !hasSandbox;
       if (usesAccount(spec.value, node, { principal, mayBePlain })) {
-        return needsAdmin(`schedule ${schedule.id}`, node);
+        return needsAdmin(subject, node);
       }
     }
   }

@@ -98,6 +98,7 @@ export const indefinite = (subject: string): NlError =>
 /** What the state machine's refusal means to the one who asked. */
 export function refusalError(refusal: Refusal): NlError {
   switch (refusal.kind) {
+    case "id-taken":
     case "job-conflict":
     case "unknown-job":
     case "already-over":
@@ -159,6 +160,7 @@ type JobRefusal = Extract<
   Refusal,
   {
     kind:
+      | "id-taken"
       | "job-conflict"
       | "unknown-job"
       | "already-over"
@@ -171,6 +173,12 @@ type JobRefusal = Extract<
 
 function jobRefusal(refusal: JobRefusal): NlError {
   switch (refusal.kind) {
+    case "id-taken":
+      return nlError(
+        "job_conflict",
+        `the id ${refusal.id} belongs to another user`,
+        "use another id or idempotency key",
+      );
     case "job-conflict":
       return nlError(
         "job_conflict",

@@ -128,3 +128,29 @@ const SPEC: SpecRecord = {
   ...{ bytes: encodeSpec(specWith()), hash: "", project: "" },
   demandOf: () => readDemand(new Uint8Array(), ""),
 };
+
+test("a notification is not signed with a secret that the job's owner has lost since", () => {
+  const cluster = new TellingCluster();
+  const secret = { kind: "set-secret", name: "key", sealed: "x", sealedBy: "ca" } as const;
+  cluster.run({ ...secret, users: ["test"], mayChangeAny: false });
+  const hook = { to: HOOK, when: "failure", secret: "key" } as const;
+  cluster.end(1, [hook]);
+  cluster.world.advance(3_000);
+
+  cluster.end(2, [hook]);
+  cluster.run({ ...secret, users: ["other"], mayChangeAny: false });
+  cluster.world.advance(3_000);
+
+  expect(cluster.told.map((message) => message.secret?.name)).toEqual(["key", undefined]);
+});
+
+test("the notifications of a disabled user are dropped", () => {
+  const cluster = new TellingCluster();
+  cluster.end(1, [{ to: HOOK, when: "failure", secret: "" }]);
+  const body = { kind: "set-user", name: "test", role: "", disabled: true } as const;
+
+  cluster.leader().replica.propose({ principal: "user/root", body }, () => {});
+  cluster.world.advance(3_000);
+
+  expect([cluster.told, cluster.notices]).toEqual([[], 0]);
+});

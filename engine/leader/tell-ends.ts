@@ -5,6 +5,7 @@ import type { ClusterView, Job } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 import { NOTICE, type Notice } from "../state/kinds/notice.ts";
 import { SECRET } from "../state/kinds/secret.ts";
+import { mayStillUse, ownerRights } from "../state/owner-rights.ts";
 import { specOf } from "../state/spec-of.ts";
 import type { Leadership } from "./leadership.ts";
 
@@ -69,16 +70,17 @@ export class TellEnds {
     const groups = new Map<string, Group>();
     const gone: string[] = [];
     for (const notice of view.records(NOTICE).values()) {
-      const job = view.jobs.get(notice.jobId);
+      const job = jobOf(view, notice);
       const wanted = job && this.#wantedOf(job, notice);
       if (job === undefined || wanted === undefined) {
         gone.push(notice.id);
         continue;
       }
-      const key = `${wanted.to} ${job.principal} ${wanted.secret}`;
+      const secret = secretOf(view, job, wanted);
+      const key = [wanted.to, job.principal, secret?.name].join(" ");
       if (this.#resting.has(key) || this.#underWay.has(notice.id)) continue;
       const { to } = wanted;
-      const group = groups.get(key) ?? { key, to, secret: secretOf(view, wanted), notices: [] };
+      const group = groups.get(key) ?? { key, to, secret, notices: [] };
       groups.set(key, group);
       if (group.notices.length < JOBS_MAX) group.notices.push(notice);
     }
@@ -139,12 +141,19 @@ export class TellEnds {
   }
 }
 
+/** A notification is a request that a server makes for the owner, who must still be allowed to. */
+function jobOf(view: ClusterView, { jobId }: Notice): Job | undefined {
+  const job = view.jobs.get(jobId);
+  return job !== undefined && ownerRights(view, job.principal).maySubmit ? job : undefined;
+}
+
 const wantedOf = (job: Job, { id }: Notice): Notify | undefined =>
   specOf(job.spec).notify[Number(id.slice(id.indexOf("/") + 1))];
 
-function secretOf(view: ClusterView, { secret }: Notify): Message["secret"] {
+/** Null, so unsigned: there is none, it was removed, or the owner of the job may no longer use it. */
+function secretOf(view: ClusterView, job: Job, { secret }: Notify): Message["secret"] {
   const known = secret === "" ? undefined : view.records(SECRET).get(secret);
-  return known === undefined
+  return known === undefined || !mayStillUse(view, known, job)
     ? null
     : { name: known.id, sealed: known.sealed, sealedBy: known.sealedBy };
 }

@@ -1,7 +1,6 @@
 import type { JobId, NodeId } from "../lib/ids.ts";
 import { isJobOver } from "../state/attempt-lifecycle.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
-import { elementId } from "../state/element-id.ts";
 import { specOf } from "../state/spec-of.ts";
 import { lastNode, runsOf } from "./lost-work.ts";
 import { whyNotAgain } from "./why-not-again.ts";
@@ -49,9 +48,9 @@ function ranOn(view: ClusterView, job: Job): readonly NodeId[] {
   const { array } = specOf(job.spec);
   const parts =
     array === null
-      ? [runs]
+      ? [runs.map((run) => view.jobs.get(run))]
       : Array.from({ length: Math.min(array.count, ELEMENTS_MAX) }, (_, index) =>
-          runs.map((run) => elementId(run, index)),
+          runs.map((run) => view.element(run, index)),
         );
-  return parts.flatMap((part) => lastNode(view, part) ?? []);
+  return parts.flatMap((part) => lastNode(part) ?? []);
 }

@@ -3,7 +3,7 @@ import type { NodeId, UnixMillis } from "../lib/ids.ts";
 import type { JobSpec, Overlap } from "../lib/job-spec.ts";
 import { elementId } from "../state/element-id.ts";
 import { encodeSpec } from "../state/spec-codec.ts";
-import { job, node, TestCluster } from "../state/state-fixture.ts";
+import { job, node, specWith, TestCluster } from "../state/state-fixture.ts";
 import { keptByNode } from "./kept-by-node.ts";
 import { lostWork } from "./lost-work.ts";
 
@@ -39,6 +39,24 @@ test("what a job left on a silent node is made again, once", () => {
   expect(keptByNode(cluster.state, cluster.job(2), new Set([node(1)]))).toBe(
     `waits for ${jobId}, which makes again what build left on node n1`,
   );
+});
+
+test("another user cannot prevent it by taking the id of the new run", () => {
+  const cluster = waiting();
+  const jobs = lostIn(cluster).map(({ jobId }) => ({ jobId, spec: encodeSpec(specWith()) }));
+
+  cluster.change({ kind: "submit-jobs", jobs }, { principal: "user/bob" });
+
+  expect(lostIn(cluster).map(({ jobId }) => cluster.state.jobs.has(jobId))).toEqual([false]);
+});
+
+test("nothing runs again in the name of a disabled user", () => {
+  const cluster = waiting();
+  const name = cluster.job(1).principal.replace("user/", "");
+
+  cluster.change({ kind: "set-user", name, role: "", disabled: true }, { principal: "user/root" });
+
+  expect(lostIn(cluster)).toEqual([]);
 });
 
 test.each<Overlap>(["queue", "replace", "refuse"])(

@@ -1,7 +1,9 @@
 import type { JobId, NodeId, UnixMillis } from "../lib/ids.ts";
 import type { Concurrency, JobSpec } from "../lib/job-spec.ts";
+import { mayAccess } from "../security/ownership.ts";
 import type { Attempt, ClusterView, Job } from "../state/cluster-state.ts";
 import { elementId, indexesOf } from "../state/element-id.ts";
+import { refuseJobIds } from "../state/id-owners.ts";
 import { specOf } from "../state/spec-of.ts";
 import { whyNotAgain } from "./why-not-again.ts";
 
@@ -47,7 +49,7 @@ function awaitedBy(
   return specOf(job.spec).after.flatMap(({ job: id }) => {
     const before = view.jobs.get(id as JobId);
     // What somebody else's job has left is not brought to it.
-    return before?.principal === job.principal ? [before] : [];
+    return before !== undefined && mayAccess(job, before) ? [before] : [];
   });
 }
 
@@ -58,15 +60,15 @@ function lostOf(view: ClusterView, job: Job, silent: ReadonlySet<NodeId>): reado
   if (whyNotAgain(view, job) !== null) return [];
   const runs = runsOf(view, job);
   return [...silent].flatMap((nodeId) => {
-    const jobId = elementId(`${runs[0]} ${nodeId}`, 0);
+    const jobId = ownId(view, job, `${runs[0]} ${nodeId}`);
     if (view.jobs.has(jobId) || view.expired(jobId)) return [];
-    const isLost = (idIn: (run: JobId) => JobId): boolean =>
-      lastNode(view, runs.map(idIn)) === nodeId;
+    const isLost = (jobIn: (run: JobId) => Job | undefined): boolean =>
+      lastNode(runs.map(jobIn)) === nodeId;
     const array = spec.array && {
       ...spec.array,
-      only: indexesOf(spec.array).filter((index) => isLost((run) => elementId(run, index))),
+      only: indexesOf(spec.array).filter((index) => isLost((run) => view.element(run, index))),
     };
-    if (array === null ? !isLost((run) => run) : array.only.length === 0) return [];
+    if (array === null ? !isLost((run) => view.jobs.get(run)) : array.only.length === 0) return [];
     // What it waited for is over, and who is told of its end was told.
     const after = spec.after.map((dependency) => ({ ...dependency, when: "any" as const }));
     const others = { after, array, concurrency: keyFor(view, job.id, spec) };
@@ -77,24 +79,27 @@ function lostOf(view: ClusterView, job: Job, silent: ReadonlySet<NodeId>): reado
   });
 }
 
+/** The first id derived from `seed` that no other user has taken. */
+function ownId(view: ClusterView, { principal }: Job, seed: string): JobId {
+  for (let tries = 0; ; tries++) {
+    const id = elementId(seed, tries);
+    if (refuseJobIds(view, principal, [id]) === null) return id;
+  }
+}
+
 /** What was made again takes the place of what was there before (`bring-goods.ts`). Newest first. */
 export const runsOf = (view: ClusterView, { id, principal }: Job): readonly JobId[] => [
   ...view
     .rerunsOf(id)
-    .filter((again) => again.principal === principal && again.state === "completed")
+    .filter((again) => mayAccess({ principal }, again) && again.state === "completed")
     .map((again) => again.id)
     .reverse(),
   id,
 ];
 
 /** Of the first of them that is there. */
-export function lastNode(view: ClusterView, ids: readonly JobId[]): NodeId | null {
-  for (const id of ids) {
-    const job = view.jobs.get(id);
-    if (job !== undefined) return job.run?.nodeId ?? null;
-  }
-  return null;
-}
+export const lastNode = (runs: readonly (Job | undefined)[]): NodeId | null =>
+  runs.find((job) => job !== undefined)?.run?.nodeId ?? null;
 
 /** It runs for the job that waits for it: beside that one when it has the key, and in nobody's place. */
 function keyFor(view: ClusterView, id: JobId, { concurrency }: JobSpec): Concurrency | null {

@@ -92,7 +92,7 @@ const GRANTS: Readonly<Record<string, Grants>> = {
   "Templates.GetTemplate": EVERYONE,
   "Templates.ListTemplates": EVERYONE,
   "Templates.RenderTemplate": SUBMITTERS,
-  // Whoever says what it does owns it: only an administrator takes one over.
+  // An administrator may change the times of another user's schedule, but not its jobs.
   "Schedules.PutSchedule": SECRET_OWNERS,
   "Schedules.ListSchedules": EVERYONE,
   "Schedules.GetSchedule": EVERYONE,

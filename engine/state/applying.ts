@@ -5,6 +5,7 @@ import type { Outcome } from "./command.ts";
 import type { ClusterState } from "./create-state.ts";
 import type { ExpiryRule } from "./expired-jobs.ts";
 import type { Fact } from "./fact.ts";
+import { ACCESS_LEVEL } from "./feature-level.ts";
 import { DEAD_LETTER } from "./kinds/dead-letter.ts";
 import { FORMER_NODE } from "./kinds/former-node.ts";
 import { JOIN_TOKEN } from "./kinds/join-token.ts";
@@ -70,6 +71,7 @@ export class Applying {
     this.remove(DEAD_LETTER, id);
     this.state.rememberExpired({
       ...{ id, state, reason, exitCode, signal, rule },
+      principal: this.state.featureLevel >= ACCESS_LEVEL ? job.principal : "",
       removedAt: this.at,
       specHash: job.spec.low,
       ordinal: ordinalOf(job.queueKey),

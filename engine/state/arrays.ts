@@ -1,8 +1,10 @@
 import { assert } from "../lib/assert.ts";
+import type { JobId } from "../lib/ids.ts";
 import type { ArraySpec } from "../lib/job-spec.ts";
 import type { Applying } from "./applying.ts";
 import type { JobState } from "./cluster-state.ts";
 import { elementId } from "./element-id.ts";
+import { ACCESS_LEVEL } from "./feature-level.ts";
 import type { Elements, JobLinks } from "./job-fields.ts";
 import { NEVER_RUN } from "./never-run.ts";
 import { specOf } from "./spec-of.ts";
@@ -70,16 +72,13 @@ function goOn(applying: Applying, job: StoredJob, array: ArraySpec): void {
 }
 
 function makeNext(applying: Applying, job: StoredJob, array: ArraySpec): StoredJob {
-  const { state, index } = applying;
+  const { index } = applying;
   const elements = elementsOf(job);
   const position = elements.created;
   const created = position + 1;
   const element = array.only.length > 0 ? (array.only[position] ?? 0) : position;
-  const id = elementId(job.id, element);
-  // Somebody has submitted a job of their own with this very id: theirs stays.
-  if (state.jobs.has(id) || state.expired(id) !== undefined) {
-    return withElements(job, { ...elements, created, failed: elements.failed + 1 });
-  }
+  const id = freeId(applying, job.id, element);
+  if (id === null) return withElements(job, { ...elements, created, failed: elements.failed + 1 });
   applying.addJob({
     id,
     spec: job.spec,
@@ -94,6 +93,19 @@ function makeNext(applying: Applying, job: StoredJob, array: ArraySpec): StoredJ
     links: { ...NO_LINKS, flow: job.links?.flow ?? "", array: job.id, index: element },
   });
   return withElements(job, { ...elements, created });
+}
+
+/**
+ * Anyone can compute the id of a future element and submit a job under it. The element then gets
+ * another id (`ClusterView.element` finds it). Null below `ACCESS_LEVEL`: it counts as failed.
+ */
+function freeId({ state, index }: Applying, array: JobId, element: number): JobId | null {
+  let id = elementId(array, element);
+  for (let tries = 0; state.jobs.has(id) || state.expired(id) !== undefined; tries++) {
+    if (state.featureLevel < ACCESS_LEVEL) return null;
+    id = elementId(`${array} ${index} ${tries}`, element);
+  }
+  return id;
 }
 
 function mayMakeOne({ state }: Applying, job: StoredJob, array: ArraySpec): boolean {

@@ -233,6 +233,8 @@ export interface ClusterView {
   keyHolder(key: string): JobId | null;
   /** A job that is not over and gets the files of this one, which so stays while there is room. */
   neededBy(job: Job): JobId | null;
+  /** The element of an array with this index, while its record exists. */
+  element(array: JobId, index: number): Job | undefined;
   /** Jobs that are another try of this one, oldest first. */
   rerunsOf(id: JobId): readonly Job[];
   /** Jobs that have such another try; they may have gone. */

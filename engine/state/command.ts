@@ -198,6 +198,8 @@ export type Outcome =
   | { readonly kind: "refused"; readonly refusal: Refusal };
 
 export type Refusal =
+  /** The id of a job or flow belongs to another user. */
+  | { readonly kind: "id-taken"; readonly id: string }
   | { readonly kind: "job-conflict"; readonly jobId: JobId }
   | { readonly kind: "unknown-job"; readonly jobId: JobId }
   | {

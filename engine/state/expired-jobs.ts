@@ -14,6 +14,8 @@ export type ExpiredJob = {
   readonly exitCode: number | null;
   readonly signal: string;
   readonly rule: ExpiryRule;
+  /** Its owner; empty if it expired below `ACCESS_LEVEL`. */
+  readonly principal: string;
   readonly removedAt: UnixMillis;
   /** Half of the hash of its spec: another spec under this id is another job. */
   readonly specHash: number;
@@ -22,7 +24,7 @@ export type ExpiredJob = {
 };
 
 /** Of these there are few different ones, each kept once. */
-type End = Pick<ExpiredJob, "state" | "reason" | "exitCode" | "signal" | "rule">;
+type End = Pick<ExpiredJob, "state" | "reason" | "exitCode" | "signal" | "rule" | "principal">;
 
 const CHUNK_BITS = 9;
 const CHUNK_SIZE = 2 ** CHUNK_BITS;
@@ -97,7 +99,7 @@ export class ExpiredJobs {
     return recordsOf([...this.#chunks], this.#first, this.#next);
   }
 
-  #shared({ state, reason, exitCode, signal, rule }: End): End {
+  #shared({ state, reason, exitCode, signal, rule, principal }: End): End {
     const last = this.#last;
     // Most jobs end like the one before: comparing costs a tenth of a lookup.
     if (
@@ -105,17 +107,18 @@ export class ExpiredJobs {
       last.reason === reason &&
       last.exitCode === exitCode &&
       last.signal === signal &&
-      last.rule === rule
+      last.rule === rule &&
+      last.principal === principal
     ) {
       return last;
     }
-    this.#last = this.#find({ state, reason, exitCode, signal, rule });
+    this.#last = this.#find({ state, reason, exitCode, signal, rule, principal });
     return this.#last;
   }
 
   #find(end: End): End {
-    const { state, reason, exitCode, signal, rule } = end;
-    const key = `${state} ${reason} ${exitCode} ${rule} ${signal}`;
+    const { state, reason, exitCode, signal, rule, principal } = end;
+    const key = `${state} ${reason} ${exitCode} ${rule} ${principal} ${signal}`;
     const known = this.#ends.get(key);
     if (known !== undefined) return known;
     if (this.#ends.size < ENDS_MAX) this.#ends.set(key, end);

@@ -1,6 +1,7 @@
 import type { JobId } from "../lib/ids.ts";
 import { isJobOver } from "./attempt-lifecycle.ts";
 import type { Job } from "./cluster-state.ts";
+import { DisplacedElements } from "./displaced-elements.ts";
 import { byPlace, ordinalOf } from "./pending-queue.ts";
 import { SortedChunks } from "./sorted-chunks.ts";
 import { specOf } from "./spec-of.ts";
@@ -21,6 +22,7 @@ const NONE: ReadonlySet<JobId> = new Set();
  * job that relates to others, written nowhere. Mutable; owned by the state store.
  */
 export class JobRelations {
+  readonly displaced = new DisplacedElements();
   readonly #dependents = new Map<JobId, Set<JobId>>();
   /** Jobs that are not over, by their user and by those that they come after. */
   readonly #followers = new Map<string, Set<JobId>>();
@@ -81,13 +83,18 @@ export class JobRelations {
     return this.#elements.get(array)?.waiting ?? 0;
   }
 
-  noteRerun({ id, links }: StoredJob): void {
+  /** Any new job, whether or not its spec relates it to others. */
+  add(job: StoredJob): void {
+    const { id, links } = job;
+    this.displaced.add(job);
     if (links === null || links.rerunOf === "") return;
     const reruns = this.#reruns.get(links.rerunOf) ?? new Set<JobId>();
     this.#reruns.set(links.rerunOf, reruns.add(id));
   }
 
-  forgetRerun({ id, links }: StoredJob): void {
+  remove(job: StoredJob): void {
+    const { id, links } = job;
+    this.displaced.remove(job);
     if (links === null || links.rerunOf === "") return;
     const reruns = this.#reruns.get(links.rerunOf);
     if (reruns?.delete(id) && reruns.size === 0) this.#reruns.delete(links.rerunOf);

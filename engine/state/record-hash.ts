@@ -136,6 +136,7 @@ export function hashExpired(job: ExpiredJob): HashLanes {
   hasher.number(job.removedAt);
   hasher.word(job.specHash);
   hasher.number(job.ordinal);
+  if (job.principal !== "") hasher.text(job.principal);
   hasher.end();
   return hasher;
 }

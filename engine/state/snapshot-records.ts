@@ -17,6 +17,7 @@ import type {
   JobState,
 } from "./cluster-state.ts";
 import type { ExpiredJob, ExpiryRule } from "./expired-jobs.ts";
+import { ACCESS_LEVEL } from "./feature-level.ts";
 import { CAUSE_NUMBERS, REASON_NUMBERS, RULE_NUMBERS, STATE_NUMBERS } from "./record-hash.ts";
 import type { ByteReader, ByteWriter } from "./snapshot-bytes.ts";
 import type { NumberedSpecs } from "./spec-numbers.ts";
@@ -199,7 +200,7 @@ export function readAttempt(reader: ByteReader, jobId: JobId): Attempt {
   };
 }
 
-export function writeExpired(writer: ByteWriter, job: ExpiredJob): void {
+export function writeExpired(writer: ByteWriter, job: ExpiredJob, level: number): void {
   writer.text(job.id);
   writer.byte(STATE_NUMBERS[job.state]);
   writer.byte(REASON_NUMBERS[job.reason]);
@@ -209,9 +210,10 @@ export function writeExpired(writer: ByteWriter, job: ExpiredJob): void {
   writer.number(job.removedAt);
   writer.number(job.specHash >>> 0);
   writer.number(job.ordinal);
+  if (level >= ACCESS_LEVEL) writer.word(job.principal);
 }
 
-export const readExpired = (reader: ByteReader): ExpiredJob => ({
+export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
   id: reader.text() as JobId,
   state: readWord(JOB_STATES, reader),
   reason: readWord(REASONS, reader),
@@ -221,6 +223,7 @@ export const readExpired = (reader: ByteReader): ExpiredJob => ({
   removedAt: reader.number() as UnixMillis,
   specHash: reader.number() | 0,
   ordinal: reader.number(),
+  principal: level >= ACCESS_LEVEL ? reader.word() : "",
 });
 
 /** Exit codes may be negative, so the sign goes apart: 0 = none, 1 = not negative, 2 = negative. */

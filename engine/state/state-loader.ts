@@ -180,7 +180,7 @@ export class StateLoader {
   }
 
   #readExpired(state: StateStore): string | null {
-    const job = readExpired(this.#reader);
+    const job = readExpired(this.#reader, state.featureLevel);
     const isNew = isJobId(job.id) && state.expired(job.id) === undefined;
     if (this.#reader.isBroken || !isNew) return damaged("a wrong expired job");
     state.rememberExpired(job);

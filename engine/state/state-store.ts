@@ -280,6 +280,10 @@ export class StateStore implements ClusterView {
     return neededBy(this, job);
   }
 
+  element(array: JobId, index: number): Job | undefined {
+    return this.relations.displaced.find(this.jobs, array, index);
+  }
+
   rerunsOf(id: JobId): readonly Job[] {
     return [...this.relations.rerunsOf(id)].map((again) => this.#known(again));
   }
@@ -382,7 +386,7 @@ export class StateStore implements ClusterView {
     if (job.spec.users === 0) this.#specBytes += job.spec.bytes.length;
     job.spec.users += 1;
     this.#prefixes.add(job.id, this.#writeJob(null, stored));
-    this.relations.noteRerun(stored);
+    this.relations.add(stored);
     return stored;
   }
 
@@ -428,7 +432,7 @@ export class StateStore implements ClusterView {
     const place = this.#jobs.remove(id);
     this.#finished.remove(0, place);
     this.#prefixes.remove(id, place);
-    this.relations.forgetRerun(job);
+    this.relations.remove(job);
   }
 
   /** After its record has gone. The oldest is forgotten when there are too many. */

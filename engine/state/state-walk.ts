@@ -130,7 +130,7 @@ export class StateWalk {
         this.#step = "end";
         break;
       }
-      writeExpired(this.#writer, next.value);
+      writeExpired(this.#writer, next.value, this.#records.head.featureLevel);
     }
     return closeFrame(this.#writer);
   }

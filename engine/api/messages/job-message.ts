@@ -50,14 +50,17 @@ export function specWithoutSecrets(spec: SpecMessage): SpecMessage {
   const env = Object.fromEntries(Object.keys(spec.env).map((name) => [name, HIDDEN]));
   const files = spec.files.map((file) => ({ ...file, content: HIDDEN }));
   const stdin = spec.stdin === "" ? "" : HIDDEN;
-  const notify = spec.notify.map((one) => ({ ...one, to: hostOf(one.to) }));
+  const notify = spec.notify.map((one) => ({ ...one, to: hideAddress(one.to) }));
   return { ...spec, env, files, stdin, notify, upload: hiddenUpload(spec) };
 }
 
 const hiddenUpload = ({ upload }: SpecMessage): string => (upload === "" ? "" : HIDDEN);
 
-/** The rest of an address often is a password. */
-const hostOf = (to: string): string => (URL.canParse(to) ? `${new URL(to).origin}/${HIDDEN}` : to);
+/** Only the origin stays: the rest of a webhook address is often a password. */
+export function hideAddress(to: string): string {
+  if (to === "command") return to;
+  return URL.canParse(to) ? `${new URL(to).origin}/${HIDDEN}` : HIDDEN;
+}
 
 /** A job with its whole spec, without its attempts. */
 export const jobListMessage = (job: Job): JobMessage => row(job, specMessage(job.spec));

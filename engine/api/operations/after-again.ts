@@ -1,4 +1,5 @@
 import type { JobId } from "../../lib/ids.ts";
+import { mayAccess } from "../../security/ownership.ts";
 import { isJobOver } from "../../state/attempt-lifecycle.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { elementId } from "../../state/element-id.ts";
@@ -28,7 +29,8 @@ function runsOf(view: ClusterView, first: JobId, principal: string): readonly Jo
   const runs = new Set([first]);
   // What is found is looked at as well: a run that ran again.
   for (const run of runs) {
-    for (const again of rerunsOf(view, run)) if (again.principal === principal) runs.add(again.id);
+    for (const again of rerunsOf(view, run))
+      if (mayAccess({ principal }, again)) runs.add(again.id);
   }
   const order = (id: JobId): number => (view.jobs.has(id) ? view.orderOf(id) : -1);
   const ordered = [...runs].sort((a, b) => order(a) - order(b));

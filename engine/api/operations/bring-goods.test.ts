@@ -51,7 +51,8 @@ function afterBuild(build: string, left: Left) {
     ...{ attemptId: attemptId(use as JobId, 1), fence: 1, clusterId: "", principal: "" },
     spec: waiting,
   };
-  return { node, other: other.nodeId, bring: () => node.settle(bringGoods(node.context, request)) };
+  const bring = () => node.settle(bringGoods(node.context, request));
+  return { node, other: other.nodeId, request, bring };
 }
 
 function register(node: FakeNode, nodeId: NodeId, peerId: PeerId): void {
@@ -117,6 +118,16 @@ test("a result that is no JSON keeps the job after it from starting", async () =
 
   const told = decodeRequest(encodeRequest(given.value));
   expect(told?.missing).toBe("after: the result of build is no JSON");
+});
+
+test("a job gets no files from the job of another user that it comes after", async () => {
+  const { node, request } = afterBuild("aaaaaaaaaaaf", SILENT);
+  const jobId = "aaaaaaaaaab0" as JobId;
+  const jobs = [{ jobId, spec: encodeSpec(request.spec) }];
+  node.apply({ kind: "submit-jobs", jobs }, "user/bob");
+  const ofBob = { ...request, attemptId: assign(node, node.context.nodeId, jobId) };
+
+  expect(await node.settle(bringGoods(node.context, ofBob))).toEqual(ok(ofBob));
 });
 
 test("a disk without room for it is waited for like a silent node", async () => {

@@ -10,9 +10,10 @@ import { resultVariable } from "../../lib/variable-name.ts";
 import type { ArtifactPiece } from "../../platform/artifact-reader.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { UPLOAD_BYTES_MAX, UPLOAD_PIECE_BYTES } from "../../platform/upload-store.ts";
+import { mayAccess } from "../../security/ownership.ts";
 import { isJobOver } from "../../state/attempt-lifecycle.ts";
 import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
-import { elementId, indexesOf } from "../../state/element-id.ts";
+import { indexesOf } from "../../state/element-id.ts";
 import { specOf } from "../../state/spec-of.ts";
 import type { ApiContext } from "../context.ts";
 import { artifactsOf, endedAttempt } from "./read-artifacts.ts";
@@ -108,7 +109,7 @@ function leavingsFor(view: ClusterView, id: JobId): readonly Leaving[] {
   if (job === undefined) return [];
   const leavings = specOf(job.spec).after.flatMap((dependency) => {
     const before = view.jobs.get(dependency.job as JobId);
-    return before?.principal === job.principal
+    return before !== undefined && mayAccess(job, before)
       ? runsOf(view, before).flatMap((run) => leavingsOf(view, run))
       : [];
   });
@@ -121,7 +122,7 @@ function leavingsFor(view: ClusterView, id: JobId): readonly Leaving[] {
 function runsOf(view: ClusterView, job: Job): readonly Job[] {
   const again = view
     .rerunsOf(job.id)
-    .filter(({ principal, state }) => principal === job.principal && state === "completed");
+    .filter((run) => mayAccess(job, run) && run.state === "completed");
   return specOf(job.spec).array === null ? [job, ...again].slice(-1) : [job, ...again];
 }
 
@@ -131,7 +132,7 @@ function leavingsOf(view: ClusterView, job: Job): readonly Leaving[] {
   const folder = name.replaceAll("/", "-") || job.id;
   if (array === null) return leavingOf(view, job, { folder, result, isElement: false });
   return indexesOf(array).flatMap((index) => {
-    const element = view.jobs.get(elementId(job.id, index));
+    const element = view.element(job.id, index);
     const place = { folder: `${folder}/${index}`, result: "", isElement: true };
     return element === undefined ? [] : leavingOf(view, element, place);
   });

@@ -10,11 +10,14 @@ import {
 import type { NlError } from "../../lib/error-code.ts";
 import { isJobId, type JobId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import { refuseFlowIds } from "../../state/id-owners.ts";
 import { SCHEDULE } from "../../state/kinds/schedule.ts";
 import { firingIds } from "../../state/schedule-command.ts";
 import { actorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { refuseStart } from "../node-account.ts";
+import { refusalError } from "../refusals.ts";
 import { unknownSchedule } from "../schedule-refusals.ts";
 import { proposeOne } from "./propose.ts";
 import { notAnId } from "./resolve-job.ts";
@@ -57,14 +60,21 @@ export async function runSchedule(
   const schedule = replica.view.records(SCHEDULE).get(name);
   if (schedule === undefined) return err(unknownSchedule(name));
   if (!isJobId(jobId)) return err(notAnId(jobId));
-  const needsAdmin = refuseStart(caller, replica.view, schedule);
+  const actor = actorOf(caller, SchedulesService.runSchedule.path);
+  if (!mayAccess(actor, schedule)) return err(refusalError({ kind: "not-your-schedule", name }));
+  const specs = schedule.jobs.map(({ spec }) => spec);
+  const work = { subject: `schedule ${name}`, principal: schedule.principal, specs };
+  const needsAdmin = refuseStart(caller, replica.view, work);
   if (needsAdmin !== null) return err(needsAdmin);
+  const jobIds = firingIds(jobId, schedule.jobs.length);
+  const taken = refuseFlowIds(replica.view, schedule.principal, { flowId: jobId, jobIds });
+  if (taken !== null) return err(refusalError(taken));
   const ran = await proposeOne(context, caller, {
     body: {
       ...{ kind: "fire-schedule", name, revision: schedule.revision, cause: "asked" },
       ...{ instant: replica.time(), nextAt: null, missedAt: null, flowId: jobId },
-      jobIds: firingIds(jobId, schedule.jobs.length),
-      mayChangeAny: actorOf(caller, SchedulesService.runSchedule.path).anyOwner,
+      jobIds,
+      mayChangeAny: actor.anyOwner,
     },
     subject: `the start of schedule ${name}`,
   });

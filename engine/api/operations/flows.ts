@@ -17,9 +17,11 @@ import { isJobId, type JobId } from "../../lib/ids.ts";
 import type { JobSpec } from "../../lib/job-spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { patternTest } from "../../lib/text-pattern.ts";
+import { mayAccess } from "../../security/ownership.ts";
 import { bindFlow, type FlowFault, type NamedSpec } from "../../state/bind-flow.ts";
 import type { ClusterView, JobState } from "../../state/cluster-state.ts";
 import type { SubmittedFlow } from "../../state/command.ts";
+import { idsOf, refuseFlowIds } from "../../state/id-owners.ts";
 import { FLOW, type Flow, type FlowMember } from "../../state/kinds/flow.ts";
 import { decodeSpec } from "../../state/spec-codec.ts";
 import { specOf } from "../../state/spec-of.ts";
@@ -28,9 +30,11 @@ import { authorOf, type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { jobMessage } from "../messages/job-message.ts";
 import { isSameWork } from "../node-account.ts";
+import { refusalError } from "../refusals.ts";
 import { whyWaiting } from "../why-waiting.ts";
 import { admitSpec } from "./admit-spec.ts";
 import { afterAgain } from "./after-again.ts";
+import { asOwner, auditOnBehalf, isOwner, type Submitter } from "./as-owner.ts";
 import { proposeOne } from "./propose.ts";
 import { readView } from "./read.ts";
 import { specAgain } from "./rerun-job.ts";
@@ -61,7 +65,7 @@ export async function submitFlow(
   }
   const bound = bindFlow({ flowId, name, jobs });
   if (!bound.ok) return err(faultError(bound.error));
-  const submitted = await propose(context, caller, bound.value);
+  const submitted = await propose(context, { caller, mayUseAll: mayUseAll(caller) }, bound.value);
   return submitted.ok && submitted.value.existed && !isAsBefore(context.replica.view, bound.value)
     ? err(flowConflict(flowId))
     : submitted;
@@ -99,17 +103,25 @@ function admitted(
   return decoded.ok ? decoded : err(nlError("invalid_spec", decoded.error));
 }
 
-async function propose(context: ApiContext, caller: Caller, flow: SubmittedFlow): Submitting {
+async function propose(context: ApiContext, submitter: Submitter, flow: SubmittedFlow): Submitting {
+  const { caller } = submitter;
   const bytes = flow.jobs.reduce((sum, { spec }) => sum + spec.length, 0);
   if (bytes > ENTRY_SPEC_BYTES_MAX) {
     const words = `the flow has ${bytes} bytes; at most ${ENTRY_SPEC_BYTES_MAX} are taken`;
     return err(nlError("too_large", words, "let one job submit the next part"));
   }
+  const refuseIds = () =>
+    refuseFlowIds(context.replica.view, authorOf(caller.principal), idsOf(flow));
+  const taken = refuseIds();
+  if (taken !== null) return err(refusalError(taken));
   const submitted = await proposeOne(context, caller, {
-    body: { kind: "submit-flow", flow, mayUseAll: mayUseAll(caller) },
+    body: { kind: "submit-flow", flow, mayUseAll: submitter.mayUseAll },
     subject: `the submission of flow ${flow.name}`,
   });
   if (!submitted.ok) return submitted;
+  // Below `ACCESS_LEVEL` nothing else notices an id that was taken while the entry was in flight.
+  const takenSince = refuseIds();
+  if (takenSince !== null) return err(refusalError(takenSince));
   const jobs = flow.jobs.map(({ name, jobId }) => ({ name, jobId }));
   return ok({ flowId: flow.flowId, ...submitted.value, jobs });
 }
@@ -123,38 +135,57 @@ export async function rerunFlow(
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
-  const made = view.records(FLOW).get(request.newFlowId);
-  if (made?.principal !== authorOf(caller.principal)) return runAgain(context, caller, request);
-  const { id: flowId, jobs } = made;
-  return ok({ flowId, index: view.appliedIndex, existed: true, jobs: [...jobs] });
-}
-
-async function runAgain(
-  context: ApiContext,
-  caller: Caller,
-  request: RerunFlowRequest,
-): Submitting {
-  const { view } = context.replica;
   const found = findFlow(view, request.flow);
+  const made = view.records(FLOW).get(request.newFlowId);
+  if (made !== undefined && isRepeat(caller, made, found.ok ? found.value : null)) {
+    return ok({ flowId: made.id, index: view.appliedIndex, existed: true, jobs: [...made.jobs] });
+  }
   if (!found.ok) return found;
   const flow = request.onlyFailed ? found.value : wholeOf(view, found.value);
   const refusal = refuseUnlessOwner(caller, FlowsService.rerunFlow.path, flow);
   if (refusal !== null) return err(refusal);
+  const bound = flowAgain(view, flow, request);
+  if (!bound.ok) return bound;
+  const originals = bound.value.jobs.flatMap(
+    ({ rerunOf }) => view.jobs.get(rerunOf as JobId) ?? [],
+  );
+  const original = { subject: `flow ${flow.name}`, principal: flow.principal, jobs: originals };
+  const owner = asOwner(view, caller, original);
+  if (!owner.ok) return owner;
+  const submitted = await propose(context, owner.value, bound.value);
+  const what = `rerun flow ${flow.id} as ${request.newFlowId}`;
+  if (submitted.ok) auditOnBehalf(context, caller, { owner: flow, what });
+  return submitted;
+}
+
+/** The flow under the new id answers only if this request could have created it. */
+function isRepeat(caller: Caller, made: Flow, original: Flow | null): boolean {
+  if (isOwner(caller, made)) return true;
+  const mayRerun = refuseUnlessOwner(caller, FlowsService.rerunFlow.path, made) === null;
+  return mayRerun && original !== null && mayAccess(original, made) && original.name === made.name;
+}
+
+function flowAgain(
+  view: ClusterView,
+  flow: Flow,
+  request: RerunFlowRequest,
+): Result<SubmittedFlow, NlError> {
   if (!isJobId(request.newFlowId)) return err(notAnId(request.newFlowId));
   if (request.onlyFailed && infoOf(view, flow).state === "running") return err(stillRuns(flow));
   const again = flow.jobs.filter(
     ({ jobId }) => !request.onlyFailed || stateOf(view, jobId) !== "completed",
   );
   const names = new Map<string, string>(again.map(({ name, jobId }) => [jobId, name]));
-  const author = authorOf(caller.principal);
   const jobs: NamedSpec[] = [];
   for (const { name, jobId } of again) {
     const job = view.jobs.get(jobId);
     if (job === undefined) return err(stepHasGone(flow, name));
+    // A flow from below `ACCESS_LEVEL` may list another user's job that took the id of a step.
+    if (!mayAccess(flow, job)) return err(refusalError({ kind: "id-taken", id: jobId }));
     // What runs again is waited for as the first time; the rest has ended as it has.
     const after = specOf(job.spec).after.flatMap((dependency): JobSpec["after"] => {
       const step = names.get(dependency.job);
-      if (step === undefined) return afterAgain(view, [dependency], author);
+      if (step === undefined) return afterAgain(view, [dependency], flow.principal);
       const link = { job: step, when: dependency.when };
       // Elements that completed do not run again: what they left is found by way of the array of then.
       const isPart = request.onlyFailed && isArray(view, dependency.job);
@@ -166,7 +197,7 @@ async function runAgain(
   }
   if (jobs.length === 0) return err(nothingFailed(flow));
   const bound = bindFlow({ flowId: request.newFlowId, name: flow.name, jobs });
-  return bound.ok ? propose(context, caller, bound.value) : err(faultError(bound.error));
+  return bound.ok ? bound : err(faultError(bound.error));
 }
 
 /** One that ran again in part has only those jobs: the flow before it had all. */
@@ -175,7 +206,7 @@ function wholeOf(view: ClusterView, flow: Flow): Flow {
   const rerunOf = view.jobs.get(first?.jobId ?? ("" as JobId))?.links?.rerunOf ?? "";
   const before = rerunOf === "" ? undefined : view.jobs.get(rerunOf)?.links?.flow;
   const larger = view.records(FLOW).get(before ?? "");
-  return larger !== undefined && larger.jobs.length > flow.jobs.length
+  return larger !== undefined && mayAccess(flow, larger) && larger.jobs.length > flow.jobs.length
     ? wholeOf(view, larger)
     : flow;
 }

@@ -3,7 +3,9 @@ import type { NlError } from "../../lib/error-code.ts";
 import type { Index } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Applied } from "../../replica/replica.ts";
-import type { CommandBody } from "../../state/command.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { Command, CommandBody, Outcome } from "../../state/command.ts";
+import { refuseJobIds } from "../../state/id-owners.ts";
 import { authorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { restrictJobs } from "../node-account.ts";
@@ -91,9 +93,31 @@ function toLog(
   caller: Caller,
   body: CommandBody,
 ): Promise<Result<Applied, Unproposed>> {
+  const command = { principal: authorOf(caller.principal), body };
   return new Promise((resolve) => {
-    context.replica.propose({ principal: authorOf(caller.principal), body }, resolve);
+    context.replica.propose(command, (applied) =>
+      resolve(applied.ok ? ok(withOwnIds(context.replica.view, command, applied.value)) : applied),
+    );
   });
+}
+
+/**
+ * Below `ACCESS_LEVEL` the state machine answers "exists" for another user's job id, and changes
+ * nothing. Checking the outcome also catches an id that was taken while the entry was in flight.
+ */
+function withOwnIds(
+  view: ClusterView,
+  { principal, body }: Pick<Command, "principal" | "body">,
+  applied: Applied,
+): Applied {
+  if (body.kind !== "submit-jobs") return applied;
+  const outcomes = applied.outcomes.map((outcome, i): Outcome => {
+    const job = body.jobs[i];
+    if (job === undefined || outcome.kind !== "ok" || !outcome.existed) return outcome;
+    const refusal = refuseJobIds(view, principal, [job.jobId]);
+    return refusal === null ? outcome : { kind: "refused", refusal };
+  });
+  return { ...applied, outcomes };
 }
 
 /** Proposes a command with one outcome. `subject` names in errors what may still happen. */

@@ -15,7 +15,9 @@ import { OVERLAPS } from "../../lib/schedule.ts";
 import { definitionOf } from "../../records/definition.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { bindFlow, type NamedSpec } from "../../state/bind-flow.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/kinds/schedule.ts";
+import { ownerRights } from "../../state/owner-rights.ts";
 import { isRestrictedSpec } from "../../state/restricted-spec.ts";
 import type { ScheduleCommand } from "../../state/schedule-command.ts";
 import { decodeSpec } from "../../state/spec-codec.ts";
@@ -27,8 +29,10 @@ import { isSameWork, restrictFor } from "../node-account.ts";
 import { refuseOverLimit } from "../record-limits.ts";
 import { refusalError } from "../refusals.ts";
 import { admitSpec } from "./admit-spec.ts";
+import { auditOnBehalf, inNameOf, isOwner, nameOf } from "./as-owner.ts";
 import { faultError } from "./flows.ts";
 import { proposeOne } from "./propose.ts";
+import { mayUseAll } from "./secrets.ts";
 import { refuseNotified } from "./submit-job.ts";
 
 /** A log entry holds 512 KiB. */
@@ -51,19 +55,48 @@ export async function putSchedule(
   if (known !== undefined && !mayAccess(actor, known)) {
     return err(refusalError({ kind: "not-your-schedule", name: schedule.name }));
   }
-  // Also for a dry run, which proposes nothing.
-  const overLimit = refuseOverLimit(view, caller, { kind: "put-schedule", name: schedule.name });
-  if (overLimit !== null) return err(overLimit);
   const ordered = orderOf(context, withDefaults(schedule), known);
   if (!ordered.ok) return ordered;
   const { order } = ordered.value;
-  const jobs = order.jobs.map((job) => ({ ...job, spec: restrictFor(caller, job.spec) }));
-  const body = { ...ordered.value, order: { ...order, jobs }, mayUseAll: actor.anyOwner };
-  const answer = { ...compared(known, body, authorOf(caller.principal)), nextAt: body.nextAt ?? 0 };
+  const owned = ownedAfter(view, caller, { known, jobs: order.jobs });
+  if (!owned.ok) return owned;
+  const { owner, jobs } = owned.value;
+  const body = { ...ordered.value, order: { ...order, jobs }, mayUseAll: mayUseAll(owner) };
+  // Also for a dry run, which proposes nothing.
+  const overLimit = refuseOverLimit(view, owner, body);
+  if (overLimit !== null) return err(overLimit);
+  const principal = authorOf(owner.principal);
+  const answer = { ...compared(known, body, principal), nextAt: body.nextAt ?? 0 };
   if (answer.change === "same" || dryRun) return ok({ index: view.appliedIndex, ...answer });
   const subject = `setting schedule ${body.name}`;
-  const put = await proposeOne(context, caller, { body, subject });
-  return put.ok ? ok({ index: put.value.index, ...answer }) : put;
+  const put = await proposeOne(context, owner, { body, subject });
+  if (!put.ok) return put;
+  auditOnBehalf(context, caller, { owner: { principal }, what: `change schedule ${body.name}` });
+  return ok({ index: put.value.index, ...answer });
+}
+
+/**
+ * A schedule keeps its owner and its rights when an administrator changes its times. Changing its
+ * jobs would run one user's commands with another user's rights.
+ */
+function ownedAfter(
+  view: ClusterView,
+  caller: Caller,
+  { known, jobs }: { readonly known: Schedule | undefined; readonly jobs: readonly ScheduledJob[] },
+): Result<{ readonly owner: Caller; readonly jobs: readonly ScheduledJob[] }, NlError> {
+  const marked = jobs.map((job) => ({ ...job, spec: restrictFor(caller, job.spec) }));
+  const own = ok({ owner: caller, jobs: marked });
+  if (known === undefined || isOwner(caller, known)) return own;
+  const isSame = ({ name, spec }: ScheduledJob): boolean =>
+    known.jobs.some((job) => job.name === name && isSameWork(job.spec, spec));
+  if (jobs.length === known.jobs.length && jobs.every(isSame)) {
+    return ok({ owner: inNameOf(caller, known, known.mayUseAll), jobs: known.jobs });
+  }
+  // From one administrator to another it gains nothing.
+  if (known.mayUseAll && ownerRights(view, known.principal).mayBeAdmin) return own;
+  const message = `schedule ${known.id} belongs to ${nameOf(known)}: only its owner can change its jobs`;
+  const hint = `to replace it with your own, remove it first: nl schedule rm ${known.id}`;
+  return err(nlError("forbidden", message, hint));
 }
 
 function compared(

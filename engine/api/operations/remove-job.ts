@@ -8,7 +8,7 @@ import type { JobId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isJobOver } from "../../state/attempt-lifecycle.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { elementId, indexesOf } from "../../state/element-id.ts";
+import { indexesOf } from "../../state/element-id.ts";
 import { RETENTION_LEVEL } from "../../state/feature-level.ts";
 import { specOf } from "../../state/spec-of.ts";
 import { type Caller, refuseUnlessOwner } from "../caller.ts";
@@ -57,9 +57,7 @@ export async function removeJob(
 function elementsOf(view: ClusterView, job: Job): readonly JobId[] {
   const { array } = specOf(job.spec);
   if (array === null || !isJobOver(job) || view.neededBy(job) !== null) return [];
-  return indexesOf(array)
-    .map((index) => elementId(job.id, index))
-    .filter((id) => view.jobs.get(id)?.links?.array === job.id);
+  return indexesOf(array).flatMap((index) => view.element(job.id, index)?.id ?? []);
 }
 
 const tooEarly = (): NlError =>

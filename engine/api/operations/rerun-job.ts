@@ -9,21 +9,24 @@ import type { ArraySpec, JobSpec } from "../../lib/job-spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isJobOver } from "../../state/attempt-lifecycle.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { elementId, indexesOf } from "../../state/element-id.ts";
+import { expiredElement } from "../../state/displaced-elements.ts";
+import { indexesOf } from "../../state/element-id.ts";
 import { isElement } from "../../state/job-relations.ts";
 import { encodeSpec } from "../../state/spec-codec.ts";
 import { specOf } from "../../state/spec-of.ts";
 import { needsLevel } from "../access-refusals.ts";
-import { authorOf, type Caller, refuseUnlessOwner } from "../caller.ts";
+import { type Caller, refuseUnlessOwner } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { afterAgain } from "./after-again.ts";
+import { asOwner, auditOnBehalf, isOwner, nameOf } from "./as-owner.ts";
 import { isOver } from "./get-job.ts";
 import { proposeOne } from "./propose.ts";
 import { readView } from "./read.ts";
 import { resolveJob } from "./resolve-job.ts";
-import { admitJob } from "./submit-job.ts";
+import { mayUseAll } from "./secrets.ts";
+import { admitJob, submission } from "./submit-job.ts";
 
-/** The same job once more, in the name of who asks. Its new id is the idempotency key. */
+/** The same job once more, for the same owner. Its new id is the idempotency key. */
 export async function rerunJob(
   context: ApiContext,
   caller: Caller,
@@ -38,24 +41,51 @@ export async function rerunJob(
   const refusal =
     needsLevel(view, "running a job again") ??
     refuseUnlessOwner(caller, JobsService.rerunJob.path, job) ??
+    refuseChanged(caller, job, request) ??
     refuseStreamed(job, request) ??
     refuseLive(job, request);
   if (refusal !== null) return err(refusal);
-  const { spec, onlyFailed, newJobId } = request;
-  const author = authorOf(caller.principal);
-  const after = afterAgain(view, specOf(job.spec).after, author);
+  const { spec, newJobId } = request;
+  const original = { subject: `job ${job.id}`, principal: job.principal, jobs: [job] };
+  const submitter =
+    spec === undefined
+      ? asOwner(view, caller, original)
+      : ok({ caller, mayUseAll: mayUseAll(caller) });
+  if (!submitter.ok) return submitter;
+  const bytes = specBytes(view, job, request);
+  if (!bytes.ok) return bytes;
+  const admitted = admitJob(context, { jobId: newJobId, spec: bytes.value });
+  if (!admitted.ok) return admitted;
+  const submitted = await proposeOne(context, submitter.value.caller, {
+    body: submission([{ ...admitted.value, rerunOf: job.id }], submitter.value.mayUseAll),
+    subject: `the submission of job ${newJobId}`,
+  });
+  if (!submitted.ok) return submitted;
+  auditOnBehalf(context, caller, { owner: job, what: `rerun job ${job.id} as ${newJobId}` });
+  return ok({ jobId: newJobId, ...submitted.value });
+}
+
+/** It would run one user's command with another user's rights, whichever of them owned it. */
+function refuseChanged(caller: Caller, job: Job, { spec }: RerunJobRequest): NlError | null {
+  if (spec === undefined || isOwner(caller, job)) return null;
+  return nlError(
+    "forbidden",
+    `job ${job.id} belongs to ${nameOf(job)}: only its owner can rerun it with changes`,
+    "rerun it unchanged, or submit a copy under your own name",
+  );
+}
+
+function specBytes(
+  view: ClusterView,
+  job: Job,
+  { spec, onlyFailed }: RerunJobRequest,
+): Result<Uint8Array, NlError> {
+  const after = afterAgain(view, specOf(job.spec).after, job.principal);
   const again = specAgain(view, job, { onlyFailed, after });
   const isDone = job.state === "completed" || again.array?.only.length === 0;
   if (onlyFailed && isDone) return err(nothingFailed(job));
   const isPart = onlyFailed || isElement(job);
-  const bytes = spec === undefined ? encodeSpec(again) : changedSpec(spec, job, { again, isPart });
-  const admitted = admitJob(context, { jobId: newJobId, spec: bytes });
-  if (!admitted.ok) return admitted;
-  const submitted = await proposeOne(context, caller, {
-    body: { kind: "submit-jobs", jobs: [{ ...admitted.value, rerunOf: job.id }] },
-    subject: `the submission of job ${newJobId}`,
-  });
-  return submitted.ok ? ok({ jobId: newJobId, ...submitted.value }) : submitted;
+  return ok(spec === undefined ? encodeSpec(again) : changedSpec(spec, job, { again, isPart }));
 }
 
 /** Somebody's own spec for it. What it says of other jobs as the job did holds as for every other try. */
@@ -100,8 +130,7 @@ function arrayAgain(
   if (job.links !== null && isElement(job)) return { ...array, only: [job.links.index] };
   if (!onlyFailed) return array;
   const isDone = (index: number): boolean => {
-    const id = elementId(job.id, index);
-    const element = view.jobs.get(id) ?? view.expired(id);
+    const element = view.element(job.id, index) ?? expiredElement(view, job, index);
     if (element?.state === "completed") return true;
     // It may complete yet.
     return !isJobOver(job) && (element === undefined || !isJobOver(element));

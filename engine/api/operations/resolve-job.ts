@@ -3,7 +3,8 @@ import { isJobId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isJobOver } from "../../state/attempt-lifecycle.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
-import { elementId, indexesOf } from "../../state/element-id.ts";
+import { expiredElement } from "../../state/displaced-elements.ts";
+import { indexesOf } from "../../state/element-id.ts";
 import { specOf } from "../../state/spec-of.ts";
 import { expiredJob, unknownJob } from "../refusals.ts";
 
@@ -33,10 +34,9 @@ export function resolveJob(view: ClusterView, text: string): Result<Job, NlError
 function resolveElement(view: ClusterView, text: string, index: number): Result<Job, NlError> {
   const array = resolveJob(view, text);
   if (!array.ok) return array;
-  const id = elementId(array.value.id, index);
-  const job = view.jobs.get(id);
+  const job = view.element(array.value.id, index);
   if (job !== undefined) return ok(job);
-  const expired = view.expired(id);
+  const expired = expiredElement(view, array.value, index);
   return err(expired === undefined ? noElement(array.value, index) : expiredJob(expired));
 }
 

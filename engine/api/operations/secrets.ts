@@ -14,10 +14,12 @@ import { SECRET_BYTES_MAX } from "../../lib/job-spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
 import { isName } from "../../security/identity.ts";
+import { mayAccess } from "../../security/ownership.ts";
 import { accessOf } from "../../security/roles.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { isUserOf, mayStillUse, SECRET } from "../../state/kinds/secret.ts";
-import { authorOf, type Caller } from "../caller.ts";
+import { isUserOf, SECRET } from "../../state/kinds/secret.ts";
+import { mayStillUse } from "../../state/owner-rights.ts";
+import { actorOf, type Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { refusalError } from "../refusals.ts";
 import { proposeOne } from "./propose.ts";
@@ -51,9 +53,9 @@ export async function listSecrets(
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
-  const author = authorOf(caller.principal);
+  const actor = actorOf(caller, SecretsService.listSecrets.path);
   const secrets = [...view.records(SECRET).values()]
-    .filter((one) => mayUseAll(caller) || one.principal === author || isUserOf(one, author))
+    .filter((one) => mayAccess(actor, one) || isUserOf(one, actor.principal))
     .sort((a, b) => (a.id < b.id ? -1 : 1))
     .map(({ id: name, users, updatedAt, principal }) => ({
       ...{ name, updatedAt, principal },
@@ -125,7 +127,7 @@ export function openSecrets(
   const open = async (name: string): Promise<TaskSecret> => {
     const secret = view.records(SECRET).get(name);
     if (secret === undefined) return refused(name, `secret ${name} was removed`);
-    if (job === undefined || !mayStillUse(secret, job)) {
+    if (job === undefined || !mayStillUse(view, secret, job)) {
       return refused(name, `secret ${name} is for other users now`);
     }
     const opened = await vault.open(name, secret);

@@ -36,7 +36,7 @@ export async function submitJob(
   if (!admitted.ok) return admitted;
   const { jobId } = admitted.value;
   const submitted = await proposeOne(context, caller, {
-    body: submission(caller, [admitted.value]),
+    body: submission([admitted.value], mayUseAll(caller)),
     subject: `the submission of job ${jobId}`,
   });
   return submitted.ok ? ok({ jobId, ...submitted.value }) : submitted;
@@ -113,7 +113,7 @@ export async function submitEntry(
 ): Promise<Result<Applied, Unproposed>> {
   const jobs = entry.map((slot) => slot.job);
   for (;;) {
-    const applied = await propose(context, caller, submission(caller, jobs));
+    const applied = await propose(context, caller, submission(jobs, mayUseAll(caller)));
     const refused = !applied.ok && applied.error.kind === "overloaded";
     if (!refused || !(await roomBefore(context, caller.deadlineMillis))) return applied;
   }
@@ -137,8 +137,8 @@ export function roomBefore(context: ApiContext, deadlineMillis: number): Promise
 export const bytesOf = ({ spec, secrets }: SubmittedJob): number =>
   spec.length * (secrets === undefined ? 1 : 2) + JOB_FRAME_BYTES;
 
-const submission = (caller: Caller, jobs: readonly SubmittedJob[]): CommandBody =>
-  mayUseAll(caller) && jobs.some(({ secrets }) => secrets !== undefined)
+export const submission = (jobs: readonly SubmittedJob[], anySecret: boolean): CommandBody =>
+  anySecret && jobs.some(({ secrets }) => secrets !== undefined)
     ? { kind: "submit-jobs", jobs, mayUseAll: true }
     : { kind: "submit-jobs", jobs };
 

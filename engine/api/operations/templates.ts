@@ -10,6 +10,7 @@ import type {
   RenderTemplateResponse,
   Template as TemplateMessage,
 } from "../../../proto/gen/nl/v1/templates.ts";
+import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import { BUILT_IN_TEMPLATES } from "../../config/built-in-templates.ts";
 import type { SpecError } from "../../config/spec-error.ts";
 import type { Template } from "../../config/template.ts";
@@ -18,11 +19,13 @@ import type { UnixMillis } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { specToMessage } from "../../lib/spec-message.ts";
 import { TYPE_LABEL, VERSION_LABEL } from "../../lib/template-labels.ts";
+import { mayCall } from "../../security/roles.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { TEMPLATE, type TemplateRecord, versionId } from "../../state/kinds/template.ts";
 import { needsLevel } from "../access-refusals.ts";
 import type { Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
+import { templateWithoutValues } from "../messages/template-values.ts";
 import { refuseOverLimit } from "../record-limits.ts";
 import { unknownTemplate } from "../template-refusals.ts";
 import { proposeOne } from "./propose.ts";
@@ -85,7 +88,7 @@ export async function getTemplate(
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const record = find(reading.value.view, name);
-  return record === undefined ? err(unknownTemplate(name)) : ok(await messageOf(record));
+  return record === undefined ? err(unknownTemplate(name)) : ok(await shownTo(caller, record));
 }
 
 export async function listTemplates(
@@ -99,7 +102,7 @@ export async function listTemplates(
   const own = view.records(TEMPLATE);
   const newest = [...own.values()].filter(({ id }) => !id.includes("@"));
   const records = [...BUILT_IN.values()].filter(({ id }) => !own.has(id)).concat(newest);
-  const messages = await Promise.all(records.map(messageOf));
+  const messages = await Promise.all(records.map((record) => shownTo(caller, record)));
   const templates = messages
     .map((message) => ({ ...message, definition: "" }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -174,6 +177,14 @@ const BUILT_IN: ReadonlyMap<string, TemplateRecord> = new Map(
 async function read(definition: string): Promise<Result<Template, SpecError>> {
   const { readTemplate } = await import("../../config/template.ts");
   return readTemplate(definition);
+}
+
+/** Whoever may submit jobs from a template gets its values with them; others do not see them. */
+async function shownTo(caller: Caller, record: TemplateRecord): Promise<TemplateMessage> {
+  const message = await messageOf(record);
+  const isBuiltIn = record.version === 0;
+  const maySeeValues = mayCall(caller.principal, TemplatesService.renderTemplate.path);
+  return isBuiltIn || maySeeValues ? message : templateWithoutValues(message);
 }
 
 async function messageOf(record: TemplateRecord): Promise<TemplateMessage> {

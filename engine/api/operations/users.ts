@@ -9,7 +9,12 @@ import type {
 import type { NlError } from "../../lib/error-code.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isName, ROLES } from "../../security/identity.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { ACCESS_LEVEL } from "../../state/feature-level.ts";
+import { SCHEDULE, type Schedule } from "../../state/kinds/schedule.ts";
 import { USER } from "../../state/kinds/user.ts";
+import { credentialRights } from "../../state/owner-rights.ts";
 import { needsLevel } from "../access-refusals.ts";
 import type { Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
@@ -61,9 +66,32 @@ export async function removeUser(
   if (!context.replica.view.records(USER).has(name)) {
     return err(refusalError({ kind: "unknown-user", name }));
   }
+  const subject = `removing user ${name}`;
+  // First, so that no run starts between the removal and the pause.
+  for (const { id } of schedulesToPause(context.replica.view, name, context.replica.time())) {
+    const body = { kind: "pause-schedule", name: id, paused: true, mayChangeAny: true } as const;
+    const paused = await proposeOne(context, caller, { body, subject });
+    if (!paused.ok) return paused;
+  }
   const removed = await proposeOne(context, caller, {
     body: { kind: "remove-user", name },
-    subject: `removing user ${name}`,
+    subject,
   });
   return removed.ok ? ok({ index: removed.value.index }) : removed;
+}
+
+/**
+ * Without the user's record, nothing would stop their schedules. Those that no listed credential
+ * could have created are paused; a user who can still submit jobs can resume them.
+ */
+function schedulesToPause(view: ClusterView, name: string, now: number): readonly Schedule[] {
+  const { maySubmit, mayBeAdmin } = credentialRights(view, name, now);
+  // From `ACCESS_LEVEL` on, the removal itself takes admin rights from their schedules.
+  const keepsTooMuch = !mayBeAdmin && view.featureLevel < ACCESS_LEVEL;
+  return [...view.records(SCHEDULE).values()].filter(
+    (schedule) =>
+      mayAccess({ principal: `user/${name}` }, schedule) &&
+      !schedule.paused &&
+      (!maySubmit || (schedule.mayUseAll && keepsTooMuch)),
+  );
 }

@@ -40,6 +40,8 @@ export async function writeInput(
   if (attempt === "waits") return ok({ offset: request.offset, closed: false, waits: true });
   const needsAdmin = refuseEntry(caller, context.replica.view, attempt);
   if (needsAdmin !== null) return err(needsAdmin);
+  // The caller may have lost access to the job while it was starting.
+  if (caller.signal?.aborted) return ok({ offset: request.offset, closed: false, waits: true });
   const { nodeId } = attempt;
   if (nodeId !== context.nodeId) {
     return askRunner(context, caller, { nodeId, rpc: JobsService.writeInput, request: exact });

@@ -173,9 +173,9 @@ export class FakeNode {
   }
 
   /** Proposes a command to the leader and lets time pass until it is applied there. */
-  apply(body: CommandBody): void {
+  apply(body: CommandBody, principal = "user/alice"): void {
     let isApplied = false;
-    this.cluster.leader().replica.propose({ principal: "user/alice", body }, (done) => {
+    this.cluster.leader().replica.propose({ principal, body }, (done) => {
       isApplied = done.ok;
     });
     if (!this.cluster.world.advanceUntil(() => isApplied, 1_000)) throw new Error("not applied");

@@ -1,7 +1,6 @@
 import type { WatchSnapshot } from "../../../proto/gen/nl/v1/watch.ts";
 import type { JobId, NodeId } from "../../lib/ids.ts";
 import type { ClusterView, Job, JobCounts } from "../../state/cluster-state.ts";
-import { elementId } from "../../state/element-id.ts";
 import { specOf } from "../../state/spec-of.ts";
 import { isOver } from "../operations/get-job.ts";
 import { FRAME_ROWS_MAX, jobRow, nodeRow, type RowSource, SharedFrame } from "./frames.ts";
@@ -130,8 +129,8 @@ function elementsOf(view: ClusterView, array: JobId, limit: number): readonly Jo
   const only = specOf(job.spec).array?.only ?? [];
   const [first, others]: [JobId[], JobId[]] = [[], []];
   for (let position = 0; position < elements.created; position++) {
-    const element = view.jobs.get(elementId(array, only[position] ?? position));
-    if (element?.links?.array !== array) continue;
+    const element = view.element(array, only[position] ?? position);
+    if (element === undefined) continue;
     const isFirst = element.state === "failed" || !isOver(element);
     (isFirst ? first : others).push(element.id);
   }

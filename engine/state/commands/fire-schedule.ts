@@ -6,8 +6,10 @@ import type { Applying } from "../applying.ts";
 import { isJobOver } from "../attempt-lifecycle.ts";
 import { bindFlow } from "../bind-flow.ts";
 import type { Outcome, Refusal } from "../command.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import { refuseFlowIds } from "../id-owners.ts";
 import { type Firing, SCHEDULE, type Schedule, type ScheduledJob } from "../kinds/schedule.ts";
-import { USER } from "../kinds/user.ts";
+import { ownerRights } from "../owner-rights.ts";
 import type { FireSchedule } from "../schedule-command.ts";
 import { decodeSpec } from "../spec-codec.ts";
 import { applyCancelJob } from "./cancel-job.ts";
@@ -27,7 +29,13 @@ export function applyFireSchedule(applying: Applying, command: FireSchedule): Ou
   const { name, jobIds } = command;
   const known = applying.state.records(SCHEDULE).get(name);
   if (known === undefined) return refused({ kind: "unknown-schedule", name });
-  if (command.cause === "asked" && isSubmitted(applying, jobIds)) return applying.done(true);
+  if (command.cause === "asked") {
+    const { state } = applying;
+    const taken =
+      state.featureLevel >= ACCESS_LEVEL ? refuseFlowIds(state, known.principal, command) : null;
+    if (taken !== null) return refused(taken);
+    if (isSubmitted(applying, jobIds)) return applying.done(true);
+  }
   const running = known.running.filter((jobId) => isLive(applying, jobId));
   const refusal = refuse(applying, known, { command, running });
   if (refusal !== null) return refused(refusal);
@@ -111,12 +119,13 @@ function decide(applying: Applying, schedule: Schedule, command: FireSchedule): 
 
 function start(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
   const { instant, jobIds } = command;
-  const rights = rightsOf(applying, schedule);
-  if (rights === null) {
+  const { maySubmit, mayBeAdmin } = ownerRights(applying.state, schedule.principal);
+  if (!maySubmit) {
     const detail = `${schedule.principal} may not submit jobs any more`;
     return noted(schedule, { instant, outcome: "refused", jobIds: [], detail });
   }
-  const outcome = submit(applying.inNameOf(schedule.principal), schedule, { command, ...rights });
+  const mayUseAll = schedule.mayUseAll && mayBeAdmin;
+  const outcome = submit(applying.inNameOf(schedule.principal), schedule, { command, mayUseAll });
   if (outcome.kind === "refused") {
     const detail = spoken(outcome.refusal);
     return noted(schedule, { instant, outcome: "refused", jobIds: [], detail });
@@ -146,17 +155,6 @@ function decoded({ spec }: ScheduledJob): JobSpec {
   const read = decodeSpec(spec);
   assert(read.ok, "the specs of a schedule were read before it was kept");
   return read.value;
-}
-
-/** Null: its owner may not submit jobs any more. */
-function rightsOf(
-  { state }: Applying,
-  { principal, mayUseAll }: Schedule,
-): { readonly mayUseAll: boolean } | null {
-  const user = state.records(USER).get(principal.replace("user/", ""));
-  if (user === undefined) return { mayUseAll };
-  if (user.disabled || user.role === "viewer") return null;
-  return { mayUseAll: mayUseAll && (user.role === "" || user.role === "admin") };
 }
 
 const spoken = (refusal: Refusal): string =>

@@ -1,6 +1,10 @@
+import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { CommandBody, Outcome } from "../command.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import { SCHEDULE } from "../kinds/schedule.ts";
 import { USER } from "../kinds/user.ts";
+import { credentialRights } from "../owner-rights.ts";
 import { refuseWithoutAdmin } from "../refuse-without-admin.ts";
 
 type RemoveUser = Extract<CommandBody, { kind: "remove-user" }>;
@@ -14,5 +18,18 @@ export function applyRemoveUser(applying: Applying, { name }: RemoveUser): Outco
   const refusal = refuseWithoutAdmin(applying, name, after);
   if (refusal !== null) return { kind: "refused", refusal };
   applying.remove(USER, name);
+  if (applying.state.featureLevel >= ACCESS_LEVEL && before.role !== "") {
+    dropAdminRights(applying, name);
+  }
   return applying.done();
+}
+
+/** The record may have been what made them an administrator, or what demoted them. */
+function dropAdminRights(applying: Applying, name: string): void {
+  const { state, at } = applying;
+  if (credentialRights(state, name, at).mayBeAdmin) return;
+  for (const schedule of [...state.records(SCHEDULE).values()]) {
+    if (!schedule.mayUseAll || !mayAccess({ principal: `user/${name}` }, schedule)) continue;
+    applying.put(SCHEDULE, { ...schedule, mayUseAll: false });
+  }
 }

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { following } from "../../lib/ids.ts";
 import type { CommandBody } from "../command.ts";
-import { mayStillUse, SECRET, type Secret } from "../kinds/secret.ts";
+import { SECRET, type Secret } from "../kinds/secret.ts";
+import { mayStillUse } from "../owner-rights.ts";
 import { encodeSpec } from "../spec-codec.ts";
 import { job, specWith, TestCluster } from "../state-fixture.ts";
 
@@ -105,9 +106,15 @@ describe("secrets", () => {
 
     as("carol", { kind: "remove-secret", name: "none", mayChangeAny: false });
     as("alice", newSecret({ sealed: "two" }));
-    expect([ofAdmin, ofAlice].map((job) => mayStillUse(secret(), job))).toEqual([true, true]);
+    expect([ofAdmin, ofAlice].map((job) => mayStillUse(state, secret(), job))).toEqual([
+      true,
+      true,
+    ]);
     as("alice", newSecret({ users: ["bob"] }));
 
-    expect([ofAdmin, ofAlice].map((job) => mayStillUse(secret(), job))).toEqual([false, false]);
+    expect([ofAdmin, ofAlice].map((job) => mayStillUse(state, secret(), job))).toEqual([
+      false,
+      false,
+    ]);
   });
 });

@@ -1,6 +1,8 @@
 import type { JobId } from "../../lib/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { CommandBody, Outcome, SubmittedFlow } from "../command.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import { idsOf, refuseFlowIds } from "../id-owners.ts";
 import { FLOW } from "../kinds/flow.ts";
 import { letIn, refusalOf, type Submitting } from "./submit-jobs.ts";
 
@@ -19,6 +21,10 @@ export function submitFlow(
   { mayUseAll, schedule = "" }: { readonly mayUseAll: boolean; readonly schedule?: string },
 ): Outcome {
   const { flowId, name, jobs } = flow;
+  if (applying.state.featureLevel >= ACCESS_LEVEL) {
+    const taken = refuseFlowIds(applying.state, applying.principal, idsOf(flow));
+    if (taken !== null) return { kind: "refused", refusal: taken };
+  }
   const known = applying.state.records(FLOW).get(flowId);
   if (known !== undefined) return applying.done(true);
   const submitting: Submitting = { mayUseAll, flow: flowId };

@@ -7,7 +7,9 @@ import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import type { CommandBody, Outcome, Refusal, SubmittedJob } from "../command.ts";
 import { dropDeadLetter } from "../dead-letters.ts";
 import type { ExpiredJob } from "../expired-jobs.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
 import { reconsider } from "../follow-jobs.ts";
+import { refuseJobIds } from "../id-owners.ts";
 import type { JobLinks } from "../job-fields.ts";
 import { payersOf, QUOTA, quotaOf } from "../kinds/quota.ts";
 import { isUserOf, SECRET } from "../kinds/secret.ts";
@@ -40,6 +42,10 @@ export function submitJob(
   submitting: Submitting,
 ): Outcome {
   const { state } = applying;
+  if (state.featureLevel >= ACCESS_LEVEL) {
+    const taken = refuseJobIds(state, applying.principal, [submitted.jobId]);
+    if (taken !== null) return { kind: "refused", refusal: taken };
+  }
   const known = state.jobs.get(submitted.jobId);
   if (known !== undefined) {
     return isSameBytes(known.spec.bytes, submitted.spec)

@@ -38,13 +38,3 @@ export const SECRET = recordKind<Secret>({
 
 export const isUserOf = ({ users }: Secret, principal: string): boolean =>
   users.some((name) => principal === `user/${name}`);
-
-/**
- * Whether a job that was let in (`submit-jobs.ts`) may still have it. Administrators may use every
- * secret, and a job does not say whether one submitted it: whom the users of today did not keep out
- * then, they do not now.
- */
-export const mayStillUse = (
-  secret: Secret,
-  job: { readonly principal: string; readonly submittedIndex: Index },
-): boolean => isUserOf(secret, job.principal) || job.submittedIndex > secret.usersSince;
