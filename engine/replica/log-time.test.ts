@@ -51,6 +51,15 @@ describe("the time of the log (S16)", () => {
     expect(time.at(after)).toBe((NOON + 9 * 60_000) as UnixMillis);
   });
 
+  test("stays bounded when a new voter leaves the known clocks short of a quorum", () => {
+    const { time, hear } = start(3 * HOUR);
+    hear(2, 0);
+
+    time.onVoters([1, 2, 3, 4] as PeerId[]);
+
+    expect(time.at(0 as UnixMillis)).toBe((NOON + TEN_SECONDS) as UnixMillis);
+  });
+
   test("is never below what was applied", () => {
     const { time } = start(0);
 

@@ -53,6 +53,7 @@ export class LogTime {
   /** What an entry of now is stamped with, after one of `appliedAt`. */
   at(appliedAt: UnixMillis): UnixMillis {
     const own = this.#clock.now();
+    // Also without a quorum of clocks: a leader has not yet heard from a voter that was just added.
     const median = this.#median();
     const agreed =
       median === null
@@ -64,16 +65,16 @@ export class LogTime {
   /** The voters whose clocks are wrong, as far as a quorum can tell. */
   strays(): readonly StrayClock[] {
     const median = this.#median();
-    if (median === null) return [];
-    return this.#clocks()
+    const clocks = this.#clocks();
+    if (median === null || clocks.length * 2 <= this.#voters.length) return [];
+    return clocks
       .map(({ peer, at }) => ({ peer, aheadMillis: Math.round(at - median) }))
       .filter(({ aheadMillis }) => Math.abs(aheadMillis) > STRAY_MILLIS_MAX);
   }
 
-  /** Null while fewer than a quorum have said what their clocks show. */
+  /** Null while no voter's clock is known. */
   #median(): number | null {
     const clocks = this.#clocks().map(({ at }) => at);
-    if (clocks.length * 2 <= this.#voters.length) return null;
     clocks.sort((a, b) => a - b);
     // Of two in the middle the earlier: what has been stamped too late cannot be taken back.
     return clocks[Math.floor((clocks.length - 1) / 2)] ?? null;
