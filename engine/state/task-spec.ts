@@ -7,8 +7,15 @@ import { USER } from "./kinds/user.ts";
 /** What a task is started with: the job's spec, with the rights that its user has now. */
 export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   const keepsRights = isRestricted(spec) || hasAdminRights(view, job);
-  return withLinks(job, keepsRights ? spec : restricted(spec));
+  return withLinks(job, fenced(keepsRights ? spec : restricted(spec)));
 }
+
+/**
+ * Task hosts of every version stop only `rerun` tasks when the lease expires. A `fail` task must stop
+ * too: when its node is lost the job is finished, and its key, quota and dependents are released.
+ */
+const fenced = (spec: JobSpec): JobSpec =>
+  spec.onLost === "fail" ? { ...spec, onLost: "rerun" } : spec;
 
 /** False after a demotion, and for schedules that an earlier version stored without the mark. */
 function hasAdminRights(view: ClusterView, { id, principal, links }: Job): boolean {
