@@ -434,6 +434,7 @@ function withGoods(worker: TaskHost, api: Api): TaskHost {
       else void bring(request, done);
     },
     stopTask: (request, done) => worker.stopTask(request, done),
+    decline: (declined, done) => worker.decline(declined, done),
     removeTask: (attemptId, done) => worker.removeTask(attemptId, done),
     renewLease: (lease) => worker.renewLease(lease),
     stop: () => worker.stop(),
@@ -455,6 +456,7 @@ function withWarnings(worker: TaskHost, choice: DriverChoice, warnings: string[]
       }),
     startTask: (...asked) => worker.startTask(...asked),
     stopTask: (stop, done) => worker.stopTask(stop, done),
+    decline: (declined, done) => worker.decline(declined, done),
     removeTask: (attemptId, done) => worker.removeTask(attemptId, done),
     renewLease: (lease) => worker.renewLease(lease),
     stop: () => worker.stop(),

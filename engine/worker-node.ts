@@ -22,6 +22,7 @@ import { memoryBytes, memoryUsedBytes } from "./machine-memory.ts";
 import { listenRefusal, type NodeParts, type RunningNode } from "./node.ts";
 import { listeningPlace, splitAddress } from "./node-addresses.ts";
 import { channelOf, holdCertificates } from "./node-links.ts";
+import type { TaskHost } from "./platform/task-host.ts";
 import { FEATURE_LEVEL } from "./state/feature-level.ts";
 import { UploadFiles } from "./storage/upload-files.ts";
 import type { TaskHosts } from "./task-host/task-hosts.ts";
@@ -161,11 +162,7 @@ const executorSettings = (config: NodeConfig) => ({
 });
 
 /** A job's folder is here before the job is. */
-function withUploads(
-  worker: TaskHosts,
-  call: CallServer,
-  directory: string,
-): ConstructorParameters<typeof FarExecutor>[0]["taskHost"] {
+function withUploads(worker: TaskHosts, call: CallServer, directory: string): TaskHost {
   const uploads = new UploadFiles(join(directory, UPLOADS_FOLDER));
   return {
     start: (onEvent) => worker.start(onEvent),

@@ -17,7 +17,8 @@ import type { ClusterFeed } from "./cluster-feed.ts";
 import { HeartbeatSender } from "./heartbeat-sender.ts";
 import { Lease } from "./lease.ts";
 import { Pace } from "./pace.ts";
-import { type Action, reconcile } from "./reconcile.ts";
+import { PendingStarts } from "./pending-starts.ts";
+import { type Action, declineOf, reconcile } from "./reconcile.ts";
 import { Registration } from "./registration.ts";
 import type { ExecutorSettings } from "./settings.ts";
 import { TaskTable } from "./task-table.ts";
@@ -66,6 +67,7 @@ const REMOVALS_AT_ONCE = 50;
 class RunningExecutor implements Executor {
   readonly #options: ExecutorOptions;
   readonly #tasks = new TaskTable();
+  readonly #pendingStarts = new PendingStarts();
   readonly #lease: Lease;
   readonly #hostPace: Pace;
   readonly #reportPace: Pace;
@@ -219,6 +221,10 @@ class RunningExecutor implements Executor {
     this.#hostPace.retain(isKnown);
     this.#reportPace.retain(isKnown);
     this.#removalPace.retain((id) => this.#tasks.has(id));
+    for (const [id, declined] of this.#pendingStarts.declines()) {
+      const isWanted = mayAct && attempts.get(id)?.standing === "live";
+      if (!(isWanted || this.#tasks.has(id))) this.#options.taskHost.decline(declined, () => {});
+    }
     this.#perform(actions);
     this.#removeOutdated();
   }
@@ -238,6 +244,9 @@ class RunningExecutor implements Executor {
     switch (action.kind) {
       case "start":
         this.#startTask(action.attempt);
+        break;
+      case "decline":
+        this.#decline(action.attempt);
         break;
       case "stop":
         this.#stopTask(action);
@@ -260,7 +269,9 @@ class RunningExecutor implements Executor {
     const { principal } = job;
     const request = { attemptId: attempt.id, fence: attempt.fence, clusterId, principal };
     const spec = taskSpec(feed.view, job, specOf(job.spec));
+    const returned = this.#pendingStarts.add(request);
     taskHost.startTask({ ...request, spec }, (started) => {
+      returned();
       if (started.ok) return;
       const { kind, detail } = started.error;
       logger.log("warn", "a task could not be handed over", {
@@ -274,6 +285,27 @@ class RunningExecutor implements Executor {
       this.#tasks.refuse({ attemptId: attempt.id, call, detail, nowMillis, patienceMillis });
     });
     this.#heartbeats.renewHost();
+  }
+
+  #decline(attempt: Attempt): void {
+    const { feed, taskHost, specOf, logger, clock } = this.#options;
+    const attemptId = attempt.id;
+    const job = feed.view.jobs.get(attempt.jobId);
+    if (job === undefined) return;
+    if (!this.#hostPace.takeDue(attemptId, "decline", clock.monotonicMillis())) return;
+    // Giving up counts as a loss, so an attempt that could still move for free waits for the host.
+    const mayMove = attempt.state === "assigned" && job.run?.cancelRequestedAt === null;
+    const patienceMillis = mayMove ? specOf(job.spec).startTimeoutMillis : 0;
+    taskHost.decline(declineOf(attempt), (declined) => {
+      if (declined.ok) return;
+      const { kind, detail } = declined.error;
+      const fields = { ...this.#named(attemptId), kind, detail };
+      logger.log("warn", "an attempt could not be declined", fields);
+      if (kind === "unavailable") return;
+      const nowMillis = clock.monotonicMillis();
+      this.#tasks.refuse({ attemptId, call: null, detail, nowMillis, patienceMillis });
+      this.#wake();
+    });
   }
 
   /** An attempt in a log line, with the trace in which it is found. */
@@ -334,6 +366,8 @@ class RunningExecutor implements Executor {
   /** Stays in the table until the host has let go of it: a full disk refuses even this. */
   #removeTask(attemptId: AttemptId): void {
     const { taskHost, logger, clock } = this.#options;
+    // The host's record of the attempt is what keeps a pending start from running it.
+    if (this.#pendingStarts.has(attemptId)) return;
     if (!this.#removalPace.takeDue(attemptId, "remove", clock.monotonicMillis())) return;
     taskHost.removeTask(attemptId, (removed) => {
       if (removed.ok) {

@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from "bun:test";
 import { nlError } from "../lib/error-code.ts";
 import { type JobId, NOBODY, type NodeId } from "../lib/ids.ts";
 import { err, ok } from "../lib/result.ts";
-import type { Declined, HostLink } from "../platform/host-link.ts";
+import type { HostLink } from "../platform/host-link.ts";
 import { FarExecutor } from "./far-executor.ts";
 import { EXECUTOR_DEFAULTS } from "./settings.ts";
 import { FakeTaskHost } from "./testing/fake-task-host.ts";
@@ -13,22 +13,16 @@ const WORKER = "w1" as NodeId;
 const HOP_MILLIS = 1;
 const AWAY = nlError("unreachable", "no server answers");
 
-class DecliningHost extends FakeTaskHost {
-  readonly declined: Declined[] = [];
-
-  decline(declined: Declined): void {
-    this.declined.push(declined);
-  }
-}
-
 /** One server that drains, so that a node without a replica gets the work. */
 let cluster: WorkCluster;
-let host: DecliningHost;
+let host: FakeTaskHost;
 let calls = 0;
 let slots = 4;
 let lowDisk = false;
 let refusals: string[] = [];
 let isCutOff = false;
+/** Repeats the answer that first ordered a start. */
+let repeatStartOrder: (() => void) | null = null;
 let executor: FarExecutor;
 
 beforeEach(() => {
@@ -36,9 +30,10 @@ beforeEach(() => {
   cluster.settle();
   const drain = { deadlineMillis: 1_000, message: "" };
   cluster.proposeSoon({ kind: "drain-node", nodeId: "n1" as NodeId, ...drain });
-  host = new DecliningHost(cluster.world);
+  host = new FakeTaskHost(cluster.world);
   [calls, slots, lowDisk, refusals] = [0, 4, false, []];
   isCutOff = false;
+  repeatStartOrder = null;
   executor = agent();
   executor.start();
   cluster.world.advance(2_000);
@@ -53,7 +48,9 @@ function agent(): FarExecutor {
       const answer: Parameters<typeof duties.holdTasks>[1] = (orders) => {
         if (!orders.ok) return done(orders);
         const starts = orders.value.starts.map((request) => ({ request, secrets: [] }));
-        timers.after(HOP_MILLIS, () => done(ok({ ...orders.value, starts, servers: [] })));
+        const deliver = (): void => done(ok({ ...orders.value, starts, servers: [] }));
+        if (starts.length > 0) repeatStartOrder ??= deliver;
+        timers.after(HOP_MILLIS, deliver);
       };
       const ask = () => (isCutOff ? done(err(AWAY)) : duties.holdTasks(beat, answer));
       timers.after(HOP_MILLIS, ask);
@@ -164,6 +161,7 @@ test("what its host refuses is asked at a pace, and ends here once its start has
     starts += 1;
     cluster.world.timers.soon(() => done(err({ kind: "refused", detail: "the disk is full" })));
   };
+  host.decline = () => {};
   cluster.submit(JOB, { startTimeoutMillis: 60_000 });
 
   cluster.world.advance(50_000);
@@ -177,4 +175,38 @@ test("what its host refuses is asked at a pace, and ends here once its start has
     end: "agent-fault",
     detail,
   });
+});
+
+test("a start that is delayed until its lost node is back does not run", () => {
+  const calls: (() => void)[] = [];
+  const start = host.startTask.bind(host);
+  host.startTask = (...call) => calls.push(() => start(...call));
+  cluster.submit(JOB, { once: true });
+  cluster.world.advance(250);
+  isCutOff = true;
+  cluster.world.advance(40_000);
+  isCutOff = false;
+  cluster.world.advance(2_000);
+  expect(cluster.attempt(`${JOB}.1`)?.state).toBe("lost");
+
+  for (const call of calls) call();
+
+  expect(calls).toHaveLength(1);
+  expect(host.starts).toEqual([]);
+});
+
+test("a delayed order does not start an attempt that was given up", () => {
+  const start = host.startTask.bind(host);
+  host.startTask = (_request, done) => {
+    cluster.world.timers.soon(() => done(err({ kind: "refused", detail: "the disk is full" })));
+  };
+  host.decline = () => {};
+  cluster.submit(JOB, { startTimeoutMillis: 1_000, once: true });
+  cluster.world.advance(10_000);
+  expect(cluster.job(JOB)?.state).toBe("failed");
+  host.startTask = start;
+
+  repeatStartOrder?.();
+
+  expect(host.starts).toEqual([]);
 });

@@ -2,20 +2,14 @@ import type { NlError } from "../lib/error-code.ts";
 import type { AttemptId, NodeId } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
 import type { Clock } from "../platform/clock.ts";
-import type { Done } from "../platform/completion.ts";
 import type { ControlLink } from "../platform/control-link.ts";
-import type {
-  Declined,
-  HostLink,
-  HostOrders,
-  TaskStart,
-  WorkerBeat,
-} from "../platform/host-link.ts";
+import type { HostLink, HostOrders, TaskStart, WorkerBeat } from "../platform/host-link.ts";
 import type { LinkedNode } from "../platform/leader-link.ts";
 import type { Logger } from "../platform/logger.ts";
-import type { TaskHost, TaskHostError, TaskHostEvent, TaskStatus } from "../platform/task-host.ts";
+import type { TaskHost, TaskHostEvent, TaskStatus } from "../platform/task-host.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { RegisterNode } from "../state/command.ts";
+import { PendingStarts } from "./pending-starts.ts";
 import type { ExecutorSettings } from "./settings.ts";
 import { TaskTable } from "./task-table.ts";
 import { toldOfRefused } from "./told-of-refused.ts";
@@ -24,9 +18,7 @@ export type FarExecutorOptions = {
   readonly nodeId: NodeId;
   /** What this node is; its drivers are the task host's to say. */
   readonly registration: Omit<RegisterNode, "nodeId" | "drivers">;
-  readonly taskHost: TaskHost & {
-    decline(declined: Declined, done: Done<void, TaskHostError>): void;
-  };
+  readonly taskHost: TaskHost;
   readonly link: HostLink;
   readonly controlLink: Pick<ControlLink, "register">;
   /** Its monotonic clock is the task host's: milliseconds since boot, counting suspend. */
@@ -52,6 +44,7 @@ const TASKS_TOLD_MAX = 500;
 export class FarExecutor {
   readonly #options: FarExecutorOptions;
   readonly #tasks = new TaskTable();
+  readonly #pendingStarts = new PendingStarts();
   #isRunning = false;
   #isRegistered = false;
   #isRegistering = false;
@@ -63,6 +56,8 @@ export class FarExecutor {
   #ledAtMillis = Number.NEGATIVE_INFINITY;
   /** Of what the host does not take: for the next beat. */
   #refused: readonly TaskStatus[] = [];
+  /** When such an attempt was last reported. The answer to an earlier beat may still order its start. */
+  #gaveUpAtMillis = Number.NEGATIVE_INFINITY;
 
   constructor(options: FarExecutorOptions) {
     this.#options = options;
@@ -162,10 +157,12 @@ export class FarExecutor {
     const sentAtMillis = clock.monotonicMillis();
     const refused = this.#refused;
     this.#refused = [];
+    if (refused.length > 0) this.#gaveUpAtMillis = sentAtMillis;
     const tasks = [...refused, ...this.#tasks.open.values()].slice(0, TASKS_TOLD_MAX);
     const agent = { ...stats(), version: registration.version, waitMillis };
     link.holdTasks({ nodeId, tasks, agent }, (answer) => {
       if (!this.#isRunning) return;
+      if (!this.isLed) this.#withdrawStarts();
       const isGranted = answer.ok && answer.value.granted;
       if (isGranted) this.#ledAtMillis = sentAtMillis;
       const hasWaited = clock.monotonicMillis() - sentAtMillis >= waitMillis;
@@ -174,6 +171,13 @@ export class FarExecutor {
       this.#whenRefused(answer);
       done(isGranted && (isNew || hasWaited));
     });
+  }
+
+  /** The lease has expired, so the cluster may give these attempts to other nodes. */
+  #withdrawStarts(): void {
+    for (const declined of this.#pendingStarts.declines().values()) {
+      this.#options.taskHost.decline(declined, () => {});
+    }
   }
 
   /** The leader does not know this node, or not as alive: it says again what it is. */
@@ -197,7 +201,8 @@ export class FarExecutor {
     this.#refused = toldOfRefused(orders, this.#tasks.givenUp);
     for (const declined of declines) taskHost.decline(declined, () => {});
     for (const attemptId of settled) this.#tasks.settle(attemptId, clock.monotonicMillis());
-    const due = starts.filter(({ request: { attemptId } }) => this.#tasks.mayBegin(attemptId));
+    const current = sentAtMillis < this.#gaveUpAtMillis ? [] : starts;
+    const due = current.filter(({ request: { attemptId } }) => this.#tasks.mayBegin(attemptId));
     const fresh = due.filter(({ request }) => !this.#tasks.wasRefused(request.attemptId));
     for (const start of due) this.#startTask(start);
     this.#removeOutdated();
@@ -215,9 +220,11 @@ export class FarExecutor {
     const { taskHost, logger, clock } = this.#options;
     const { attemptId, spec } = request;
     const call = this.#tasks.begin(attemptId);
+    const returned = this.#pendingStarts.add(request);
     taskHost.startTask(
       request,
       (started) => {
+        returned();
         if (started.ok) return;
         const { kind, detail } = started.error;
         logger.log("warn", "a task could not be handed over", { attempt: attemptId, kind, detail });

@@ -7,6 +7,7 @@ export const noTasks = (soon: (callback: () => void) => void): TaskHost => ({
   start: () => {},
   startTask: (_request, done) => soon(() => done({ ok: false, error: NONE })),
   stopTask: (_stop, done) => soon(() => done({ ok: true, value: undefined })),
+  decline: (_declined, done) => soon(() => done({ ok: false, error: NONE })),
   removeTask: (_attemptId, done) => soon(() => done({ ok: true, value: undefined })),
   renewLease: () => {},
   stop: () => {},

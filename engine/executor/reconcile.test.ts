@@ -3,12 +3,20 @@ import type { AttemptId, Index, JobId, NodeId, UnixMillis } from "../lib/ids.ts"
 import { NOTHING_RAN } from "../lib/run-facts.ts";
 import type { TaskPhase, TaskStatus } from "../platform/task-host.ts";
 import type { Attempt, AttemptState, DrainIntent } from "../state/cluster-state.ts";
-import { type Action, type ReconcileInput, reconcile, type WantedAttempt } from "./reconcile.ts";
+import {
+  type Action,
+  declineOf,
+  type ReconcileInput,
+  reconcile,
+  type WantedAttempt,
+} from "./reconcile.ts";
 import { taskStatus } from "./testing/fake-task-host.ts";
 
 const ID = "0123456789ab.1" as AttemptId;
 const NODE = "n1" as NodeId;
 const NOW = 1_000_000 as UnixMillis;
+
+const DECLINED = { ...NOTHING_RAN, end: "drained" } as const;
 
 type Case = {
   readonly name: string;
@@ -54,33 +62,57 @@ const CASES: readonly Case[] = [
     expected: [],
   },
   {
-    name: "reports a cancelled attempt that never started, with or without a lease",
+    name: "declines a cancelled attempt that never started, with or without a lease",
     attempt: "assigned",
     wanted: { isCancelling: true },
     input: { mayAct: false },
+    expected: ["decline drained"],
+  },
+  {
+    name: "reports it as cancelled once the task host has recorded the decline",
+    attempt: "assigned",
+    wanted: { isCancelling: true },
+    task: "exited",
+    status: DECLINED,
+    expected: ["report exited cancelled"],
+  },
+  {
+    name: "reports it as cancelled when the task host can record nothing",
+    attempt: "assigned",
+    wanted: { isCancelling: true },
+    input: { givenUp: new Map([[ID, "full"]]) },
     expected: ["report exited cancelled"],
   },
   {
     name: "declines unstarted work while draining",
     attempt: "assigned",
     input: { drain: drainUntil(NOW + 1_000) },
+    expected: ["decline drained"],
+  },
+  {
+    name: "reports a decline once the task host has recorded it",
+    attempt: "assigned",
+    task: "exited",
+    status: DECLINED,
+    input: { drain: drainUntil(NOW + 1_000) },
     expected: ["report declined"],
   },
   {
-    name: "starts after an undrain what it may have declined: that decline counts no more",
+    name: "does not start a declined attempt after an undrain",
     attempt: "assigned",
-    input: { drain: null },
-    expected: ["start"],
+    task: "exited",
+    status: DECLINED,
+    expected: ["report exited drained"],
   },
   {
     name: "calls a started task that the host does not know an agent fault",
     attempt: "starting",
-    expected: ["report exited agent-fault"],
+    expected: ["decline agent-fault"],
   },
   {
     name: "calls a running task that the host does not know an agent fault",
     attempt: "running",
-    expected: ["report exited agent-fault"],
+    expected: ["decline agent-fault"],
   },
   {
     name: "reports that a task is being prepared",
@@ -219,6 +251,8 @@ function describeAction(action: Action): string {
   switch (action.kind) {
     case "report":
       return ["report", action.report.phase, action.report.end ?? ""].join(" ").trim();
+    case "decline":
+      return `decline ${declineOf(action.attempt).end}`;
     case "stop":
       return `stop ${action.reason} ${action.graceMillis}`;
     case "start":

@@ -1,6 +1,6 @@
 import type { AttemptId, Index, NodeId, UnixMillis } from "../lib/ids.ts";
-import type { AttemptEnd } from "../lib/run-facts.ts";
-import type { StopReason, TaskStatus } from "../platform/task-host.ts";
+import { type AttemptEnd, neverStarted } from "../lib/run-facts.ts";
+import type { Declined, StopReason, TaskStatus } from "../platform/task-host.ts";
 import type { Attempt, DrainIntent } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
 import { endedReport, phaseReport, reportedDetail, taskReport } from "./report.ts";
@@ -38,7 +38,7 @@ export type ReconcileInput = {
 };
 
 export type Action =
-  | { readonly kind: "start"; readonly attempt: Attempt }
+  | { readonly kind: "start" | "decline"; readonly attempt: Attempt }
   | {
       readonly kind: "stop";
       readonly attemptId: AttemptId;
@@ -58,6 +58,8 @@ const GAVE_UP: ReadonlySet<AttemptEnd> = new Set([
   "drained",
   "agent-fault",
 ]);
+
+const CANCELLED_EARLY = { end: "cancelled", detail: "cancelled before it started" } as const;
 
 /** Grace of a task that nobody wants and whose spec is not known any more. */
 const UNKNOWN_GRACE_MILLIS = 10_000;
@@ -82,31 +84,52 @@ export function reconcile(input: ReconcileInput): readonly Action[] {
   return actions;
 }
 
+/**
+ * A report may arrive at any later time, so it must stay true. That an attempt never starts is
+ * therefore not reported from here: the task host records it first, and then rejects a later start.
+ */
 function withoutTask(input: ReconcileInput, wanted: WantedAttempt): readonly Action[] {
   const { attempt } = wanted;
   // It may be there already, so nothing is concluded; to say it again is harmless.
   if (input.starting.has(attempt.id)) return input.mayAct ? [{ kind: "start", attempt }] : [];
-  if (attempt.state !== "assigned") {
-    // The host journals before it starts, so a task that it does not know is gone for good.
-    const detail =
-      input.givenUp.get(attempt.id) ?? "the task host does not know this task any more";
-    return [report(endedReport(input.nodeId, attempt, { end: "agent-fault", detail }))];
-  }
-  if (wanted.isCancelling) {
-    const detail = "cancelled before it started";
-    return [report(endedReport(input.nodeId, attempt, { end: "cancelled", detail }))];
-  }
-  // Counts only while the node drains: after an undrain the attempt may start here after all.
-  if (input.drain !== null) {
-    return [report(phaseReport(input.nodeId, attempt, "declined"))];
-  }
-  // What is committed as starting is never started anew, not even by the next life of this agent:
-  // only then may it end here, and run elsewhere.
-  if (input.givenUp.has(attempt.id)) {
-    return [report(phaseReport(input.nodeId, attempt, "starting"))];
+  const refusal = input.givenUp.get(attempt.id);
+  if (refusal !== undefined) return [report(givenUpReport(input.nodeId, wanted, refusal))];
+  if (attempt.state !== "assigned" || wanted.isCancelling || input.drain !== null) {
+    return [{ kind: "decline", attempt }];
   }
   return input.mayAct ? [{ kind: "start", attempt }] : [];
 }
+
+/** The task host can record nothing, so the log must rule out a later start instead. */
+function givenUpReport(nodeId: NodeId, wanted: WantedAttempt, detail: string): AttemptReport {
+  const { attempt } = wanted;
+  if (attempt.state !== "assigned") {
+    return endedReport(nodeId, attempt, { end: "agent-fault", detail });
+  }
+  if (wanted.isCancelling) return endedReport(nodeId, attempt, CANCELLED_EARLY);
+  // What is committed as starting is never started anew, not even by the next life of this agent:
+  // only then may it end here, and run elsewhere.
+  return phaseReport(nodeId, attempt, "starting");
+}
+
+function exitReport(input: ReconcileInput, wanted: WantedAttempt, task: TaskStatus): AttemptReport {
+  const { nodeId, drain } = input;
+  const { attempt } = wanted;
+  if (attempt.state === "assigned" && neverStarted(task)) {
+    if (wanted.isCancelling) return endedReport(nodeId, attempt, CANCELLED_EARLY);
+    // The log accepts `declined` only during a drain; unlike an exit, it is free at every feature level.
+    if (drain !== null) return phaseReport(nodeId, attempt, "declined");
+  }
+  return taskReport(nodeId, attempt, task);
+}
+
+/** How the task host records an attempt that it does not have and must not start. */
+export const declineOf = ({ id, fence, state }: Attempt): Declined => ({
+  attemptId: id,
+  fence,
+  // The host journals before it starts, so a started task that it does not know is gone for good.
+  end: state === "assigned" ? "drained" : "agent-fault",
+});
 
 function withTask(
   input: ReconcileInput,
@@ -114,7 +137,7 @@ function withTask(
   task: TaskStatus,
 ): readonly Action[] {
   const { attempt } = wanted;
-  if (task.phase === "exited") return [report(taskReport(input.nodeId, attempt, task))];
+  if (task.phase === "exited") return [report(exitReport(input, wanted, task))];
   const actions: Action[] = [];
   const phase = reportablePhase(attempt, task);
   if (phase !== null) actions.push(report(phaseReport(input.nodeId, attempt, phase, task)));

@@ -3,8 +3,8 @@ import type { DriverStatus, TaskHostEvent, TaskStatus } from "../platform/task-h
 
 type Refusal = {
   readonly attemptId: AttemptId;
-  /** Which call was refused. */
-  readonly call: number;
+  /** Which start call was refused; null for a decline. */
+  readonly call: number | null;
   readonly detail: string;
   readonly nowMillis: number;
   /** How long a start may take. */
@@ -100,12 +100,13 @@ export class TaskTable {
 
   /** The host does not have it, and would not take it; unless a later call is under way, which it may. */
   refuse({ attemptId, call, detail, nowMillis, patienceMillis }: Refusal): void {
-    if (this.starting.get(attemptId) !== call) return;
+    if ((this.starting.get(attemptId) ?? null) !== call) return;
     this.starting.delete(attemptId);
     const sinceMillis = this.#refusedSince.get(attemptId) ?? nowMillis;
     this.#refusedSince.set(attemptId, sinceMillis);
     if (nowMillis - sinceMillis < patienceMillis) return;
-    this.givenUp.set(attemptId, `not started within ${patienceMillis / 1000} s: ${detail}`);
+    const waited = patienceMillis > 0 ? ` within ${patienceMillis / 1000} s` : "";
+    this.givenUp.set(attemptId, `not started${waited}: ${detail}`);
   }
 
   /** Forgets what was refused and is no longer of interest. */

@@ -1,7 +1,12 @@
-import { type ReconcileInput, reconcile, type WantedAttempt } from "../executor/reconcile.ts";
+import {
+  declineOf,
+  type ReconcileInput,
+  reconcile,
+  type WantedAttempt,
+} from "../executor/reconcile.ts";
 import { wantedAttempts } from "../executor/wanted-attempts.ts";
 import type { AttemptId, UnixMillis } from "../lib/ids.ts";
-import type { Declined, HostBeat, HostOrders } from "../platform/host-link.ts";
+import type { HostBeat, HostOrders } from "../platform/host-link.ts";
 import type { TaskRequest, TaskStop } from "../platform/task-host.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
@@ -42,14 +47,14 @@ export function decideForHost(
   for (const action of reconcile({ ...seen, ...NOTHING })) {
     if (action.kind === "stop") stops.push(action);
     else if (action.kind === "report") reports.push(action.report);
-    else if (action.kind !== "start") settled.push(action.attemptId);
+    else if (action.kind === "settle" || action.kind === "remove") settled.push(action.attemptId);
   }
   const missing = [...wanted.values()].filter(({ attempt }) => !tasks.has(attempt.id));
   const takesWork = agent !== null && drain === null;
   const mayStart = ({ attempt, isCancelling }: WantedAttempt): boolean =>
     takesWork && attempt.state === "assigned" && !isCancelling;
   const starts = missing.filter(mayStart).flatMap((one) => requestOf(view, one));
-  const declines = missing.filter((one) => !mayStart(one)).map(declined);
+  const declines = missing.filter((one) => !mayStart(one)).map(({ attempt }) => declineOf(attempt));
   return { starts, stops, declines, settled, reports };
 }
 
@@ -61,9 +66,3 @@ function requestOf(view: ClusterView, { attempt }: WantedAttempt): readonly Task
   const spec = taskSpec(view, job, specOf(job.spec));
   return [{ attemptId, fence, clusterId, principal: job.principal, spec }];
 }
-
-const declined = ({ attempt: { id, fence, state } }: WantedAttempt): Declined => ({
-  attemptId: id,
-  fence,
-  end: state === "assigned" ? "drained" : "agent-fault",
-});

@@ -51,3 +51,7 @@ export const NOTHING_RAN: RunFacts = {
   driver: "",
   peakMemoryBytes: 0,
 };
+
+/** The task host used the attempt up before it had so much as a driver. */
+export const neverStarted = ({ end, driver, startedAt }: RunFacts): boolean =>
+  end === "drained" && driver === "" && startedAt === null;

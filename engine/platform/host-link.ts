@@ -2,7 +2,7 @@ import type { NlError } from "../lib/error-code.ts";
 import type { AttemptId, NodeId } from "../lib/ids.ts";
 import type { Done } from "./completion.ts";
 import type { LinkedNode } from "./leader-link.ts";
-import type { TaskRequest, TaskSecret, TaskStatus, TaskStop } from "./task-host.ts";
+import type { Declined, TaskRequest, TaskSecret, TaskStatus, TaskStop } from "./task-host.ts";
 
 /** What a node that has no replicated state says to the leader. */
 export type HostBeat = {
@@ -22,13 +22,6 @@ export type WorkerBeat = {
   readonly lowDisk: boolean;
   /** While there is nothing to do, the answer may take so long. */
   readonly waitMillis: number;
-};
-
-/** `drained`: it has not begun. `agent-fault`: nobody there knows it any more. */
-export type Declined = {
-  readonly attemptId: AttemptId;
-  readonly fence: number;
-  readonly end: "drained" | "agent-fault";
 };
 
 export type TaskStart = { readonly request: TaskRequest; readonly secrets: readonly TaskSecret[] };

@@ -56,6 +56,13 @@ export type TaskStop = {
   readonly reason: StopReason;
 };
 
+/** `drained`: it has not begun. `agent-fault`: nobody there knows it any more. */
+export type Declined = {
+  readonly attemptId: AttemptId;
+  readonly fence: number;
+  readonly end: "drained" | "agent-fault";
+};
+
 export type TaskHostError = { readonly kind: "unavailable" | "refused"; readonly detail: string };
 
 export type TaskHostEvent =
@@ -81,6 +88,11 @@ export interface TaskHost {
   ): void;
   /** A task that is not there counts as stopped. */
   stopTask(stop: TaskStop, done: Done<void, TaskHostError>): void;
+  /**
+   * Durably records that the attempt never starts here, and reports it as a finished task. Does
+   * nothing if the host already has the attempt: of a start and a decline, the first one wins.
+   */
+  decline(declined: Declined, done: Done<void, TaskHostError>): void;
   /** Forgets a finished task and its files: only after its result is committed. */
   removeTask(attemptId: AttemptId, done: Done<void, TaskHostError>): void;
   renewLease(lease: Lease): void;

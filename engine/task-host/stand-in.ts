@@ -1,7 +1,7 @@
 import type { AttemptId, NodeId } from "../lib/ids.ts";
-import type { Declined, HostLink, HostOrders } from "../platform/host-link.ts";
+import type { HostLink, HostOrders } from "../platform/host-link.ts";
 import type { LinkedNode } from "../platform/leader-link.ts";
-import type { Lease, TaskStatus, TaskStop } from "../platform/task-host.ts";
+import type { Declined, Lease, TaskStatus, TaskStop } from "../platform/task-host.ts";
 
 /** Beats in the time that a lease holds. */
 const BEATS = 6;

@@ -23,11 +23,11 @@ import { err, ok, type Result } from "../lib/result.ts";
 import type { TaskSignal } from "../lib/task-signals.ts";
 import { withDataBytes } from "../lib/with-data-bytes.ts";
 import type { Done } from "../platform/completion.ts";
-import type { Declined } from "../platform/host-link.ts";
 import type { InputPiece, InputTaken, InputWriter } from "../platform/input-writer.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { OutputChunk, OutputReader } from "../platform/output-reader.ts";
 import type {
+  Declined,
   Lease,
   TaskHost,
   TaskHostError,

@@ -103,8 +103,7 @@ export class TaskHostServer {
       decline: unary(async ({ attemptId, fence, end }) => {
         const isEnd = end === "drained" || end === "agent-fault";
         if (!isEnd) return err(refused(`unknown end: ${end}`));
-        await tasks.decline({ attemptId: attemptId as AttemptId, fence, end });
-        return ok({});
+        return answer(await tasks.decline({ attemptId: attemptId as AttemptId, fence, end }));
       }),
       remove: unary(async ({ attemptId: id }) => answer(await tasks.remove(id as AttemptId))),
       renewLease: unary(async (wire) => {

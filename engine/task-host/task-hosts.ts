@@ -11,11 +11,11 @@ import type {
   ArtifactRequest,
 } from "../platform/artifact-reader.ts";
 import type { Done } from "../platform/completion.ts";
-import type { Declined } from "../platform/host-link.ts";
 import type { InputPiece, InputTaken, InputWriter } from "../platform/input-writer.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { OutputChunk, OutputReader } from "../platform/output-reader.ts";
 import type {
+  Declined,
   Lease,
   TaskHost,
   TaskHostError,

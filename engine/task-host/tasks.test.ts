@@ -87,6 +87,16 @@ test("an attempt that was declined is told as ended, and never begins, not even 
   expect(tasks.list()).toMatchObject([{ attemptId, phase: "exited", end: "drained", driver: "" }]);
 });
 
+test("a decline that the journal cannot record is rejected", async () => {
+  const { tasks, journal } = await opened();
+  journal.append = async () => false;
+
+  const declined = await tasks.decline({ ...request, end: "drained" });
+
+  expect(declined).toMatchObject({ ok: false, error: { kind: "refused" } });
+  expect(tasks.list()).toEqual([]);
+});
+
 test("an attempt that began is not declined", async () => {
   const { tasks, journal } = await opened([absentDocker]);
   await journal.append({ kind: "intent", request, at: 1 as UnixMillis });

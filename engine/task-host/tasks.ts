@@ -6,8 +6,8 @@ import type { AttemptId, UnixMillis } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { NOTHING_RAN } from "../lib/run-facts.ts";
 import type { TaskSignal } from "../lib/task-signals.ts";
-import type { Declined } from "../platform/host-link.ts";
 import type {
+  Declined,
   Lease,
   TaskHostError,
   TaskRequest,
@@ -68,6 +68,7 @@ export class Tasks {
     this.#secrets = new SecretFiles(options.folder);
     this.#lease = new LeaseGuard({
       file: options.leaseFile,
+      // `taskSpec` sends `on_lost: fail` as `rerun`, so only `wait` tasks outlive the lease.
       fenced: () => this.#live().filter(({ request }) => request.spec.onLost === "rerun"),
     });
   }
@@ -125,14 +126,21 @@ export class Tasks {
    * The attempt never begins on this machine: written down before it is told, so that no agent
    * begins it later. One that another host may have begun, or may begin, is left alone.
    */
-  async decline({ attemptId, fence, end }: Declined): Promise<void> {
+  async decline({ attemptId, fence, end }: Declined): Promise<Result<void, TaskHostError>> {
     const { folder, journal } = this.#options;
-    if (this.#entries.has(attemptId) || !beginsOnlyHere(folder, attemptId)) return;
+    if (this.#entries.has(attemptId)) return ok(undefined);
+    if (!beginsOnlyHere(folder, attemptId)) {
+      return err(refused("another task host of this node may have started the attempt"));
+    }
     const ended = { end, finishedAt: Date.now() as UnixMillis } as const;
     const detail = end === "drained" ? "not started by its node" : "its node does not know it";
     const status = { attemptId, fence, phase: "exited", ...NOTHING_RAN, ...ended, detail } as const;
     this.#entries.set(attemptId, { kind: "finished", status });
-    if (await this.#write(attemptId, journal.append({ kind: "exit", status }))) this.#tell(status);
+    if (!(await this.#write(attemptId, journal.append({ kind: "exit", status })))) {
+      return err(refused("the journal of this node's tasks cannot be written: is its disk full?"));
+    }
+    this.#tell(status);
+    return ok(undefined);
   }
 
   /** A task that is not there, or has ended, counts as stopped. */

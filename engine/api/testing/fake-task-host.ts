@@ -66,6 +66,15 @@ export class FakeTaskHost
     });
   }
 
+  decline(...[{ attemptId, fence, end }, done]: Parameters<TaskHost["decline"]>): void {
+    setImmediate(() => {
+      done(ok(undefined));
+      if (this.#tasks.has(attemptId)) return;
+      const task = { ...NOTHING_RAN, attemptId, fence, phase: "exited", end } as const;
+      this.#onEvent({ kind: "task", task });
+    });
+  }
+
   removeTask(_attemptId: AttemptId, done: Parameters<TaskHost["removeTask"]>[1]): void {
     setImmediate(() => done(ok(undefined)));
   }

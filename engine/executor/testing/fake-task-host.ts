@@ -4,6 +4,7 @@ import { NOTHING_RAN } from "../../lib/run-facts.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Done } from "../../platform/completion.ts";
 import type {
+  Declined,
   Lease,
   TaskHost,
   TaskHostError,
@@ -38,6 +39,7 @@ export class FakeTaskHost implements TaskHost {
   exitCode = 0;
   readonly starts: AttemptId[] = [];
   readonly stops: { readonly attemptId: AttemptId; readonly reason: string }[] = [];
+  readonly declined: Declined[] = [];
   readonly removed: AttemptId[] = [];
   readonly leases: Lease[] = [];
   readonly tasks = new Map<AttemptId, TaskStatus>();
@@ -85,6 +87,14 @@ export class FakeTaskHost implements TaskHost {
     this.#later(done);
     const end = stop.reason === "cancelled" ? "cancelled" : "drained";
     this.#exit(stop.attemptId, { end, exitCode: null, signal: "SIGTERM" });
+  }
+
+  decline(declined: Declined, done: Done<void, TaskHostError>): void {
+    this.declined.push(declined);
+    this.#later(done);
+    if (this.tasks.has(declined.attemptId)) return;
+    const { attemptId, fence, end } = declined;
+    this.#show({ ...NOTHING_RAN, attemptId, fence, end, phase: "exited" });
   }
 
   removeTask(attemptId: AttemptId, done: Done<void, TaskHostError>): void {

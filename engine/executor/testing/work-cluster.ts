@@ -29,13 +29,15 @@ export class WorkCluster extends FakeCluster {
   readonly work: WorkNode[] = [];
 
   readonly #settings: ExecutorSettings;
+  readonly #featureLevel: number;
 
   constructor(
     size: number,
-    settings: Partial<ExecutorSettings> = {},
+    { featureLevel = 1, ...settings }: Partial<ExecutorSettings & { featureLevel: number }> = {},
     replica: Partial<ReplicaOptions> = {},
   ) {
     super(size, () => replica);
+    this.#featureLevel = featureLevel;
     this.#settings = { ...EXECUTOR_DEFAULTS, ...settings };
     for (const node of this.nodes) {
       this.work.push(this.#createWorkNode(node, new FakeTaskHost(this.world)));
@@ -138,7 +140,7 @@ export class WorkCluster extends FakeCluster {
         memoryBytes: 4 * 1024 ** 3,
         slots: 4,
         labels: {},
-        featureLevel: 1,
+        featureLevel: this.#featureLevel,
         version: "test",
       },
       feed: {

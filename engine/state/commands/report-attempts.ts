@@ -1,4 +1,5 @@
 import { assert, unreachable } from "../../lib/assert.ts";
+import { neverStarted } from "../../lib/run-facts.ts";
 import type { Applying } from "../applying.ts";
 import { mayBecome } from "../attempt-lifecycle.ts";
 import type { Attempt } from "../cluster-state.ts";
@@ -41,8 +42,8 @@ const saysMore = (
   detail !== attempt.detail;
 
 /**
- * A node may start what it has declined once it is undrained, so a decline that arrives later, from
- * a call that was repeated or delayed, must not give the attempt away.
+ * An agent of an earlier version may start what it has declined once it is undrained, so a decline
+ * that arrives later must not give the attempt away.
  */
 const isDraining = (applying: Applying, { nodeId }: AttemptReport): boolean =>
   (applying.state.nodes.get(nodeId)?.drain ?? null) !== null;
@@ -80,8 +81,8 @@ function settleDeclined(applying: Applying, attempt: Attempt): void {
 }
 
 /** Its task host has used it up before it had so much as a driver: it was as good as declined. */
-const neverBegan = ({ state }: Applying, { end, driver, startedAt }: Attempt): boolean =>
-  state.featureLevel >= UNBEGUN_LEVEL && end === "drained" && driver === "" && startedAt === null;
+const neverBegan = ({ state }: Applying, attempt: Attempt): boolean =>
+  state.featureLevel >= UNBEGUN_LEVEL && neverStarted(attempt);
 
 function merged(before: Attempt, report: AttemptReport): Attempt {
   return {
