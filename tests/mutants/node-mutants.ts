@@ -7,6 +7,12 @@ const node = (id: string, what: string, edit: Edit): Mutant => ({
   edits: [edit],
 });
 
+/** For the executor's unit tests: the simulator has no worker-only nodes, or meets it too seldom. */
+const tested = (id: string, what: string, tests: string, edit: Edit): Mutant => ({
+  ...node(id, what, edit),
+  noticedBy: { tests: `engine/executor/${tests}.test.ts` },
+});
+
 /** Bugs of what stands on Raft: leases, reports, reads, acknowledgements and members. */
 export const NODE_MUTANTS: readonly Mutant[] = [
   node("N2", "leases are renewed without a quorum round", {
@@ -88,4 +94,37 @@ export const NODE_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
+  node("N15", "a decline is reported before the task host has recorded it", {
+    file: "engine/executor/reconcile.ts",
+    find: '    return [{ kind: "decline", attempt }];',
+    replace: `    if (attempt.state === "assigned" && !wanted.isCancelling) {
+      return [report(phaseReport(input.nodeId, attempt, "declined"))];
+    }
+    return [{ kind: "decline", attempt }];`,
+  }),
+  node("N16", "an on_lost: fail task outlives the lease", {
+    file: "engine/state/task-spec.ts",
+    find: 'spec.onLost === "fail" ?',
+    replace: "false ?",
+  }),
+  tested("N17", "a server leaves a delayed start pending after its lease expires", "late-calls", {
+    file: "engine/executor/executor.ts",
+    find: "of this.#pendingStarts.declines())",
+    replace: "of [])",
+  }),
+  tested("N18", "a worker leaves a delayed start pending after its lease expires", "far-executor", {
+    file: "engine/executor/far-executor.ts",
+    find: "if (!this.isLed) this.#withdrawStarts();",
+    replace: "",
+  }),
+  tested("N19", "a decline is removed while a start is still pending", "late-calls", {
+    file: "engine/executor/executor.ts",
+    find: "if (this.#pendingStarts.has(attemptId)) return;",
+    replace: "",
+  }),
+  tested("N20", "a worker obeys a delayed order to start what it has given up", "far-executor", {
+    file: "engine/executor/far-executor.ts",
+    find: "sentAtMillis < this.#gaveUpAtMillis ? [] : starts",
+    replace: "starts",
+  }),
 ];

@@ -1,6 +1,6 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/lib/ids.ts";
 import type { ConfState, Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
-import type { Job, JobState } from "../../engine/state/cluster-state.ts";
+import type { AttemptState, Job, JobState } from "../../engine/state/cluster-state.ts";
 import type { Schedule } from "../../engine/state/kinds/schedule.ts";
 import type { SimDisk } from "./world/disk.ts";
 import type { ChainedJob } from "./world/log-image.ts";
@@ -49,11 +49,13 @@ export type Checker = {
   readonly onStateHash?: (member: Member, index: Index, hash: string) => void;
   /** Once for every change, in the order of the log; `job`: as it is by now, unless it has gone. */
   readonly onJobState?: (jobId: JobId, state: JobState, job: Job | undefined) => void;
+  readonly onAttemptState?: (attemptId: AttemptId, state: AttemptState) => void;
   /** The cluster's feature level has risen; `understood`: what each node has recorded. */
   readonly onLevelRaised?: (level: number, understood: readonly number[]) => void;
   /** A schedule as it is after a change. */
   readonly onSchedule?: (schedule: Schedule) => void;
   readonly onTaskStarted?: (task: TaskEvent) => void;
+  /** The task has exited, or its node was removed from the cluster and no promise covers it. */
   readonly onTaskEnded?: (task: TaskEvent) => void;
   /** A client was told that what it proposed is committed at `index`. */
   readonly onAcked?: (index: Index, what: Acked) => void;

@@ -26,6 +26,8 @@ import { progressSane } from "./checkers/progress-sane.ts";
 import { resultsFinal } from "./checkers/results-final.ts";
 import { schedulesFireOnce } from "./checkers/schedules-fire-once.ts";
 import { stateMachineSafety } from "./checkers/state-machine-safety.ts";
+import { tasksEndFirst } from "./checkers/tasks-end-first.ts";
+import { tasksKeepLimits } from "./checkers/tasks-keep-limits.ts";
 import { transfersEnd } from "./checkers/transfers-end.ts";
 import { truncationAboveCommit } from "./checkers/truncation-above-commit.ts";
 
@@ -67,6 +69,8 @@ export const jobCheckers = (now: () => UnixMillis): readonly Checker[] => [
   jobsWaitForOthers(),
   arraysKeepTheirLimit(),
   keysAreForOne(),
+  tasksKeepLimits(),
+  tasksEndFirst(),
   heldJobsWait(),
   featureLevels(),
 ];

@@ -10,7 +10,7 @@ const DISK = [
 ] as const;
 const OTHER = [
   ...(["transfer", "transfer-and-crash", "campaign-all", "orphan-tail"] as const),
-  ...(["lose-node", "lose-leader", "kill-host", "drain", "jump-clock"] as const),
+  ...(["lose-node", "lose-leader", "kill-host", "drain", "jump-clock", "delay-reports"] as const),
 ] as const;
 
 export type NetworkFault = (typeof NETWORK)[number];

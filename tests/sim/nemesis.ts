@@ -157,6 +157,7 @@ export class Nemesis {
       case "kill-host":
       case "drain":
       case "jump-clock":
+      case "delay-reports":
         this.#options.act(fault, victim);
         return;
     }

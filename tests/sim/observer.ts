@@ -1,4 +1,4 @@
-import type { Index, JobId, NodeId, PeerId, Term } from "../../engine/lib/ids.ts";
+import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/lib/ids.ts";
 import type { Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
 import type {
   Attempt,
@@ -49,6 +49,7 @@ export class Observer {
   readonly #trace: ((line: string) => void) | null;
   #hash = 0;
   #ackedIndex = 0 as Index;
+  readonly #running = new Map<AttemptId, TaskEvent>();
   #factsSeenTo = 0 as Index;
   #call: Calls = callsOf([]);
 
@@ -197,13 +198,14 @@ export class Observer {
   taskStarted(task: TaskEvent): void {
     this.say(() => `${task.nodeId} runs ${task.attemptId}, fence ${task.fence}`);
     this.#fold(task.fence, 1, 0, 0, 0);
+    this.#running.set(task.attemptId, task);
     this.#call.onTaskStarted(task);
   }
 
   taskEnded(task: TaskEvent): void {
     this.say(() => `${task.nodeId} has ended ${task.attemptId}`);
     this.#fold(task.fence, 2, 0, 0, 0);
-    this.#call.onTaskEnded(task);
+    if (this.#running.delete(task.attemptId)) this.#call.onTaskEnded(task);
   }
 
   dropped(index: Index, term: Term): void {
@@ -247,6 +249,8 @@ export class Observer {
       case "attempt-changed":
         this.say(() => `attempt ${fact.attemptId} on ${fact.nodeId} ${fact.state}`);
         if (fact.state === "assigned") this.#countRerun(view.attempt(fact.attemptId));
+        if (fact.state === "lost" && !view.nodes.has(fact.nodeId)) this.#abandon(fact.attemptId);
+        this.#call.onAttemptState(fact.attemptId, fact.state);
         return;
       case "node-changed":
         this.#nodeChanged(view.nodes.get(fact.nodeId));
@@ -289,6 +293,12 @@ export class Observer {
     this.say(() => `schedule ${name} ${last.outcome} ${last.instant} ${last.jobIds.join(" ")}`);
     if (last.outcome === "started") this.coverage.fired += 1;
     this.#call.onSchedule(schedule);
+  }
+
+  /** An `on_lost: wait` task may outlive the removal of its node: the operator vouches for its end. */
+  #abandon(attemptId: AttemptId): void {
+    const task = this.#running.get(attemptId);
+    if (task !== undefined) this.taskEnded(task);
   }
 
   #countRerun(attempt: Attempt | undefined): void {
@@ -360,6 +370,7 @@ function callsOf(checkers: readonly Checker[]) {
     onRestored: broadcast(checkers, "onRestored"),
     onStateHash: broadcast(checkers, "onStateHash"),
     onJobState: broadcast(checkers, "onJobState"),
+    onAttemptState: broadcast(checkers, "onAttemptState"),
     onLevelRaised: broadcast(checkers, "onLevelRaised"),
     onSchedule: broadcast(checkers, "onSchedule"),
     onTaskStarted: broadcast(checkers, "onTaskStarted"),

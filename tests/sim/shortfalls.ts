@@ -23,7 +23,14 @@ type Minima = {
 };
 
 /** Those that a world without jobs cannot suffer. */
-const OF_NODES: readonly Fault[] = ["lose-node", "lose-leader", "kill-host", "drain", "jump-clock"];
+const OF_NODES: readonly Fault[] = [
+  "lose-node",
+  "lose-leader",
+  "kill-host",
+  "drain",
+  "jump-clock",
+  "delay-reports",
+];
 /** Those that only the driver of a lone core can do to it. */
 const OF_CORES: readonly Fault[] = [
   ...(["cut-snapshots", "die-in-restore", "rolling"] as const),

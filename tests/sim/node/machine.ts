@@ -1,4 +1,5 @@
 import type { NodeId } from "../../../engine/lib/ids.ts";
+import type { AttemptReport } from "../../../engine/state/command.ts";
 import { type SnapshotMemory, snapshotMemory } from "../../../engine/storage/memory-snapshots.ts";
 import { SimClock } from "../world/sim-process.ts";
 import { SimTaskHost, type SimTaskHostOptions } from "./sim-task-host.ts";
@@ -8,6 +9,8 @@ export class Machine {
   readonly nodeId: NodeId;
   readonly clock: SimClock;
   readonly host: SimTaskHost;
+  /** Reports that the network holds back; null while it delivers them. */
+  delayedReports: (readonly AttemptReport[])[] | null = null;
   readonly snapshots: SnapshotMemory;
 
   /** Without a founding snapshot its disk is empty. */

@@ -3,6 +3,7 @@ import type { CommandBody } from "../../../engine/state/command.ts";
 import type { SimCluster } from "../cluster.ts";
 import type { Fault } from "../fault.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import { delayReports } from "./delayed-reports.ts";
 import type { Machine } from "./machine.ts";
 import type { NodeOperator } from "./node-operator.ts";
 import type { SimNode } from "./sim-node.ts";
@@ -37,20 +38,22 @@ export function nodeFaults({
       replica.propose({ principal: "user/sim:admin", body }, () => {});
     });
   };
+  const drain = ({ nodeId }: Machine): void => {
+    const deadlineMillis = Math.floor(random.between(10, 2_000));
+    ask({ kind: "drain-node", nodeId, deadlineMillis, message: "" });
+    cluster.time.after(random.between(200, 3_000), () => ask({ kind: "undrain-node", nodeId }));
+  };
   const act = (fault: Fault, victim: PeerId): void => {
     const machine = machines[victim - 1];
-    if (machine === undefined) return;
+    if (fault === "delay-reports") delayReports({ cluster, machines, random, propose: ask });
+    else if (machine !== undefined) strike(fault, victim, machine);
+  };
+  const strike = (fault: Fault, victim: PeerId, machine: Machine): void => {
     if (fault === "transfer") transferTo(cluster, victim);
     if (fault === "wipe") loseMachine(cluster, machine, operator);
     if (fault === "kill-host") killHost(cluster, machine, random.between(20, 1_500));
     if (fault === "jump-clock") jumpClock(machine, victim, random);
-    if (fault === "drain") {
-      const deadlineMillis = Math.floor(random.between(10, 2_000));
-      ask({ kind: "drain-node", nodeId: machine.nodeId, deadlineMillis, message: "" });
-      cluster.time.after(random.between(200, 3_000), () => {
-        ask({ kind: "undrain-node", nodeId: machine.nodeId });
-      });
-    }
+    if (fault === "drain") drain(machine);
   };
   const calm = (): void => {
     for (const { host } of machines) {

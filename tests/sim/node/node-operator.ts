@@ -130,6 +130,11 @@ export class NodeOperator {
   }
 
   #remove({ id: nodeId, peerId }: NodeRecord): void {
+    // With damaged disks among the other voters, the remaining group might never elect a leader.
+    if (!this.#options.quorums.canLose([peerId], this.leaving)) {
+      this.#later();
+      return;
+    }
     this.leaving.add(peerId);
     const deadlineMillis = Math.floor(this.#random.between(10, DEADLINE_MILLIS_MAX));
     this.#commands.until({ kind: "leave-node", nodeId, deadlineMillis }, () => this.#later());

@@ -46,7 +46,7 @@ const EVERYTHING: Theme = {
     ...(["kill", "power", "die-mid-turn", "freeze", "isolate", "split", "one-way"] as const),
     ...(["stall", "transfer", "power-all", "damage", "kill-host", "drain", "jump-clock"] as const),
     ...(["lose-node", "flap", "bridge", "slow-link", "freeze-long", "storm"] as const),
-    ...(["disk-error", "disk-full", "damage-minority", "wipe"] as const),
+    ...(["disk-error", "disk-full", "damage-minority", "wipe", "delay-reports"] as const),
   ],
   menuShare: 0.5,
   ticksMillis: [50, 100, 100, 100],

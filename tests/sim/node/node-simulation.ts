@@ -115,7 +115,7 @@ export class NodeSimulation implements World {
     const { jobCount: count, relatedShare } = this.#profile;
     const jobs = { ...this.#profile.theme.jobs, count, relatedShare };
     this.#workload.start({ jobs, withinMillis: FAULTY_MILLIS - 1_000 });
-    if (this.#profile.featureLevel >= SCHEDULE.level) this.#workload.schedule();
+    if (this.#profile.featureLevel >= SCHEDULE.level) this.#workload.schedule(jobs);
     this.#operator?.start();
     this.#nemesis.start();
     if (this.#profile.isUpgraded) this.#raiseLater();
@@ -215,7 +215,7 @@ export class NodeSimulation implements World {
       snapshotPolicy: this.#profile.snapshots,
       transport: this.#cluster.network.open(peerId, process, machine),
       taskHost: machine.host.connect(process),
-      controlLink: simControlLink(this.#cluster, peerId, process),
+      controlLink: simControlLink(this.#cluster, peerId, { process, machine }),
       onFacts: (facts, view) => this.#onFacts(peerId, facts, view),
       onRestored: (view) => this.#onRestored(member, view),
       onStopped: (reason, error) => {

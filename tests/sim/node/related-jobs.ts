@@ -4,22 +4,46 @@ import { type JobSpec, SPEC_DEFAULTS, WHENS } from "../../../engine/lib/job-spec
 import { bindFlow } from "../../../engine/state/bind-flow.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";
 import { encodeSpec } from "../../../engine/state/spec-codec.ts";
+import { PROJECT_QUOTA } from "../checkers/tasks-keep-limits.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import { scriptCommand } from "./sim-task.ts";
 
-export type Submission = { readonly body: CommandBody; readonly jobIds: readonly JobId[] };
+export type Submission = {
+  readonly body: CommandBody;
+  readonly jobIds: readonly JobId[];
+  /** Must be committed before `body` is proposed. */
+  readonly first?: CommandBody;
+};
 
-/** Jobs that have to do with others: a flow, an array, or one that shares its key. */
+/** Longer than it takes to declare a node lost. */
+export const OUTLASTING_MILLIS = 7_000;
+
+/** Jobs that have to do with others: a flow, an array, or one that shares a key or a quota. */
 export const relatedJobs = (random: SimRandom): Submission =>
-  random.pick([flow, array, keyed, keyed, keyed])(random);
+  random.pick([flow, array, keyed, keyed, keyed, limited])(random, shortSpec(random));
 
-function flow(random: SimRandom): Submission {
+/** Jobs that outlast the loss of their node, and others that wait for what they hold. */
+export function contendingJobs(random: SimRandom): readonly Submission[] {
+  return [flow, array, keyed, limited]
+    .filter(() => random.chance(0.6))
+    .flatMap((kind) => (kind === keyed || kind === limited ? [kind, kind] : [kind]))
+    .map((kind) => kind(random, outlastingSpec(random)));
+}
+
+export const onceJob = (random: SimRandom): Submission =>
+  alone(random, {
+    ...shortSpec(random),
+    command: scriptCommand({ runMillis: 2_000, exitCode: 0, obeysTerm: false }),
+    once: true,
+  });
+
+function flow(random: SimRandom, firstSpec: JobSpec): Submission {
   const names = ["a", "b", "c", "d"].slice(0, 2 + random.below(3));
   const jobs = names.map((name, i) => {
     const others = names.slice(0, i).filter(() => random.chance(0.6));
     const after = others.map((job) => ({ job, when: random.pick(WHENS) }));
     const many = random.chance(0.15) ? elements(random) : {};
-    return { name, spec: { ...shortSpec(random), ...many, after } };
+    return { name, spec: { ...(i === 0 ? firstSpec : shortSpec(random)), ...many, after } };
   });
   const bound = bindFlow({ flowId: mint(random), name: "flow", jobs });
   assert(bound.ok, "its jobs wait for earlier ones only");
@@ -29,14 +53,22 @@ function flow(random: SimRandom): Submission {
   };
 }
 
-const array = (random: SimRandom): Submission =>
-  alone(random, { ...shortSpec(random), ...elements(random) });
+const array = (random: SimRandom, spec: JobSpec): Submission =>
+  alone(random, { ...spec, ...elements(random) });
 
-const keyed = (random: SimRandom): Submission =>
+const keyed = (random: SimRandom, spec: JobSpec): Submission =>
   alone(random, {
-    ...shortSpec(random),
+    ...spec,
     concurrency: { key: "one", overlap: random.pick(["queue", "queue", "replace"]) },
   });
+
+function limited(random: SimRandom, spec: JobSpec): Submission {
+  const { project, running } = PROJECT_QUOTA;
+  return {
+    ...alone(random, { ...spec, labels: { project } }),
+    first: { kind: "set-quota", user: `project=${project}`, running, jobs: 0, share: 0 },
+  };
+}
 
 function alone(random: SimRandom, spec: JobSpec): Submission {
   const jobId = mint(random);
@@ -48,6 +80,13 @@ const mint = (random: SimRandom): JobId => mintJobId((n) => random.below(n));
 
 const elements = (random: SimRandom): Pick<JobSpec, "array"> => ({
   array: { count: 2 + random.below(4), maxParallel: random.below(4), items: [], only: [] },
+});
+
+const outlastingSpec = (random: SimRandom): JobSpec => ({
+  ...shortSpec(random),
+  command: scriptCommand({ runMillis: OUTLASTING_MILLIS, exitCode: 0, obeysTerm: false }),
+  onLost: random.pick(["fail", "fail", "wait", "rerun"]),
+  once: random.chance(0.2),
 });
 
 function shortSpec(random: SimRandom): JobSpec {

@@ -6,6 +6,7 @@ import type { Done } from "../../../engine/platform/completion.ts";
 import type { ControlLink } from "../../../engine/platform/control-link.ts";
 import type { SimCluster } from "../cluster.ts";
 import type { SimProcess } from "../world/sim-process.ts";
+import type { Machine } from "./machine.ts";
 import type { SimNode } from "./sim-node.ts";
 
 const CALL_MILLIS_MAX = 1_200;
@@ -14,7 +15,7 @@ const CALL_MILLIS_MAX = 1_200;
 export function simControlLink(
   cluster: SimCluster<SimNode>,
   self: PeerId,
-  process: SimProcess,
+  { process, machine }: { readonly process: SimProcess; readonly machine: Machine },
 ): ControlLink {
   const call = <T>(
     done: Done<T, NlError>,
@@ -39,7 +40,14 @@ export function simControlLink(
       call(done, (duties, answer) => duties.heartbeat(beat, answer));
       process.beatLeft();
     },
-    report: (reports, done) => call(done, (duties, answer) => duties.report(reports, answer)),
+    report: (reports, done) => {
+      if (machine.delayedReports === null) {
+        call(done, (duties, answer) => duties.report(reports, answer));
+        return;
+      }
+      machine.delayedReports.push(reports);
+      onceWithin(process, done);
+    },
     register: (node, done) => call(done, (duties, answer) => duties.register(node, answer)),
   };
 }

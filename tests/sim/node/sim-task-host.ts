@@ -2,13 +2,15 @@ import type { AttemptId, NodeId } from "../../../engine/lib/ids.ts";
 import { err, ok } from "../../../engine/lib/result.ts";
 import { NOTHING_RAN } from "../../../engine/lib/run-facts.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
-import type { Declined, HostLink } from "../../../engine/platform/host-link.ts";
+import type { HostLink } from "../../../engine/platform/host-link.ts";
 import type {
+  Declined,
   DriverStatus,
   Lease,
   TaskHost,
   TaskHostError,
   TaskHostEvent,
+  TaskRequest,
   TaskStatus,
 } from "../../../engine/platform/task-host.ts";
 import { StandIn } from "../../../engine/task-host/stand-in.ts";
@@ -33,6 +35,9 @@ type Agent = { readonly process: SimProcess; readonly onEvent: (event: TaskHostE
 
 const CALL_MILLIS_MAX = 2;
 
+/** In a job's `env`: how long the agent downloads its input before the start reaches the host. */
+export const DOWNLOAD_MILLIS = "DOWNLOAD_MILLIS";
+
 const DRIVERS: readonly DriverStatus[] = [
   { name: "plain", usable: true, detail: "simulated", limits: [] },
 ];
@@ -49,6 +54,7 @@ export class SimTaskHost {
   #lease: Lease | null = null;
   #agent: Agent | null = null;
   #isUp = true;
+  #isCalm = false;
   #programMillisMax = Number.POSITIVE_INFINITY;
 
   constructor(options: SimTaskHostOptions) {
@@ -58,6 +64,7 @@ export class SimTaskHost {
 
   /** The connection of one agent life. */
   connect(process: SimProcess): TaskHost {
+    const downloads = new Map<AttemptId, number>();
     const call = (done: Done<void, TaskHostError>, action: () => TaskHostError | null): void => {
       this.#options.time.after(this.#delayMillis(), () => this.#answer(process, done, action));
     };
@@ -66,16 +73,24 @@ export class SimTaskHost {
         this.#agent = { process, onEvent };
         if (this.#isUp) this.#list();
       },
-      startTask: (request, done) =>
-        call(done, () => {
-          if (this.#knows(request.attemptId)) return null;
-          if (!this.#holdsLease()) return { kind: "refused", detail: "the lease does not hold" };
-          this.#begin(new SimTask(request, this.#taskWorld(), this.#options.nodeId));
-          return null;
-        }),
+      startTask: (request, done) => {
+        const { time } = this.#options;
+        const readyAt =
+          downloads.get(request.attemptId) ??
+          time.now + Number(request.spec.env[DOWNLOAD_MILLIS] ?? 0);
+        downloads.set(request.attemptId, readyAt);
+        const start = (): void => call(done, () => this.#start(request));
+        if (readyAt > time.now && !this.#isCalm) time.after(readyAt - time.now, start);
+        else start();
+      },
       stopTask: ({ attemptId, reason, graceMillis }, done) =>
         call(done, () => {
           this.#tasks.get(attemptId)?.stop(reason, graceMillis);
+          return null;
+        }),
+      decline: (declined, done) =>
+        call(done, () => {
+          this.#decline(declined);
           return null;
         }),
       removeTask: (attemptId, done) =>
@@ -110,6 +125,7 @@ export class SimTaskHost {
 
   /** From now on no program runs for longer: waiting for one shows nothing. */
   calm(programMillisMax: number): void {
+    this.#isCalm = true;
     this.#programMillisMax = programMillisMax;
     for (const task of this.#tasks.values()) task.endWithin(programMillisMax);
   }
@@ -163,6 +179,13 @@ export class SimTaskHost {
     const task = { attemptId, fence, phase: "exited", ...NOTHING_RAN, end, finishedAt } as const;
     this.#declined.set(attemptId, task);
     this.#tell({ kind: "task", task });
+  }
+
+  #start(request: TaskRequest): TaskHostError | null {
+    if (this.#knows(request.attemptId)) return null;
+    if (!this.#holdsLease()) return { kind: "refused", detail: "the lease does not hold" };
+    this.#begin(new SimTask(request, this.#taskWorld(), this.#options.nodeId));
+    return null;
   }
 
   #begin(task: SimTask): void {

@@ -7,10 +7,11 @@ import { PropertyViolated } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";
 import { EPOCH_MILLIS } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
-import { relatedJobs, type Submission } from "./related-jobs.ts";
+import { contendingJobs, OUTLASTING_MILLIS, relatedJobs, type Submission } from "./related-jobs.ts";
 import { RepeatedCommands } from "./repeated-commands.ts";
 import type { SimNode } from "./sim-node.ts";
 import { scriptCommand } from "./sim-task.ts";
+import { DOWNLOAD_MILLIS } from "./sim-task-host.ts";
 
 export type JobMix = {
   readonly count: number;
@@ -60,6 +61,12 @@ export class Workload {
         this.#submit(options.jobs),
       );
     }
+    if (options.jobs.relatedShare > 0 && options.jobs.veryLongShare > 0) {
+      this.#cluster.time.after(200, () => {
+        for (const submission of contendingJobs(this.#random))
+          this.#untilAcked(submission, () => {});
+      });
+    }
     this.#readLater();
   }
 
@@ -79,15 +86,19 @@ export class Workload {
   }
 
   /** Something that starts by itself, again and again, until the end. */
-  schedule(): void {
+  schedule(mix: JobMix): void {
     const random = this.#random;
     this.#isScheduled = true;
     const startsAt = EPOCH_MILLIS as UnixMillis;
     const everyMillis = random.pick([200, 500, 1_000]);
-    const script = { runMillis: random.pick([5, 50, 700]), exitCode: 0, obeysTerm: true };
+    const runMillis = random.chance(mix.veryLongShare / 2)
+      ? OUTLASTING_MILLIS
+      : random.pick([5, 50, 700]);
+    const script = { runMillis, exitCode: 0, obeysTerm: true };
     const spec = { ...SPEC_DEFAULTS, name: "scheduled", image: "", env: {}, labels: {} };
     const command = scriptCommand(script);
-    const bytes = encodeSpec({ ...spec, driver: "plain", command, killGraceMillis: 50 });
+    const onLost = random.pick(["rerun", "fail"] as const);
+    const bytes = encodeSpec({ ...spec, driver: "plain", command, onLost, killGraceMillis: 50 });
     this.#commands.until(
       {
         ...{ kind: "put-schedule", name: SCHEDULE_NAME, paused: null, mayUseAll: true },
@@ -105,7 +116,8 @@ export class Workload {
   }
 
   #submit(mix: JobMix): void {
-    if (mix.relatedShare > 0 && this.#random.chance(mix.relatedShare)) this.#submitRelated();
+    if (mix.relatedShare > 0 && this.#random.chance(mix.relatedShare))
+      this.#submitRelated(relatedJobs(this.#random));
     else this.#submitOne(mix);
   }
 
@@ -120,8 +132,7 @@ export class Workload {
     });
   }
 
-  #submitRelated(): void {
-    const submission = relatedJobs(this.#random);
+  #submitRelated(submission: Submission): void {
     this.#untilAcked(submission, () => {
       const { jobIds } = submission;
       if (this.#random.chance(0.5)) this.#hold(this.#random.pick(jobIds));
@@ -129,7 +140,11 @@ export class Workload {
     });
   }
 
-  #untilAcked({ body, jobIds }: Submission, then: () => void): void {
+  #untilAcked({ body, jobIds, first }: Submission, then: () => void): void {
+    if (first !== undefined) {
+      this.#commands.until(first, () => this.#untilAcked({ body, jobIds }, then));
+      return;
+    }
     this.#commands.until(body, (outcome, index) => {
       if (outcome.kind === "refused") {
         throw new PropertyViolated("submissions", `${jobIds} is refused: ${outcome.refusal.kind}`);
@@ -194,7 +209,7 @@ export const isKnown = (view: ClusterView, jobId: JobId): boolean =>
 function randomSpec(random: SimRandom, mayBeLong: boolean, mix: JobMix): JobSpec {
   const isLong = mayBeLong && random.chance(mix.longShare);
   const isVeryLong = isLong && random.chance(mix.veryLongShare);
-  const longMillis = isVeryLong ? 7_000 : random.pick([1_200, 2_500, 4_000]);
+  const longMillis = isVeryLong ? OUTLASTING_MILLIS : random.pick([1_200, 2_500, 4_000]);
   const runMillis = isLong ? longMillis : random.between(5, 400);
   const script = {
     runMillis: Math.floor(runMillis),
@@ -207,7 +222,8 @@ function randomSpec(random: SimRandom, mayBeLong: boolean, mix: JobMix): JobSpec
     command: scriptCommand(script),
     image: "",
     driver: "plain",
-    env: {},
+    env:
+      mayBeLong && random.chance(0.15) ? { [DOWNLOAD_MILLIS]: random.pick(["500", "5000"]) } : {},
     labels: {},
     timeoutMillis: random.chance(0.05) ? 300 : 60_000,
     killGraceMillis: random.pick(mix.gracesMillis),
