@@ -16,6 +16,11 @@ describe("keys", () => {
     expect(keysOf("x\u007fy", none)).toEqual(["x", "backspace", "y"]);
   });
 
+  test("that arrive together keep their Ctrl combinations", () => {
+    expect(keysOf("/\u0015\r", none)).toEqual(["/", "ctrl-u", "return"]);
+    expect(keysOf("\u0004\u0004", none)).toEqual(["ctrl-d", "ctrl-d"]);
+  });
+
   test("are not read out of mouse reports", () => {
     expect(keysOf("[<0;10;5M", none)).toEqual([]);
   });

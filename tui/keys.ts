@@ -37,7 +37,12 @@ export function keysOf(input: string, key: Key): readonly string[] {
   if (MOUSE.test(input)) return [];
   if (key.ctrl) return input.length === 1 ? [`ctrl-${input}`] : [];
   if (key.meta) return [];
-  return [...input].flatMap((character) =>
-    character >= " " && character !== DELETE ? [character] : (CONTROLS[character] ?? []),
-  );
+  return [...input].flatMap((character) => CONTROLS[character] ?? nameOf(character));
+}
+
+/** Ctrl-A to Ctrl-Z are the codes 1 to 26. Other control characters are not keys. */
+function nameOf(character: string): readonly string[] {
+  if (character >= " ") return [character];
+  const letter = "abcdefghijklmnopqrstuvwxyz"[character.charCodeAt(0) - 1];
+  return letter === undefined ? [] : [`ctrl-${letter}`];
 }
