@@ -63,7 +63,7 @@ import type {
 import type { ClusterEvent } from "../../proto/gen/nl/v1/watch.ts";
 import type { NlError } from "../lib/error-code.ts";
 import type { JobId } from "../lib/ids.ts";
-import type { JobSpec } from "../lib/job-spec.ts";
+import type { SubmittedSpec } from "../lib/job-spec.ts";
 import type { Result } from "../lib/result.ts";
 import type { ScheduleCalls } from "./schedule-calls.ts";
 import type { TemplateCalls } from "./template-calls.ts";
@@ -93,7 +93,7 @@ export type Answer<T> = Promise<Result<T, NlError>>;
 /** Which jobs a list has, and which part of it is asked for; what is not said is everything. */
 export type JobSelection = Partial<ListJobsRequest>;
 
-export type Submission = { readonly jobId: JobId; readonly spec: JobSpec };
+export type Submission = { readonly jobId: JobId; readonly spec: SubmittedSpec };
 
 /** A program that runs in the place of a running job. */
 export type ProgramBeside = {
@@ -144,7 +144,7 @@ export interface Client extends ScheduleCalls, TemplateCalls {
   rerunJob(request: {
     readonly jobId: string;
     readonly newJobId: JobId;
-    readonly spec: JobSpec | null;
+    readonly spec: SubmittedSpec | null;
     /** Of an array: the elements that did not complete. */
     readonly onlyFailed: boolean;
   }): Answer<SubmitJobResponse>;
@@ -153,7 +153,7 @@ export interface Client extends ScheduleCalls, TemplateCalls {
   submitFlow(flow: {
     readonly flowId: JobId;
     readonly name: string;
-    readonly jobs: readonly { readonly name: string; readonly spec: JobSpec }[];
+    readonly jobs: readonly { readonly name: string; readonly spec: SubmittedSpec }[];
   }): Answer<SubmitFlowResponse>;
   listUsage(request: ListUsageRequest): Answer<ListUsageResponse>;
   listQuotas(): Answer<ListQuotasResponse>;

@@ -25,6 +25,7 @@ import { oneStream } from "./one-stream.ts";
 import { type OrderCalls, orderCalls } from "./order-calls.ts";
 import { readOutput } from "./output-reading.ts";
 import { runProgram } from "./program-calls.ts";
+import { saveSnapshot } from "./save-snapshot.ts";
 import { type ScheduleCalls, scheduleCalls } from "./schedule-calls.ts";
 import { type ShareCalls, shareCalls } from "./share-calls.ts";
 import { levelOf, SUBMIT_JOB, submissionBytes } from "./submission-bytes.ts";
@@ -75,8 +76,7 @@ export function connect(options: ConnectOptions): GrpcClient {
       void watching.run();
       return watching;
     },
-    saveSnapshot: (signal) =>
-      oneStream(pool, { rpc: ClusterService.saveSnapshot, request: {}, signal }),
+    saveSnapshot: (signal) => saveSnapshot(pool, signal),
     readArtifacts: (request, signal) =>
       oneStream(pool, { rpc: JobsService.readArtifacts, request, signal }),
     submitStream: () => new SubmitStream(pool),

@@ -1,5 +1,6 @@
 import { FlowsService } from "../../proto/gen/nl/v1/flows.ts";
 import { JobsService } from "../../proto/gen/nl/v1/jobs.ts";
+import { type SubmittedSpec, withDefaults } from "../lib/job-spec.ts";
 import { specToMessage } from "../lib/spec-message.ts";
 import type { Client } from "./client.ts";
 import { ONE_OF_MANY, READ, type UnaryCalls, WRITE } from "./unary-calls.ts";
@@ -23,7 +24,7 @@ export const orderCalls = (calls: UnaryCalls): OrderCalls => ({
   rerunJob: ({ spec, ...request }) =>
     calls.call(
       JobsService.rerunJob,
-      { ...request, spec: spec === null ? undefined : specToMessage(spec) },
+      { ...request, spec: spec === null ? undefined : messageOf(spec) },
       ONE_OF_MANY,
     ),
   dropDeadLetters: (jobIds) =>
@@ -31,10 +32,12 @@ export const orderCalls = (calls: UnaryCalls): OrderCalls => ({
   submitFlow: ({ flowId, name, jobs }) =>
     calls.call(
       FlowsService.submitFlow,
-      { flowId, name, jobs: jobs.map((job) => ({ ...job, spec: specToMessage(job.spec) })) },
+      { flowId, name, jobs: jobs.map((job) => ({ ...job, spec: messageOf(job.spec) })) },
       WRITE,
     ),
   listFlows: (name) => calls.call(FlowsService.listFlows, { name, stale: false }, READ),
   getFlow: (flow) => calls.call(FlowsService.getFlow, { flow, stale: false }, READ),
   rerunFlow: (request) => calls.call(FlowsService.rerunFlow, request, WRITE),
 });
+
+const messageOf = (spec: SubmittedSpec) => specToMessage(withDefaults(spec));

@@ -34,10 +34,11 @@ type Cursor = { readonly next: ReadOutputRequest; progressAt: number; failures: 
  */
 export async function* readOutput(
   pool: NodePool,
-  request: ReadOutputRequest,
+  request: Omit<ReadOutputRequest, "holds"> & { readonly holds?: boolean },
   { signal, patienceMillis }: Reading,
 ): AsyncGenerator<Result<OutputChunk, NlError>> {
-  const cursor: Cursor = { next: { ...request }, progressAt: performance.now(), failures: 0 };
+  const next = { holds: false, ...request };
+  const cursor: Cursor = { next, progressAt: performance.now(), failures: 0 };
   while (!signal.aborted && !pool.isClosed) {
     const address = pool.current;
     const failure = yield* readOnce(pool, address, cursor, signal);

@@ -2,7 +2,7 @@ import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { JobsService, SubmitJobRequest } from "../../proto/gen/nl/v1/jobs.ts";
 import { asBuffer } from "../lib/as-buffer.ts";
 import { type NlError, nlError } from "../lib/error-code.ts";
-import { levelOfSpec } from "../lib/job-spec.ts";
+import { levelOfSpec, withDefaults } from "../lib/job-spec.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { specToMessage } from "../lib/spec-message.ts";
 import type { Submission } from "./client.ts";
@@ -13,7 +13,7 @@ import type { Submission } from "./client.ts";
  */
 export function submissionBytes({ jobId, spec }: Submission): Result<Uint8Array, NlError> {
   try {
-    return ok(SubmitJobRequest.encode({ jobId, spec: specToMessage(spec) }).finish());
+    return ok(SubmitJobRequest.encode({ jobId, spec: specToMessage(withDefaults(spec)) }).finish());
   } catch (error) {
     // A number that no message can carry: negative, broken, too large.
     return err(nlError("invalid_spec", `the spec cannot be sent: ${String(error)}`));
@@ -21,7 +21,7 @@ export function submissionBytes({ jobId, spec }: Submission): Result<Uint8Array,
 }
 
 /** Above 1 only `SUBMIT_NEWER` may carry it: other calls reach servers that would drop fields. */
-export const levelOf = ({ spec }: Submission): number => levelOfSpec(spec);
+export const levelOf = ({ spec }: Submission): number => levelOfSpec(withDefaults(spec));
 
 const JOBS_IN_BATCH = 10;
 const LEVEL_IN_NEWER = 16;

@@ -37,6 +37,8 @@ export const HEARD_MILLIS = 2_500;
 /** Says who leads, in the trailer of a call that needed a hop. */
 const LEADER_TRAILER = "nl-leader";
 
+export type { Rpc };
+
 export type Traits = {
   /** `read`, `write` (idempotent by its id) or `once`: never repeated when it may have happened. */
   readonly kind: "read" | "write" | "once";

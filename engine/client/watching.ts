@@ -1,7 +1,7 @@
 import type { ServiceError } from "@grpc/grpc-js";
 import { type Client as Channel, type ClientReadableStream, Metadata } from "@grpc/grpc-js";
 import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
-import { type WatchFrame, WatchService } from "../../proto/gen/nl/v1/watch.ts";
+import { type WatchFrame, WatchRequest, WatchService } from "../../proto/gen/nl/v1/watch.ts";
 import type { ErrorCode } from "../lib/error-code.ts";
 import { callError } from "./call-error.ts";
 import type { WatchEvent, Watching, WatchOptions } from "./client.ts";
@@ -111,14 +111,14 @@ export class RunningWatch implements Watching {
   }
 
   #open(channel: Channel): ClientReadableStream<WatchFrame> {
-    const options = { events: false, wholeArrays: false, array: "", ...this.#options };
+    const request = WatchRequest.fromPartial({ ...this.#options, sinceRevision: this.#revision });
     this.#isFirstFrame = true;
     const { path, requestSerialize, responseDeserialize } = WatchService.watch;
     return channel.makeServerStreamRequest(
       path,
       requestSerialize,
       responseDeserialize,
-      { ...options, sinceRevision: this.#revision },
+      request,
       new Metadata(),
     );
   }

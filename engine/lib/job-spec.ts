@@ -233,6 +233,16 @@ const FIELD_LEVELS = {
 
 const NEWER_FIELDS = Object.keys(FIELD_LEVELS) as (keyof typeof FIELD_LEVELS)[];
 
+/** What a client program passes: it may have been written before the newer fields existed. */
+export type SubmittedSpec = Omit<JobSpec, keyof typeof FIELD_LEVELS> &
+  Partial<Pick<JobSpec, keyof typeof FIELD_LEVELS>>;
+
+export function withDefaults(spec: SubmittedSpec): JobSpec {
+  const missing = NEWER_FIELDS.filter((field) => spec[field] === undefined);
+  const defaults = Object.fromEntries(missing.map((field) => [field, SPEC_DEFAULTS[field]]));
+  return (missing.length === 0 ? spec : { ...spec, ...defaults }) as JobSpec;
+}
+
 /** The lowest feature level of a cluster that understands all of a spec. */
 export function levelOfSpec(spec: Pick<JobSpec, keyof typeof FIELD_LEVELS>): number {
   let level = 1;

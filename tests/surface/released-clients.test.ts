@@ -1,0 +1,56 @@
+import { afterAll, expect, test } from "bun:test";
+import { LiveCluster, value } from "../../engine/api/testing/live-cluster.ts";
+import { attemptId, type JobId, type UnixMillis } from "../../engine/lib/ids.ts";
+import { issueClientCertificate } from "../../engine/security/certificates.ts";
+import { until } from "../cluster/harness/until.ts";
+import * as first from "./client-0f29857.ts";
+import * as second from "./client-a5f305d4.ts";
+
+const cluster = await LiveCluster.start(1);
+afterAll(() => cluster.stop());
+const { tasks } = await cluster.leader();
+const admin = { user: "alice", role: "admin", now: Date.now() as UnixMillis } as const;
+const { certificatePem: cert, keyPem: key } = value(
+  await issueClientCertificate(cluster.authority, admin),
+);
+const options = {
+  addresses: cluster.addresses,
+  credentials: { ca: cluster.authority.certificatePem, cert, key },
+  requestTimeoutMillis: 10_000,
+};
+
+async function finishFirstJob(): Promise<void> {
+  const attempt = attemptId("000000000001" as JobId, 1);
+  await until("the first job runs", () => tasks.running.includes(attempt));
+  tasks.write(attempt, Buffer.from("hello"));
+  tasks.exit(attempt, 0);
+}
+
+test("a program written against the client of 0f29857 keeps working", async () => {
+  const [ran] = await Promise.all([first.runJobs(options), finishFirstJob()]);
+
+  expect(ran).toEqual({
+    failures: [],
+    state: "completed",
+    output: "hello",
+    listed: 3,
+    env: { A: "1" },
+    cancelled: true,
+    watched: "snapshot",
+  });
+  expect(await first.usePool(options)).toEqual({ nodeId: "n1", output: "hello", saved: true });
+  expect(await first.administer(options)).toEqual({
+    refusals: [true, true, true],
+    counts: [1, 1, 1],
+    saved: true,
+  });
+});
+
+test("a program written against the client of a5f305d4 keeps working", async () => {
+  expect(await second.submitSpecs(options)).toEqual({ workdir: "/", flows: 1 });
+  expect(await second.administer(options)).toEqual({
+    name: "greet",
+    secrets: ["key"],
+    role: "admin",
+  });
+});
