@@ -50,7 +50,7 @@ const IMAGE_PROCESSING = {
 const WEB_SCRAPING = {
   description: "What a selector or a pattern finds on a page, a line each",
   parameters: [
-    { name: "url", description: "http or https" },
+    { name: "url", description: "http or https; https without a scheme" },
     { name: "selector", default: "", description: "CSS, such as h2.title" },
     { name: "attribute", default: "", description: "Of what is selected, instead of its text" },
     { name: "regex", default: "", description: "Its first group, where it has one" },

@@ -1,5 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
+import { value } from "../../engine/api/testing/live-cluster.ts";
+import type { NodeId, UnixMillis } from "../../engine/lib/ids.ts";
+import { createAuthority, issueNodeCertificate } from "../../engine/security/certificates.ts";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -59,6 +62,34 @@ describe.skipIf(isMissing("bubblewrap"))("a job of the type", () => {
       ]);
       expect(answers[3]?.stderr).toContain("a host that is not allowed: -p allow_hosts=");
       expect(answers[5]?.stderr).toContain("has more than 10 bytes");
+    },
+    LIMIT_MILLIS,
+  );
+
+  test(
+    "web_scraping takes a URL without a scheme as https",
+    async () => {
+      const now = Date.now() as UnixMillis;
+      const authority = value(await createAuthority({ clusterId: "site", now }));
+      const site = { nodeId: "n1" as NodeId, addresses: ["127.0.0.1", "localhost"], now };
+      const leaf = value(await issueNodeCertificate(authority, site));
+      const tls = { cert: leaf.certificatePem, key: leaf.keyPem };
+      const fetch = () => new Response(PAGE);
+      await using secure = Bun.serve({ hostname: "127.0.0.1", port: 0, tls, fetch });
+      writeFileSync(lab.path("ca.pem"), authority.certificatePem);
+      const trust = [
+        "--copy",
+        `${lab.path("ca.pem")}:/tmp/`,
+        "-e",
+        "NODE_EXTRA_CA_CERTS=/tmp/ca.pem",
+      ];
+
+      for (const host of ["127.0.0.1", "localhost"]) {
+        const url = `url=${host}:${secure.port}/page`;
+        const job = await run("web_scraping", "--network", "host", ...trust, "-p", url);
+
+        expect(job).toMatchObject({ code: 0, stdout: PAGE });
+      }
     },
     LIMIT_MILLIS,
   );

@@ -22,6 +22,7 @@ import { type JobId, mintJobId } from "../../lib/ids.ts";
 import { type JobSpec, levelOfSpec } from "../../lib/job-spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { specToMessage } from "../../lib/spec-message.ts";
+import { VERSION_LABEL } from "../../lib/template-labels.ts";
 import { unknownJob } from "../refusals.ts";
 import { specByType } from "../spec-by-type.ts";
 import { type Asking, ask } from "./asking.ts";
@@ -41,12 +42,20 @@ export async function submitJob(
   const count = Math.min(Math.max(maxRetries, 0), RETRIES_MAX);
   const jobId = await submit(asking, {
     ...spec.value,
+    network: networkOf(spec.value),
     priority: theirPriority(priority),
     retries: { ...spec.value.retries, count },
     timeoutMillis: timeoutSeconds > 0 ? timeoutSeconds * 1_000 : spec.value.timeoutMillis,
   });
   if (!jobId.ok) return jobId;
-  return ok({ jobId: jobId.value, status: "pending", message: "the job is submitted" });
+  // The status of the call, not of the job: their client takes anything else for a failure.
+  return ok({ jobId: jobId.value, status: "success", message: "the job is submitted" });
+}
+
+/** Their client has no `--network`, and a built-in type that is given a URL needs one. */
+function networkOf({ network, labels, env }: JobSpec): JobSpec["network"] {
+  const fetchesUrl = labels[VERSION_LABEL] === "nl" && (env["NL_PARAM_url"] ?? "") !== "";
+  return fetchesUrl ? "bridge" : network;
 }
 
 async function submit(asking: Asking, spec: JobSpec): Promise<Result<JobId, NlError>> {
@@ -115,7 +124,6 @@ async function askJob(asking: Asking, jobId: string): Promise<Result<Job, NlErro
   return found.value.job === undefined ? err(unknownJob(jobId)) : ok(found.value.job);
 }
 
-const LIMIT_DEFAULT = 100;
 const PAGE_MAX = 1_000;
 /** What stands before the offset is read as well. */
 const READ_MAX = 20_000;
@@ -129,8 +137,9 @@ async function listPart(
     readonly offset: number;
   },
 ): Promise<Result<ListJobsResponse, NlError>> {
-  const limit = asked.limit > 0 ? Math.min(asked.limit, PAGE_MAX) : LIMIT_DEFAULT;
   const offset = Math.max(asked.offset, 0);
+  // Their SDK filters and counts on its side, with a limit of 0 (all) or 10,000.
+  const limit = asked.limit > 0 ? asked.limit : Math.max(READ_MAX - offset, 1);
   if (offset + limit > READ_MAX) {
     const sentence = `offset: at most ${READ_MAX} jobs are read`;
     return err(nlError("invalid_argument", sentence, "all of them: nl ps"));

@@ -41,7 +41,7 @@ test("a job of a type has its payload, and its output when it is over", async ()
   finish(jobId, Buffer.from([0, 255]), 0);
   const done = await once(jobId, "completed");
 
-  expect(first).toBe("pending");
+  expect(first).toBe("success");
   expect(running).toMatchObject({
     ...{ type: "test_sleep", priority: 5, maxRetries: 0, timeoutSeconds: 60, assignedTo: "n1" },
     ...{ retryCount: 0, errorMessage: "", result: undefined },
@@ -52,6 +52,19 @@ test("a job of a type has its payload, and its output when it is over", async ()
   expect(done.completedAt?.getTime()).toBeGreaterThan(Date.now() - 60_000);
   const found = (await (await cluster.client()).getJob(jobId)) as { value: { job: object } };
   expect(found.value.job).toMatchObject({ spec: { command: ["sleep", "2"], priority: 50 } });
+});
+
+test("the example of their README is accepted, with a network for its URL", async () => {
+  const client = await cluster.client();
+  const networkOf = async (text: string) => {
+    const request = { ...SUBMISSION, type: "image_processing", payload: Buffer.from(text) };
+    const { jobId } = await call(plain, RPC.submitJob, request);
+    value(await client.cancelJob(jobId));
+    return value(await client.getJob(jobId)).job?.spec?.network;
+  };
+
+  expect(await networkOf('{"url": "example.com/image.jpg"}')).toBe("bridge");
+  expect(await networkOf("test data")).toBe("");
 });
 
 test("what failed is in the dead-letter queue, and a retry is another job", async () => {
@@ -134,6 +147,19 @@ test("with certificates, a token says who asks", async () => {
   });
   const { jobId } = await call(secure, RPC.submitJob, SUBMISSION, bearer(token));
   expect(value(await sam.getJob(jobId)).job?.principal).toBe("user/sam");
+});
+
+test("a list with a limit of 0 has every job, as their SDK expects", async () => {
+  await Promise.all(Array.from({ length: 101 }, () => call(plain, RPC.submitJob, SUBMISSION)));
+
+  const { jobs, total } = await call(plain, RPC.listJobs, {
+    statusFilter: "",
+    limit: 0,
+    offset: 0,
+  });
+
+  expect(total).toBeGreaterThan(100);
+  expect(jobs).toHaveLength(total);
 });
 
 function connected(address: string, tls = credentials.createInsecure()): MasterServiceClient {

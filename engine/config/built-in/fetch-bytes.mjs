@@ -11,7 +11,8 @@ const REDIRECTS_MAX = 10;
 /** The body at a URL: each host on the way must be allowed, and what is too large is not read to its end. */
 export async function fetchBytes(address) {
   const allowed = parameter("allow_hosts").split(/[\s,]+/).filter(Boolean);
-  let url = URL.parse(address) ?? fail(`url: ${address} is no address such as https://example.com/`);
+  const whole = /^[a-z][a-z\d+.-]*:\//i.test(address) ? address : `https://${address}`;
+  let url = URL.parse(whole) ?? fail(`url: ${address} is no address such as https://example.com/`);
   if (allowed.length === 0) allowed.push(url.hostname);
   for (let hops = 0; hops <= REDIRECTS_MAX; hops++) {
     const { protocol, hostname } = url;
