@@ -10,6 +10,6 @@ VOLUME /var/lib/nl
 EXPOSE 7171 7181
 # The base has no program that speaks HTTP, but nl contains one.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD \
-  BUN_BE_BUN=1 nl -e "process.exit((await fetch('http://127.0.0.1:7191/health/live')).ok ? 0 : 1)"
+  NO_PROXY=127.0.0.1 no_proxy=127.0.0.1 BUN_BE_BUN=1 nl -e "process.exit((await fetch('http://127.0.0.1:7191/health/live')).ok ? 0 : 1)"
 ENTRYPOINT ["nl"]
 CMD ["agent", "--ephemeral"]

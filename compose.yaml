@@ -1,7 +1,7 @@
 # Three nodes of nl, each with a volume of its own: scripts/bun run build && docker compose up -d --build
 # A job: docker compose exec n1 nl run -- echo hello
 x-node: &node
-  image: nl-install-compose
+  build: .
   restart: unless-stopped
   entrypoint: [sh, -c]
   environment: {NL_ADDR: "n1:7171,n2:7171,n3:7171"}

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
+import { parse } from "yaml";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -115,6 +116,17 @@ test.skipIf(isMissing("docker"))("the container image is healthy, and not root",
   const health = ["docker", "inspect", "-f", "{{.State.Health.Status}}", IMAGE] as const;
   await until("it is healthy", async () => (await run(...health)) === "healthy\n", 60_000);
   expect(await run("docker", "exec", IMAGE, "id", "-u")).toBe("7171\n");
+});
+
+test("compose.yaml builds every service from the Dockerfile, and pulls no image by name", () => {
+  const text = readFileSync(join(root, "compose.yaml"), "utf8");
+  const compose = parse(text, { merge: true }) as {
+    services: Record<string, { build?: string; image?: string }>;
+  };
+
+  const sources = Object.values(compose.services).map(({ build, image }) => ({ build, image }));
+
+  expect(sources).toEqual(Array(4).fill({ build: ".", image: undefined }));
 });
 
 const install = (from: string, to: string) =>
