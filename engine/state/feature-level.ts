@@ -17,7 +17,7 @@ export const ORDER_LEVEL = 3;
 export const ACCESS_LEVEL = 4;
 
 /** The highest level whose commands this nl understands. */
-export const FEATURE_LEVEL: number = ACCESS_LEVEL;
+export const FEATURE_LEVEL = 4;
 
 /**
  * What a node says that it understands: no more than it was told to hold the cluster at, and no
