@@ -125,7 +125,7 @@ test("an upload to any server can be used, whichever server leads", async () => 
   }
 });
 
-test("a template shares its upload with everybody", async () => {
+test("a template shares its upload with everybody who may submit", async () => {
   const hash = await upload(olga, "shared");
   const template = { name: "shared", definition: JSON.stringify({ run: "true", upload: hash }) };
 
@@ -134,6 +134,8 @@ test("a template shares its upload with everybody", async () => {
   value(await olga.putTemplate(template));
 
   expect(await submit(bob, hash)).toMatchObject(ACCEPTED);
+  const viewer = await cluster.client({ user: "vera", role: "viewer" });
+  expect(value(await viewer.getTemplate("shared")).definition).not.toContain(hash);
 });
 
 test("uploads without a recorded owner belong to the users of their jobs and schedules", async () => {

@@ -35,6 +35,7 @@ const HIDE = new Map<string, (value: unknown) => unknown>([
   ["files", hideValues],
   ["stdin", () => HIDDEN],
   ["upload", () => HIDDEN],
+  ["upload", () => HIDDEN],
   ["notify", hideNotify],
   ["parameters", (list) => (Array.isArray(list) ? list.map(hideParameter) : HIDDEN)],
 ]);
