@@ -1,5 +1,6 @@
 import { artifactPattern, artifactPlace } from "../lib/artifact-places.ts";
 import { type JobSpec, SPEC_FILES_BYTES_MAX, type Volume } from "../lib/job-spec.ts";
+import { hasIdOutOfRange, USER_ID_MAX } from "../lib/user-ids.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
 /** What a spec may say about the place that its job finds: folders, files, user, network. */
@@ -62,6 +63,9 @@ function checkWorkdir({ workdir }: JobSpec): SpecError | null {
 }
 
 function checkUser({ user }: JobSpec): SpecError | null {
+  if (hasIdOutOfRange(user)) {
+    return specError("user", `ids must be from 0 to ${USER_ID_MAX}`, "user: 1000:1000");
+  }
   return user === "" || USER.test(user)
     ? null
     : specError("user", "is not a user", "user: 1000, 1000:1000, or a name of the image");

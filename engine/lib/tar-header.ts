@@ -69,3 +69,10 @@ function typeOf({ name, link }: TarEntry): string {
 }
 
 const padded = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
+
+/** By the first bytes of an upload. */
+export const isGzip = (start: Uint8Array): boolean =>
+  start[0] === 0x1f && start[1] === 0x8b && start[2] === 0x08;
+
+export const isZlibError = (error: unknown): error is Error =>
+  error instanceof Error && "code" in error && String(error.code).startsWith("Z_");

@@ -42,6 +42,7 @@ async function prepare(
       ...{ principal: "user/alice", spec: { ...spec, ...wanted }, missing },
     },
     ...{ folder: at("task"), hostFolder: at("nl/n1"), signal: new AbortController().signal },
+    hasRoom: () => true,
     secrets: new SecretFiles(at("nl/n1")),
     permissions: { ...NO_PERMISSIONS, ...permissions },
     sealed: sealedPaths([at("nl")], { DOCKER_HOST: `unix://${at("run/docker.sock")}` }),
@@ -188,6 +189,21 @@ describe("the place of a task", () => {
     );
     expect(await refusal({ devices: ["/dev/fuse"] }, declared)).toBe("");
     expect(await refusal({ devices: ["/dev/kvm"] }, declared)).toContain("--allow device=/dev/kvm");
+  });
+
+  test("is not made with an id that is out of range", async () => {
+    for (const user of ["4294967295", "2147483648", "1:4294967295", "4294967296", "9".repeat(30)]) {
+      expect(await refusal({ user })).toContain("is out of range");
+    }
+  });
+
+  test("has no offered directory that a job has replaced by a link", async () => {
+    symlinkSync(at("task"), at("data/inner"));
+    const folders = [at("data"), at("data/inner")].map((path) => ({ path, readOnly: false }));
+
+    expect(await refusal({ volumes: [volume(at("data/inner"))] }, { folders })).toContain(
+      "symbolic link",
+    );
   });
 
   test("is root's, on the machine's network or with its GPUs only by permission", async () => {

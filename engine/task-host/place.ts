@@ -6,16 +6,18 @@ import { firstLack, isFolder, labelsOfNode, needsOf, plainPath } from "../lib/pl
 import { privilegedPrincipal } from "../lib/restricted.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { RUNTIME_PATH } from "../lib/runtime-path.ts";
+import { hasIdOutOfRange, USER_ID_MAX } from "../lib/user-ids.ts";
 import type { TaskRequest } from "../platform/task-host.ts";
 import { makeArtifactFolders } from "./artifacts/artifact-folders.ts";
+import { hasLinkBelow } from "./job-directory.ts";
 import { sealedWithin } from "./sealed.ts";
 import type { GivenSecrets, SecretFiles } from "./secret-files.ts";
 import { type Mount, NOBODY_ID, type StartFailure, type TaskLaunch } from "./task-driver.ts";
-import { isInUpload, unpackUpload } from "./unpack-upload.ts";
+import { unpackUpload } from "./unpack-upload.ts";
 import { writeFiles } from "./write-files.ts";
 
 /** What a driver is told of the place that the task finds. */
-export type Place = Pick<TaskLaunch, "spec" | "mounts" | "stdin" | "uid" | "gid"> &
+export type Place = Pick<TaskLaunch, "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot"> &
   Pick<GivenSecrets, "variables">;
 
 type Preparing = {
@@ -28,6 +30,8 @@ type Preparing = {
   /** What is never mounted. */
   readonly sealed: readonly string[];
   readonly secrets: SecretFiles;
+  /** False: the disk is low. */
+  readonly hasRoom: () => boolean;
   /** Gives up what takes long. */
   readonly signal: AbortSignal;
 };
@@ -58,13 +62,13 @@ export async function preparePlace(preparing: Preparing): Promise<Result<Place, 
   const secrets = preparing.secrets.give(request.attemptId, spec);
   if (!secrets.ok) return secrets;
   const artifacts = makeArtifactFolders(spec, preparing.folder);
-  // Those of an upload are in it already.
-  const small = spec.files.filter(({ path }) => spec.upload === "" || !isInUpload(plainPath(path)));
-  const { folder } = preparing;
-  const written = writeFiles(small, { folder, user: ids, own: artifacts, others: mounts.value });
-  const files = [...written, ...secrets.value.mounts];
+  const places = { upload: upload.value, artifacts, volumes: mounts.value };
+  const written = writeFiles(spec.files, { ...places, folder: preparing.folder, user: ids });
+  if (!written.ok) return err({ kind: "not-started", detail: `files: ${written.error}` });
+  const files = [...written.value, ...secrets.value.mounts];
   return ok({
     ...ids,
+    mayBeRoot: permissions.rootUser,
     spec: { ...spec, user: name, workdir: startFolder(spec) },
     mounts: [...mounts.value, ...upload.value, ...artifacts, ...files, ...runtimeOf(spec)].sort(
       byDepth,
@@ -90,11 +94,13 @@ async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
 
 /** Null unless the job mounts a folder that only the owner of this machine may mount. */
 function ownerOf({ request, permissions }: Preparing): Owner | null {
-  const isDeclared = ({ source }: Volume): boolean =>
-    permissions.folders.some(({ path }) => plainPath(path) === plainPath(source));
-  const own = request.spec.volumes.filter((volume) => isFolder(volume) && !isDeclared(volume));
-  return own.length > 0 ? permissions.owner : null;
+  const areShared = request.spec.volumes.every((volume) => isShared(volume, permissions));
+  return areShared ? null : permissions.owner;
 }
+
+/** The node offers it to every job. */
+const isShared = (volume: Volume, { folders }: Permissions): boolean =>
+  !isFolder(volume) || folders.some(({ path }) => plainPath(path) === plainPath(volume.source));
 
 /** A job that sees the owner's files runs as the owner: it can do there what they can, and no more. */
 function userOf(
@@ -102,6 +108,10 @@ function userOf(
   owner: Owner | null,
 ): Result<{ readonly name: string; readonly ids: User }, StartFailure> {
   const { user } = spec;
+  // Admission checks this, too, but an earlier version may have stored the job.
+  if (hasIdOutOfRange(user)) {
+    return refused("user", `${user} is out of range`, `use ids from 0 to ${USER_ID_MAX}`);
+  }
   if (owner === null) return ok({ name: user, ids: ownUser(spec) ?? idsOf(user) });
   const { uid, gid } = owner;
   if (user !== "" && user !== `${uid}` && user !== `${uid}:${gid}`) {
@@ -137,7 +147,8 @@ function mountsOf(preparing: Preparing): Result<readonly Mount[], StartFailure> 
     const source = sourceOf(volume, preparing);
     if (!source.ok) return source;
     const { target, readOnly } = volume;
-    mounts.push({ source: source.value, target: plainPath(target), readOnly });
+    const mount = { source: source.value, target: plainPath(target), readOnly };
+    mounts.push(isShared(volume, preparing.permissions) ? { ...mount, isShared: true } : mount);
   }
   return ok(mounts);
 }
@@ -152,10 +163,22 @@ function sourceOf(
   if (real === null) {
     return refused("volumes", `${path} is not there on this node`, "make the folder there first");
   }
+  if (isRedirected(plainPath(path), permissions)) {
+    const why = `${path} passes through a symbolic link in a directory that jobs can write to`;
+    return refused("volumes", why, "remove the link");
+  }
   const secret = sealedWithin(real, sealed);
   if (secret === null) return ok(real);
   const why = `${path} would show the job ${secret}, by which it could rule this machine or nl`;
   return refused("volumes", why, "mount a folder that does not hold it");
+}
+
+/** A job that may write to one offered directory could put a link in the place of another inside it. */
+function isRedirected(path: string, { folders, volumes }: Permissions): boolean {
+  const writable = folders.filter(({ readOnly }) => !readOnly).map((folder) => folder.path);
+  return [...writable, ...Object.values(volumes)]
+    .map(plainPath)
+    .some((outer) => path.startsWith(`${outer}/`) && hasLinkBelow(outer, path.slice(outer.length)));
 }
 
 function realPath(path: string): string | null {
@@ -167,16 +190,14 @@ function realPath(path: string): string | null {
 }
 
 async function uploadOf(
-  { request, hostFolder, folder, signal }: Preparing,
+  preparing: Preparing,
   user: User,
 ): Promise<Result<readonly Mount[], StartFailure>> {
-  const { upload: hash } = request.spec;
+  const { upload: hash } = preparing.request.spec;
   if (hash === "") return ok([]);
-  const files = request.spec.files.filter(({ path }) => isInUpload(plainPath(path)));
-  const source = await unpackUpload({ hostFolder, folder, hash, files, user, signal });
-  if (source !== null) return ok([{ source, target: WORK_FOLDER, readOnly: false }]);
-  const remedy = "nl run --upload DIR, or nl apply -f FILE, sends it again";
-  return refused("upload", "no node that answers has the folder any more", remedy);
+  const source = await unpackUpload({ ...preparing, hash, user });
+  if (!source.ok) return err({ kind: "not-started", detail: `upload: ${source.error}` });
+  return ok([{ source: source.value, target: WORK_FOLDER, readOnly: false }]);
 }
 
 /** In the words of the spec, like a field that the schema refuses. */

@@ -11,7 +11,15 @@ export type Mount = {
   readonly source: string;
   readonly target: string;
   readonly readOnly: boolean;
+  /** Other users' jobs may change what is in it at any time. */
+  readonly isShared?: true;
 };
+
+/** The innermost of `mounts` that `target` lies below. */
+export function enclosingMount(target: string, mounts: readonly Mount[]): Mount | null {
+  const around = mounts.filter((mount) => target.startsWith(`${mount.target}/`));
+  return around.sort((a, b) => b.target.length - a.target.length)[0] ?? null;
+}
 
 /** Everything a driver needs to run one attempt. */
 export type TaskLaunch = {
@@ -35,6 +43,8 @@ export type TaskLaunch = {
   /** The user of this machine that the task runs as where nl is root; 0 only where it may be root. */
   readonly uid: number;
   readonly gid: number;
+  /** The node allows user and group 0. */
+  readonly mayBeRoot: boolean;
 };
 
 export type TaskExit = {
@@ -162,9 +172,10 @@ export interface TaskDriver {
 /** Nobody's: the user of tasks that ask for no other. */
 export const NOBODY_ID = 65534;
 
-export const NO_PLACE: Pick<TaskLaunch, "mounts" | "stdin" | "uid" | "gid"> = {
+export const NO_PLACE: Pick<TaskLaunch, "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot"> = {
   mounts: [],
   stdin: null,
   uid: NOBODY_ID,
   gid: NOBODY_ID,
+  mayBeRoot: false,
 };

@@ -11,11 +11,11 @@ import { collectArtifacts } from "./artifacts/collect-artifacts.ts";
 import { watchDisk } from "./artifacts/watch-disk.ts";
 import { bootMillis } from "./boot-clock.ts";
 import type { DriverLadder } from "./driver-ladder.ts";
+import { JobDirectory } from "./job-directory.ts";
 import { type Began, beganNow } from "./journal.ts";
 import { networkHint } from "./network-hint.ts";
 import type { TaskOutput } from "./output/task-output.ts";
 import type { Place } from "./place.ts";
-import { removeTree } from "./remove-tree.ts";
 import {
   NO_PLACE,
   type ProgramLaunch,
@@ -321,7 +321,7 @@ export class Task {
   async #removeUpload(): Promise<void> {
     if (this.request.spec.upload === "") return;
     // What cannot be removed now goes with the task.
-    await removeTree(join(this.#folder, UPLOAD_FOLDER)).catch(() => undefined);
+    await JobDirectory.remove(join(this.#folder, UPLOAD_FOLDER)).catch(() => undefined);
   }
 
   async #end(outcome: Outcome): Promise<void> {

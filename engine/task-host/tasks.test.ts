@@ -286,7 +286,10 @@ test("output that a crash left behind when its task was removed goes with the ne
 
   tasks.recover();
 
-  expect(readdirSync(join(folder, "tasks"))).toEqual(["keptkeptkept.1"]);
+  const left = () => readdirSync(join(folder, "tasks"));
+  expect(left()).not.toContain("gonegonegone.1");
+  while (left().length > 1) await Bun.sleep(5);
+  expect(left()).toEqual(["keptkeptkept.1"]);
 });
 
 test("a host that is about to end starts nothing more", async () => {

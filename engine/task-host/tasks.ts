@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { ATTEMPTS_FOLDER, attemptFolder, outputFolder } from "../lib/host-folders.ts";
@@ -18,6 +18,7 @@ import type {
 import type { ProgramCall, ProgramNews } from "../platform/task-programs.ts";
 import { bootId } from "./boot-clock.ts";
 import type { DriverLadder } from "./driver-ladder.ts";
+import { JobDirectory } from "./job-directory.ts";
 import { type Began, beganNow, type Journal, type JournalledTask } from "./journal.ts";
 import type { LeaseFile } from "./lease-file.ts";
 import { LeaseGuard } from "./lease-guard.ts";
@@ -29,7 +30,6 @@ import type { OutputRoom } from "./output-room.ts";
 import { readPermissions } from "./permissions-file.ts";
 import { preparePlace } from "./place.ts";
 import { Programs } from "./programs.ts";
-import { removeTree } from "./remove-tree.ts";
 import { sealedPaths } from "./sealed.ts";
 import { SecretFiles } from "./secret-files.ts";
 import { Task, type TaskWorld } from "./task.ts";
@@ -178,7 +178,7 @@ export class Tasks {
     }
     this.#entries.delete(attemptId);
     this.#options.outputRoom.forget(this.#outputOf(attemptId));
-    await removeTree(this.#folderOf(attemptId));
+    await JobDirectory.remove(this.#folderOf(attemptId));
     return ok(undefined);
   }
 
@@ -293,7 +293,17 @@ export class Tasks {
     const secrets = this.#secrets;
     const own = [...permissions.sealed, hostFolder, secrets.folder];
     const sealed = sealedPaths(own, process.env);
-    return preparePlace({ request, folder, permissions, sealed, hostFolder, signal, secrets });
+    const { hasRoom } = this.#options.outputRoom;
+    return preparePlace({
+      request,
+      folder,
+      permissions,
+      sealed,
+      hostFolder,
+      signal,
+      secrets,
+      hasRoom,
+    });
   }
 
   async #onEnd(status: TaskStatus): Promise<void> {
@@ -357,7 +367,10 @@ export class Tasks {
     for (const name of readdirSync(folder)) {
       if (this.#entries.has(name as AttemptId)) continue;
       try {
-        rmSync(join(folder, name), { recursive: true, force: true });
+        // Its name is free at once, however long the removal takes.
+        const aside = join(folder, `.removed-${crypto.randomUUID()}`);
+        renameSync(join(folder, name), aside);
+        void JobDirectory.remove(aside).catch(() => undefined);
       } catch {
         // The next host tries again.
       }

@@ -84,6 +84,12 @@ if (!isMissing("docker"))
       expect(other.stdout).toBe("/etc\n");
     });
 
+    test("a uid that the image does not know is not in group 0", async () => {
+      const { stdout } = await lab.run(["id", "-G"], { user: "4321" }, { uid: 4321, gid: 4321 });
+
+      expect(stdout).toBe("4321\n");
+    });
+
     test("nobody becomes root, under whichever name", async () => {
       const asRoot = makeImage("root", "USER root");
       docker(["create", "--name", hostKey, "alpine:latest", "true"]);
@@ -93,6 +99,12 @@ if (!isMissing("docker"))
       docker(["rm", hostKey]);
       const lying = makeImage("lying");
 
+      writeFileSync(join(shared, "harmless"), "toor:x:7:7::/:/bin/sh\n");
+      const mounts = [{ source: join(shared, "harmless"), target: "/etc/passwd", readOnly: true }];
+
+      const masked = await lab
+        .run(["id", "-u"], { image: lying, user: "toor" }, { mounts })
+        .catch(String);
       const plain = await lab.run(["id", "-u"], { image: asRoot });
       const refused = [
         { image: asRoot, user: "root" },
@@ -101,6 +113,7 @@ if (!isMissing("docker"))
         { image: lying },
       ].map((spec) => lab.run(["id", "-u"], spec).then(String, String));
 
+      expect(masked).toContain("is root, which");
       expect(plain.stdout).toBe("65534\n");
       for (const answer of await Promise.all(refused)) expect(answer).toContain("is root, which");
     });

@@ -155,6 +155,18 @@ export function namesEverything(lab: DriverLab): void {
     expect(stdout).toBe("4321\n4322\njob\n1\n");
   });
 
+  test.if(process.getuid?.() === 0)(
+    "a job does not start if its ids did not take effect",
+    async () => {
+      // To the kernel this id means "leave unchanged".
+      for (const ids of [{ uid: 2 ** 32 - 1 }, { gid: 2 ** 32 - 1 }]) {
+        const ran = await lab.run(["id"], {}, ids).catch(String);
+
+        expect(ran).toContain("not-started");
+      }
+    },
+  );
+
   test("a workdir that the job may not make is named", async () => {
     const launch = lab.launch(["true"], { workdir: "/nowhere/to/be" });
     const gate = { mayStart: () => true, signal: new AbortController().signal };

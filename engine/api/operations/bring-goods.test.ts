@@ -11,6 +11,7 @@ import {
 import type { JobSpec } from "../../lib/job-spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { NOTHING_RAN } from "../../lib/run-facts.ts";
+import { tarHeader } from "../../lib/tar-header.ts";
 import type { ArtifactPiece } from "../../platform/artifact-reader.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
 import { FEATURE_LEVEL } from "../../state/feature-level.ts";
@@ -28,7 +29,7 @@ const START_MILLIS = 60_000;
 type Left = Result<ArtifactPiece, NlError>;
 
 /** A job `build` has run on another node, where `left` is read; the one after it is to start here. */
-function afterBuild(build: string, left: Left) {
+function afterBuild(build: string, left: Left, upload = "") {
   const node = new FakeNode({ size: 3 });
   async function* readArtifacts() {
     yield left;
@@ -44,7 +45,7 @@ function afterBuild(build: string, left: Left) {
   const use = `${build.slice(1)}s`;
   const spec = { ...specOf("echo"), startTimeoutMillis: START_MILLIS };
   run(node, other.nodeId, build, { ...spec, name: "build", result: "n.json" });
-  const waiting: JobSpec = { ...spec, after: [{ job: build, when: "success" }] };
+  const waiting: JobSpec = { ...spec, upload, after: [{ job: build, when: "success" }] };
   submit(node, use, waiting);
   assign(node, node.context.nodeId, use);
   const request: TaskRequest = {
@@ -141,4 +142,28 @@ test("a disk without room for it is waited for like a silent node", async () => 
   });
 
   expect(given).toMatchObject({ ok: false, error: expect.stringContaining("after: ENOTDIR") });
+});
+
+test("inputs are added to a compressed upload after it has been decompressed", async () => {
+  const piece = {
+    path: "n.json",
+    sizeBytes: 1,
+    executable: false,
+    offset: 0,
+    data: Buffer.from("7"),
+  };
+  const { node, bring } = afterBuild("aaaaaaaaaaaf", ok(piece), "a".repeat(64));
+  const entry = { name: "empty", link: "", size: 0, isExecutable: false, modifiedMillis: 0 };
+  const tar = Buffer.concat([...tarHeader(entry), Buffer.alloc(1024)]);
+  const data = Bun.gzipSync(tar);
+  const stored: Uint8Array[] = [];
+  Object.assign(node.context.uploads, {
+    read: async () => ({ data, totalBytes: data.length }),
+    put: async (put: { data: Uint8Array }) => ok({ complete: stored.push(put.data) > 0 }),
+  });
+
+  await bring();
+
+  expect(Buffer.concat(stored).subarray(0, tar.length)).toEqual(tar);
+  expect(Buffer.concat(stored).includes("build/n.json")).toBe(true);
 });

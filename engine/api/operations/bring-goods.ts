@@ -1,11 +1,19 @@
 import { mkdtemp, open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pipeline, Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
 import { parseExactJson } from "../../lib/exact-json.ts";
 import { type JobId, parseAttemptId } from "../../lib/ids.ts";
 import type { JobSpec } from "../../lib/job-spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { paddingAfter, TAR_END_BYTES, tarHeader } from "../../lib/tar-header.ts";
+import {
+  isGzip,
+  isZlibError,
+  paddingAfter,
+  TAR_END_BYTES,
+  tarHeader,
+} from "../../lib/tar-header.ts";
 import { resultVariable } from "../../lib/variable-name.ts";
 import type { ArtifactPiece } from "../../platform/artifact-reader.ts";
 import type { TaskRequest } from "../../platform/task-host.ts";
@@ -208,18 +216,37 @@ async function gatherIn(
 
 type Write = (bytes: Uint8Array) => Promise<void>;
 
-/** Without the zeros at its end: more follows. */
-async function writeUpload({ uploads }: ApiContext, hash: string, write: Write): Promise<void> {
+/** As an uncompressed tar. The task host reads on past its end marker, where the inputs follow. */
+async function writeUpload(context: ApiContext, hash: string, write: Write): Promise<void> {
   if (hash === "") return;
+  const first = await context.uploads.read(hash, 0);
+  const pieces = piecesOf(context, hash);
+  const isCompressed = first !== null && isGzip(first.data);
+  let bytes = 0;
+  try {
+    for await (const piece of isCompressed ? gunzipped(pieces) : pieces) {
+      await write(piece);
+      bytes += piece.length;
+    }
+  } catch (error) {
+    if (!isZlibError(error)) throw error;
+    throw new LastingError(`its upload is invalid gzip data (${error.message})`);
+  }
+  await write(Buffer.alloc(paddingAfter(bytes)));
+}
+
+async function* piecesOf({ uploads }: ApiContext, hash: string): AsyncGenerator<Uint8Array> {
   for (let offset = 0; ; ) {
     const piece = await uploads.read(hash, offset);
     if (piece === null) throw new Error("no node that answers has its folder any more");
-    const left = piece.totalBytes - TAR_END_BYTES - offset;
-    if (left <= 0) return;
-    await write(piece.data.subarray(0, left));
+    yield piece.data;
     offset += piece.data.length;
+    if (offset >= piece.totalBytes) return;
   }
 }
+
+const gunzipped = (pieces: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> =>
+  pipeline(Readable.from(pieces), createGunzip(), () => undefined);
 
 /** Returns what goes into the environment: `NL_RESULT_BUILD` of the job `build`. */
 async function writeLeaving(

@@ -1,9 +1,10 @@
-import { chmod, copyFile, lstat, readdir, rename, writeFile } from "node:fs/promises";
+import { isUtf8 } from "node:buffer";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { artifactPattern, WORK_FOLDER } from "../../lib/artifact-places.ts";
 import type { JobSpec } from "../../lib/job-spec.ts";
 import { plainPath } from "../../lib/place-needs.ts";
-import { removeTree } from "../remove-tree.ts";
+import { type FoundEntry, JobDirectory } from "../job-directory.ts";
 import { artifactFolders } from "./artifact-folders.ts";
 import { ARTIFACTS_INDEX, type ArtifactFile } from "./artifact-index.ts";
 
@@ -29,7 +30,7 @@ export async function collectArtifacts(spec: JobSpec, folders: Folders): Promise
     const missing = await collect(spec, folders);
     for (const { source } of artifactFolders(spec, folders.folder)) {
       // What else the task left there is of no use to anybody; the rest goes with the task.
-      await removeTree(source).catch(() => undefined);
+      await JobDirectory.remove(source).catch(() => undefined);
     }
     return missing;
   } catch (error) {
@@ -42,25 +43,36 @@ async function collect(spec: JobSpec, { folder, target }: Folders): Promise<stri
   const kept: ArtifactFile[] = [];
   let bytes = 0;
   let leftOut = 0;
-  for await (const { source, path } of filesIn(spec, folder)) {
+  let unsearched = 0;
+  for await (const { entry, path } of entriesIn(spec, folder)) {
+    if (entry.kind !== "file") {
+      unsearched += 1;
+      continue;
+    }
     const matching = globs.filter(({ matches }) => matches(path));
     for (const glob of matching) glob.isUsed = true;
     if (matching.length === 0) continue;
-    // Null: its name is no text.
-    const found = await lstat(source).catch(() => null);
-    const { size: sizeBytes, mode } = found ?? { size: Number.POSITIVE_INFINITY, mode: 0 };
-    if (bytes + sizeBytes > BYTES_MAX || kept.length === FILES_MAX) {
+    const { size: sizeBytes, mode } = entry.stats;
+    const file = `artifact-${kept.length}`;
+    const fits = bytes + sizeBytes <= BYTES_MAX && kept.length < FILES_MAX && isUtf8(entry.path);
+    if (!fits || !(await entry.moveTo(join(target, file)))) {
       leftOut += 1;
       continue;
     }
-    const file = `artifact-${kept.length}`;
-    await move(source, join(target, file));
     bytes += sizeBytes;
     kept.push({ file, path: nameOf(path, spec), sizeBytes, executable: (mode & 0o100) !== 0 });
   }
   await writeFile(join(target, ARTIFACTS_INDEX), JSON.stringify(kept), { mode: 0o600 });
   const unused = globs.filter(({ isUsed }) => !isUsed).map(({ glob }) => glob);
+  return whatIsMissing(unused, { leftOut, unsearched });
+}
+
+function whatIsMissing(
+  unused: readonly string[],
+  { leftOut, unsearched }: { readonly leftOut: number; readonly unsearched: number },
+): string {
   const said = unused.length === 0 ? [] : [`artifacts: nothing matches ${unused.join(", ")}`];
+  if (unsearched > 0) said.push(`artifacts: ${unsearched} directories are unreadable or too deep`);
   if (leftOut > 0) said.push(`artifacts: ${leftOut} left out, over 1 GiB or ${FILES_MAX} files`);
   return said.join("; ");
 }
@@ -72,21 +84,14 @@ function matcherOf(glob: string, { workdir }: JobSpec) {
   return { matches: (path: string): boolean => whole.match(path) || below.match(path) };
 }
 
-type Found = { readonly source: string; readonly path: string };
+type Found = { readonly entry: FoundEntry; readonly path: string };
 
-/** Regular files alone: a link might lead to what the task itself could not read. */
-async function* filesIn(spec: JobSpec, folder: string): AsyncGenerator<Found> {
-  const folders: Found[] = artifactFolders(spec, folder).map(({ source, target }) => ({
-    ...{ source, path: target },
-  }));
-  let lookedAt = 0;
-  for (let next = folders.pop(); next !== undefined; next = folders.pop()) {
-    for (const entry of await readdir(next.source, { withFileTypes: true })) {
-      lookedAt += 1;
-      if (lookedAt > LOOKED_AT_MAX) return;
-      const found = { source: join(next.source, entry.name), path: `${next.path}/${entry.name}` };
-      if (entry.isDirectory()) folders.push(found);
-      else if (entry.isFile()) yield found;
+/** `path` is as the task sees it. Links are skipped: one might lead to what the task could not read. */
+async function* entriesIn(spec: JobSpec, folder: string): AsyncGenerator<Found> {
+  for (const { source, target } of artifactFolders(spec, folder)) {
+    using directory = JobDirectory.open(source);
+    for await (const entry of directory.files(LOOKED_AT_MAX)) {
+      yield { entry, path: `${target}/${entry.path}` };
     }
   }
 }
@@ -95,11 +100,4 @@ async function* filesIn(spec: JobSpec, folder: string): AsyncGenerator<Found> {
 function nameOf(path: string, { workdir }: JobSpec): string {
   const start = `${plainPath(workdir || WORK_FOLDER)}/`;
   return path.startsWith(start) ? path.slice(start.length) : path;
-}
-
-async function move(source: string, target: string): Promise<void> {
-  // Out of a folder that another user's container made nothing can be taken.
-  await rename(source, target).catch(() => copyFile(source, target));
-  // Not ours to change where nl is not root: then it has to be readable as it is.
-  await chmod(target, 0o600).catch(() => undefined);
 }

@@ -1,6 +1,6 @@
-import { lstat, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { JobSpec } from "../../lib/job-spec.ts";
+import { JobDirectory } from "../job-directory.ts";
 import { UPLOAD_FOLDER } from "../unpack-upload.ts";
 import { artifactFolders } from "./artifact-folders.ts";
 
@@ -29,7 +29,7 @@ export function watchDisk({ spec, folder, hasRoom, onFull }: Watched): () => voi
   const look = async (): Promise<void> => {
     if (isLooking || hasRoom()) return;
     isLooking = true;
-    if (await holdsMuch([...own])) {
+    if (await holdsMuch([...own]).catch(() => false)) {
       clearInterval(timer);
       onFull();
     }
@@ -39,15 +39,14 @@ export function watchDisk({ spec, folder, hasRoom, onFull }: Watched): () => voi
   return () => clearInterval(timer);
 }
 
-async function holdsMuch(folders: string[]): Promise<boolean> {
+async function holdsMuch(folders: readonly string[]): Promise<boolean> {
   let bytes = 0;
-  for (let folder = folders.pop(); folder !== undefined; folder = folders.pop()) {
-    // The task goes on meanwhile: what is gone holds nothing.
-    for (const entry of await readdir(folder, { withFileTypes: true }).catch(() => [])) {
-      const path = join(folder, entry.name);
-      if (entry.isDirectory()) folders.push(path);
-      else bytes += ((await lstat(path).catch(() => null))?.blocks ?? 0) * 512;
-      if (bytes > HELD_BYTES_MAX) return true;
+  for (const folder of folders) {
+    using directory = JobDirectory.open(folder);
+    for await (const entry of directory.files()) {
+      if (entry.kind === "file") bytes += entry.stats.blocks * 512;
+      // Nesting must not be a way to hide data.
+      if (bytes > HELD_BYTES_MAX || entry.kind === "too-deep") return true;
     }
   }
   return false;

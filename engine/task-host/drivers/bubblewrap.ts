@@ -9,6 +9,7 @@ import {
   mainProgram,
   openContent,
   openEnvironment,
+  verifyIds,
 } from "./main-program.ts";
 import { pastaFault, pastaNetwork } from "./pasta.ts";
 import { placeFault } from "./place-faults.ts";
@@ -79,7 +80,11 @@ function enter(launch: TaskLaunch, filter: number): Result<SandboxEntry, string>
       "--",
       ...(isRoot() ? [...openFolders(), "setpriv", ...becomeUser(launch), ...GIVE_UP] : []),
       // Processes are counted per user and user namespace: only who has one can be limited so.
-      ...mainProgram(launch, HOME, isRoot() ? "" : limitProcesses(launch.spec.resources.pids)),
+      ...mainProgram(
+        launch,
+        HOME,
+        isRoot() ? verifyIds(launch) : limitProcesses(launch.spec.resources.pids),
+      ),
     ],
     fds: [openEnvironment(launch, HOME), filter],
     cwd: "/",
@@ -93,7 +98,7 @@ const again = (launch: TaskLaunch): readonly string[] => [
   ...["bwrap", ...(isRoot() ? AS_ROOT : asUser(launch)), "--dev-bind", "/", "/"],
   ...["--die-with-parent", "--seccomp", `${FILTER_FD}`, "--"],
   ...(isRoot() ? ["setpriv", ...becomeUser(launch), ...GIVE_UP] : []),
-  ...mainProgram(launch, HOME),
+  ...mainProgram(launch, HOME, isRoot() ? verifyIds(launch) : ""),
 ];
 
 /** What `setpriv` needs to become the task's user. Until then only programs of the machine run. */

@@ -2,11 +2,11 @@ import type Dockerode from "dockerode";
 import type { ContainerCreateOptions } from "dockerode";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { RunningTask, StartFailure, StartGate, TaskLaunch } from "../task-driver.ts";
-import { createContainer, discardForSure, discardQuietly } from "./docker-create.ts";
+import { createContainer, discard, discardForSure, discardQuietly } from "./docker-create.ts";
 import { statusOf } from "./docker-failure.ts";
 import { feedInput } from "./docker-input.ts";
 import { ContainerOutput } from "./docker-output.ts";
-import type { ImageUsers } from "./docker-user.ts";
+import { allowedUser, type ImageUsers } from "./docker-user.ts";
 import { weakened } from "./docker-weakness.ts";
 import { unlessAborted } from "./unless-aborted.ts";
 
@@ -28,14 +28,11 @@ type Started = {
 
 /** Throws what the daemon refuses; of what is given up nothing is left. */
 export async function startContainer(starting: Starting): Promise<Result<Started, StartFailure>> {
-  const { docker, launch, gate, options } = starting;
+  const { launch, gate } = starting;
   const abortSignal = gate.signal;
-  const container = await createContainer(docker, options, abortSignal);
-  const sound = await inspected(container, starting);
-  if (!sound.ok) {
-    await discardQuietly(container);
-    return sound;
-  }
+  const created = await createChecked(starting);
+  if (!created.ok) return created;
+  const container = created.value;
   // Attached before it starts: not a byte of output is missed.
   const output = new ContainerOutput(container, launch.onOutput);
   output.read(await attach(container, { stdout: true, stderr: true }, abortSignal));
@@ -59,18 +56,36 @@ export async function startContainer(starting: Starting): Promise<Result<Started
   return ok({ container, output, feed });
 }
 
-async function inspected(
-  container: Dockerode.Container,
-  { launch, gate, options, imageId, users }: Starting,
-): Promise<Result<void, StartFailure>> {
-  const weaknesses = weakened(await container.inspect({ abortSignal: gate.signal }), options);
-  if (weaknesses.length > 0) {
-    const detail = `Docker does not isolate as asked: ${weaknesses.join(", ")}`;
-    return err({ kind: "not-started", detail });
+/** Creates the container, with the isolation that was asked for and a user that the node allows. */
+async function createChecked(
+  starting: Starting,
+): Promise<Result<Dockerode.Container, StartFailure>> {
+  const { docker, launch, gate, options, imageId, users } = starting;
+  // The image's accounts are read once, from a container in which the job's mounts hide nothing.
+  const isStandIn = launch.mounts.length > 0 && !users.has(imageId);
+  const first = isStandIn
+    ? { ...options, HostConfig: { ...options.HostConfig, Mounts: [] } }
+    : options;
+  let container = await createContainer(docker, first, gate.signal);
+  const accounts = await unlessAborted(gate.signal, users.accounts(container, imageId));
+  const user = accounts.ok ? allowedUser(options.User ?? "", accounts.value, launch) : accounts;
+  if (!user.ok) {
+    await discardQuietly(container);
+    return user;
   }
-  const who = { imageId, user: options.User ?? "", uid: launch.uid };
-  return unlessAborted(gate.signal, users.check(container, who));
+  const wanted = { ...options, User: user.value };
+  if (isStandIn || wanted.User !== options.User) {
+    await unlessAborted(gate.signal, discard(container));
+    container = await createContainer(docker, wanted, gate.signal);
+  }
+  const weaknesses = weakened(await container.inspect({ abortSignal: gate.signal }), wanted);
+  if (weaknesses.length === 0) return ok(container);
+  await discardQuietly(container);
+  return refused(`Docker does not isolate as asked: ${weaknesses.join(", ")}`);
 }
+
+const refused = (detail: string): Result<never, StartFailure> =>
+  err({ kind: "not-started", detail });
 
 /** `signal` gives up the attempt to attach; a stop that comes later must not cut the streams. */
 async function attach(

@@ -16,10 +16,10 @@ export const FIRST_SANDBOX_FD = ENVIRONMENT_FD + 1;
  * says by its process id that the sandbox stands, then becomes the command. A command that is missing
  * ends with 127, one that cannot be executed with 126, as in a shell.
  */
-export function mainProgram(launch: TaskLaunch, home: string, before = ""): readonly string[] {
+export function mainProgram(launch: TaskLaunch, home: string, before: string): readonly string[] {
   const { entrypoint, command, workdir } = launch.spec;
   const words = [...entrypoint.filter((word) => word !== ""), ...command];
-  return ["/bin/sh", "-c", `${GO}${before}${BECOME}`, "nl", workdir || home, ...words];
+  return ["/bin/sh", "-c", `${before}${GO}${BECOME}`, "nl", workdir || home, ...words];
 }
 
 const GO = `
@@ -29,6 +29,19 @@ shift
 . /proc/self/fd/${ENVIRONMENT_FD}; exec ${ENVIRONMENT_FD}<&-
 `;
 const BECOME = `echo $$ >&${STATUS_FD}; exec ${STATUS_FD}>&-; exec "$@"`;
+
+/**
+ * A first step for `mainProgram` where root has changed the user: ends the start unless the real,
+ * effective, saved and file system ids are the wanted ones. `setpriv` reports success for an id that
+ * the kernel reads as "leave unchanged".
+ */
+export const verifyIds = ({ uid, gid }: Pick<TaskLaunch, "uid" | "gid">): string => `
+( ids=; while read -r key a b c d; do
+    case $key in Uid:|Gid:) ids="$ids$a $b $c $d ";; esac; [ "$key" != Gid: ] || break
+  done </proc/self/status
+  [ "$ids" = "${`${uid} `.repeat(4)}${`${gid} `.repeat(4)}" ]
+) || { echo "the process did not become user ${uid}:${gid}" >&2; exit 1; }
+`;
 
 /** The innermost limit on processes, for machines without cgroups: shells spell it differently. */
 export const limitProcesses = (count: number): string =>

@@ -1,7 +1,10 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type { AttemptId } from "../../lib/ids.ts";
 import { type JobSpec, SPEC_DEFAULTS } from "../../lib/job-spec.ts";
-import { NO_PLACE, type TaskLaunch } from "../task-driver.ts";
+import { type Mount, NO_PLACE, type TaskLaunch } from "../task-driver.ts";
 import { placeFault } from "./place-faults.ts";
 import { plainSandbox } from "./plain.ts";
 
@@ -40,4 +43,26 @@ test.each([
   const entry = plainSandbox().enter(asked);
 
   expect(entry).toMatchObject({ ok: false, error: expect.stringContaining(name) });
+});
+
+test("an ordinary user's sandbox mounts nothing through a link, or where another job could make one", () => {
+  const source = mkdtempSync(join(tmpdir(), "nl-nested-"));
+  symlinkSync("/elsewhere", join(source, "link"));
+  const getuid = spyOn(process, "getuid").mockReturnValue(1234);
+  const faultOf = (target: string, outer: Partial<Mount> = {}) => {
+    const inner = { source: "/srv", target, readOnly: true };
+    const mounts = [{ source, target: "/work", readOnly: false, ...outer }, inner];
+    return placeFault({ ...launch({}), mounts }) !== null;
+  };
+
+  const faults = [
+    faultOf("/work/link/x"),
+    faultOf("/work/link"),
+    faultOf("/work/x", { isShared: true }),
+    faultOf("/work/x"),
+  ];
+  getuid.mockRestore();
+  rmSync(source, { recursive: true });
+
+  expect(faults).toEqual([true, true, true, false]);
 });

@@ -1,6 +1,8 @@
 import { posix } from "node:path";
-import type { Mount, TaskLaunch } from "../task-driver.ts";
+import { hasLinkBelow } from "../job-directory.ts";
+import { enclosingMount, type Mount, type TaskLaunch } from "../task-driver.ts";
 import { isRoot } from "./sandbox.ts";
+import { SYSTEM_FILES } from "./system-files.ts";
 
 /** The machine's own in a process sandbox; the loader's files would speak for programs of root's. */
 const SYSTEM = /^\/(?:(?:usr|bin|sbin|lib\w*|proc|dev|sys)(?:\/.*)?|etc(?:\/ld\.so.*)?)?$/;
@@ -12,14 +14,16 @@ const SYSTEM = /^\/(?:(?:usr|bin|sbin|lib\w*|proc|dev|sys)(?:\/.*)?|etc(?:\/ld\.
 export function placeFault({ spec, uid, mounts }: TaskLaunch): string | null {
   if (spec.devices.length > 0) return "devices are given to containers only: --driver docker";
   if (spec.gpus !== "") return "GPUs are given to containers only: --driver docker";
-  if (!/^(?:[\d:]*|nobody)$/.test(spec.user)) {
+  if (isImageUser(spec.user))
     return `user: the name ${spec.user} is an image's to know: --user UID`;
-  }
   if (uid === 0 && isRoot()) {
     return "no process of this machine runs as root for a job: --driver docker, or another --user";
   }
   return mountFault(mounts);
 }
+
+/** Only an image can say who this is. */
+export const isImageUser = (user: string): boolean => !/^(?:[\d:]*|nobody)$/.test(user);
 
 function mountFault(mounts: readonly Mount[]): string | null {
   const targets = mounts.map(({ target }) => posix.normalize(target).replace(/(.)\/$/, "$1"));
@@ -27,10 +31,19 @@ function mountFault(mounts: readonly Mount[]): string | null {
   if (system !== undefined) {
     return `${system} is the machine's own in a process sandbox: mount it elsewhere, or --driver docker`;
   }
-  if (!isRoot()) return null;
-  // Mounted by root, and a link in the outer folder could lead it to anywhere on this machine.
-  const inner = targets.find((target) => targets.some((outer) => target.startsWith(`${outer}/`)));
-  return inner === undefined
+  const nested = targets.find((target) => mayBeRedirected(target, mounts));
+  return nested === undefined
     ? null
-    : `${inner} lies in another folder that is mounted: mount it elsewhere, or --driver docker`;
+    : `${nested} lies in another folder that is mounted, where a symbolic link could redirect it: mount it elsewhere, or --driver docker`;
+}
+
+const SYSTEM_MOUNTS = SYSTEM_FILES.map((path) => ({ source: path, target: path, readOnly: true }));
+
+/** Mount points are created before the sandbox is closed, when a link still leads to this machine's files. */
+function mayBeRedirected(target: string, mounts: readonly Mount[]): boolean {
+  const outer = enclosingMount(target, [...mounts, ...SYSTEM_MOUNTS]);
+  if (outer === null) return false;
+  // In a shared directory another job could create the link after this check.
+  if (mounts.includes(outer) && (isRoot() || outer.isShared === true)) return true;
+  return hasLinkBelow(outer.source, target.slice(outer.target.length));
 }

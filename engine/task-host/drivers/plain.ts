@@ -3,7 +3,8 @@ import { join } from "node:path";
 import type { AttemptId } from "../../lib/ids.ts";
 import { err, ok } from "../../lib/result.ts";
 import type { TaskLaunch } from "../task-driver.ts";
-import { entryEnvironment, mainProgram, openEnvironment } from "./main-program.ts";
+import { entryEnvironment, mainProgram, openEnvironment, verifyIds } from "./main-program.ts";
+import { isImageUser } from "./place-faults.ts";
 import { becomeUser, isRoot, type Sandbox, type SandboxEntry, SYSTEM_PATH } from "./sandbox.ts";
 
 /**
@@ -17,7 +18,7 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
   const entryOf = (launch: TaskLaunch): SandboxEntry => ({
     argv: [
       ...["setpriv", "--pdeathsig=KILL", ...(isGivenUp() ? becomeUser(launch) : [])],
-      ...mainProgram(launch, homeOf(launch)),
+      ...mainProgram(launch, homeOf(launch), isGivenUp() ? verifyIds(launch) : ""),
     ],
     fds: [openEnvironment(launch, homeOf(launch))],
     cwd: "/",
@@ -55,6 +56,7 @@ function plainFault({ spec, mounts, uid }: TaskLaunch): string | null {
   if (spec.tmpBytes > 0) return "a job without a sandbox has no /tmp of its own";
   if (spec.devices.length > 0 || spec.gpus !== "") return "devices are given to containers only";
   if (isRoot() && uid === 0) return "a job without a sandbox does not run as root";
+  if (isImageUser(spec.user)) return "a job without a sandbox takes its user as a number";
   return !isRoot() && spec.user !== "" ? "a job without a sandbox runs as nl's own user" : null;
 }
 

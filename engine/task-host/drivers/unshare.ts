@@ -9,6 +9,7 @@ import {
   mainProgram,
   openEnvironment,
   quoted,
+  verifyIds,
 } from "./main-program.ts";
 import { pastaFault, pastaNetwork } from "./pasta.ts";
 import { placeFault } from "./place-faults.ts";
@@ -67,7 +68,11 @@ function unshareArgv(launch: TaskLaunch): readonly string[] {
       ...(isRoot() ? leaveRoot(launch) : [...leave(launch), ...GIVE_UP]),
     ],
     // Processes are counted per user and user namespace: only who has one can be limited so.
-    ...mainProgram(launch, HOME, isRoot() ? "" : limitProcesses(spec.resources.pids)),
+    ...mainProgram(
+      launch,
+      HOME,
+      isRoot() ? verifyIds(launch) : limitProcesses(spec.resources.pids),
+    ),
   ];
 }
 
@@ -76,7 +81,7 @@ function asTask(
   launch: TaskLaunch,
   [nsenter = "", ...place]: readonly string[],
 ): readonly string[] {
-  const main = mainProgram(launch, HOME);
+  const main = mainProgram(launch, HOME, isRoot() ? verifyIds(launch) : "");
   if (!isRoot()) return [nsenter, ...place, "setpriv", ...GIVE_UP, ...main];
   const withoutWayUp = ["--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all"];
   const user = [`--setuid=${launch.uid}`, `--setgid=${launch.gid}`];

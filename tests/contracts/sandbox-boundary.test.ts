@@ -1,0 +1,210 @@
+import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
+import {
+  chmodSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import fc from "fast-check";
+import { validateSpec } from "../../engine/config/spec-rules.ts";
+import { NO_PERMISSIONS } from "../../engine/lib/permissions.ts";
+import { paddingAfter, TAR_END_BYTES, tarHeader } from "../../engine/lib/tar-header.ts";
+import { collectArtifacts } from "../../engine/task-host/artifacts/collect-artifacts.ts";
+import { readArtifacts } from "../../engine/task-host/artifacts/read-artifacts.ts";
+import { bubblewrapSandbox } from "../../engine/task-host/drivers/bubblewrap.ts";
+import { DockerDriver } from "../../engine/task-host/drivers/docker.ts";
+import { plainSandbox } from "../../engine/task-host/drivers/plain.ts";
+import { ProcessDriver } from "../../engine/task-host/drivers/process-driver.ts";
+import type { Sandbox } from "../../engine/task-host/drivers/sandbox.ts";
+import { unshareSandbox } from "../../engine/task-host/drivers/unshare.ts";
+import { JobDirectory } from "../../engine/task-host/job-directory.ts";
+import { preparePlace } from "../../engine/task-host/place.ts";
+import { SecretFiles } from "../../engine/task-host/secret-files.ts";
+import type { TaskDriver } from "../../engine/task-host/task-driver.ts";
+import { isMissing } from "../support/requirements.ts";
+import { DriverLab } from "./driver-lab.ts";
+
+setDefaultTimeout(180_000);
+
+/** Random uploads, files, artifact patterns and users never reach anything outside the job's directory. */
+
+const SEED = Number(process.env["SEED"] ?? 1);
+const SECRET = "the content of a file outside";
+const HASH = "a".repeat(64);
+
+/** Open to every user, so that only the boundary protects it. */
+const outside = mkdtempSync(join(tmpdir(), "nl-outside-"));
+afterAll(() => rmSync(outside, { recursive: true, force: true }));
+
+function resetOutside(): void {
+  for (const name of readdirSync(outside)) rmSync(join(outside, name), { recursive: true });
+  mkdirSync(join(outside, "b"));
+  for (const name of ["a", "b/a"]) writeFileSync(join(outside, name), SECRET);
+  for (const name of [".", "a", "b", "b/a"]) chmodSync(join(outside, name), 0o777);
+}
+
+/** Any change of a file, its owner, mode or links changes its ctime. */
+const stateOfOutside = () =>
+  [".", ...readdirSync(outside, { recursive: true, encoding: "utf8" }).sort()].map((name) => {
+    const stats = lstatSync(join(outside, name), { bigint: true });
+    const content = stats.isFile() ? readFileSync(join(outside, name), "utf8") : "";
+    return `${name} ${stats.ctimeNs} ${stats.nlink} ${content}`;
+  });
+
+/** Few names, so that entries meet each other. */
+const relative = fc
+  .array(fc.constantFrom("a", "b", "c"), { minLength: 1, maxLength: 2 })
+  .map((names) => names.join("/"));
+/** A job's directory is three levels below the temporary directory. */
+const upwards = `../../../${outside.split("/").at(-1)}`;
+const escaping = fc.constantFrom(outside, `${outside}/a`, `${outside}/b`, upwards, `${upwards}/a`);
+const mostly = <T>(usual: fc.Arbitrary<T>, rare: fc.Arbitrary<T>) =>
+  fc.oneof({ arbitrary: usual, weight: 7 }, { arbitrary: rare, weight: 1 });
+
+const member = fc.record({
+  name: mostly(relative, escaping),
+  // File, symbolic link, directory; hard link, character device, FIFO.
+  type: mostly(fc.constantFrom("0", "2", "2", "5"), fc.constantFrom("1", "1", "3", "6")),
+  link: mostly(escaping, relative),
+  mode: fc.constantFrom(0o644, 0o777, 0o6755, 0),
+});
+type Member = typeof member extends fc.Arbitrary<infer T> ? T : never;
+
+const id = mostly(
+  fc.constantFrom("1", "4242", "65534", "2147483647"),
+  fc.constantFrom("0", "00", "root", "2147483648", "4294967295", "4294967296", "-1", "+0"),
+);
+
+const job = fc.record({
+  members: fc.option(fc.array(member, { maxLength: 4 }), { freq: 4 }),
+  isCompressed: fc.boolean(),
+  files: fc.uniqueArray(mostly(relative, escaping), { maxLength: 2 }),
+  artifacts: fc.array(
+    mostly(fc.oneof(relative, fc.constantFrom("**", "*/*", "/tmp/**")), escaping),
+    { maxLength: 2 },
+  ),
+  user: fc.oneof(
+    fc.constant(""),
+    id,
+    fc.tuple(id, id).map((ids) => ids.join(":")),
+  ),
+  /** The job leaves a link of this name. */
+  leaves: fc.tuple(relative, escaping),
+});
+type Job = typeof job extends fc.Arbitrary<infer T> ? T : never;
+
+function blocksOf({ name, type, link, mode }: Member): Uint8Array[] {
+  const size = type === "0" ? 4 : 0;
+  const entry = { name, link, size, isExecutable: false, modifiedMillis: 0 };
+  const blocks = [...tarHeader(entry)].map((block) => Buffer.from(block));
+  const header = blocks.at(-1) ?? Buffer.alloc(0);
+  header.write(mode.toString(8).padStart(7, "0"), 100);
+  header.write(`        ${type}`, 148);
+  const sum = header.reduce((total, byte) => total + byte, 0);
+  header.write(`${sum.toString(8).padStart(6, "0")}\0 `, 148);
+  return [...blocks, Buffer.alloc(size, "x"), Buffer.alloc(paddingAfter(size))];
+}
+
+function launchOf(lab: DriverLab, { members, isCompressed, files, artifacts, user, leaves }: Job) {
+  const tar = Buffer.concat([...(members ?? []).flatMap(blocksOf), Buffer.alloc(TAR_END_BYTES)]);
+  mkdirSync(join(lab.folder, "uploads"), { recursive: true });
+  writeFileSync(join(lab.folder, `uploads/${HASH}.tar`), isCompressed ? Bun.gzipSync(tar) : tar);
+  // Only a sandbox has mounts, and only there may the job read through its links.
+  const read = members === null ? "" : "cat a b/a a/a c/a;";
+  const script = `id -u; id -G; ${read} echo own >own; ln -s ${leaves[1]} ${leaves[0]}; true`;
+  const output = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
+  const spec = {
+    upload: members === null ? "" : HASH,
+    files: files.map((path) => ({ path: `/work/${path}`, content: "eA==", executable: false })),
+    artifacts,
+    user,
+  };
+  return { output, launch: lab.launch(["sh", "-c", script], spec, output) };
+}
+
+/** As the task host runs a job. Null: it was rejected. Otherwise its output, and its artifacts. */
+async function run(lab: DriverLab, wanted: Job, starts: boolean) {
+  const { launch, output } = launchOf(lab, wanted);
+  const { spec, folder, attemptId } = launch;
+  const { signal } = new AbortController();
+  const hostFolder = join(lab.folder, "host");
+  try {
+    // Not validated first: the host must hold by itself against what an earlier version has admitted.
+    const place = await preparePlace({
+      request: { attemptId, fence: 1, clusterId: "c", principal: "user/bob", spec },
+      folder,
+      hostFolder,
+      permissions: NO_PERMISSIONS,
+      sealed: [],
+      secrets: new SecretFiles(hostFolder),
+      hasRoom: () => true,
+      signal,
+    });
+    if (!place.ok) return null;
+    if (starts) {
+      const gate = { mayStart: () => true, signal };
+      const isValid = validateSpec(spec).ok;
+      const started = isValid ? await lab.driver.start({ ...launch, ...place.value }, gate) : null;
+      if (started?.ok !== true) return null;
+      await started.value.exited;
+    }
+    const target = join(folder, "output");
+    mkdirSync(target);
+    await collectArtifacts(spec, { folder, target });
+    const kept = await Array.fromAsync(readArtifacts(target, { path: "", list: false }));
+    return {
+      stdout: `${Buffer.concat(output.stdout)}`,
+      kept: `${Buffer.concat(kept.map(({ data }) => data))}`,
+    };
+  } finally {
+    await lab.driver.remove(attemptId);
+    await JobDirectory.remove(folder);
+  }
+}
+
+async function holds(create: (folder: string) => TaskDriver, numRuns: number, starts = true) {
+  const lab = new DriverLab(create);
+  let ranCount = 0;
+  const property = fc.asyncProperty(job, async (wanted) => {
+    resetOutside();
+    const before = stateOfOutside();
+
+    const ran = await run(lab, wanted, starts);
+
+    expect(stateOfOutside()).toEqual(before);
+    if (ran === null) return;
+    ranCount += 1;
+    expect(ran.stdout + ran.kept).not.toContain(SECRET);
+    if (starts) expect(ran.stdout).toMatch(/^[1-9]\d*\n[1-9]\d*( [1-9]\d*)*\n/);
+  });
+  await fc.assert(property, { seed: SEED, numRuns }).finally(() => lab.remove());
+  // A boundary that rejects everything would hold, too.
+  expect(ranCount).toBeGreaterThan(2);
+}
+
+const inSandbox = (sandbox: (folder: string) => Sandbox) => (folder: string) =>
+  new ProcessDriver({ sandbox: sandbox(folder), cgroups: null, hostFolder: folder });
+const plain = inSandbox(() => plainSandbox());
+
+test("preparing, collecting and removing stay in the job's directory", () =>
+  holds(plain, 300, false));
+
+test("a job of the plain driver", () => holds(plain, 250));
+
+test("a job of the unshare driver", () => holds(inSandbox(unshareSandbox), 60));
+
+if (!isMissing("bubblewrap")) {
+  test("a job of the bubblewrap driver", () => holds(inSandbox(bubblewrapSandbox), 80));
+}
+
+if (!isMissing("docker")) {
+  const hostKey = `boundary-${process.pid}`;
+  test("a job of the docker driver", () =>
+    holds((folder) => new DockerDriver({ hostKey, folder }), 30));
+}
