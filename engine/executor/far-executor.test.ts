@@ -1,8 +1,9 @@
 import { beforeEach, expect, test } from "bun:test";
 import { nlError } from "../lib/error-code.ts";
-import { type JobId, NOBODY, type NodeId } from "../lib/ids.ts";
+import { type AttemptId, type JobId, NOBODY, type NodeId } from "../lib/ids.ts";
 import { err, ok } from "../lib/result.ts";
 import type { HostLink } from "../platform/host-link.ts";
+import type { TaskRequest } from "../platform/task-host.ts";
 import { FarExecutor } from "./far-executor.ts";
 import { EXECUTOR_DEFAULTS } from "./settings.ts";
 import { FakeTaskHost } from "./testing/fake-task-host.ts";
@@ -21,8 +22,8 @@ let slots = 4;
 let lowDisk = false;
 let refusals: string[] = [];
 let isCutOff = false;
-/** Repeats the answer that first ordered a start. */
-let repeatStartOrder: (() => void) | null = null;
+/** When not null, the first answer that orders a start is held here instead of delivered. */
+let delayed: (() => void)[] | null = null;
 let executor: FarExecutor;
 
 beforeEach(() => {
@@ -33,7 +34,7 @@ beforeEach(() => {
   host = new FakeTaskHost(cluster.world);
   [calls, slots, lowDisk, refusals] = [0, 4, false, []];
   isCutOff = false;
-  repeatStartOrder = null;
+  delayed = null;
   executor = agent();
   executor.start();
   cluster.world.advance(2_000);
@@ -49,8 +50,8 @@ function agent(): FarExecutor {
         if (!orders.ok) return done(orders);
         const starts = orders.value.starts.map((request) => ({ request, secrets: [] }));
         const deliver = (): void => done(ok({ ...orders.value, starts, servers: [] }));
-        if (starts.length > 0) repeatStartOrder ??= deliver;
-        timers.after(HOP_MILLIS, deliver);
+        if (starts.length > 0 && delayed?.length === 0) delayed.push(deliver);
+        else timers.after(HOP_MILLIS, deliver);
       };
       const ask = () => (isCutOff ? done(err(AWAY)) : duties.holdTasks(beat, answer));
       timers.after(HOP_MILLIS, ask);
@@ -201,12 +202,19 @@ test("a delayed order does not start an attempt that was given up", () => {
     cluster.world.timers.soon(() => done(err({ kind: "refused", detail: "the disk is full" })));
   };
   host.decline = () => {};
+  delayed = [];
   cluster.submit(JOB, { startTimeoutMillis: 1_000, once: true });
-  cluster.world.advance(10_000);
+  // Each change of another task causes a beat beside the one that waits for its answer.
+  for (let number = 1; number <= 10; number++) {
+    cluster.world.advance(500);
+    const attemptId = `ba9876543210.${number}` as AttemptId;
+    start({ attemptId, fence: 1 } as TaskRequest, () => {});
+  }
   expect(cluster.job(JOB)?.state).toBe("failed");
   host.startTask = start;
 
-  repeatStartOrder?.();
+  for (const deliver of delayed) deliver();
 
-  expect(host.starts).toEqual([]);
+  expect(delayed).toHaveLength(1);
+  expect(host.starts).not.toContain(`${JOB}.1` as AttemptId);
 });
