@@ -130,6 +130,13 @@ const filter =
     return found.length > 0 || hasFile ? found : operandsOf(args, valueCount).slice(0, 1).map(code);
   };
 
+const sqlClient =
+  (option: RegExp): Finder =>
+  (args) => {
+    const found = optionValues(option)(args);
+    return found.length > 0 || args.includes("-f") ? found : standardInput(args);
+  };
+
 const jqValues = (option: string): number => {
   if (/^--(?:arg|argjson|slurpfile|rawfile)$/.test(option)) return 2;
   return /^(?:--indent|-[Lop])$/.test(option) ? 1 : 0;
@@ -179,15 +186,16 @@ const READERS: readonly Reader[] = [
   anywhere(/^(?:(?:r?ba|da|a|z|m?k|ya)?sh|\$\{?(?:SHELL|BASH|0)\b.*)$/, shell),
   anywhere(/^(?:su|runuser)$/, switchUser),
   anywhere(/^(?:fish|t?csh)$/, interpreter(/^-[a-z]*?c|^--command\b/)),
-  anywhere(/^(?:python|pypy)[\d.]*$/, interpreter(/^-[A-Za-z]*?c/)),
+  anywhere(/^(?:i?python|pypy|expect)[\d.]*$/, interpreter(/^-[A-Za-z]*?c/)),
   anywhere(/^(?:perl|ruby)[\d.]*$/, interpreter(/^-(?![IMmr])\w*?[eE]/)),
   anywhere(/^(?:node|nodejs|bun|tsx)$/, interpreter(/^-(?:pe|[ep])|^--(?:eval|print)\b/)),
   anywhere(/^deno$/, (args) => (args[0] === "eval" ? everyArgument(args) : [])),
   anywhere(/^php[\d.]*$/, interpreter(/^-[rBRE]|^--run\b/)),
   anywhere(/^(?:lua[\d.]*|luajit|Rscript|R|julia)$/, interpreter(/^-[eE]|^--eval\b/)),
   anywhere(/^(?:pwsh|powershell)$/, onlyWith(/^-c(?:ommand)?$/i)),
-  anywhere(/^psql$/, optionValues(/^-[AtqX]*c|^--command\b/)),
-  anywhere(/^(?:mysql|mariadb)$/, optionValues(/^-[BNs]*e|^--execute\b/)),
+  anywhere(/^psql$/, sqlClient(/^-[AtqX]*c|^--command\b/)),
+  anywhere(/^(?:mysql|mariadb)$/, sqlClient(/^-[BNs]*e|^--execute\b/)),
+  program(/^(?:mongosh|mongo|octave|gnuplot)$/, optionValues(/^-e$|^--eval\b/)),
   program(/^(?:sqlite3|duckdb)$/, (args) =>
     operandsOf(args, () => 0)
       .slice(1)

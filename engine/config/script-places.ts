@@ -1,7 +1,7 @@
 import { err, ok, type Result } from "../lib/result.ts";
 import { codeArguments, programOf } from "./code-readers.ts";
 import { PLACE, variableOf } from "./placeholder.ts";
-import { type Hazard, type ShellCommand, ShellScanner } from "./shell-scanner.ts";
+import { type Hazard, parametersIn, type ShellCommand, ShellScanner } from "./shell-scanner.ts";
 
 export type Placeholders = {
   readonly isParameter: (name: string) => boolean;
@@ -24,8 +24,8 @@ export function withVariables(
     return err({ parameter: first, where: "beside << or $((, where it cannot be quoted" });
   }
   const { output, hazards, commands } = new ShellScanner(script, isParameter);
-  const hazard = [...hazards, ...commands.flatMap(hazardsOf)].find(({ parameter }) =>
-    isFreeText(parameter),
+  const hazard = [...hazards, ...commands.flatMap(hazardsOf), ...generatedScripts(commands)].find(
+    ({ parameter }) => isFreeText(parameter),
   );
   if (hazard !== undefined) return err(hazard);
   // `$'…'` is copied as it is, whatever the type of the parameter.
@@ -35,7 +35,7 @@ export function withVariables(
 
 /** What to write instead of a placeholder that was rejected. */
 export const wayOut = (name: string): string =>
-  `read it from the environment (in a shell: "$${variableOf(name)}", inside single quotes for a nested one), pass it as a separate argument, or give it the type integer or choice`;
+  `let the program read the variable ${variableOf(name)}, as in sh -c 'echo "$${variableOf(name)}"': nl help templates`;
 
 export const evaluatedBy = (program: string): string =>
   `where ${programOf(program)} would evaluate its value as code`;
@@ -52,7 +52,7 @@ function hazardsOf(command: ShellCommand): readonly Hazard[] {
 }
 
 /** xargs turns its input into arguments: in place of the marker of `-I`, or at the end. */
-function withXargsInput({ words, input }: ShellCommand): ShellCommand {
+function withXargsInput({ words, input }: ShellCommand): Omit<ShellCommand, "outputs"> {
   if (programOf(words[0]?.text ?? "") !== "xargs") return { words, input };
   const line = words.map(({ text }) => text).join(" ");
   const [option, marker = "{}"] = / -\w*I ?(\S+)| -i\b| --replace\b/.exec(line) ?? [];
@@ -64,4 +64,23 @@ function withXargsInput({ words, input }: ShellCommand): ShellCommand {
     parameters: text.includes(marker) ? [...parameters, ...input] : parameters,
   }));
   return { words: filled, input: [] };
+}
+
+const RUNS_FILE = /^(?:(?:ba|da|a|z|k)?sh|source|\.|python[\d.]*|perl|ruby|node)$/;
+
+/** `echo ${x} >job.sh; sh job.sh`: a value is written to a file that is run afterwards. */
+function generatedScripts(commands: readonly ShellCommand[]): readonly Hazard[] {
+  const written = new Map<string, readonly string[]>();
+  return commands.flatMap(({ words, input, outputs }) => {
+    const [program = "", ...args] = words.map(({ text }) => text);
+    const file = RUNS_FILE.test(programOf(program))
+      ? args.find((word) => !word.startsWith("-"))
+      : program;
+    const evaluated = written.get(file?.replace(/^\.\//, "") ?? "") ?? [];
+    const parameters = [...input, ...parametersIn(words)];
+    for (const output of parameters.length > 0 ? outputs : []) {
+      written.set(output.replace(/^\.\//, ""), parameters);
+    }
+    return evaluated.map((parameter) => ({ parameter, where: `in ${file}, which is run as code` }));
+  });
 }

@@ -12,6 +12,8 @@ export type ShellCommand = {
   readonly words: readonly Word[];
   /** Parameters whose values can reach its standard input. */
   readonly input: readonly string[];
+  /** Files that it is redirected to. */
+  readonly outputs: readonly string[];
 };
 
 /** A placeholder in a construct where quoting does not keep its value as data. */
@@ -83,22 +85,29 @@ export class ShellScanner {
   #command(piped: readonly string[]) {
     const words: Word[] = [];
     const input = [...piped];
+    const outputs: string[] = [];
     for (;;) {
       this.#skipBlanks(words);
       this.#checkArithmetic();
-      if (this.#take(REDIRECTION) !== null) this.#word();
+      if (this.#match(REDIRECTION) !== null) this.#redirection(outputs);
       else if (this.#take(/[<>]?\(/y) !== null) input.push(...this.#list(")"));
       else if (this.#isAtWordEnd) break;
       else this.#addWord(words, this.#word());
     }
-    return this.#record(words, input);
+    return this.#record(words, input, outputs);
   }
 
-  #record(words: readonly Word[], input: string[]) {
+  #redirection(outputs: string[]): void {
+    const operator = this.#take(REDIRECTION) ?? "";
+    const { text } = this.#word();
+    if (operator.includes(">")) outputs.push(text);
+  }
+
+  #record(words: readonly Word[], input: string[], outputs: readonly string[]) {
     const first = words[0]?.text ?? null;
     if (BLOCK_END.test(first ?? "")) input.push(...this.#seen);
     if (first === "for") this.#variables.set(words[1]?.text ?? "", parametersIn(words));
-    this.commands.push({ words, input });
+    this.commands.push({ words, input, outputs });
     return { first, parameters: [...new Set([...input, ...parametersIn(words)])] };
   }
 
@@ -118,6 +127,9 @@ export class ShellScanner {
     if (assigned !== undefined && word.parameters.length > 0) {
       this.#variables.set(assigned, [...new Set(word.parameters)]);
     }
+    // What came before is the head of a function: `f() {` or `function f {`.
+    if (word.text === "{" && (words.length === 1 || words[0]?.text === "function"))
+      words.length = 0;
     if (words.length > 0 || (assigned === undefined && !KEYWORD.test(word.text))) words.push(word);
   }
 
@@ -226,6 +238,6 @@ export class ShellScanner {
 
 const expansionOf = (name: string): string => `\${${variableOf(name)}}`;
 
-const parametersIn = (words: readonly Word[]): readonly string[] => [
+export const parametersIn = (words: readonly Word[]): readonly string[] => [
   ...new Set(words.flatMap(({ parameters }) => parameters)),
 ];
