@@ -154,6 +154,12 @@ if (!isMissing("docker"))
       expect(stdout).toBe("90000000\n");
     });
 
+    test("the smallest CPU and process limits still let a program run", async () => {
+      const resources = { cpuMillis: 1, memoryBytes: 32 * 1024 * 1024, pids: 1 };
+
+      expect((await lab.run(["echo", "ran"], { resources })).stdout).toBe("ran\n");
+    });
+
     test("input comes whole, and a task that reads none of it is not held up", async () => {
       let given = 0;
       async function* pieces(count: number) {

@@ -73,7 +73,8 @@ function whatIsMissing(
 ): string {
   const said = unused.length === 0 ? [] : [`artifacts: nothing matches ${unused.join(", ")}`];
   if (unsearched > 0) said.push(`artifacts: ${unsearched} directories are unreadable or too deep`);
-  if (leftOut > 0) said.push(`artifacts: ${leftOut} left out, over 1 GiB or ${FILES_MAX} files`);
+  const why = `over 1 GiB or ${FILES_MAX} files, or a name that is not UTF-8`;
+  if (leftOut > 0) said.push(`artifacts: ${leftOut} left out: ${why}`);
   return said.join("; ");
 }
 

@@ -24,6 +24,10 @@ export type ContainerPlan = {
 
 /** Docker refuses less. */
 const MEMORY_MINIMUM_BYTES = 6 * 1024 * 1024;
+/** The kernel rejects a smaller quota. */
+const CPU_MINIMUM_MILLIS = 10;
+/** Docker's init process is not one of the job's. */
+const INIT_PIDS = 1;
 /** Of /tmp within the memory of the task, and of /dev/shm. */
 const ROOM_BYTES = 64 * 1024 * 1024;
 const BYTES_PER_INODE = 4096;
@@ -104,10 +108,11 @@ function hostConfig({ launch, manners }: ContainerPlan): ContainerCreateOptions[
 function limits({ launch, manners }: ContainerPlan): ContainerCreateOptions["HostConfig"] {
   const { tmpBytes, resources } = launch.spec;
   const memory = Math.max(resources.memoryBytes, MEMORY_MINIMUM_BYTES) + tmpBytes;
+  const cpuMillis = Math.max(resources.cpuMillis, CPU_MINIMUM_MILLIS);
   return {
     ...(manners.limits.includes("memory") ? { Memory: memory, MemorySwap: memory } : {}),
-    ...(manners.limits.includes("cpu") ? { NanoCpus: resources.cpuMillis * 1_000_000 } : {}),
-    ...(manners.limits.includes("pids") ? { PidsLimit: resources.pids } : {}),
+    ...(manners.limits.includes("cpu") ? { NanoCpus: cpuMillis * 1_000_000 } : {}),
+    ...(manners.limits.includes("pids") ? { PidsLimit: resources.pids + INIT_PIDS } : {}),
   };
 }
 
