@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { escapeControls } from "./lib/clean-text.ts";
 import type { UnixMillis } from "./lib/ids.ts";
 import type { Clock } from "./platform/clock.ts";
 import type { Logger, LogLevel, LogValue } from "./platform/logger.ts";
@@ -102,7 +103,9 @@ export function bunLogger(options: {
     log(level, message, fields) {
       if (RANK[level] < RANK[options.level()]) return;
       const at = new Date().toISOString();
-      options.write(`${JSON.stringify({ at, level, message, ...options.fields, ...fields })}\n`);
+      const line = JSON.stringify({ at, level, message, ...options.fields, ...fields });
+      // Fields contain users' text, and logs are read in terminals.
+      options.write(`${escapeControls(line)}\n`);
     },
   };
 }

@@ -195,7 +195,23 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
       value(await root.removeUser(bob.name));
 
       if (level < ACCESS_LEVEL) expect((await shown(bob.name))?.definition?.paused).toBe(true);
-      else expect(value(await bob.client.runSchedule(bob.name, newJobId())).jobIds).toEqual([]);
+      else expect((await bob.client.runSchedule(bob.name, newJobId())).ok).toBe(false);
+    });
+
+    test("fails in a dry run, and when it is run, if its secret does not exist", async () => {
+      const bob = await newUser();
+      const schedule = scheduleOf(bob.name, withSecret(bob.name));
+      const dryRun = await bob.client.putSchedule(schedule, true);
+      await setSecret(bob.client, bob.name);
+      value(await bob.client.putSchedule(schedule, false));
+      value(await bob.client.removeSecret(bob.name));
+
+      const run = await bob.client.runSchedule(bob.name, newJobId());
+
+      expect([dryRun, run]).toMatchObject([
+        { ok: false, error: { code: "not_found" } },
+        { ok: false, error: { code: "refused", message: expect.stringContaining("secret") } },
+      ]);
     });
   });
 

@@ -91,9 +91,13 @@ export function knownFields(schema: z.ZodType): string {
 }
 
 /** URL parsing would replace such bytes with U+FFFD, and a job would get another value. */
-export function refuseInvalidUtf8(url: string): NlError | null {
+export function refuseInvalidUtf8({ url, method }: Request): NlError | null {
   const runs = url.match(/(?:%[0-9a-f]{2})+/gi) ?? [];
-  const wrong = runs.find((run) => !isUtf8(Buffer.from(run.replaceAll("%", ""), "hex")));
+  const wrong = runs.find((run) => {
+    const bytes = Buffer.from(run.replaceAll("%", ""), "hex");
+    // Bytes that were sent without percent-encoding have been replaced already.
+    return !isUtf8(bytes) || (method === "POST" && bytes.includes("\uFFFD"));
+  });
   if (wrong === undefined) return null;
   return invalid(`the URL has bytes that are not UTF-8: ${wrong}`, "percent-encode UTF-8 text");
 }

@@ -29,7 +29,7 @@ export type WebApp = (request: Request, arrival: Arrival) => Promise<Response>;
 export function createWebApp(deps: WebDeps): WebApp {
   const app = new Hono<{ Bindings: Arrival }>({ strict: false });
   app.use(async ({ req, env }, next) => {
-    const refusal = refuseOtherSites(req.raw, env) ?? refuseInvalidUtf8(req.url);
+    const refusal = refuseOtherSites(req.raw, env) ?? refuseInvalidUtf8(req.raw);
     return refusal === null ? next() : problemResponse(refusal);
   });
   for (const path of ["/health/live", "/health"]) app.get(path, () => new Response("OK\n"));

@@ -69,7 +69,10 @@ describe("REST", () => {
     const latin = await ask("/v1/jobs?name=%A7");
     const valid = await ask("/v1/jobs?name=%C2%A7");
 
+    const replaced = await ask("/v1/templates/custom/jobs?a=%EF%BF%BD", { method: "POST" });
+
     expect([latin.status, valid.status]).toEqual([400, 200]);
+    expect((await read(replaced)).detail).toContain("not UTF-8");
   });
 
   test("removes a job that is over; who waits for it still learns how it ended", async () => {

@@ -5,6 +5,7 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { type NlError, nlError } from "../../lib/error-code.ts";
 import {
   ARRAY_COUNT_MAX,
+  defaultMaxBackoffMillis,
   type JobSpec,
   levelOfSpec,
   SPEC_BYTES_MAX,
@@ -109,7 +110,7 @@ function decodePartial(bytes: Uint8Array): SpecMessage | null {
 
 /** Zero means "not said" where zero is not a value. A priority of 0 cannot be told from none. */
 function withDefaults(message: SpecMessage): SpecMessage {
-  const { resources, retries } = SPEC_DEFAULTS;
+  const { resources } = SPEC_DEFAULTS;
   return {
     ...message,
     driver: SPEC_DEFAULTS.driver,
@@ -119,14 +120,16 @@ function withDefaults(message: SpecMessage): SpecMessage {
     timeoutMillis: message.timeoutMillis || SPEC_DEFAULTS.timeoutMillis,
     startTimeoutMillis: message.startTimeoutMillis || SPEC_DEFAULTS.startTimeoutMillis,
     killGraceMillis: message.killGraceMillis || SPEC_DEFAULTS.killGraceMillis,
-    retries: message.retries ?? {
-      ...retries,
-      onExit: [...retries.onExit],
-      notOnExit: [...retries.notOnExit],
-    },
+    retries: retriesWithDefaults(message.retries),
     onLost: message.onLost || SPEC_DEFAULTS.onLost,
     outputKeepBytes: message.outputKeepBytes || SPEC_DEFAULTS.outputKeepBytes,
   };
+}
+
+function retriesWithDefaults(given: SpecMessage["retries"]): SpecMessage["retries"] {
+  if (given === undefined) return { ...SPEC_DEFAULTS.retries, onExit: [], notOnExit: [] };
+  const maxBackoffMillis = given.maxBackoffMillis || defaultMaxBackoffMillis(given.backoffMillis);
+  return { ...given, maxBackoffMillis };
 }
 
 function invalid(error: SpecError): NlError {

@@ -7,7 +7,7 @@ import {
   type RunScheduleResponse,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
-import type { NlError } from "../../lib/error-code.ts";
+import { type NlError, nlError } from "../../lib/error-code.ts";
 import { isJobId, type JobId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { mayAccess } from "../../security/ownership.ts";
@@ -69,16 +69,24 @@ export async function runSchedule(
   const jobIds = firingIds(jobId, schedule.jobs.length);
   const taken = refuseFlowIds(replica.view, schedule.principal, { flowId: jobId, jobIds });
   if (taken !== null) return err(refusalError(taken));
+  const instant = replica.time();
   const ran = await proposeOne(context, caller, {
     body: {
       ...{ kind: "fire-schedule", name, revision: schedule.revision, cause: "asked" },
-      ...{ instant: replica.time(), nextAt: null, missedAt: null, flowId: jobId },
+      ...{ instant, nextAt: null, missedAt: null, flowId: jobId },
       jobIds,
       mayChangeAny: actor.anyOwner,
     },
     subject: `the start of schedule ${name}`,
   });
   if (!ran.ok) return ran;
+  // Apply records a rejected submission in the history instead of rejecting the command.
+  const history = replica.view.records(SCHEDULE).get(name)?.history ?? [];
+  const firing = history.findLast((one) => one.instant === instant);
+  if (firing?.outcome === "refused") {
+    const message = `schedule ${name} cannot start: ${firing.detail}`;
+    return err(nlError("refused", message, `nl schedule get ${name}`));
+  }
   return ok({ index: ran.value.index, jobIds: [...startedBy(context, name, jobId)] });
 }
 

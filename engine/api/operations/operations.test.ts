@@ -45,6 +45,15 @@ describe("admission of a spec", () => {
     expect(admitted).toMatchObject({ driver: "auto", timeoutMillis: 3_600_000, onLost: "rerun" });
   });
 
+  test("does not cap the backoff at zero when a client left out its maximum", () => {
+    const retries = { count: 1, backoffMillis: 30_000 };
+    const sparse = SpecMessage.encode(SpecMessage.fromPartial({ command: ["true"], retries }));
+
+    const admitted = value(decodeSpec(value(admitSpec(sparse.finish(), FEATURE_LEVEL)).canonical));
+
+    expect(admitted.retries).toMatchObject({ ...retries, maxBackoffMillis: 300_000 });
+  });
+
   test("refuses what is too much, by its name", () => {
     const long = encodeSpec(specOf("x".repeat(COMMAND_BYTES_MAX + 1)));
 

@@ -16,6 +16,7 @@ import { definitionOf } from "../../records/definition.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { bindFlow, type NamedSpec } from "../../state/bind-flow.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { refuseSecrets } from "../../state/commands/submit-jobs.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/kinds/schedule.ts";
 import { ownerRights } from "../../state/owner-rights.ts";
 import { isRestrictedSpec } from "../../state/restricted-spec.ts";
@@ -63,8 +64,8 @@ export async function putSchedule(
   const { owner, jobs } = owned.value;
   const body = { ...ordered.value, order: { ...order, jobs }, mayUseAll: mayUseAll(owner) };
   // Also for a dry run, which proposes nothing.
-  const overLimit = refuseOverLimit(view, owner, body);
-  if (overLimit !== null) return err(overLimit);
+  const refusal = refuseOverLimit(view, owner, body) ?? refuseTheirSecrets(view, owner, body);
+  if (refusal !== null) return err(refusal);
   const principal = authorOf(owner.principal);
   const answer = { ...compared(known, body, principal), nextAt: body.nextAt ?? 0 };
   if (answer.change === "same" || dryRun) return ok({ index: view.appliedIndex, ...answer });
@@ -73,6 +74,16 @@ export async function putSchedule(
   if (!put.ok) return put;
   auditOnBehalf(context, caller, { owner: { principal }, what: `change schedule ${body.name}` });
   return ok({ index: put.value.index, ...answer });
+}
+
+/** What apply would answer. */
+function refuseTheirSecrets(view: ClusterView, owner: Caller, body: PutSchedule): NlError | null {
+  const secrets = body.order.jobs.flatMap((job) => job.secrets);
+  const author = { state: view, principal: authorOf(owner.principal) };
+  const known = view.records(SCHEDULE).get(body.name);
+  if (compared(known, body, author.principal).change === "same") return null;
+  const refusal = refuseSecrets(author, { secrets }, body.mayUseAll);
+  return refusal === null ? null : refusalError(refusal);
 }
 
 /**

@@ -163,7 +163,10 @@ function submitExpired(applying: Applying, expired: ExpiredJob, spec: Uint8Array
 
 /** Here, and not before: so it is known of every job that it was let in by the users of its time. */
 export function refuseSecrets(
-  { state, principal }: Applying,
+  {
+    state,
+    principal,
+  }: { readonly state: Pick<ClusterView, "records">; readonly principal: string },
   { secrets = [] }: Pick<SubmittedJob, "secrets">,
   mayUseAll: boolean,
 ): Refusal | null {
