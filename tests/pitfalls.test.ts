@@ -141,7 +141,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
     ),
     at(
       "engine/replica/membership.test.ts",
-      "who is told that it was removed stops, with a sentence, and campaigns no more (P16)",
+      "a node that learns of its removal halts with a reason and stops campaigning (P16)",
     ),
   ],
   P17: [
@@ -203,7 +203,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   P26: [
     at(
       "engine/replica/one-path.test.ts",
-      "heartbeats have no path around the core: all that is sent comes out of one (P26)",
+      "heartbeats never bypass the core: it emits every message that is sent (P26)",
     ),
   ],
   P27: [
@@ -287,7 +287,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   P36: [
     at(
       "engine/replica/snapshots.test.ts",
-      "goes on in the next life: it starts from the snapshot and applies the rest (P36)",
+      "lets a restarted node load the snapshot and apply the rest (P36)",
     ),
     at("engine/state/apply.test.ts", "entries are applied once, in order (P36)"),
   ],
@@ -366,7 +366,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
     at("engine/replica/stalls.test.ts", "a follower after %d ms ticks once (P46)"),
     at(
       "engine/replica/stalls.test.ts",
-      "a leader after a pause below the election timeout leads on (P46)",
+      "a leader keeps leading after a pause below the election timeout (P46)",
     ),
   ],
   P47: [

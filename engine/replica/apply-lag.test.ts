@@ -6,7 +6,7 @@ import { specWith } from "../state/state-fixture.ts";
 import type { SnapshotPolicy } from "./replica.ts";
 import { FakeCluster, type FakeNode } from "./testing/fake-cluster.ts";
 
-/** The limit of what may be committed and not applied yet (`maxApplyLag`), with the whole replica. */
+/** Tests the limit on committed but unapplied entries (`maxApplyLag`) with a whole replica. */
 
 const LAG_MAX = 50;
 const OFTEN: SnapshotPolicy = { entries: 20, logBytes: 1e9, keepEntries: 5, recordsPerSlice: 100 };
@@ -15,7 +15,7 @@ const spec = encodeSpec(specWith());
 
 let jobCount = 0;
 
-/** Proposes one job an entry; the answers so far. */
+/** Proposes one job per entry and returns the answers so far. */
 function submit(node: FakeNode, count: number): string[] {
   const answers: string[] = [];
   for (let i = 0; i < count; i++) {
@@ -29,7 +29,7 @@ function submit(node: FakeNode, count: number): string[] {
   return answers;
 }
 
-/** So many jobs on the node that leads, which takes all of them. */
+/** Submits jobs to the leader, which must accept all of them. */
 function grow(cluster: FakeCluster, node: FakeNode, count: number): void {
   for (let done = 0; done < count; done += 10) {
     const answers = submit(node, 10);
@@ -38,7 +38,7 @@ function grow(cluster: FakeCluster, node: FakeNode, count: number): void {
   }
 }
 
-test("who took over a snapshot far ahead of what it had applied takes jobs as a leader", () => {
+test("a node that installed a snapshot far ahead of its state accepts jobs as leader", () => {
   const cluster = new FakeCluster(3, () => ({
     snapshots: OFTEN,
     createRaft: (config, boot) => createRaft({ ...config, maxApplyLag: LAG_MAX }, boot),
@@ -65,8 +65,8 @@ test("who took over a snapshot far ahead of what it had applied takes jobs as a 
   grow(cluster, lost, 2 * LAG_MAX);
 });
 
-test("a leader whose state falls too far behind refuses jobs, and takes them when it caught up", () => {
-  /** What the core has not been told yet: as if the state machine were slow. */
+test("a leader rejects jobs while apply lags too far, and accepts them after catching up", () => {
+  /** Withhold progress from the core, to simulate a slow state machine. */
   let held: Index | null = null;
   let tell = (_: Index): void => {};
   const cluster = new FakeCluster(1, () => ({

@@ -7,12 +7,12 @@ import { type LoadOptions, StateLoad } from "./load-state.ts";
 
 export type Booted = {
   readonly boot: Boot;
-  /** What the log begins with, and the state in it; null on a node that has just joined. */
+  /** The snapshot that the log starts from, and its state; null on a node that has just joined. */
   readonly snapshot: SnapshotMeta | null;
   readonly state: ClusterState;
 };
 
-/** Reads the log and the snapshot it starts from; everything after it is applied again. */
+/** Reads the log and its base snapshot. All later entries are applied again. */
 export function loadNode(
   clusterId: string,
   platform: Omit<LoadOptions, "rest"> & { readonly logStore: LogStore; readonly timers: Timers },
@@ -29,7 +29,7 @@ export function loadNode(
       return;
     }
     const boot: Boot = { ...booted.value, applied: snapshot.index };
-    // There is nothing else to do yet.
+    // Nothing else runs yet, so there is no need to yield.
     const rest = (goOn: () => void): void => platform.timers.soon(goOn);
     new StateLoad({ ...platform, rest }, snapshot, (loaded) => {
       if (loaded.ok) done(ok({ boot, snapshot, state: loaded.value }));
@@ -38,7 +38,7 @@ export function loadNode(
   });
 }
 
-/** A node that joined has nothing, and no configuration: it hears of everything by a snapshot. */
+/** A node that has just joined has no state or configuration until it receives a snapshot. */
 function begin(boot: Boot, clusterId: string): Result<Booted, StorageError> {
   if (boot.lastIndex === 0) return ok({ boot, snapshot: null, state: createEmptyState(clusterId) });
   return err({ kind: "corrupt", detail: "the log has no snapshot to start from" });

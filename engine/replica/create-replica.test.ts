@@ -48,7 +48,7 @@ describe("a single node", () => {
     expect(cluster.world.clock.monotonicMillis()).toBeLessThan(200);
   });
 
-  test("answers the refusals of the state machine as outcomes, in order", () => {
+  test("returns state machine rejections as outcomes, in order", () => {
     const cluster = new FakeCluster(1);
     cluster.start();
     const { replica } = cluster.leader();
@@ -60,7 +60,7 @@ describe("a single node", () => {
     expect(outcomes).toEqual(["refused", "ok", "refused"]);
   });
 
-  test("refuses at once what does not fit into the inbox, and never inside the call", () => {
+  test("rejects proposals that overflow the inbox promptly, but never synchronously", () => {
     const cluster = new FakeCluster(1, () => ({ maxWaitingProposals: 2 }));
     cluster.start();
     const { replica } = cluster.leader();
@@ -75,7 +75,7 @@ describe("a single node", () => {
     expect(failures(answers)).toEqual(["overloaded", "ok", "ok"]);
   });
 
-  test("tells once when there is room again", () => {
+  test("notifies once when there is capacity again", () => {
     const cluster = new FakeCluster(1, () => ({ maxWaitingProposals: 1 }));
     cluster.start();
     const { replica } = cluster.leader();
@@ -106,7 +106,7 @@ describe("a single node", () => {
     expect(replica.status().raft.lastIndex).toBe((before + 200) as Index);
   });
 
-  test("refuses an entry above 512 KiB without harming its neighbours", () => {
+  test("rejects an entry above 512 KiB without affecting the rest of its batch", () => {
     const cluster = new FakeCluster(1);
     cluster.start();
     const { replica } = cluster.leader();
@@ -121,7 +121,7 @@ describe("a single node", () => {
     expect(failures(answers)).toEqual(["too-large", "ok"]);
   });
 
-  test("stops for good when the log store fails, and says why", () => {
+  test("halts with a reason when the log store fails", () => {
     const cluster = new FakeCluster(1);
     cluster.start();
     const { replica, store } = cluster.leader();
@@ -140,7 +140,7 @@ describe("a single node", () => {
     expect(replica.status().role).toBe("halted");
   });
 
-  test("stops as well when the log store fails while nothing is written", () => {
+  test("halts when the log store fails while idle", () => {
     const cluster = new FakeCluster(1);
     cluster.start();
     const { replica, store } = cluster.leader();
@@ -154,7 +154,7 @@ describe("a single node", () => {
     });
   });
 
-  test("knows everything again after a restart", () => {
+  test("recovers its state after a restart", () => {
     const cluster = new FakeCluster(1);
     cluster.start();
     const before = cluster.leader();
@@ -195,7 +195,7 @@ describe("three nodes", () => {
     expect(hashes.size).toBe(1);
   });
 
-  test("a follower names the leader instead of proposing", () => {
+  test("a follower returns the leader's ID instead of proposing", () => {
     const cluster = new FakeCluster(3);
     cluster.start();
     const leader = cluster.leader();
@@ -260,7 +260,7 @@ describe("three nodes", () => {
     expect(failures(answers)).toEqual(["indefinite"]);
   });
 
-  test("a full leader that is deposed has room again: it says that it does not lead", () => {
+  test("an overloaded leader that is deposed unblocks callers and reports not leading", () => {
     const cluster = new FakeCluster(3);
     cluster.start();
     const old = cluster.leader();
@@ -305,7 +305,7 @@ describe("three nodes", () => {
     expect(failures(answers)).toEqual(["dropped"]);
   });
 
-  test("reads on a follower see what was acked before", () => {
+  test("reads on a follower see previously acknowledged writes", () => {
     const cluster = new FakeCluster(3);
     cluster.start();
     const leader = cluster.leader();
@@ -365,7 +365,7 @@ describe("three nodes", () => {
     expect(withOne).toBe(without);
   });
 
-  test("nobody wakes up for a patient read: the ticks of an idle leader are as rare as before", () => {
+  test("a patient read does not make an idle leader tick more often", () => {
     const cluster = new FakeCluster(3, () => ({ heartbeatTicks: 3 }));
     cluster.start();
     const leader = cluster.leader();
@@ -384,7 +384,7 @@ describe("three nodes", () => {
     expect(turnsOf(true)).toBe(without);
   });
 
-  test("a patient read of a leader that is replaced before the next tick is answered, too", () => {
+  test("a patient read is answered even if the leader is replaced before the next tick", () => {
     const cluster = new FakeCluster(3, () => ({ heartbeatTicks: 3 }));
     cluster.start();
     const leader = cluster.leader();
@@ -417,7 +417,7 @@ describe("three nodes", () => {
     expect(answers[0]).not.toBe("ok");
   });
 
-  test("leadership goes where it is sent", () => {
+  test("transfers leadership to the requested node", () => {
     const cluster = new FakeCluster(3);
     cluster.start();
     const leader = cluster.leader();
@@ -454,7 +454,7 @@ describe("three nodes", () => {
     expect(next.some(({ replica }) => replica.status().role === "leader")).toBe(true);
   });
 
-  test("a stopping leader still answers the writes it had taken", () => {
+  test("a stopping leader still answers the writes it accepted", () => {
     const cluster = new FakeCluster(3);
     cluster.start();
     const leader = cluster.leader();
@@ -471,7 +471,7 @@ describe("three nodes", () => {
     expect(failures(answers)).toEqual(["ok", "ok"]);
   });
 
-  test("onLeading comes once a term, after the leader's own no-op", () => {
+  test("onLeading fires once per term, after the leader's own no-op", () => {
     const cluster = new FakeCluster(3);
     const terms: number[] = [];
     for (const { replica } of cluster.nodes) {

@@ -29,7 +29,7 @@ export function createReplica(options: ReplicaOptions): Replica {
   return new RunningReplica(options);
 }
 
-/** The door to the loop: what others may ask of it, before, while and after it runs. */
+/** The public interface of the loop, usable before, while and after the loop runs. */
 class RunningReplica implements Replica {
   readonly #options: ReplicaOptions;
   readonly #listeners = new Listeners();
@@ -178,7 +178,7 @@ class RunningReplica implements Replica {
     loop.snapshots.hold(atLeast, done);
   }
 
-  /** Whoever asked to stop is told once the store is closed, which happens once. */
+  /** The store is closed only once; every caller of `stop` is notified afterwards. */
   #close(done: () => void): void {
     if (this.#closing !== null) {
       this.#closing.push(done);

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import type { NodeId, PeerId } from "../lib/ids.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
 
-/** Five deaths of leaders in one cluster: how long each time nobody leads. */
+/** Kills the leader five times in one cluster and returns each leaderless interval. */
 function deathsOf(seed: number): readonly number[] {
   const cluster = new FakeCluster(3);
   const { world } = cluster;
@@ -22,7 +22,7 @@ function deathsOf(seed: number): readonly number[] {
 }
 
 describe("the death of a leader", () => {
-  test("300 times in a row costs no election timeout: two that hurry do not depose each other", () => {
+  test("never costs an election timeout in 300 runs: fast candidates do not depose each other", () => {
     const times = Array.from({ length: 60 }, (_, seed) => deathsOf(seed)).flat();
 
     expect(times).toHaveLength(300);
@@ -31,7 +31,7 @@ describe("the death of a leader", () => {
 });
 
 describe("a node that does not campaign", () => {
-  test("nodes that never campaign follow, and lead only when told to", () => {
+  test("follows, and leads only after a transfer", () => {
     const cluster = new FakeCluster(3, (nodeId) => ({ campaigns: nodeId === "n2" }));
     cluster.start();
     const willing = cluster.leader();
@@ -53,7 +53,7 @@ describe("a node that does not campaign", () => {
     expect(cluster.leader().nodeId).toBe("n2" as NodeId);
   });
 
-  test("without one that campaigns there is no leader, whoever is gone", () => {
+  test("leaves the cluster leaderless when no other node campaigns", () => {
     const cluster = new FakeCluster(3, (nodeId) => ({ campaigns: nodeId === "n2" }));
     cluster.start();
     const willing = cluster.leader();

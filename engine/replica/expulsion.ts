@@ -4,18 +4,19 @@ import type { PassedTicks } from "./ticker.ts";
 
 type Claim = { readonly peer: PeerId; readonly detail: string };
 
-/** In so many election timeouts, every majority that is there has elected a leader. */
+/** Any live majority elects a leader within this many election timeouts. */
 const PATIENCE_TIMEOUTS = 4;
 
 /**
- * Whether to believe who says that this node was removed (P16). The leader knows it from the log. Any
- * other is believed where no leader can be found: should it be the one who is wrong, it must not end
- * a majority that is well. (Who was recovered without this node is not heard: another store.)
+ * Decides whether to trust a peer's claim that this node was removed (P16). The leader is trusted,
+ * because it knows from the log. Other peers are trusted only when no leader can be found, so that
+ * a mistaken peer cannot stop a healthy majority. A peer that was recovered without this node has a
+ * different store ID, so its claims never arrive.
  */
 export class Expulsion {
   readonly #patienceTicks: number;
   #claim: Claim | null = null;
-  /** Since the claim, without a leader. Not in time: a node that was paused has heard nobody. */
+  /** Leaderless ticks since the claim. Not elapsed time, because a paused node hears no leader. */
   #silentTicks = 0;
 
   constructor(electionTicks: number) {
@@ -27,7 +28,7 @@ export class Expulsion {
     this.#claim = claim;
   }
 
-  /** The claim to believe, after so many more ticks. It is made again with every redial. */
+  /** Advances by the given ticks and returns the claim to trust. Every redial repeats the claim. */
   believed(leaderOf: () => PeerId, { quiet, isDue }: PassedTicks): Claim | null {
     if (this.#claim === null) return null;
     const leader = leaderOf();
@@ -38,7 +39,7 @@ export class Expulsion {
   }
 }
 
-/** Ids do not come back, so it holds for good. */
+/** Peer IDs are never reused, so the claim stays true. */
 export function whyRemoved({ peer, detail }: Claim, { nodes }: ClusterView): string {
   const member = [...nodes.values()].find(({ peerId }) => peerId === peer);
   return (

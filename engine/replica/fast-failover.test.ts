@@ -5,10 +5,10 @@ import { FakeWorld } from "./testing/fake-world.ts";
 
 const LEADER = 2 as PeerId;
 const TERM = 3 as Term;
-/** This node voted for the leader that is gone, and for nobody since. */
+/** This node last voted for the dead leader. */
 const IDLE = { term: TERM, votedFor: LEADER };
 
-/** Runs a series against a leader table that never finds a leader; when campaigns were due. */
+/** Runs a series that never finds a leader, and returns the times of its campaigns. */
 function campaignsWithin(
   millis: number,
   prepare: (failover: FastFailover) => void,
@@ -36,7 +36,7 @@ const loseLeader = (failover: FastFailover): void => {
 };
 
 describe("fast failover (contract 17)", () => {
-  test("takes a closed stream alone for a broken link, not for a death", () => {
+  test("treats a closed stream alone as a broken link, not a dead process", () => {
     const world = new FakeWorld();
     const { timers, random } = world;
     const failover = new FastFailover({ timers, random, onDue: () => {} });
@@ -50,7 +50,7 @@ describe("fast failover (contract 17)", () => {
     expect(failover.isGone(LEADER)).toBe(false);
   });
 
-  test("takes a refused redial alone for nothing while a stream is open", () => {
+  test("ignores a refused redial while a stream is open", () => {
     const world = new FakeWorld();
     const { timers, random } = world;
     const failover = new FastFailover({ timers, random, onDue: () => {} });
@@ -61,7 +61,7 @@ describe("fast failover (contract 17)", () => {
     expect(failover.isGone(LEADER)).toBe(false);
   });
 
-  test("asks within 50 ms, then every 50 to 100 ms, for at most a second", () => {
+  test("campaigns within 50 ms, then every 50 to 100 ms, for at most a second", () => {
     const times = campaignsWithin(5_000, (failover) => {
       loseLeader(failover);
       failover.hurry(LEADER, TERM);

@@ -9,7 +9,7 @@ type Link = { isOpen: boolean; isRefused: boolean };
 type Candidacy = Pick<Status, "term" | "votedFor" | "leader">;
 type Series = {
   readonly gone: PeerId;
-  /** A vote of this term was for who is gone, or of before the start. */
+  /** A vote in this term went to the dead leader, or was cast before this node started. */
   readonly sinceTerm: Term;
   leftMillis: number;
   candidacyDues: number;
@@ -18,15 +18,15 @@ type Series = {
 const FIRST_CAMPAIGN_MILLIS_MAX = 50;
 const NEXT_CAMPAIGN_MILLIS_MIN = 50;
 const SERIES_MILLIS_MAX = 1_000;
-/** So many due times a candidacy may last, this node's or one that it voted for. */
+/** How many campaign intervals a candidacy may last: this node's, or one that it voted for. */
 const CANDIDACY_DUES = 2;
 
 /**
- * Elections that need not wait for a timer (contract 17). When the leader's process is gone (no
- * stream, and a redial refused) it is forgotten at once and a pre-vote asked for within 50 ms,
- * repeated for at most a second while nobody is found. The same impatience serves a node that has
- * just started and reaches a quorum without hearing of a leader. Pre-votes are refused by whoever
- * still hears a leader, so none of this can disturb a healthy cluster.
+ * Starts elections without waiting for the election timeout (contract 17). When the leader's
+ * process is gone (no open stream, and a redial refused), the node forgets the leader and starts a
+ * pre-vote within 50 ms, repeating it for at most a second until a leader is found. The same
+ * applies to a newly started node that reaches a quorum but hears no leader. Nodes that still hear
+ * a leader reject pre-votes, so this cannot disturb a healthy cluster.
  */
 export class FastFailover {
   readonly #links = new Map<PeerId, Link>();
@@ -37,7 +37,7 @@ export class FastFailover {
   #cancelTimer: () => void = () => {};
   #isDue = false;
 
-  /** `onDue` wakes the loop, which then asks `takeCampaign`. */
+  /** `onDue` wakes the loop, which then calls `takeCampaign`. */
   constructor(options: {
     readonly timers: Timers;
     readonly random: Random;
@@ -65,7 +65,7 @@ export class FastFailover {
     }
   }
 
-  /** True when `leader` is a process that is no longer there. */
+  /** True when the process of `leader` is known to be gone. */
   isGone(leader: PeerId): boolean {
     const link = this.#links.get(leader);
     return link !== undefined && !link.isOpen && link.isRefused;
@@ -75,7 +75,7 @@ export class FastFailover {
     return this.#links.get(peer)?.isOpen ?? false;
   }
 
-  /** Starts a series of pre-votes because of `gone`; NOBODY after a start without a leader. */
+  /** Starts a series of pre-votes. `gone` is the dead leader, or NOBODY at startup. */
   hurry(gone: PeerId, term: Term): void {
     this.stop();
     this.#series = { gone, sinceTerm: term, leftMillis: SERIES_MILLIS_MAX, candidacyDues: 0 };
@@ -83,9 +83,9 @@ export class FastFailover {
   }
 
   /**
-   * True once per due time: ask for pre-votes now. A candidacy that is under way is left alone for
-   * a while: to ask again would begin it anew, or depose who is just being elected. After that its
-   * votes were split, and nobody wins this term.
+   * Returns true once per interval, when a pre-vote should start. A candidacy in progress is left
+   * alone for a while, because another pre-vote would restart it or depose the node being elected.
+   * After that, the vote is assumed to be split and the term to have no winner.
    */
   takeCampaign(statusOf: () => Candidacy): boolean {
     if (!this.#isDue) return false;

@@ -3,7 +3,7 @@ import type { NodeId } from "../lib/ids.ts";
 import { FakeCluster, type FakeNode } from "./testing/fake-cluster.ts";
 
 describe("proposals", () => {
-  test("that arrive while a batch is on its way to a quorum go together in the next one", () => {
+  test("that arrive while a batch is being replicated form the next batch", () => {
     const { cluster, leader, batches, answers } = start({ writeMillis: 10 });
 
     propose(leader, answers);
@@ -17,7 +17,7 @@ describe("proposals", () => {
     expect(batches).toEqual([1, 2]);
   });
 
-  test("of callers who come back with their answer go together with those that waited", () => {
+  test("from callers that were just answered join the waiting batch", () => {
     const { cluster, leader, batches, answers } = start({ writeMillis: 10 });
 
     propose(leader, answers, () => propose(leader, answers));
@@ -29,7 +29,7 @@ describe("proposals", () => {
     expect(batches).toEqual([1, 2]);
   });
 
-  test("do not wait for a batch that takes long", () => {
+  test("do not wait for a slow batch", () => {
     const { cluster, leader, batches, answers } = start({ writeMillis: 500 });
 
     propose(leader, answers);
@@ -41,7 +41,7 @@ describe("proposals", () => {
     expect(answers).toEqual([]);
   });
 
-  test("that gather for a batch which takes long go 20 ms after it, without another event", () => {
+  test("behind a slow batch are sent after 20 ms without another event", () => {
     const { cluster, leader, batches, answers } = start({ writeMillis: 500 });
 
     propose(leader, answers);
@@ -54,7 +54,7 @@ describe("proposals", () => {
     expect(batches).toEqual([1, 1]);
   });
 
-  test("that wait for a batch when leadership is lost are told so at once", () => {
+  test("that are waiting for a batch fail at once when leadership is lost", () => {
     const { cluster, leader, batches, answers } = start({ writeMillis: 10 });
 
     propose(leader, answers);

@@ -1,15 +1,15 @@
 import type { Index } from "../lib/ids.ts";
 import type { Timers } from "../platform/timers.ts";
 
-/** A batch that takes longer is waiting for a far or a slow quorum: the next one follows at once. */
+/** A batch that takes longer is waiting for a distant or slow quorum, so the next is pipelined. */
 const GATHER_MILLIS_MAX = 20;
 
 /**
- * Group commit: while a batch of proposals is on its way to a quorum, what arrives gathers and goes
- * together when it is there. Under load every round then carries what one round can, and each
- * costs three nodes a turn, a frame and an fsync; alone, nobody waits for anything. (Batching and
- * pipelining: Ongaro, PhD thesis, §10.2.2 and §10.2.3.) And who is answered goes first: what comes
- * back until the next turn is in the next batch as well.
+ * Group commit: while one batch is being replicated, new proposals accumulate and form the next
+ * batch. Each round costs three nodes a turn, a frame and an fsync, so under load it should be as
+ * full as possible. A lone proposal never waits. See batching and pipelining in Ongaro's PhD
+ * thesis, §10.2.2 and §10.2.3. Callers are answered first, so requests that they send before the
+ * next turn join the next batch too.
  */
 export class Gathering {
   readonly #timers: Timers;
@@ -20,13 +20,13 @@ export class Gathering {
   #commit = 0 as Index;
   #hasGivenWay = false;
 
-  /** `onDue` wakes the loop, which then asks `isDue` again. */
+  /** `onDue` wakes the loop, which then calls `isDue` again. */
   constructor(timers: Timers, onDue: () => void) {
     this.#timers = timers;
     this.#onDue = onDue;
   }
 
-  /** To be asked on every turn: whether the `waiting` proposals make a batch now. */
+  /** Whether the `waiting` proposals should be sent as a batch now. Call it on every turn. */
   isDue(waiting: number, commit: Index, nowMillis: number): boolean {
     const isNews = commit > this.#commit;
     this.#commit = commit;
@@ -47,12 +47,12 @@ export class Gathering {
     this.#sinceMillis = nowMillis;
   }
 
-  /** Another role: nothing is on its way any more that could be waited for. */
+  /** After a role change there is no batch in flight to wait for. */
   stop(): void {
     this.#last = 0 as Index;
   }
 
-  /** Nothing else may happen meanwhile: a quorum that takes long is silent. */
+  /** A slow quorum produces no event that would wake the loop. */
   #wakeAfter(millis: number): void {
     if (this.#isAlarmSet) return;
     this.#isAlarmSet = true;

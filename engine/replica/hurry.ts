@@ -6,7 +6,7 @@ import type { ReplicaOptions } from "./replica.ts";
 
 type LinkEvent = Exclude<TransportEvent, { kind: "message" | "removed-by" }>;
 
-/** Tells the core when an election need not wait for a timer (contract 17, `FastFailover`). */
+/** Triggers an election in the core before the timeout expires (contract 17, `FastFailover`). */
 export class Hurry {
   readonly #raft: Raft;
   readonly #self: PeerId;
@@ -23,7 +23,7 @@ export class Hurry {
     this.#failover = new FastFailover({ timers, random, onDue });
   }
 
-  /** Nobody waits for a timer when the leader's process is known to be gone. */
+  /** Skips the election timeout when the leader's process is known to be gone. */
   onLink(event: LinkEvent, role: RoleChange): void {
     this.#failover.onLink(event);
     const { leader, term } = this.#raft.status();
@@ -34,7 +34,7 @@ export class Hurry {
     this.atStart(role);
   }
 
-  /** A node that just started asks for pre-votes as soon as it reaches a quorum. */
+  /** A newly started node starts a pre-vote as soon as it reaches a quorum. */
   atStart(role: RoleChange): void {
     if (!this.#mayHurryAtStart || role.leader !== NOBODY) return;
     const { conf, term } = this.#raft.status();

@@ -7,9 +7,9 @@ export type LatencyView = {
   readonly logWrite: LatencySummary;
   /** From a proposal's entry into the log until it is applied, on the leader. */
   readonly commit: LatencySummary;
-  /** Applying what one turn applies without looking at the inbox. */
+  /** Time spent applying entries in one turn, without checking the inbox. */
   readonly apply: LatencySummary;
-  /** How much later than asked for a tick comes: what the loop's thread was busy or stopped. */
+  /** How late a tick fires, which is how long the loop's thread was busy or suspended. */
   readonly loopLag: LatencySummary;
   /** From a heartbeat to its reply, on the leader. */
   readonly heartbeats: ReadonlyMap<PeerId, LatencySummary>;
@@ -19,16 +19,16 @@ type RoundTrips = {
   readonly window: LatencyWindow;
   /** Heartbeats without a reply. */
   unanswered: number;
-  /** When the heartbeat was sent whose reply comes next; null = nothing is being measured. */
+  /** Send time of the heartbeat whose reply is expected next; null when none is being measured. */
   measuredFrom: number | null;
   sentAt: number;
   answeredAt: number;
 };
 
-/** A heartbeat so long after the last one begins anew: a reply that was lost is not waited for. */
+/** After this gap a heartbeat starts a new measurement, assuming that the reply was lost. */
 const PAUSE_MILLIS = 50;
 
-/** What a node measures of itself, in constant memory. Times come in as arguments. */
+/** A node's own latency measurements, in constant memory. Callers pass in the time. */
 export class Latencies {
   readonly logWrite = new LatencyWindow();
   readonly commit = new LatencyWindow();
@@ -46,7 +46,7 @@ export class Latencies {
     const trips = this.#tripsOf(to, nowMillis);
     const isQuiet = trips.answeredAt >= trips.sentAt && nowMillis - trips.sentAt >= PAUSE_MILLIS;
     if (isQuiet) trips.unanswered = 0;
-    // Replies come in order, and name no heartbeat: only one that is alone can be measured.
+    // Replies do not identify their heartbeat, so only a single outstanding one can be measured.
     if (trips.unanswered === 0) trips.measuredFrom = nowMillis;
     trips.unanswered += 1;
     trips.sentAt = nowMillis;
@@ -63,7 +63,7 @@ export class Latencies {
     trips.measuredFrom = null;
   }
 
-  /** Its link closed or opened: nobody answers what was sent before, or while it was closed. */
+  /** The peer's link closed or opened, so earlier heartbeats will get no reply. */
   onLink(peer: PeerId): void {
     const trips = this.#peers.get(peer);
     if (trips === undefined) return;

@@ -5,7 +5,7 @@ import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 import type { Applied, ReplicaListener, RoleEvent } from "./replica.ts";
 
-/** Everyone who follows this replica, called in order of subscription. */
+/** The replica's subscribers, called in order of subscription. */
 export class Listeners {
   readonly #all = new Set<ReplicaListener>();
 

@@ -45,14 +45,14 @@ describe("loading a snapshot", () => {
     return { results, slices };
   }
 
-  test("takes turns with everything else", () => {
+  test("yields to other work", () => {
     const { results, slices } = load(bytes, 1);
 
     expect(results.map(({ ok }) => ok)).toEqual([true]);
     expect(slices).toBeGreaterThan(0);
   });
 
-  test("refuses a state of another index, and what is no snapshot", () => {
+  test("rejects a snapshot of another index, and data that is not a snapshot", () => {
     const [other] = load(bytes, 2).results;
     const [none] = load(new TextEncoder().encode("something else"), 1).results;
 

@@ -9,25 +9,25 @@ import { StateLoader } from "../state/state-loader.ts";
 import { STATE_LIMITS } from "../state/state-store.ts";
 
 /**
- * How long the node's only thread is held at a time, and how much is read at most meanwhile. A step
- * of the garbage collector, whose heap holds two states by then, may come on top of it.
+ * Time and size limits of one slice on the node's only thread. A garbage collection step may add to
+ * the time, since the heap holds two states while loading.
  */
 const SLICE_MILLIS = 1;
 const RECORDS_PER_SLICE = 4_096;
 const CHUNK_BYTES = 256 * 1024;
 
-/** `refused`: the bytes are what was written, but this version cannot use them; a sentence. */
+/** `refused`: the bytes are intact but this version cannot use them; includes an error message. */
 export type LoadError = StorageError | { readonly kind: "refused"; readonly detail: string };
 
 export type LoadOptions = {
   readonly snapshots: SnapshotStore;
   readonly clock: Clock;
   readonly random: Random;
-  /** Calls back for the next slice, once everything else has had its turn. */
+  /** Schedules the next slice after other pending work has run. */
   readonly rest: (goOn: () => void) => void;
 };
 
-/** Makes the state of a snapshot, slice by slice, beside everything else that this node does. */
+/** Loads the state from a snapshot in slices, interleaved with the node's other work. */
 export class StateLoad {
   readonly #options: LoadOptions;
   readonly #snapshot: SnapshotMeta;
@@ -48,7 +48,7 @@ export class StateLoad {
     this.#read();
   }
 
-  /** Nothing is reported any more. */
+  /** Stops loading; no callback follows. */
   cancel(): void {
     this.#isCancelled = true;
   }
@@ -73,7 +73,8 @@ export class StateLoad {
     if (this.#isCancelled) return;
     const { clock, rest } = this.#options;
     const deadlineMillis = clock.monotonicMillis() + SLICE_MILLIS;
-    // The clock costs a fiftieth of a record; the first records of a process take milliseconds each.
+    // Reading the clock costs 2 % of a record, and a process's first records take milliseconds
+    // each.
     for (let left = RECORDS_PER_SLICE; left > 0; left--) {
       if (clock.monotonicMillis() >= deadlineMillis) break;
       const worked = this.#loader.work(1);

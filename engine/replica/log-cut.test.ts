@@ -5,7 +5,7 @@ import { LogCut } from "./log-cut.ts";
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** Bytes that a log of so many entries keeps: for everybody, and for a member that needs more. */
+/** Bytes retained from a log of the given length: by default, and for a lagging member. */
 function keptOf(entries: number, entryBytes: number) {
   const cut = new LogCut(10_000);
   for (let index = 1; index <= entries; index++) cut.note(index as Index, entryBytes);
@@ -14,17 +14,17 @@ function keptOf(entries: number, entryBytes: number) {
   return { kept: bytesFrom(keepFrom), served: bytesFrom(serveFrom) };
 }
 
-test("of small entries so many stay as were said, and a million for who needs them", () => {
+test("keeps the configured number of small entries, and a million for a lagging member", () => {
   expect(keptOf(1_500_000, 100)).toEqual({ kept: 10_000 * 100, served: 1_000_000 * 100 });
 });
 
-test("of large entries 128 MiB stay, and 1 GiB for who needs them", () => {
+test("keeps 128 MiB of large entries, and 1 GiB for a lagging member", () => {
   const { kept, served } = keptOf(100_000, 100 * KIB);
 
   expect(kept).toBeWithin(115 * MIB, 128 * MIB + 1);
   expect(served).toBeWithin(920 * MIB, 1024 * MIB + 1);
 });
 
-test("all stay of a log that is shorter", () => {
+test("keeps all of a shorter log", () => {
   expect(keptOf(100, KIB)).toEqual({ kept: 100 * KIB, served: 100 * KIB });
 });

@@ -3,15 +3,15 @@ import type { SnapshotCreated } from "../raft/types.ts";
 import { LogTail } from "./log-tail.ts";
 
 const MIB = 1024 ** 2;
-/** What the most patient member usually waits for before it makes a snapshot. */
+/** The largest default snapshot threshold of any member. */
 const KEEP_BYTES_MAX = 128 * MIB;
 /** A member that is slow must not fill the disks of the others. */
 const SERVE_ENTRIES_MAX = 1_000_000;
 const SERVE_BYTES_MAX = 1024 * MIB;
 
 /**
- * How much of the log stays when a snapshot stands for it: so many entries, and more for a member that
- * is there and needs them. Of large entries fewer, or they would take ten times the room.
+ * Decides how much log to keep behind a snapshot: a fixed number of entries, and more for a live
+ * member that needs them. Fewer large entries are kept, or they would use ten times the space.
  */
 export class LogCut {
   readonly #keepEntries: number;
@@ -22,7 +22,7 @@ export class LogCut {
     this.#keepEntries = keepEntries;
   }
 
-  /** So many bytes more were applied, up to `index`. */
+  /** Records the bytes applied up to `index`. */
   note(index: Index, bytes: number): void {
     this.#kept.note(index, bytes);
     this.#served.note(index, bytes);
@@ -37,8 +37,8 @@ export class LogCut {
 }
 
 /**
- * By entries alone until enough bytes were applied since the start: nobody knows how large the older
- * entries are.
+ * Uses the entry count alone until enough bytes have been applied since startup, because the sizes
+ * of older entries are unknown.
  */
 const firstOf = (snapshotIndex: Index, entries: number, tail: LogTail): Index =>
   Math.max(1, snapshotIndex + 1 - entries, tail.firstIndex ?? 1) as Index;

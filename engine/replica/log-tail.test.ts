@@ -4,7 +4,7 @@ import { LogTail } from "./log-tail.ts";
 
 const MAX_BYTES = 16_000;
 
-/** What a log of entries of these sizes, one applied each turn, ends with. */
+/** The tail of a log with these entry sizes, applying one entry per turn. */
 function tailOf(sizes: readonly number[]) {
   const tail = new LogTail(MAX_BYTES);
   for (const [at, bytes] of sizes.entries()) tail.note((at + 1) as Index, bytes);
@@ -25,7 +25,7 @@ test.each([10, 999, 1_000, 1_001, 8_000])(
   },
 );
 
-test("small entries after large ones are told apart from them", () => {
+test("distinguishes small entries from preceding large ones", () => {
   const large = Array.from({ length: 100 }, () => 4_000);
   const small = Array.from({ length: 500 }, () => 8);
 
@@ -34,7 +34,7 @@ test("small entries after large ones are told apart from them", () => {
   expect(firstIndex).toBeWithin(97, 100);
 });
 
-test("nothing is said while fewer bytes were seen: there may be more before them", () => {
+test("returns nothing until enough bytes were seen, since earlier sizes are unknown", () => {
   expect(tailOf([]).firstIndex).toBeNull();
   expect(tailOf([MAX_BYTES, MAX_BYTES]).firstIndex).toBeNull();
   expect(tailOf([9, MAX_BYTES, 1]).firstIndex).toBe(3 as Index);

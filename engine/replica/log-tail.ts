@@ -1,17 +1,17 @@
 import { following, type Index } from "../lib/ids.ts";
 
-/** Of `maxBytes`, between two samples: so exact is the answer. */
+/** The sampling interval as a fraction of `maxBytes`; it determines the precision. */
 const STEP = 1 / 16;
 
 type Sample = {
   readonly index: Index;
-  /** Of all entries that were noted up to it. */
+  /** Total size of the entries recorded up to this sample. */
   readonly bytes: number;
 };
 
 /**
- * Where the last `maxBytes` of the applied log begin. Remembers a few samples, not the size of every
- * entry: what it answers is up to a sixteenth, and what one turn applied, shorter than that.
+ * Finds where the last `maxBytes` of the applied log begin. It keeps a few samples instead of every
+ * entry's size, so the result may fall short by a sixteenth plus one turn's entries.
  */
 export class LogTail {
   readonly #maxBytes: number;
@@ -23,7 +23,7 @@ export class LogTail {
     this.#maxBytes = maxBytes;
   }
 
-  /** So many bytes more were applied, up to `index`. */
+  /** Records the bytes applied up to `index`. */
   note(index: Index, bytes: number): void {
     this.#bytes += bytes;
     const newest = this.#samples.at(-1);
@@ -32,7 +32,7 @@ export class LogTail {
     this.#samples = samples.slice(Math.max(0, this.#firstWithin(samples) - 1));
   }
 
-  /** Null while fewer bytes than that were noted: nothing is known of what was applied before. */
+  /** Null until `maxBytes` have been recorded, because earlier entries have unknown sizes. */
   get firstIndex(): Index | null {
     const within = this.#firstWithin(this.#samples);
     const last = this.#samples[within];

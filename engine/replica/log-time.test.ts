@@ -23,7 +23,7 @@ describe("the time of the log (S16)", () => {
     expect(time.at(0 as UnixMillis)).toBe((NOON + expected) as UnixMillis);
   });
 
-  test("goes on as it was when the leader's clock jumps", () => {
+  test("advances steadily when the leader's clock jumps", () => {
     const { time, hear, world } = start(0);
     hear(2, 0);
     hear(3, 0);
@@ -38,7 +38,7 @@ describe("the time of the log (S16)", () => {
     expect(time.at(ahead)).toBe(ahead);
   });
 
-  test("goes on when the clocks are set back, and is right again in the end", () => {
+  test("keeps advancing when the clocks are set back, and converges eventually", () => {
     const { time, world } = start(0);
     const before = time.at(0 as UnixMillis);
 
@@ -66,7 +66,7 @@ describe("the time of the log (S16)", () => {
     expect(time.at((NOON + HOUR) as UnixMillis)).toBe((NOON + HOUR) as UnixMillis);
   });
 
-  test("does not ask the clocks of those who do not vote, or did not say", () => {
+  test("ignores non-voters and peers that did not report a clock", () => {
     const { time, hear } = start(3 * HOUR);
     hear(7, 0);
     hear(8, 0);
@@ -77,7 +77,7 @@ describe("the time of the log (S16)", () => {
     expect(time.strays()).toEqual([{ peer: 1 as PeerId, aheadMillis: 3 * HOUR }]);
   });
 
-  test("names the clocks that are wrong, by whole milliseconds", () => {
+  test("reports wrong clocks with their offset in whole milliseconds", () => {
     const { time, hear, world } = start(0);
     hear(2, -2 * HOUR);
     world.passedMillis = 0.25;
@@ -108,7 +108,7 @@ test("a leader whose clock is hours ahead stamps with the time of the others", (
   expect(aheadMillis).toBeLessThanOrEqual(TEN_SECONDS);
 });
 
-/** Peer 1 of three voters, its clock so far ahead. */
+/** Peer 1 of three voters, with its clock ahead by the given amount. */
 function start(aheadMillis: number) {
   const world = { aheadMillis, passedMillis: 0 };
   const clock = {

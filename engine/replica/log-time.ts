@@ -2,24 +2,24 @@ import type { PeerId, UnixMillis } from "../lib/ids.ts";
 import { SteadyTime } from "../lib/steady-time.ts";
 import type { Clock } from "../platform/clock.ts";
 
-/** So far from the others' clocks may a leader's be before it is wrong. */
+/** How far the leader's clock may differ from the other clocks before it counts as wrong. */
 const STRAY_MILLIS_MAX = 10_000;
 
 /**
- * How quickly time goes on while the log is ahead of what the clocks agree on, because one was set
- * back: retries wait for it, so it does not stand still; and it will be right again.
+ * The rate of log time while it is ahead of the agreed time because a clock was set back. It must
+ * keep advancing, since retries wait for it, but slowly enough for the clocks to catch up.
  */
 const PACE_AHEAD = 0.9;
 
-/** What a member's clock showed, and when that was heard. */
+/** A member's clock reading, and when it was received. */
 type Heard = { readonly clockAt: UnixMillis; readonly monotonicMillis: number };
 
 export type StrayClock = { readonly peer: PeerId; readonly aheadMillis: number };
 
 /**
- * The time that entries are stamped with: the leader's clock, as far as a quorum's clocks agree
- * with it; never below what was stamped or applied before, and never standing still. What has gone
- * into the log cannot be taken back: one wrong clock must not move it hours ahead.
+ * The timestamp source for entries: the leader's clock, bounded by the clocks of a quorum. It never
+ * falls below a time already stamped or applied, and never stops. Timestamps in the log are
+ * permanent, so one wrong clock must not move them hours ahead.
  */
 export class LogTime {
   readonly #self: PeerId;
@@ -40,7 +40,7 @@ export class LogTime {
     this.#steady = new SteadyTime(0 as UnixMillis, clock.monotonicMillis(), PACE_AHEAD);
   }
 
-  /** `clockAt` is 0 when the peer did not say. */
+  /** `clockAt` is 0 when the peer did not report its clock. */
   hear(peer: PeerId, clockAt: UnixMillis): void {
     if (clockAt === 0) return;
     this.#heard.set(peer, { clockAt, monotonicMillis: this.#clock.monotonicMillis() });
@@ -50,10 +50,10 @@ export class LogTime {
     this.#voters = voters;
   }
 
-  /** What an entry of now is stamped with, after one of `appliedAt`. */
+  /** The timestamp for a new entry, given that the last applied entry has `appliedAt`. */
   at(appliedAt: UnixMillis): UnixMillis {
     const own = this.#clock.now();
-    // Also without a quorum of clocks: a leader has not yet heard from a voter that was just added.
+    // Applies even without a quorum of clocks, as when a newly added voter has not been heard yet.
     const median = this.#median();
     const agreed =
       median === null
@@ -76,11 +76,11 @@ export class LogTime {
   #median(): number | null {
     const clocks = this.#clocks().map(({ at }) => at);
     clocks.sort((a, b) => a - b);
-    // Of two in the middle the earlier: what has been stamped too late cannot be taken back.
+    // Take the earlier of two medians, because a timestamp that is too late cannot be undone.
     return clocks[Math.floor((clocks.length - 1) / 2)] ?? null;
   }
 
-  /** What the voters' clocks show now. */
+  /** The current time on each voter's clock. */
   #clocks(): readonly { readonly peer: PeerId; readonly at: number }[] {
     const monotonicMillis = this.#clock.monotonicMillis();
     return this.#voters.flatMap((peer) => {

@@ -43,7 +43,7 @@ type InboxItem =
   | { readonly kind: "snapshots"; readonly work: () => void }
   | { readonly kind: "write-failed"; readonly error: StorageError };
 
-/** Messages of one turn; more are dropped, as a network may: Raft repairs it. */
+/** Messages per turn. The excess is dropped, which Raft tolerates like network loss. */
 const MESSAGES_PER_TURN_MAX = 8_192;
 
 /**
@@ -61,7 +61,7 @@ export class Loop {
   readonly membership: Membership;
   readonly time: LogTime;
   role: RoleChange;
-  /** A sentence once this node no longer applies or no longer takes part; empty before. */
+  /** Why this node stopped applying or participating; empty until then. */
   stopped = "";
 
   readonly #options: ReplicaOptions;
@@ -142,7 +142,7 @@ export class Loop {
     this.wake();
   }
 
-  /** Nothing enters or leaves any more. Who still waits is told what is known. */
+  /** Stops all input and output, and answers pending callers with what is known. */
   halt(): void {
     if (this.#isHalted) return;
     this.#isHalted = true;
@@ -152,7 +152,7 @@ export class Loop {
     this.#options.platform.transport.stop();
     this.snapshots.stop();
     for (const { done } of this.proposals.drain()) done(err({ kind: "stopped" }));
-    // Who waits for room must not wait for ever: the next proposal tells it.
+    // Wake callers waiting for capacity; their next proposal returns the error.
     this.proposals.markCoreFull(false);
     this.proposals.announceRoom();
     this.waiters.abandon();
@@ -169,7 +169,7 @@ export class Loop {
     this.#options.platform.timers.soon(() => this.#turn());
   }
 
-  /** Answers on the next turn: never inside the call that asked. */
+  /** Answers on the next turn, never synchronously. */
   answerSoon(answer: () => void): void {
     this.#answers.push(answer);
     this.wake();
@@ -227,7 +227,7 @@ export class Loop {
     this.#ticker.sleep(this.#isWaitedFor() ? 0 : this.raft.quietTicks());
   }
 
-  /** Somebody's patience is measured in ticks. */
+  /** Pending timeouts are counted in ticks. */
   #isWaitedFor(): boolean {
     const asked = this.waiters.size + this.transfers.size + this.membership.unansweredCount;
     return asked > 0 || this.reads.needsTicks(this.role.role === "leader");
@@ -283,7 +283,7 @@ export class Loop {
     }
     this.#hurry.onLink(event, this.role);
     this.latencies.onLink(event.peer);
-    // What was on its way to it is lost: look where its log ends before sending more.
+    // Messages in flight to the peer were lost, so probe its log before sending more.
     if (event.kind === "peer-closed") this.raft.input({ kind: "unreachable", peer: event.peer });
   }
 
@@ -340,7 +340,7 @@ export class Loop {
 
   #perform(effects: Effects): void {
     const { transport, logStore } = this.#options.platform;
-    // In this order, and before anything is applied: a quorum waits for its slowest part.
+    // Send, then persist, then apply: a commit waits for the slowest member of its quorum.
     if (effects.messages.length > 0) {
       this.latencies.onSent(effects.messages, this.nowMillis());
       transport.send(effects.messages);
@@ -370,7 +370,7 @@ export class Loop {
     this.#listeners.conf(conf);
   }
 
-  /** The entry that makes a change of the members final (contract 18). */
+  /** The entry that finalises a membership change (contract 18). */
   #confirmMembers(): void {
     if (!this.membership.needsEntry || this.role.role !== "leader") return;
     const { voters, learners } = this.raft.status().conf;
@@ -390,7 +390,7 @@ export class Loop {
     }
     this.#options.platform.logStore.write(job, (written) => {
       if (!written.ok) this.#enqueue({ kind: "write-failed", error: written.error });
-      // Nothing waits for a commit index alone: it is not worth a turn.
+      // Nothing waits for a write of only the commit index, so it does not need a turn.
       if (!written.ok || !job.fsync) return;
       const now = this.nowMillis();
       this.latencies.logWrite.record(now - from, now);
@@ -398,13 +398,13 @@ export class Loop {
     });
   }
 
-  /** Nothing is applied any more before the swap: the core hands out nothing until then. */
+  /** The core hands out no entries to apply until the state is swapped. */
   #restore(snapshot: SnapshotMeta): void {
     this.machine.dropWaiting();
     this.snapshots.restore(snapshot);
   }
 
-  /** All at once, at the end of loading: nobody ever sees a part of it. */
+  /** Swap atomically after loading, so that no reader sees a partial state. */
   #swapState(state: ClusterState, snapshot: SnapshotMeta): void {
     this.machine.restore(state, snapshot);
     this.raft.applied(snapshot.index);
@@ -437,7 +437,7 @@ export class Loop {
   #onRole(role: RoleChange): void {
     const isForsaken = knowsNoSuccessor(role, this.role);
     this.role = role;
-    // The limit is the leader's: whoever waits for room here must learn that this node is none.
+    // The limit applies only to a leader; callers waiting for capacity must learn it stepped down.
     if (role.role !== "leader") this.proposals.markCoreFull(false);
     this.#gathering.stop();
     this.#hurry.onRole(role);
@@ -478,7 +478,7 @@ export class Loop {
     }
   }
 
-  /** An entry that this version cannot apply is never skipped: this node waits to be upgraded. */
+  /** An entry that this version cannot apply is never skipped: the node waits for an upgrade. */
   #stopApplying(reason: string): void {
     if (this.stopped !== "") return;
     this.stopped = reason;

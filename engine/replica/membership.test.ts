@@ -27,7 +27,7 @@ function started(size: number, voters = size): { cluster: FakeCluster; leader: F
 
 const votersOf = (node: FakeNode): readonly number[] => node.replica.status().raft.conf.voters;
 
-describe("a change of the members", () => {
+describe("a membership change", () => {
   test("is done once a later entry is applied under the new configuration (contract 18)", () => {
     const { cluster, leader } = started(4, 3);
     const facts: string[] = [];
@@ -45,7 +45,7 @@ describe("a change of the members", () => {
     expect(facts).toEqual(["members-changed", "members-changed"]);
   });
 
-  test("is not done while only the change itself is committed, and never inside the call", () => {
+  test("is not done when only the change itself is committed, and never synchronously", () => {
     const { cluster, leader } = started(3);
     const other = cluster.nodes.find((node) => node !== leader)?.peerId ?? 0;
     let indexAtDone = 0;
@@ -79,7 +79,7 @@ describe("a change of the members", () => {
     expect(votersOf(leader)).toEqual([1, 2, 3, 4, 5]);
   });
 
-  test("is refused with its reason", () => {
+  test("is rejected with a reason", () => {
     const { cluster, leader } = started(4, 3);
     const follower = cluster.nodes.find((node) => node !== leader && node.peerId < 4);
     const outsider = cluster.nodes[3];
@@ -126,7 +126,7 @@ describe("a change of the members", () => {
     expect(kindsOf(late)).toEqual(["ok"]);
   });
 
-  test("that nobody confirms is indefinite when its leader steps down", () => {
+  test("that is never confirmed is indefinite when its leader steps down", () => {
     const { cluster, leader } = started(4, 3);
     cluster.network.cut(leader.peerId);
 
@@ -138,7 +138,7 @@ describe("a change of the members", () => {
     expect(kindsOf(answers)).toEqual(["indefinite"]);
   });
 
-  test("that a later leader has committed is indefinite for who asked the one before", () => {
+  test("that a later leader committed is indefinite for the previous leader's caller", () => {
     const { cluster, leader } = started(4, 3);
 
     const answers = change(leader.replica, op("learner", 4));
@@ -201,7 +201,7 @@ describe("a change of the members", () => {
     expect(former.replica.status().raft.conf.learners).toEqual([]);
   });
 
-  test("who is told that it was removed stops, with a sentence, and campaigns no more (P16)", () => {
+  test("a node that learns of its removal halts with a reason and stops campaigning (P16)", () => {
     const { cluster, leader } = started(3);
     const gone = cluster.nodes.find((node) => node !== leader) ?? leader;
     const reasons: string[] = [];
@@ -216,7 +216,7 @@ describe("a change of the members", () => {
     expect(cluster.leader()).toBe(leader);
   });
 
-  test("a node that was recovered alone and knows no others ends no majority that is well", () => {
+  test("a node recovered alone cannot halt a healthy majority", () => {
     const { cluster, leader } = started(3);
     const [alone, member] = cluster.nodes.filter((node) => node !== leader);
     if (alone === undefined || member === undefined) throw new Error("three nodes");
@@ -228,7 +228,7 @@ describe("a change of the members", () => {
     expect(member.replica.status().role).toBe("follower");
   });
 
-  test("who slept through an election believes its new leader, not an old claim", () => {
+  test("a node that missed an election trusts its new leader, not an old removal claim", () => {
     const { cluster, leader } = started(5);
     const [alone, member] = cluster.nodes.filter((node) => node !== leader);
     if (alone === undefined || member === undefined) throw new Error("five nodes");
@@ -245,7 +245,7 @@ describe("a change of the members", () => {
     expect(member.replica.status().role).toBe("follower");
   });
 
-  test("who finds no leader for long believes any member that it was removed", () => {
+  test("a node that is leaderless for long trusts any member's removal claim", () => {
     const { cluster, leader } = started(3);
     const [gone, member] = cluster.nodes.filter((node) => node !== leader);
     if (gone === undefined || member === undefined) throw new Error("three nodes");

@@ -5,7 +5,7 @@ import type { Done } from "../platform/completion.ts";
 import type { ConfOp, ConfState, ProposeError, Raft } from "../raft/types.ts";
 import type { Applied, MembershipFailure, ProposeFailure } from "./replica.ts";
 
-/** A wish to change the members, until it is answered. */
+/** A pending request to change the membership. */
 export type MembershipChange = {
   readonly changes: readonly ConfOp[];
   readonly expiresAtMillis: number;
@@ -17,13 +17,15 @@ type UnderWay = MembershipChange & { readonly index: Index; readonly term: Term 
 /** The confirming entry had no effect, and this node may still lead. */
 const MAY_TRY_AGAIN: ReadonlySet<ProposeFailure["kind"]> = new Set(["overloaded", "transferring"]);
 
-/** Changes that wait for the one under way would only be refused: one is enough for anybody. */
+/**
+ * Changes queued behind the one in progress would be rejected anyway, so a small limit suffices.
+ */
 const WAITING_MAX = 16;
 
 /**
- * Changes of the Raft group. One is done once a later entry has committed under the configuration
- * it led to (contract 18): until then the old members are still needed. That entry is proposed here,
- * as soon as the final configuration is active, so that an idle cluster does not wait for one.
+ * Membership changes of the Raft group. A change is complete once a later entry commits under the
+ * resulting configuration (contract 18); until then the old members are still needed. That entry is
+ * proposed here as soon as the final configuration is active, so an idle cluster need not wait.
  */
 export class Membership {
   readonly #self: PeerId;
@@ -36,7 +38,7 @@ export class Membership {
     this.#self = self;
   }
 
-  /** False: too many wait. */
+  /** Returns false when too many changes are waiting. */
   add(change: MembershipChange): boolean {
     if (this.#asked.length >= WAITING_MAX) return false;
     this.#asked.push(change);
@@ -47,12 +49,12 @@ export class Membership {
     return this.#asked.length > 0;
   }
 
-  /** Of those that have been proposed. */
+  /** Covers only changes that have been proposed. */
   get unansweredCount(): number {
     return this.#underWay.length + this.#unconfirmed.length;
   }
 
-  /** Proposes what was asked for. Call it where proposals are made. */
+  /** Proposes the requested changes. Call it in the proposal phase of a turn. */
   proposeAll(raft: Raft): void {
     const asked = this.#asked;
     this.#asked = [];
@@ -71,7 +73,7 @@ export class Membership {
     return this.#unconfirmed.length > 0;
   }
 
-  /** How to answer those that an entry proposed now confirms, once that entry is answered. */
+  /** Returns a callback that answers the changes confirmed by an entry proposed now. */
   beginConfirming(): Done<Applied, ProposeFailure> {
     const changes = this.#unconfirmed;
     this.#unconfirmed = [];
@@ -93,7 +95,7 @@ export class Membership {
     for (const { done } of dropped) done(err({ kind: "dropped" }));
   }
 
-  /** A snapshot takes the place of the log up to `index`: what became of a change there is not known. */
+  /** A snapshot replaces the log up to `index`, so the outcome of changes in it is unknown. */
   overtake(index: Index): void {
     const overtaken = this.#underWay.filter((one) => one.index <= index);
     this.#underWay = this.#underWay.filter((one) => one.index > index);
@@ -109,7 +111,7 @@ export class Membership {
     for (const { done } of late) done(err({ kind: "indefinite" }));
   }
 
-  /** This node will not learn, or not soon, what becomes of them. */
+  /** This node will not learn the outcome of the pending changes soon, if ever. */
   leaveOpen(): void {
     this.expire(Number.POSITIVE_INFINITY);
   }

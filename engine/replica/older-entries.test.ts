@@ -37,7 +37,7 @@ describe("entries that are read back from the log", () => {
     expect(read(wanted)).toBe(2);
   });
 
-  test("bring a member nearer although others write more in a pause than it gets in a piece", () => {
+  test("let a member catch up even when writes in a pause exceed one chunk", () => {
     const { cluster, read } = start(5);
     const { clock } = cluster.world;
     const begun = clock.monotonicMillis();
@@ -50,7 +50,7 @@ describe("entries that are read back from the log", () => {
     expect(written() - lo).toBeLessThan(100_000 - 200);
   });
 
-  test("bring a member back that was away, while clients write", () => {
+  test("let a returning member catch up while clients write", () => {
     const { cluster } = start(2);
     const leader = cluster.leader();
     const follower = cluster.nodes.find((node) => node !== leader);
@@ -76,7 +76,7 @@ function start(readMillis: number) {
   logStore.writeMillis = readMillis;
   const { clock, timers } = cluster.world;
   const older = new OlderEntries({ logStore, clock, timers });
-  /** The milliseconds until the piece is there. */
+  /** Milliseconds until the chunk arrives. */
   const read = (wanted: { to: PeerId; lo: number; hi: number; commit: number }): number => {
     const [lo, hi, commit] = [wanted.lo as Index, wanted.hi as Index, wanted.commit as Index];
     const begun = clock.monotonicMillis();

@@ -6,20 +6,21 @@ import type { ReplicaOptions } from "./replica.ts";
 
 type Wanted = Effects["fetch"][number];
 
-/** Of the time that a piece took: reading, and waiting for the log. */
+/** A multiple of the time that a chunk took, including the wait for the log. */
 const REST_SHARE = 4;
 const REST_MILLIS_MAX = 10;
-/** So long a member that has lost ground is served without pauses. */
+/** How long a member that is falling further behind is served without pauses. */
 const HURRY_MILLIS = 1_000;
 
-/** How things were when a member was served: entries that it lacked, and what was committed. */
+/** The entries that a member lacked, and the commit index, when it was last served. */
 type Served = { readonly lacking: number; readonly commit: Index; readonly atMillis: number };
 
 /**
- * Entries that the core has let go of, read back from the log. A member that is far behind needs
- * hundreds of pieces in a row, each as much work as several writes, for the log's thread and for this
- * one. So while there are writes a piece is handed over later: between two of them the writes have both
- * to themselves. Not when the member comes no nearer so: it must catch up under any load.
+ * Reads entries that are no longer in the core's cache from the log. A member that is far behind
+ * needs hundreds of consecutive chunks, each costing as much as several writes on both the log
+ * thread and this one. While there are writes, chunks are therefore delayed to leave both threads
+ * free in between. The delay is dropped if the member stops gaining: it must catch up under any
+ * load.
  */
 export class OlderEntries {
   readonly #platform: Pick<ReplicaOptions["platform"], "logStore" | "clock" | "timers">;
@@ -50,7 +51,7 @@ export class OlderEntries {
 
   #mayRest(to: PeerId, now: Served): boolean {
     const last = this.#served.get(to);
-    // In this absence: nobody was served lately.
+    // No member was served recently, so this is a new catch-up.
     const isFirst = last === undefined || now.atMillis - last.atMillis >= HURRY_MILLIS;
     if (!isFirst && last.hasLost) return false;
     const hasLost = !isFirst && now.lacking >= last.lacking;

@@ -3,7 +3,7 @@ import { createRaft } from "../raft/raft.ts";
 import type { Message, Raft } from "../raft/types.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
 
-/** Notes what enters and leaves a core. */
+/** Records a core's inputs and outputs. */
 function watched(raft: Raft, sent: Message[], stepped: Message[]): Raft {
   const { take, step } = raft;
   raft.take = () => {
@@ -18,7 +18,7 @@ function watched(raft: Raft, sent: Message[], stepped: Message[]): Raft {
   return raft;
 }
 
-test("heartbeats have no path around the core: all that is sent comes out of one (P26)", () => {
+test("heartbeats never bypass the core: it emits every message that is sent (P26)", () => {
   const sent: Message[] = [];
   const stepped: Message[] = [];
   const cluster = new FakeCluster(3, () => ({
@@ -33,6 +33,6 @@ test("heartbeats have no path around the core: all that is sent comes out of one
   expect(cluster.network.messageCount).toBe(sent.length);
   const known = new Set(sent);
   expect(stepped.filter((message) => !known.has(message))).toEqual([]);
-  // Only what is still under way has not arrived.
+  // Only messages still in flight are missing.
   expect(sent.length - stepped.length).toBeLessThan(20);
 });

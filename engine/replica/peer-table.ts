@@ -4,8 +4,8 @@ import type { PeerAddress, Transport } from "../platform/transport.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 
 /**
- * The other servers of the replicated table, in order of their ids: also who is not in the Raft
- * group yet, so that a newcomer is dialled, and who has just left it, so that it hears of that.
+ * The other servers in the replicated table, ordered by ID. Includes servers not yet in the Raft
+ * group, so that they are dialled, and servers that just left, so that they learn of their removal.
  */
 function peersOf(view: ClusterView, self: PeerId): readonly PeerAddress[] {
   const peers: PeerAddress[] = [];
@@ -19,7 +19,7 @@ function peersOf(view: ClusterView, self: PeerId): readonly PeerAddress[] {
 
 type Links = { readonly transport: Transport; readonly snapshotLink: SnapshotLink };
 
-/** Tells both ways to the peers about them, but only when the table changed. */
+/** Passes the peers to the transport and the snapshot link, but only when the table has changed. */
 export class PeerTable {
   readonly #links: Links;
   readonly #self: PeerId;

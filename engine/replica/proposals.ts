@@ -9,11 +9,13 @@ export type Proposal = {
   readonly done: Done<Applied, ProposeFailure>;
 };
 
-/** Proposals that have not entered the log yet, and who waits for room among them. */
+/** Proposals that are not in the log yet, and the callers waiting for queue capacity. */
 export class Proposals {
   readonly #queue: BoundedQueue<Proposal>;
   #roomCallbacks: (() => void)[] = [];
-  /** The core refused for its own limits (bytes in flight, apply lag): full until it moves. */
+  /**
+   * The core hit its own limit (bytes in flight, apply lag); the queue is full until it advances.
+   */
   #coreIsFull = false;
 
   constructor(capacity: number) {
@@ -24,7 +26,7 @@ export class Proposals {
     return this.#queue.size;
   }
 
-  /** False when full: the proposal was not taken. */
+  /** Returns false, without queuing the proposal, when the queue is full. */
   add(proposal: Proposal): boolean {
     return this.#queue.push(proposal);
   }
@@ -37,7 +39,7 @@ export class Proposals {
     this.#roomCallbacks.push(callback);
   }
 
-  /** Everything that waits, in order; the queue is empty afterwards. */
+  /** Removes and returns all queued proposals, in order. */
   drain(): readonly Proposal[] {
     const drained: Proposal[] = [];
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
@@ -50,7 +52,7 @@ export class Proposals {
     this.#coreIsFull = isFull;
   }
 
-  /** Calls who waits for room, if there is some; each is called once. */
+  /** If there is capacity, calls each waiting callback once. */
   announceRoom(): void {
     if (this.#roomCallbacks.length === 0 || !this.hasRoom()) return;
     const callbacks = this.#roomCallbacks;

@@ -7,12 +7,12 @@ import type { Proposal } from "./proposals.ts";
 import type { ProposeFailure } from "./replica.ts";
 import type { Waiters } from "./waiters.ts";
 
-/** Of one log entry. */
+/** Size limit of one log entry. */
 const ENTRY_BYTES_MAX = 512 * 1024;
 
 type Encoded = { readonly proposal: Proposal; readonly data: Uint8Array };
 
-/** Of one append to the log: a queue of large entries must not be refused as a whole. */
+/** Size limit of one append, so that a queue of large entries is not rejected as a whole. */
 const APPEND_BYTES_MAX = 8 * 1024 * 1024;
 
 type Batch = {
@@ -25,8 +25,8 @@ type Batch = {
 };
 
 /**
- * Brings waiting proposals into the log as one batch, or answers why not. All are stamped alike:
- * they are one moment. Returns false when the core is at its own limit.
+ * Appends the queued proposals to the log as one batch with one timestamp, or rejects them. Returns
+ * false when the core is at its own limit.
  */
 export function proposeBatch(batch: Batch): boolean {
   let part: Encoded[] = [];
@@ -93,7 +93,7 @@ function failureOf(result: ProposeResult & { readonly ok: false }): ProposeFailu
     case "conf-pending":
     case "conf-invalid":
     case "learner-behind":
-      // Only a change of membership is refused so.
+      // Only membership changes are rejected for this reason.
       throw new InvariantError(`a normal proposal was refused as ${result.reason}`);
     default:
       return unreachable(result.reason);

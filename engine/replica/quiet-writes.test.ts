@@ -3,7 +3,7 @@ import type { NodeId } from "../lib/ids.ts";
 import { createRaft } from "../raft/raft.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
 
-test("nobody is woken because a commit index was written: nothing waits for it", () => {
+test("writing only a commit index does not wake the loop", () => {
   const answered: number[] = [];
   const cluster = new FakeCluster(3, () => ({
     createRaft: (config, boot) => {

@@ -7,14 +7,14 @@ export type ReadFailure = "no-leader" | "timed-out" | "stopped";
 
 type Barrier = {
   readonly expiresAtMillis: number;
-  /** Content with the round that the next tick begins anyway, and with ticks that come late. */
+  /** Can wait for the heartbeat round of the next tick, even if that tick is late. */
   readonly isPatient: boolean;
   readonly done: Done<Index, ReadFailure>;
 };
 
 /** Rounds of ReadIndex in flight; further barriers share the next one. */
 const ROUNDS_MAX = 4;
-/** Barriers waiting in all; beyond it a new one is answered as timed out. */
+/** Limit on waiting barriers; beyond it a new one fails as timed out. */
 const BARRIERS_MAX = 16_384;
 
 type Round = { readonly askedAtMillis: number; barriers: Barrier[] };
@@ -33,20 +33,20 @@ export class Reads {
   #count = 0;
   #patientCount = 0;
 
-  /** `firstCtx` is random: an answer queued for an earlier life of this process cannot match. */
+  /** `firstCtx` is random, so that a reply meant for an earlier process cannot match. */
   constructor(firstCtx: number) {
     this.#nextCtx = firstCtx;
   }
 
   /**
-   * True while somebody waits, for a round or its answer, whom no tick would serve that comes anyway.
-   * The patient rely on a leader's heartbeats: a follower that hears them may sleep through all ticks.
+   * True while a read needs ticks that would not happen anyway. Patient reads rely on the leader's
+   * heartbeats, so a follower that receives them may sleep through all ticks.
    */
   needsTicks(isLeader: boolean): boolean {
     return this.#count > (isLeader ? this.#patientCount : 0);
   }
 
-  /** False: there are too many already. */
+  /** Returns false when too many barriers are waiting. */
   add(barrier: Barrier): boolean {
     if (this.#count >= BARRIERS_MAX) return false;
     this.#count += 1;
@@ -57,7 +57,7 @@ export class Reads {
     return true;
   }
 
-  /** The context to ask the core about, or null when nobody waits for a new round. */
+  /** The context to pass to the core, or null when no read needs a new round. */
   beginRound(nowMillis: number, isTick: boolean): number | null {
     const isWanted = this.#waiting.length > 0 || (isTick && this.#patient.length > 0);
     if (!isWanted || this.#rounds.size >= ROUNDS_MAX) return null;
@@ -70,7 +70,7 @@ export class Reads {
     return ctx;
   }
 
-  /** `index` null: nobody here or there can confirm it. */
+  /** `index` is null when neither this node nor the leader can confirm the read. */
   onAnswer(ctx: number, index: Index | null): void {
     const round = this.#rounds.get(ctx);
     if (round === undefined) return;
@@ -90,7 +90,7 @@ export class Reads {
     }
   }
 
-  /** Asks again what was lost on the way, and gives up what waited too long. Once per tick. */
+  /** Retries lost requests and fails reads that have timed out. Call it once per tick. */
   onTick(nowMillis: number, retryMillis: number): void {
     if (this.#count === 0) return;
     for (const [ctx, round] of this.#rounds) {

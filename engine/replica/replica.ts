@@ -28,7 +28,7 @@ import type { LatencyView } from "./latencies.ts";
 import type { StrayClock } from "./log-time.ts";
 import type { HeldSnapshot, HoldFailure } from "./snapshot-holds.ts";
 
-/** What the operations above need to know of Raft. */
+/** The Raft status that higher layers need. */
 export type { ConfOp, ConfState, Entry, TransferOutcome } from "../raft/types.ts";
 
 export type ReplicaOptions = {
@@ -38,14 +38,16 @@ export type ReplicaOptions = {
   readonly tickMillis: number;
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** False: leads when leadership is handed to it, or for a moment so that another one can. */
+  /**
+   * If false, the node leads only after a transfer, or briefly so that another node can take over.
+   */
   readonly campaigns?: boolean;
   /** Proposals waiting to enter the log; drained every turn. */
   readonly maxWaitingProposals: number;
-  /** After this a proposal is answered `indefinite`: it may still happen. */
+  /** After this timeout a proposal is answered `indefinite`: it may still commit. */
   readonly commitWaitMillis: number;
   readonly snapshots: SnapshotPolicy;
-  /** How the core comes to be; recorded, for instance. */
+  /** Creates the core, for example with recording. */
   readonly createRaft?: (config: RaftConfig, boot: Boot) => Raft;
   /** Every state transition of the core, for the simulator and replay. */
   readonly trace?: (event: TraceEvent) => void;
@@ -63,15 +65,17 @@ export type ReplicaOptions = {
 
 /** When a snapshot is made, and how much of the log stays behind it. */
 export type SnapshotPolicy = {
-  /** Whichever is reached first since the last one; null = nobody said, see `isSnapshotDue`. */
+  /**
+   * A snapshot is due at whichever limit is reached first; null for the default (`isSnapshotDue`).
+   */
   readonly entries: number | null;
   readonly logBytes: number | null;
   /**
-   * Kept before the snapshot, so that a member which missed little needs no snapshot. Fewer of
-   * large ones: about 128 MiB at most.
+   * Entries kept behind the snapshot, so that a slightly lagging member needs no snapshot. Limited
+   * to about 128 MiB.
    */
   readonly keepEntries: number;
-  /** Read of the state at a time, at most; the time is bounded besides. */
+  /** The most state to read per slice; a time limit applies too. */
   readonly recordsPerSlice: number;
 };
 
@@ -80,24 +84,24 @@ export type ProposeFailure =
   /** Had no effect: the inbox, the uncommitted bytes or the apply lag are at their limit. */
   | { readonly kind: "overloaded" }
   | { readonly kind: "too-large" }
-  /** Leadership is being handed over: had no effect, ask the new leader. */
+  /** Had no effect: leadership is being transferred. Retry on the new leader. */
   | { readonly kind: "transferring"; readonly leader: PeerId }
   /** Overwritten by a later leader's entry: had no effect. */
   | { readonly kind: "dropped" }
-  /** Unknown: it may still happen. */
+  /** The outcome is unknown: the entry may still commit. */
   | { readonly kind: "indefinite" }
   | { readonly kind: "stopped" };
 
-/** Why the members stay as they are; `indefinite` and `dropped` as for proposals. */
+/** Why a membership change failed; `indefinite` and `dropped` are as for proposals. */
 export type MembershipFailure =
   | Exclude<ProposeFailure, { kind: "too-large" }>
   /** Another change is under way, or this leader has not committed an entry of its own term. */
   | { readonly kind: "conf-pending" }
-  /** It cannot follow the present configuration: nobody would be left, or it is joint. */
+  /** Invalid for the current configuration, which is joint or would be left without voters. */
   | { readonly kind: "conf-invalid" }
-  /** Whoever is to vote is too far behind: it would hold up every commit (P18). */
+  /** The new voter is too far behind and would delay every commit (P18). */
   | { readonly kind: "learner-behind" }
-  /** A leader never takes its own vote away: it hands leadership over first. */
+  /** A leader never demotes or removes itself; it must transfer leadership first. */
   | { readonly kind: "own-seat" };
 
 export type Applied = {
@@ -114,9 +118,9 @@ export type ReplicaStatus = {
   readonly leader: PeerId;
   /** True once the leader's own no-op is applied here and nothing stops apply. */
   readonly ready: boolean;
-  /** A sentence when this node no longer applies (unknown command, storage failure …). */
+  /** Why this node stopped applying entries (unknown command, storage failure …). */
   readonly stopped: string;
-  /** On the leader: voters whose clocks a quorum's contradict. */
+  /** On the leader: voters whose clocks disagree with a quorum. */
   readonly strayClocks: readonly StrayClock[];
 };
 
@@ -124,19 +128,19 @@ export type RoleEvent = { readonly role: Role; readonly term: Term; readonly lea
 
 /** Listeners are called on the replica's own turn, after apply, in index order. */
 export type ReplicaListener = {
-  /** Every entry that this node applies, before `onFacts`; after a start some of them come again. */
+  /** Called for every applied entry, before `onFacts`. Some entries repeat after a restart. */
   readonly onApplied?: (applied: readonly Applied[]) => void;
-  /** After every batch of applied entries: also when it left no facts, for who waits for an index. */
+  /** Called after every applied batch, even one without facts, for callers waiting for an index. */
   readonly onFacts?: (facts: readonly Fact[], view: ClusterView) => void;
   /**
-   * A snapshot has replaced the state: every row may have changed, no facts say which, and views
-   * from before are of the past.
+   * A snapshot has replaced the state. Any row may have changed, no facts are emitted, and earlier
+   * views are stale.
    */
   readonly onRestored?: (view: ClusterView) => void;
   readonly onRole?: (event: RoleEvent) => void;
   /** Another configuration of the Raft group is active. */
   readonly onConf?: (conf: ConfState) => void;
-  /** The leader's own no-op has been applied: duties may begin (or begin again). */
+  /** The leader's own no-op has been applied, so leader duties may start or restart. */
   readonly onLeading?: (term: Term) => void;
   readonly onStopped?: (reason: string, error: StorageError | null) => void;
 };
@@ -148,52 +152,49 @@ export type ReplicaListener = {
 export interface Replica {
   /** Loads the log and the snapshot it begins with, then joins its peers. */
   start(done: (result: Result<void, StorageError>) => void): void;
-  /** Closes the store; with `handOver` leadership is given away first (bounded by 1 s). */
+  /** Closes the store. With `handOver`, first transfers leadership, waiting at most 1 s. */
   stop(options: { readonly handOver: boolean }, done: () => void): void;
 
-  /** Of now: a snapshot from the leader replaces it. Kept no longer than for one answer. */
+  /** The current view. A snapshot from the leader replaces it, so keep it for one response only. */
   readonly view: ClusterView;
   /** Stamps level, time and principal, proposes, and answers after commit and apply. */
   propose(
     proposal: { readonly principal: string; readonly body: CommandBody },
     done: Done<Applied, ProposeFailure>,
   ): void;
-  /**
-   * On the leader: the cluster's time, with which an entry of now is stamped. No later
-   * one is stamped below it.
-   */
+  /** On the leader: the cluster time, used to stamp new entries. It never decreases. */
   time(): UnixMillis;
-  /** False: a proposal made now would be refused as overloaded. */
+  /** False when a proposal would be rejected as overloaded. */
   hasRoom(): boolean;
-  /** Calls back once when there is room again (for streams, which pause instead of failing). */
+  /** Calls back once when there is capacity again, for streams that pause instead of failing. */
   whenRoom(callback: () => void): void;
 
   /**
-   * Linearizable read: done once everything acked before the call is applied here. Who can wait
-   * some hundred milliseconds shares the heartbeats that are sent anyway.
+   * Linearizable read: completes once everything acknowledged before the call is applied here.
+   * Callers that can wait a few hundred milliseconds share the regular heartbeats.
    */
   readBarrier(
     done: Done<Index, "no-leader" | "timed-out" | "stopped">,
     options?: { readonly isPatient: boolean },
   ): void;
 
-  /** Who could take over from this leader, the best first; empty on any other node. */
+  /** Candidates to succeed this leader, best first; empty on any other node. */
   successors(): readonly PeerId[];
   transferLeader(to: PeerId, done: Done<Term, TransferOutcome | "not-leader">): void;
   /**
    * Changes the Raft group, through a joint configuration when there is more than one operation.
-   * Done, with the index of a later entry, once the change can never be undone (contract 18).
+   * Completes with the index of a later entry once the change is irreversible (contract 18).
    */
   changeMembership(changes: readonly ConfOp[], done: Done<Index, MembershipFailure>): void;
   listen(listener: ReplicaListener): () => void;
   status(): ReplicaStatus;
-  /** How long things took over the last one to two minutes. */
+  /** Latencies over the last one to two minutes. */
   latencies(): LatencyView;
   /** Log entries in [lo, hi) that are still kept. */
   entries(lo: Index, hi: Index, done: Done<readonly Entry[] | "compacted", StorageError>): void;
   /**
-   * A snapshot of this node that holds at least what is applied up to `atLeast`: the newest one,
-   * or one that is made now. It is not deleted before it is released.
+   * Returns a local snapshot that covers at least index `atLeast`, creating one if the newest does
+   * not. It is not deleted until it is released.
    */
   holdSnapshot(atLeast: Index, done: Done<HeldSnapshot, HoldFailure>): void;
 }

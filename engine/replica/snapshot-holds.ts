@@ -5,7 +5,7 @@ import type { StorageError } from "../platform/log-store.ts";
 import type { SnapshotStore } from "../platform/snapshot-store.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
 
-/** A snapshot of this node that is not deleted before `release`, which may be called again. */
+/** A local snapshot that is protected from deletion until `release`, which is idempotent. */
 export type HeldSnapshot = {
   readonly snapshot: SnapshotMeta;
   readonly read: (offset: number, maxBytes: number, done: Done<Uint8Array, StorageError>) => void;
@@ -16,7 +16,7 @@ export type HoldFailure = StorageError | { readonly kind: "stopped" };
 
 type Waiting = { readonly atLeast: Index; readonly done: Done<HeldSnapshot, HoldFailure> };
 
-/** Who wants a snapshot for itself: waits until one is new enough, and keeps it from deletion. */
+/** Tracks requests for snapshots: each waits for one that is recent enough, and then pins it. */
 export class SnapshotHolds {
   readonly #store: SnapshotStore;
   readonly #onReleased: () => void;
@@ -28,7 +28,7 @@ export class SnapshotHolds {
     this.#onReleased = onReleased;
   }
 
-  /** A newer snapshot is wanted than there is. */
+  /** True when a request needs a newer snapshot than the latest. */
   get isWaiting(): boolean {
     return this.#waiting.length > 0;
   }
@@ -41,7 +41,7 @@ export class SnapshotHolds {
     this.#waiting.push({ atLeast, done });
   }
 
-  /** This one is here, durable. */
+  /** Reports that a snapshot is durable on this node. */
   offer(snapshot: SnapshotMeta): void {
     const [served, waiting] = [[], []] as [Waiting[], Waiting[]];
     for (const one of this.#waiting) (one.atLeast <= snapshot.index ? served : waiting).push(one);
@@ -49,7 +49,7 @@ export class SnapshotHolds {
     for (const { done } of served) done(ok(this.#hold(snapshot)));
   }
 
-  /** There will be none. */
+  /** Reports that no snapshot will be created. */
   refuse(failure: HoldFailure): void {
     const waiting = this.#waiting;
     this.#waiting = [];

@@ -7,22 +7,22 @@ import { LogCut } from "./log-cut.ts";
 import type { ReplicaOptions, SnapshotPolicy } from "./replica.ts";
 import type { AppliedBatch, StateMachine } from "./state-machine.ts";
 
-/** How long a slice of walking holds the loop, and the pause that others get after it. */
+/** How long one slice of the scan blocks the loop, and the pause after it. */
 const SLICE_MILLIS = 1;
 const PAUSE_MILLIS = 2;
-/** Records between two looks at the clock: about a tenth of a millisecond. */
+/** Records between clock checks: about 0.1 ms. */
 const RECORDS_PER_LOOK = 128;
-/** For who does not say when a snapshot is due. */
+/** Defaults for when no snapshot threshold is configured. */
 const USUAL = { entries: 100_000, logBytes: 64 * 1024 * 1024 };
-/** Bytes that the disk has not taken yet; beyond it the walk waits for the disk. */
+/** Limit on bytes not yet written; beyond it the scan waits for the disk. */
 const PENDING_BYTES_MAX = 1024 * 1024;
 
-/** Its multiples lie apart, however few or many are taken. */
+/** Its multiples are evenly spread for any number of members. */
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
 /**
- * The usual numbers are some members' more than others', up to twice: all of them have applied the
- * same log, and would write at the same moment, when a quorum is to answer.
+ * Scales the default thresholds by up to two, differently for each member. All members apply the
+ * same log and would otherwise write snapshots simultaneously, slowing every quorum.
  */
 export const patienceOf = (peerId: PeerId): number => 1 + ((peerId * GOLDEN_RATIO) % 1);
 
@@ -30,8 +30,9 @@ export const patienceOf = (peerId: PeerId): number => 1 + ((peerId * GOLDEN_RATI
 type AppliedLog = { readonly entries: number; readonly bytes: number };
 
 /**
- * Who says a number gets it. The usual ones wait for as much log as the last snapshot is long, too: a
- * large state is not written anew for a little log, and snapshots cost no more than what they replace.
+ * A configured threshold is used as is. The defaults also wait until the new log is as large as the
+ * last snapshot, so a large state is not rewritten for a few entries and a snapshot costs no more
+ * than the log that it replaces.
  */
 export function isSnapshotDue(
   applied: AppliedLog,
@@ -55,13 +56,13 @@ type Making = {
   readonly writer: SnapshotWriter;
   /** Length and hash are known at the end. */
   readonly meta: SnapshotMeta;
-  /** Where the log may be cut, once this snapshot is named in it. */
+  /** Where the log may be truncated once it records this snapshot. */
   readonly cut: Pick<SnapshotCreated, "keepFrom" | "serveFrom">;
   readonly begunAtMillis: number;
   pendingBytes: number;
-  /** A slice is arranged for, or the writer is finishing. */
+  /** A slice is scheduled, or the writer is finishing. */
   isBusy: boolean;
-  /** The log has been asked to name it: from now on only the log decides whether it is kept. */
+  /** The snapshot was submitted to the log, which from now on decides whether it is kept. */
   isRecording: boolean;
   longestMillis: number;
 };
@@ -69,11 +70,11 @@ type Making = {
 export type SnapshotMakerHooks = {
   /** Runs `work` on the replica's own turn. */
   readonly enqueue: (work: () => void) => void;
-  /** Durable, and named in the log, which may be cut now. */
+  /** The snapshot is durable and recorded in the log, which may now be truncated. */
   readonly onMade: (made: SnapshotCreated) => void;
-  /** No file came of it: nothing else is lost. */
+  /** No file was produced; nothing else is lost. */
   readonly onFailed: (error: StorageError) => void;
-  /** The log may or may not name it now, and its file stays. As after any failed write: fatal. */
+  /** The log may or may not have recorded it, so its file stays. Fatal, like any failed write. */
   readonly onLogFailed: (error: StorageError) => void;
 };
 
@@ -98,7 +99,7 @@ export class SnapshotMaker {
     this.#cut = new LogCut(options.snapshots.keepEntries);
   }
 
-  /** Of the snapshot that is being made; null = none. */
+  /** ID of the snapshot being created, or null. */
   get id(): string | null {
     return this.#making?.meta.id ?? null;
   }
@@ -110,8 +111,8 @@ export class SnapshotMaker {
   }
 
   /**
-   * Begins one when it is due, or asked for; `lastBytes` is the length of the last one. To be called
-   * when nothing of an entry is half applied.
+   * Starts a snapshot if one is due or requested; `lastBytes` is the size of the previous one. Call
+   * it only between entries.
    */
   consider(isAsked: boolean, lastBytes: number): void {
     if (this.#making !== null) return;
@@ -121,7 +122,9 @@ export class SnapshotMaker {
     if (isAsked || isDue) this.#begin();
   }
 
-  /** The state is about to be replaced, or the node stops: what was begun is given up. */
+  /**
+   * Abandons the snapshot in progress, because the state is being replaced or the node is stopping.
+   */
   abandon(): void {
     this.#entryCount = 0;
     this.#byteCount = 0;
@@ -132,7 +135,9 @@ export class SnapshotMaker {
     making.writer.abandon();
   }
 
-  /** The log is about to be replaced: what it covers by then must not be named after that. */
+  /**
+   * The log is about to be replaced, so a snapshot of the old log must not be recorded afterwards.
+   */
   giveWay(): void {
     if (this.#making?.isRecording === false) this.abandon();
   }
@@ -140,8 +145,8 @@ export class SnapshotMaker {
   #begin(): void {
     const { peerId, platform } = this.#options;
     const { appliedIndex: index, lastTerm: term, conf } = this.#machine;
-    // Names one content for ever: only what the log has recorded is ever shipped or read again, and
-    // the log of one node records one snapshot of its own at an index.
+    // An ID always identifies the same content: only snapshots recorded in the log are sent or read
+    // again, and a node's log records at most one snapshot of its own per index.
     const id = `${index}-${term}-${peerId}`;
     this.#entryCount = 0;
     this.#byteCount = 0;
@@ -159,7 +164,7 @@ export class SnapshotMaker {
     this.#goOn(this.#making);
   }
 
-  /** Arranges for the next slice, once the disk has kept up. */
+  /** Schedules the next slice once the disk has caught up. */
   #goOn(making: Making): void {
     if (making.isBusy || making.pendingBytes > PENDING_BYTES_MAX) return;
     making.isBusy = true;
@@ -186,7 +191,7 @@ export class SnapshotMaker {
     else this.#goOn(making);
   }
 
-  /** False: the walk is over. */
+  /** Returns false when the scan is complete. */
   #write(making: Making, records: number): boolean {
     const piece = making.walk.next(records);
     if (piece === null) return false;
@@ -239,7 +244,7 @@ export class SnapshotMaker {
     this.#hooks.onFailed(error);
   }
 
-  /** On the replica's turn, unless it was given up meanwhile. */
+  /** Runs on the replica's turn, unless the snapshot has been abandoned by then. */
   #whileMaking(making: Making, work: () => void): void {
     this.#hooks.enqueue(() => {
       if (making === this.#making) work();

@@ -11,12 +11,12 @@ import { FakeCluster, type FakeNode } from "./testing/fake-cluster.ts";
 const POLICY = { entries: 20, logBytes: 1e9, keepEntries: 5, recordsPerSlice: 3 };
 
 const SMALL = encodeSpec(specWith());
-/** A snapshot that holds it is on its way for three seconds more. */
+/** A snapshot that contains it stays in transit for three more seconds. */
 const large = (letter: string) => encodeSpec(specWith({ env: { LARGE: letter.repeat(100_000) } }));
 
 type Answer = Result<Applied, ProposeFailure>;
 
-/** Replicas that make snapshots often, and what happens to them. */
+/** A cluster of replicas that create snapshots often. */
 class Lab {
   readonly cluster: FakeCluster;
   #jobCount = 0;
@@ -40,7 +40,7 @@ class Lab {
     return answers;
   }
 
-  /** So many entries, applied by the leader before the next ones. */
+  /** Proposes entries and waits until the leader has applied them. */
   grow(count: number, spec = SMALL): FakeNode {
     const leader = this.cluster.leader();
     for (let done = 0; done < count; done += 10) {
@@ -62,7 +62,7 @@ class Lab {
     return answer.value;
   }
 
-  /** The member that does not lead, cut off until the others do not wait for it any more. */
+  /** Partitions a follower until the others stop retaining log for it. */
   cutOff(): FakeNode {
     const leader = this.cluster.leader();
     const lost = this.cluster.nodes.find(({ peerId }) => peerId !== leader.peerId);
@@ -84,14 +84,14 @@ class Lab {
 const firstIndexOf = ({ replica }: FakeNode): number => replica.status().raft.firstIndex;
 const filesOf = ({ store }: FakeNode): readonly string[] => [...store.snapshots.whole.keys()];
 
-/** The files are not any more what the log says of them. */
+/** Corrupts the files so that they no longer match the log's record. */
 function rotSnapshots({ store }: FakeNode): void {
   const { whole } = store.snapshots;
   for (const [id, { data }] of whole) whole.set(id, { data, sha256: "of other bytes" });
 }
 
-describe("making snapshots", () => {
-  test("after so many entries, the log before the tail and older files go", () => {
+describe("snapshot creation", () => {
+  test("starts at the entry threshold, then deletes the log before the tail and older files", () => {
     const lab = new Lab(1);
 
     const leader = lab.grow(100);
@@ -104,7 +104,7 @@ describe("making snapshots", () => {
     expect(filesOf(leader)).not.toContain("founding");
   });
 
-  test("after so many bytes of log as well", () => {
+  test("also starts at the byte threshold", () => {
     const lab = new Lab(1, { snapshots: { ...POLICY, entries: 1_000, logBytes: 3_000 } });
 
     const leader = lab.grow(60);
@@ -112,7 +112,7 @@ describe("making snapshots", () => {
     expect(firstIndexOf(leader)).toBeGreaterThan(2);
   });
 
-  test("of small entries as many stay before it as were said", () => {
+  test("retains the configured number of small entries", () => {
     const lab = new Lab(1, { snapshots: { ...POLICY, entries: 1e6 } });
     const leader = lab.grow(60);
 
@@ -122,7 +122,7 @@ describe("making snapshots", () => {
     expect(firstIndexOf(leader)).toBe(snapshot.index + 1 - POLICY.keepEntries);
   });
 
-  test("of large entries fewer stay than were said: 128 MiB, and no less by much", () => {
+  test("retains just under 128 MiB of large entries, fewer than configured", () => {
     const lab = new Lab(1, { snapshots: { ...POLICY, entries: 1e6, keepEntries: 10_000 } });
     const spec = large("x");
     const leader = lab.grow(1_500, spec);
@@ -134,7 +134,7 @@ describe("making snapshots", () => {
     expect(keptBytes).toBeWithin(115 * 2 ** 20, 128 * 2 ** 20);
   }, 60_000);
 
-  test("never before there is reason to", () => {
+  test("never starts before a threshold is reached", () => {
     const lab = new Lab(1, { snapshots: { ...POLICY, entries: 1_000 } });
 
     const leader = lab.grow(60);
@@ -143,7 +143,7 @@ describe("making snapshots", () => {
     expect(firstIndexOf(leader)).toBe(2);
   });
 
-  test("after as many entries as were said, also when the state is larger than they are", () => {
+  test("starts at the configured entry count even when the state is larger than the log", () => {
     const lab = new Lab(1);
     const leader = lab.grow(400);
     const { snapshot, release } = lab.hold(leader, leader.replica.view.appliedIndex);
@@ -155,7 +155,7 @@ describe("making snapshots", () => {
     expect(filesOf(leader)).not.toContain(snapshot.id);
   });
 
-  test("goes on in the next life: it starts from the snapshot and applies the rest (P36)", () => {
+  test("lets a restarted node load the snapshot and apply the rest (P36)", () => {
     const lab = new Lab(1);
     const leader = lab.grow(70);
     const hash = leader.replica.view.stateHash();
@@ -171,7 +171,7 @@ describe("making snapshots", () => {
     expect(next.replica.view.jobs.size).toBe(100);
   });
 
-  test("is given up when the disk is full, and tried again", () => {
+  test("is abandoned when the disk is full, and retried", () => {
     const lab = new Lab(1);
     const { store } = lab.cluster.leader();
     store.isFull = true;
@@ -185,7 +185,7 @@ describe("making snapshots", () => {
     expect(firstIndexOf(leader)).toBeGreaterThan(20);
   });
 
-  test("whose name the log could not take stops the node, and its file stays", () => {
+  test("halts the node and keeps the file when the log cannot record it", () => {
     const lab = new Lab(1);
     const leader = lab.cluster.leader();
     leader.store.recordFailure = { kind: "full", detail: "no space left" };
@@ -197,7 +197,7 @@ describe("making snapshots", () => {
     expect(filesOf(leader).length).toBe(2);
   });
 
-  test("any other error of the disk stops the node", () => {
+  test("halts the node on any other disk error", () => {
     const lab = new Lab(1);
     const leader = lab.cluster.leader();
     leader.store.recordFailure = { kind: "io", detail: "broken" };
@@ -209,10 +209,10 @@ describe("making snapshots", () => {
   });
 });
 
-describe("a snapshot that somebody holds", () => {
+describe("a pinned snapshot", () => {
   const RARELY = { snapshots: { ...POLICY, entries: 100_000 } };
 
-  test("is made at once when there is none that is new enough", () => {
+  test("is created at once when none is recent enough", () => {
     const lab = new Lab(1, RARELY);
     const leader = lab.grow(60);
     const { appliedIndex } = leader.replica.view;
@@ -234,7 +234,7 @@ describe("a snapshot that somebody holds", () => {
     expect(second.snapshot).toEqual(first.snapshot);
   });
 
-  test("is made anew when its file has rotted", () => {
+  test("is recreated when its file is corrupt", () => {
     const lab = new Lab(1, RARELY);
     const leader = lab.grow(60);
     const { appliedIndex } = leader.replica.view;
@@ -258,7 +258,7 @@ describe("a snapshot that somebody holds", () => {
     expect(filesOf(leader)).not.toContain(held.snapshot.id);
   });
 
-  test("is refused when there is no room for it, and when the node stops", () => {
+  test("fails when there is no space for it, or when the node stops", () => {
     const lab = new Lab(1, RARELY);
     const leader = lab.grow(10);
     const failures: string[] = [];
@@ -281,7 +281,7 @@ describe("a snapshot that somebody holds", () => {
 });
 
 describe("a member that missed the log", () => {
-  test("takes over a snapshot while others write, and is as they are", () => {
+  test("installs a snapshot during writes and reaches the same state as the others", () => {
     const lab = new Lab(3);
     lab.grow(10);
     const lost = lab.cutOff();
@@ -306,7 +306,7 @@ describe("a member that missed the log", () => {
     expect(lost.replica.status()).toMatchObject({ stopped: "", ready: true });
   });
 
-  test("learns from it where the others are: a newcomer knows nobody", () => {
+  test("learns the other members' addresses from the snapshot", () => {
     const cluster = new FakeCluster(4, () => ({}), 3);
     cluster.start();
     const leader = cluster.leader();
@@ -364,7 +364,7 @@ describe("a member that missed the log", () => {
     },
   );
 
-  test("gets there although every transfer is cut at first, and files are deleted meanwhile", () => {
+  test("catches up although every transfer is first interrupted and files are deleted", () => {
     const lab = new Lab(3);
     lab.grow(10);
     const lost = lab.cutOff();
@@ -383,7 +383,7 @@ describe("a member that missed the log", () => {
     expect(lost.replica.view.jobs.size).toBe(270);
   });
 
-  test("gets a new one when the file of its leader has rotted, also while nobody writes", () => {
+  test("gets a new snapshot when the leader's file is corrupt, even without writes", () => {
     const lab = new Lab(3);
     lab.grow(10);
     const lost = lab.cutOff();
@@ -397,7 +397,7 @@ describe("a member that missed the log", () => {
     expect(lost.replica.view.jobs.size).toBe(110);
   });
 
-  test("is offered one every second, not with every heartbeat, while none can be sent", () => {
+  test("is offered a snapshot once a second, not per heartbeat, while none can be sent", () => {
     const lab = new Lab(3);
     lab.grow(10);
     const lost = lab.cutOff();
@@ -422,7 +422,7 @@ describe("a member that missed the log", () => {
     lab.untilAlike();
   });
 
-  test("gets it in one go although its leader stepped down meanwhile, and leads again", () => {
+  test("gets the snapshot in one transfer although the leader steps down and is re-elected", () => {
     const lab = new Lab(3);
     const leader = lab.grow(10);
     const lost = lab.cutOff();
@@ -448,7 +448,7 @@ describe("a member that missed the log", () => {
     lab.untilAlike();
   });
 
-  test("starts from that snapshot in its next life", () => {
+  test("starts from that snapshot after a restart", () => {
     const lab = new Lab(3);
     lab.grow(10);
     const lost = lab.cutOff();
@@ -466,7 +466,7 @@ describe("a member that missed the log", () => {
     expect(firstIndexOf(next)).toBeGreaterThan(50);
   });
 
-  test("and is killed while it loads comes back whole", () => {
+  test("recovers intact when killed while loading", () => {
     const lab = new Lab(3);
     lab.grow(10);
     const lost = lab.cutOff();

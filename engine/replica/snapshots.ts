@@ -12,28 +12,28 @@ import type { AppliedBatch, StateMachine } from "./state-machine.ts";
 
 type Shipment = Effects["sendSnapshots"][number];
 
-/** Before the core hears of a failed delivery: it asks for the next one with the next heartbeat. */
+/** Delay before reporting a failed transfer to the core, which retries on the next heartbeat. */
 const RETRY_MILLIS = 1_000;
 /**
- * Between two slices of loading. The garbage collector works while the loop sleeps: what it has not
- * done by then it does within the slices, which made one in a hundred of them 4 ms long instead of 1.
+ * Pause between loading slices, in which the garbage collector runs. Without it the collector runs
+ * inside the slices, and one in a hundred takes 4 ms instead of 1.
  */
 const REST_MILLIS = 1;
 
 export type SnapshotHooks = {
-  /** Runs `work` on the replica's own turn, not at all once it has halted. */
+  /** Runs `work` on the replica's own turn, unless the replica has halted. */
   readonly enqueue: (work: () => void) => void;
-  /** The state of an installed snapshot: to be swapped in at once. */
+  /** Delivers the state of an installed snapshot, to be swapped in atomically. */
   readonly onLoaded: (state: ClusterState, snapshot: SnapshotMeta) => void;
-  /** This version cannot use the snapshot it was sent: a sentence. */
+  /** This version cannot use the received snapshot; the argument explains why. */
   readonly onRefused: (sentence: string) => void;
   readonly onFailed: (error: StorageError) => void;
 };
 
 /**
- * The snapshots of one node: made when they are due, shipped when the core asks, handed to it when
- * they arrive, loaded when it has installed one; and files that nobody needs are deleted. All of it
- * on the replica's turns, in slices.
+ * Manages a node's snapshots: creates them when due, sends them when the core requests it, passes
+ * received ones to the core, loads installed ones and deletes unused files. All work runs in slices
+ * on the replica's turns.
  */
 export class Snapshots {
   readonly #options: ReplicaOptions;
@@ -41,15 +41,15 @@ export class Snapshots {
   readonly #hooks: SnapshotHooks;
   readonly #maker: SnapshotMaker;
   readonly #holds: SnapshotHolds;
-  /** What the log begins with: durable. */
+  /** The durable snapshot that the log starts from. */
   #current: SnapshotMeta | null;
-  /** Somebody wants it, and whether its file is what was written is being looked at. */
+  /** The snapshot has been requested and its file is being verified. */
   #isVerifying = false;
-  /** On its way into the log, oldest first. */
+  /** Being written to the log, oldest first. */
   #installing: readonly string[] = [];
   /** Arrived, and not yet known to the core. */
   readonly #arriving = new Set<string>();
-  /** Seen by the core in this turn: what it does with it shows in this turn's effects. */
+  /** Passed to the core in this turn; this turn's effects show whether it is installed. */
   #stepped: string[] = [];
   readonly #shipping = new Map<PeerId, Shipment>();
   #load: StateLoad | null = null;
@@ -95,7 +95,7 @@ export class Snapshots {
     this.#holds.refuse({ kind: "stopped" });
   }
 
-  /** One that holds at least what was applied up to there; made now when there is none that is whole. */
+  /** Pins a snapshot that covers at least the given index, creating one if no intact one exists. */
   hold(atLeast: Index, done: Done<HeldSnapshot, HoldFailure>): void {
     this.#holds.ask(atLeast, done);
     this.#hooks.enqueue(() => {
@@ -126,9 +126,9 @@ export class Snapshots {
   }
 
   /**
-   * The core wants a peer to have this snapshot: answered in any case, unless a later one replaces
-   * it. Both may be of one session number, when this node leads again: the end of the first would
-   * pass for the end of the second, which would be begun anew, and so on for ever.
+   * Sends a snapshot to a peer and reports the result, unless a later transfer replaces it. The two
+   * can share a session number if this node is re-elected. The first result would then be mistaken
+   * for the second, which would restart, and so on indefinitely.
    */
   ship(shipment: Shipment): void {
     const { to, session, snapshot } = shipment;
@@ -151,7 +151,7 @@ export class Snapshots {
     this.#maker.giveWay();
   }
 
-  /** It is in the log: load it, and give up whatever was made or loaded of older ones. */
+  /** The snapshot is in the log: load it, and abandon creating or loading older ones. */
   restore(snapshot: SnapshotMeta): void {
     const { platform } = this.#options;
     const place = this.#installing.indexOf(snapshot.id);
@@ -182,8 +182,8 @@ export class Snapshots {
   }
 
   /**
-   * The file may have rotted since it was last looked at. The state in memory has not: a new snapshot
-   * is made of it, and the next delivery is of that one.
+   * The file may have been corrupted since it was last verified. If so, a new snapshot is created
+   * from the state in memory and used for the next transfer.
    */
   #onNotDelivered(shipment: Shipment): void {
     const { snapshots, timers, logger } = this.#options.platform;
@@ -224,15 +224,17 @@ export class Snapshots {
     this.#isTidyDue = true;
   }
 
-  /** A snapshot that finds no room is no loss: the log is whole, and the next one may find some. */
+  /**
+   * Running out of space for a snapshot is harmless: the log is intact, and the next one may fit.
+   */
   #onNotMade(error: StorageError): void {
     this.#holds.refuse(error);
     if (error.kind !== "full") this.#hooks.onFailed(error);
   }
 
   /**
-   * Whole and verified; but a deletion that was under way may have caught it since. From now on it
-   * is kept, so a look at it decides.
+   * The file was complete and verified, but a deletion in progress may have removed it since. It is
+   * pinned from now on, so one more check is conclusive.
    */
   #onArrived(message: SnapshotMessage): void {
     const { snapshots } = this.#options.platform;

@@ -3,7 +3,7 @@ import type { NodeId } from "../lib/ids.ts";
 import { createRaft } from "../raft/raft.ts";
 import { FakeCluster, type FakeNode } from "./testing/fake-cluster.ts";
 
-/** A process that is stopped, or whose loop is blocked: P46, ticks are not made up for. */
+/** A suspended process or a blocked loop must not replay the ticks that it missed (P46). */
 
 type Ticking = { readonly cluster: FakeCluster; ticksOf(node: FakeNode): number };
 
@@ -32,7 +32,7 @@ const followerOf = (cluster: FakeCluster, leader: FakeNode): FakeNode =>
 
 const termOf = ({ replica }: FakeNode): number => replica.status().raft.term;
 
-describe("a stopped process that goes on", () => {
+describe("a suspended process that resumes", () => {
   test.each([1_500, 5_000, 60_000])("a follower after %d ms ticks once (P46)", (millis) => {
     const { cluster, ticksOf } = threeNodes();
     const leader = cluster.leader();
@@ -53,7 +53,7 @@ describe("a stopped process that goes on", () => {
     expect(follower.replica.status().leader).toBe(leader.peerId);
   });
 
-  test("a leader after a pause below the election timeout leads on (P46)", () => {
+  test("a leader keeps leading after a pause below the election timeout (P46)", () => {
     const { cluster, ticksOf } = threeNodes();
     const leader = cluster.leader();
     const term = termOf(leader);
@@ -71,7 +71,7 @@ describe("a stopped process that goes on", () => {
     expect(termOf(leader)).toBe(term);
   });
 
-  test("a leader that was replaced follows, and raises no term", () => {
+  test("a leader that was replaced follows without raising the term", () => {
     const { cluster } = threeNodes();
     const old = cluster.leader();
 
@@ -88,7 +88,7 @@ describe("a stopped process that goes on", () => {
     expect(termOf(old)).toBe(term);
   });
 
-  test("the whole machine for a minute: nobody campaigns", () => {
+  test("no node campaigns after the whole machine pauses for a minute", () => {
     const { cluster } = threeNodes();
     const leader = cluster.leader();
     const term = termOf(leader);

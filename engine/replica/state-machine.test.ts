@@ -9,7 +9,7 @@ import { FakeWorld } from "./testing/fake-world.ts";
 const ROUNDS = 100;
 const ENTRIES_PER_ROUND = 40;
 
-/** Three milliseconds pass between two looks at it: a turn ends long before the queue does. */
+/** Each reading advances 3 ms, so a turn ends long before the queue is empty. */
 let nowMillis = 0;
 const slowClock: Clock = {
   ...new FakeWorld().clock,
@@ -19,19 +19,19 @@ const slowClock: Clock = {
   },
 };
 
-test("lets go of what it has applied, also while more is always waiting", async () => {
+test("releases applied entries even when the queue is never empty", async () => {
   const machine = new StateMachine(createEmptyState("test-cluster"), null, slowClock);
   const references = applyWithBacklog(machine);
 
   await Promise.resolve();
   Bun.gc(true);
 
-  // The collector looks at the stack too, where one or the other may have stayed.
+  // The collector scans the stack conservatively, so a few entries may survive.
   const left = references.filter((reference) => reference.deref() !== undefined);
   expect(left.length).toBeLessThan(machine.waitingCount + 2 * ENTRIES_PER_ROUND);
 });
 
-/** As many come in as can be applied, and a few are always left: the load of a slow state machine. */
+/** Simulate a slow state machine: entries arrive as fast as they are applied, with a backlog. */
 function applyWithBacklog(machine: StateMachine): readonly WeakRef<Entry>[] {
   const references: WeakRef<Entry>[] = [];
   const take = (count: number): void => {

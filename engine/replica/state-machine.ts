@@ -14,16 +14,16 @@ const MILLIS_PER_TURN_MAX = 5;
 /** Reading the clock costs about as much as applying a small entry. */
 const ENTRIES_PER_CLOCK_READ = 32;
 
-/** What one turn of applying did. `stopped` is a sentence when an entry could not be applied. */
+/** The result of one turn of applying. `stopped` explains why an entry could not be applied. */
 export type AppliedBatch = {
   readonly applied: readonly Applied[];
   readonly facts: readonly Fact[];
-  /** Of the log: how much the entries that were applied take there. */
+  /** The size of the applied entries in the log. */
   readonly bytes: number;
   readonly stopped: string;
 };
 
-/** The founding snapshot, which no leader's entry is in. */
+/** The bootstrap snapshot, which contains no leader's entry. */
 const FOUNDING_INDEX = 1;
 
 /** The replicated state of this node and the committed entries that wait to be applied to it. */
@@ -35,8 +35,8 @@ export class StateMachine {
   #lastTerm = 0 as Term;
   #conf: ConfState = EMPTY_CONF;
   /**
-   * Term of the newest entry in the state: the current term once its no-op is applied. None of the
-   * founding snapshot, whose term may be just that in which the first leader is elected.
+   * Term of the newest entry in the state: the current term once its no-op is applied. The
+   * bootstrap snapshot does not count, because the first leader may be elected in that same term.
    */
   appliedTerm = 0 as Term;
 
@@ -46,12 +46,12 @@ export class StateMachine {
     if (snapshot !== null) this.#begin(snapshot);
   }
 
-  /** Replaced as a whole by `restore`: to be asked for anew after it. */
+  /** `restore` replaces the whole view, so fetch it again afterwards. */
   get state(): ClusterState {
     return this.#state;
   }
 
-  /** Of the entry at `appliedIndex`. */
+  /** The term of the entry at `appliedIndex`. */
   get lastTerm(): Term {
     return this.#lastTerm;
   }
@@ -69,13 +69,13 @@ export class StateMachine {
     return this.state.appliedIndex;
   }
 
-  /** What waits is part of the snapshot that is about to be loaded. */
+  /** Queued entries are covered by the snapshot that is about to be loaded. */
   dropWaiting(): void {
     this.#queue = [];
     this.#head = 0;
   }
 
-  /** The state of a snapshot takes the place of this one. */
+  /** Replaces the state with that of a snapshot. */
   restore(state: ClusterState, snapshot: SnapshotMeta): void {
     this.#state = state;
     this.#begin(snapshot);
@@ -89,7 +89,7 @@ export class StateMachine {
 
   enqueue(entries: readonly Entry[]): void {
     if (entries.length === 0 && this.#head === 0) return;
-    // What has been applied goes now: under load the queue may never run empty.
+    // Drop applied entries now, because under load the queue may never be empty.
     this.#queue = [...this.#queue.slice(this.#head), ...entries];
     this.#head = 0;
   }
@@ -117,7 +117,7 @@ export class StateMachine {
   }
 }
 
-/** How much one turn may still apply before the loop must look at its inbox again. */
+/** How much more one turn may apply before the loop must check its inbox. */
 export class ApplyBudget {
   readonly #deadlineMillis: number;
   #entriesLeft = ENTRIES_PER_TURN_MAX;

@@ -33,7 +33,7 @@ describe("the ticker", () => {
     expect(counts).toEqual({ wakes: 10, ticks: 10, due: 10 });
   });
 
-  test("sleeps through quiet ticks and counts them all the same", () => {
+  test("sleeps through quiet ticks but still counts them", () => {
     const { world, counts } = loopWith(() => 2);
 
     world.advance(3_000);
@@ -49,7 +49,7 @@ describe("the ticker", () => {
     expect(counts).toEqual({ wakes: 2, ticks: 10, due: 2 });
   });
 
-  test("a turn between two alarms counts what has passed, and none of it is due", () => {
+  test("counts elapsed ticks in a turn between two alarms, none of them due", () => {
     const { world, counts, turn } = loopWith(() => 4);
 
     world.advance(250);
@@ -58,7 +58,7 @@ describe("the ticker", () => {
     expect(counts).toEqual({ wakes: 0, ticks: 2, due: 0 });
   });
 
-  test("wakes up earlier when less is quiet than before", () => {
+  test("wakes up earlier when the number of quiet ticks drops", () => {
     let quiet = 4;
     const { world, counts, turn } = loopWith(() => quiet);
     world.advance(150);

@@ -2,25 +2,25 @@ import type { Clock } from "../platform/clock.ts";
 import type { Timers } from "../platform/timers.ts";
 
 export type PassedTicks = {
-  /** Count these before anything else of the turn: they do nothing. */
+  /** Ticks that only advance counters. Deliver them first in the turn. */
   readonly quiet: number;
-  /** One more, which may do something: after everything that has arrived. */
+  /** One more tick that may have an effect. Deliver it after all pending input. */
   readonly isDue: boolean;
 };
 
-/** Asleep no longer than half of the shortest election timeout: so much a stall may hide. */
+/** Sleep at most half the minimum election timeout, because a stall that long can go unnoticed. */
 const SLEEP_TICKS_MAX = 5;
 
-/** A timer may come so much early: it is then not set once more for the rest. */
+/** A timer that fires this much too early is not set again for the remainder. */
 const EARLY_MILLIS = 1;
 
 const NONE: PassedTicks = { quiet: 0, isDue: false };
 
 /**
- * Counts ticks by the clock, and wakes the loop for those only that may do something: an idle node
- * would spend most of its time waking up ten times a second to count to ten. Whoever slept through
- * its alarm (a pause, a frozen process, a suspended machine) gets one tick for all that it missed,
- * after what arrived meanwhile: nobody may take its own absence for the leader's.
+ * Counts ticks by the clock and wakes the loop only for ticks that may have an effect. Otherwise an
+ * idle node would spend most of its CPU time waking ten times a second. A node that oversleeps (a
+ * pause, a frozen process, a suspended machine) gets one tick for all that it missed, after pending
+ * input, so that it does not mistake its own stall for a leader failure.
  */
 export class Ticker {
   readonly #tickMillis: number;
@@ -28,7 +28,7 @@ export class Ticker {
   readonly #clock: Clock;
   readonly #onDue: (lateMillis: number) => void;
   #countedAtMillis: number;
-  /** Ticks after `countedAt` that need nobody awake. */
+  /** Ticks after `countedAt` that need no wake-up. */
   #quiet = 0;
   #alarm: { readonly atMillis: number; readonly cancel: () => void } | null = null;
 
@@ -36,7 +36,7 @@ export class Ticker {
     readonly tickMillis: number;
     readonly timers: Timers;
     readonly clock: Clock;
-    /** Time to ask `take`; later than it was meant to be by so much. */
+    /** Signals that `take` should be called; the argument is how late the timer fired. */
     readonly onDue: (lateMillis: number) => void;
   }) {
     this.#tickMillis = options.tickMillis;
@@ -46,7 +46,7 @@ export class Ticker {
     this.#countedAtMillis = options.clock.monotonicMillis();
   }
 
-  /** What has passed since the last call. */
+  /** The ticks elapsed since the last call. */
   take(): PassedTicks {
     const now = this.#clock.monotonicMillis();
     const elapsedMillis = now - this.#countedAtMillis + EARLY_MILLIS;
@@ -62,11 +62,11 @@ export class Ticker {
     return { quiet, isDue: passed > quiet };
   }
 
-  /** At the end of a turn: how many ticks nobody needs to be awake for. */
+  /** Call at the end of a turn with the number of ticks that need no wake-up. */
   sleep(quietTicks: number): void {
     this.#quiet = Math.min(quietTicks, SLEEP_TICKS_MAX - 1);
     const atMillis = this.#countedAtMillis + (this.#quiet + 1) * this.#tickMillis;
-    // An alarm that is too early costs one look; to move it on every message would cost more.
+    // An early alarm costs one check, which is cheaper than resetting it on every message.
     if (this.#alarm !== null && this.#alarm.atMillis <= atMillis) return;
     this.#alarm?.cancel();
     const now = this.#clock.monotonicMillis();

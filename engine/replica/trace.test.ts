@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import type { TraceName } from "../raft/types.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
 
-test("a replica tells its tracer what the core goes through", () => {
+test("a replica reports the core's transitions to its tracer", () => {
   const names = new Set<TraceName>();
   const cluster = new FakeCluster(1, () => ({ trace: ({ name }) => names.add(name) }));
 

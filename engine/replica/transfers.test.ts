@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { peer, TestCluster } from "../raft/cluster-fixture.ts";
 import { successorsOf } from "./transfers.ts";
 
-test("nobody who is on the way out of the group can take over", () => {
+test("a member that is leaving the group cannot be a successor", () => {
   const cluster = new TestCluster([1, 2, 3]);
   cluster.elect(1);
   expect(successorsOf(cluster.raft(1).status())).toEqual([peer(2), peer(3)]);
@@ -18,7 +18,7 @@ test("nobody who is on the way out of the group can take over", () => {
   expect(successorsOf(cluster.raft(1).status())).toEqual([peer(3)]);
 });
 
-test("who has the log but is still loading its state is not the first choice", () => {
+test("a member that is still loading its state is not the first choice", () => {
   const cluster = new TestCluster([1, 2, 3]);
   cluster.elect(1);
   cluster.isolate(2);

@@ -9,7 +9,7 @@ type Transfer = {
   readonly done: Done<Term, TransferOutcome | "not-leader">;
 };
 
-/** Who waits for which leadership transfer. */
+/** Tracks the callers waiting for leadership transfers. */
 export class Transfers {
   #waiting: Transfer[] = [];
 
@@ -43,10 +43,10 @@ export class Transfers {
   }
 }
 
-/** Who has the log but not its state yet, as after a snapshot, would not stand. */
+/** A follower that has the log but is still loading a snapshot would not campaign. */
 const reachOf = ({ match, lag }: ProgressView): number => match - lag;
 
-/** Who could lead next: voters that answer, and stay voters; who has applied most comes first. */
+/** Possible successors: responsive voters that will remain voters, highest applied index first. */
 export function successorsOf({ id: self, progress, conf }: Status): readonly PeerId[] {
   return progress
     .filter(({ id, active }) => id !== self && active && conf.voters.includes(id))

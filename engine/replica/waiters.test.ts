@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import type { Index, Term } from "../lib/ids.ts";
 import { Waiters } from "./waiters.ts";
 
-/** Waits for the entries of term 2 from 1 to 3; what each is told is noted. */
+/** Waits for entries 1 to 3 of term 2 and records each answer. */
 function waiting() {
   const waiters = new Waiters();
   const told = new Map<number, string>();
@@ -16,7 +16,7 @@ function waiting() {
   return { waiters, told };
 }
 
-test("a snapshot that holds the entries does not say what became of them", () => {
+test("a snapshot that covers the entries leaves their outcome unknown", () => {
   const { waiters, told } = waiting();
 
   waiters.overtake(2 as Index);

@@ -12,8 +12,8 @@ type Waiter = {
 };
 
 /**
- * Who waits for which (index, term). One record per proposal and no timer of its own: all wait
- * equally long, so the map's order of insertion is the order of expiry.
+ * Tracks the callers waiting for each (index, term). There is one record per proposal and no timer:
+ * all have the same timeout, so the map's insertion order is also the expiry order.
  */
 export class Waiters {
   readonly #byIndex = new TransientMap<Index, Waiter>();
@@ -23,15 +23,15 @@ export class Waiters {
   }
 
   add(index: Index, waiter: Waiter): void {
-    // Our entry of an earlier term was at this index: gone from this log, but another node that
-    // still holds it may lead next, so nothing is known about it.
+    // Our entry from an earlier term was at this index. It is gone from this log, but a node that
+    // still has it may lead next, so its outcome is unknown.
     this.#take(index)?.done(err({ kind: "indefinite" }));
     this.#byIndex.set(index, waiter);
   }
 
   /**
-   * The entry at `applied.index` was applied here: another term there has overwritten ours. Gives
-   * who had waited for just this entry.
+   * Reports that the entry at `applied.index` was applied here. A different term means that ours
+   * was overwritten. Returns the waiter for exactly this entry.
    */
   settle(applied: Applied): Waiter | null {
     const waiter = this.#take(applied.index);
@@ -47,7 +47,7 @@ export class Waiters {
     this.#take(index)?.done(err({ kind: "dropped" }));
   }
 
-  /** A snapshot holds what became of the entries up to `index`: whoever waits has to ask by id. */
+  /** A snapshot hides the outcome of entries up to `index`; callers must look it up by ID. */
   overtake(index: Index): void {
     for (const [at, waiter] of this.#byIndex) {
       if (at > index) continue;
@@ -64,7 +64,7 @@ export class Waiters {
     }
   }
 
-  /** This node will not learn, or not soon, what becomes of them. */
+  /** This node will not learn the outcome of its proposals soon, if ever. */
   abandon(): void {
     this.expire(Number.POSITIVE_INFINITY);
   }
@@ -77,8 +77,8 @@ export class Waiters {
 }
 
 /**
- * Nobody is there who could tell this node what becomes of its proposals: it stepped down by itself,
- * or has heard no leader for an election timeout. After a vote for another one that is soon known.
+ * No leader can report the outcome of this node's proposals: it stepped down by itself, or has
+ * heard no leader for an election timeout. If it voted for another node, it will know soon.
  */
 export const knowsNoSuccessor = (next: RoleChange, last: RoleChange): boolean =>
   next.leader === NOBODY && (next.role !== "follower" || next.term === last.term);

@@ -23,7 +23,7 @@ export type FakeNode = {
 
 const silent: Logger = { log: () => {} };
 
-/** Replicas `n1` … on virtual time, founded together. */
+/** Replicas `n1` … on virtual time, bootstrapped together. */
 export class FakeCluster {
   readonly world = new FakeWorld();
   readonly network = new FakeNetwork(this.world);
@@ -68,7 +68,7 @@ export class FakeCluster {
     return found;
   }
 
-  /** A node that has joined: it knows its own name and nothing else. */
+  /** A newly joined node, which knows only its own identity. */
   join(nodeId: NodeId, peerId: PeerId): FakeNode {
     const node = this.#create({ nodeId, peerId, store: new FakeLogStore(this.world, null) });
     this.nodes.push(node);

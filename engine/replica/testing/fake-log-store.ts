@@ -16,20 +16,20 @@ type FakeFounding = { readonly founding: Founding; readonly voterCount: number }
 /** A log in memory that survives `close`; begins with a founding snapshot, or with nothing. */
 export class FakeLogStore implements LogStore {
   readonly #world: FakeWorld;
-  /** What of the founding snapshot's bytes outlives the process. */
+  /** The bootstrap snapshot's bytes, which survive a restart. */
   readonly snapshots: SnapshotMemory;
   #snapshot: SnapshotMeta | null = null;
   #hardState: HardState | null = null;
   #entries: Entry[] = [];
   /** How long a write takes. */
   writeMillis = 1;
-  /** Fails although nothing was asked. */
+  /** Fails spontaneously, without a request. */
   fail: (error: StorageError) => void = () => {};
   /** Set to make every later write fail. */
   failure: StorageError | null = null;
   /** Set to make every later recording of a snapshot fail. */
   recordFailure: StorageError | null = null;
-  /** Set to leave no room for snapshots of this node's own. */
+  /** Set to simulate a lack of space for local snapshots. */
   isFull = false;
 
   /** `begin` null: the log of a node that has joined. */

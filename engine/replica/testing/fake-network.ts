@@ -14,7 +14,7 @@ export class FakeNetwork {
   readonly #listening = new Map<PeerId, Listener>();
   readonly #cut = new Set<PeerId>();
   messageCount = 0;
-  /** To whom each node was told to connect last. */
+  /** The latest peer table given to each node. */
   readonly peersOf = new Map<PeerId, readonly PeerAddress[]>();
   /** How far the wall clock of a node is ahead. */
   readonly aheadMillis = new Map<PeerId, number>();
@@ -34,12 +34,12 @@ export class FakeNetwork {
     };
   }
 
-  /** Silent loss: nothing arrives from or at `peer`, and nobody is told. */
+  /** Silently drops all messages to and from `peer`. */
   cut(peer: PeerId): void {
     this.#cut.add(peer);
   }
 
-  /** `by` tells `peer` that it is no member any more. */
+  /** Delivers a claim from `by` that `peer` was removed. */
   expel(peer: PeerId, by: PeerId): void {
     this.#tell(peer, { kind: "removed-by", peer: by, detail: `peer ${peer} was removed` });
   }

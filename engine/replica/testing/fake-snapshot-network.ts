@@ -13,13 +13,13 @@ import type { PeerAddress } from "../../platform/transport.ts";
 export type FakeSnapshotNetworkOptions = {
   readonly chunkBytes: number;
   readonly delayMillis: () => number;
-  /** Without an answer for so long, a transfer has failed. */
+  /** A transfer fails after this long without a response. */
   readonly stallMillis: number;
-  /** Asked for each piece, both ways: false = what is under way is lost. */
+  /** Called for each chunk in both directions; false drops it. */
   readonly isReachable: (from: PeerId, to: PeerId) => boolean;
 };
 
-/** Carries snapshots between stores in memory or on disk, on any timers: one piece at a time. */
+/** Transfers snapshots between in-memory or on-disk stores, a chunk at a time, on any timers. */
 export class FakeSnapshotNetwork {
   readonly options: FakeSnapshotNetworkOptions;
   readonly #links = new Map<PeerId, FakeSnapshotLink>();
@@ -28,7 +28,7 @@ export class FakeSnapshotNetwork {
     this.options = options;
   }
 
-  /** The link of one life of a node; it takes the place of the life before. */
+  /** Creates the link for a node's new process, replacing that of the previous one. */
   open(peerId: PeerId, timers: Timers, store: SnapshotStore): SnapshotLink {
     const link = new FakeSnapshotLink({ peerId, timers, store, network: this });
     this.#links.get(peerId)?.stop();
@@ -36,7 +36,7 @@ export class FakeSnapshotNetwork {
     return link;
   }
 
-  /** For links only: what runs in the receiver's process, unless it is lost on the way. */
+  /** For links only: runs work in the receiver's process, unless the message is lost. */
   deliver(from: PeerId, to: PeerId, turn: (there: FakeSnapshotLink) => void): void {
     const there = this.#links.get(to);
     if (there === undefined || !this.options.isReachable(from, to)) return;
@@ -56,7 +56,7 @@ class FakeSnapshotLink implements SnapshotLink {
   readonly #store: SnapshotStore;
   readonly #network: FakeSnapshotNetwork;
   readonly #sending = new Map<PeerId, Sending>();
-  /** By sender: the transfer that counts; an older one is not answered any more. */
+  /** The current transfer from each sender; older ones get no more responses. */
   readonly #receiving = new Map<PeerId, Sending>();
   #peers: ReadonlySet<PeerId> = new Set();
   #events: SnapshotLinkEvents | null = null;
@@ -106,14 +106,14 @@ class FakeSnapshotLink implements SnapshotLink {
     this.#receiving.clear();
   }
 
-  /** For the network only: a turn of this process, if it still is one. */
+  /** For the network only: runs a turn of this process if it is still alive. */
   after(millis: number, turn: () => void): void {
     this.#timers.after(millis, () => {
       if (!this.#isStopped) turn();
     });
   }
 
-  /** In the receiver: a newer transfer of the same peer takes the place of an older one. */
+  /** In the receiver: a newer transfer from the same peer replaces an older one. */
   #begin(sending: Sending, from: FakeSnapshotLink): void {
     if (this.#events === null) {
       this.#answer(sending, from, () => from.#end(sending, false));
@@ -128,7 +128,7 @@ class FakeSnapshotLink implements SnapshotLink {
     );
   }
 
-  /** In the sender: the next piece, or the end. */
+  /** In the sender: sends the next chunk, or finishes. */
   #sendFrom(offset: number, sending: Sending): void {
     if (!this.#isCurrent(sending)) return;
     const { snapshot } = sending.message;
@@ -173,7 +173,7 @@ class FakeSnapshotLink implements SnapshotLink {
     );
   }
 
-  /** What the receiver's store could not do ends the transfer; a replaced one is over anyway. */
+  /** An error in the receiver's store ends the transfer, unless it was already replaced. */
   #orRefuse<T>(
     sending: Sending,
     from: FakeSnapshotLink,
@@ -196,7 +196,7 @@ class FakeSnapshotLink implements SnapshotLink {
 
   #answer(sending: Sending, from: FakeSnapshotLink, turn: () => void): void {
     this.#network.deliver(this.#self, sending.message.from, (there) => {
-      // The process that sent may have been followed by another one.
+      // The sending process may have been replaced since.
       if (there === from) turn();
     });
   }

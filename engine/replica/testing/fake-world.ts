@@ -46,12 +46,12 @@ export class FakeWorld {
     this.#now = end;
   }
 
-  /** Somebody sets the wall clocks; nothing else changes. */
+  /** Sets the wall clocks and changes nothing else. */
   jumpWall(millis: number): void {
     this.#wallSkew += millis;
   }
 
-  /** Time passes, and nothing runs: what became due meanwhile runs late, but once. */
+  /** Advances time without running anything. Timers that became due run late, once each. */
   stall(millis: number): void {
     this.#now += millis;
   }

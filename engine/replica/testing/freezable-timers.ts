@@ -1,6 +1,6 @@
 import type { Timers } from "../../platform/timers.ts";
 
-/** Timers of a process that can be stopped: what became due meanwhile runs late, in order. */
+/** Timers of a process that can be suspended. Timers that became due run late, in order. */
 export class FreezableTimers implements Timers {
   readonly #timers: Timers;
   #held: (() => void)[] | null = null;
