@@ -279,6 +279,26 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
       expect(next).toMatchObject([FORBIDDEN, { ok: true, value: { data: Buffer.from("later") } }]);
     });
 
+    test("ends a program beside another user's job on demotion", async () => {
+      const [alice, ada] = [await newUser(), await newUser("admin")];
+      const { jobId, tasks, attemptId } = await running(alice.client);
+      const started = Promise.withResolvers<void>();
+      const program = ada.client.runProgram({
+        jobId,
+        command: ["cat"],
+        terminal: null,
+        input: new ReadableStream<Uint8Array>(),
+        onOutput: () => started.resolve(),
+        signal: patience(),
+      });
+      await started.promise;
+
+      value(await root.setUser({ name: ada.name, role: "operator" }));
+
+      expect(await program).toMatchObject(FORBIDDEN);
+      tasks.exit(attemptId, 0);
+    });
+
     test("hides the environment of the job it waited for, after a demotion", async () => {
       const [alice, olga] = [await newUser(), await newUser("operator")];
       const spec = { ...specOf("hold"), env: { PASSWORD: "hunter2" } };

@@ -2,7 +2,7 @@ import type { JobSpec } from "../lib/job-spec.ts";
 import { isRestricted, restricted } from "../lib/restricted.ts";
 import type { ClusterView, Job } from "./cluster-state.ts";
 import { SCHEDULE } from "./kinds/schedule.ts";
-import { USER } from "./kinds/user.ts";
+import { ownerRights } from "./owner-rights.ts";
 
 /** What a task is started with: the job's spec, with the rights that its user has now. */
 export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
@@ -19,8 +19,7 @@ const fenced = (spec: JobSpec): JobSpec =>
 
 /** False after a demotion, and for schedules that an earlier version stored without the mark. */
 function hasAdminRights(view: ClusterView, { id, principal, links }: Job): boolean {
-  const user = view.records(USER).get(principal.replace(/^user\//, ""));
-  if (user !== undefined && (user.disabled || !["", "admin"].includes(user.role))) return false;
+  if (!ownerRights(view, principal).mayBeAdmin) return false;
   const fired = links?.array || id;
   for (const schedule of view.records(SCHEDULE).values()) {
     if (schedule.mayUseAll || schedule.principal !== principal) continue;
