@@ -17,6 +17,13 @@ export const userRm = command({
         `valid certificates and tokens of ${name} now work with their own role, ` +
           `even if the user was disabled; to block access: ${disable}\n`,
       );
+      // The removal has succeeded, even if the caller has just removed their own access.
+      const listed = await client.listSchedules();
+      for (const { principal, definition } of listed.ok ? listed.value.schedules : []) {
+        if (principal !== `user/${name}` || !definition?.paused) continue;
+        const resume = asTyped(`nl schedule resume ${definition.name}`, world.env);
+        world.err(`schedule ${definition.name} of ${name} is paused; to resume it: ${resume}\n`);
+      }
       return 0;
     }),
 });

@@ -185,6 +185,16 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
       expect((await shown(bob.name))?.definition?.paused).toBe(true);
     });
 
+    test("is not paused by a removal that is rejected for the last administrator", async () => {
+      const ada = await newUser("admin");
+      value(await root.setUser({ name: ada.name, role: "admin" }));
+      value(await ada.client.putSchedule(scheduleOf(ada.name), false));
+
+      expect(await ada.client.removeUser(ada.name)).toMatchObject({ ok: false });
+
+      expect((await shown(ada.name))?.definition?.paused).toBe(false);
+    });
+
     test("loses the admin rights that came from a removed user record", async () => {
       const bob = await newUser();
       value(await root.createToken({ user: bob.name, role: "submitter", lifetimeMillis: 0 }));

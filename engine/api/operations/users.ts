@@ -19,6 +19,7 @@ import { needsLevel } from "../access-refusals.ts";
 import type { Caller } from "../caller.ts";
 import type { ApiContext } from "../context.ts";
 import { refusalError } from "../refusals.ts";
+import { isOwner } from "./as-owner.ts";
 import { proposeOne } from "./propose.ts";
 import { readView } from "./read.ts";
 import { NO_NAME, NO_ROLE } from "./read-user.ts";
@@ -67,8 +68,11 @@ export async function removeUser(
     return err(refusalError({ kind: "unknown-user", name }));
   }
   const subject = `removing user ${name}`;
+  // Removing one's own record may be rejected as the last administrator, and must then change nothing.
+  const isSelf = isOwner(caller, { principal: `user/${name}` });
+  const { replica } = context;
   // First, so that no run starts between the removal and the pause.
-  for (const { id } of schedulesToPause(context.replica.view, name, context.replica.time())) {
+  for (const { id } of isSelf ? [] : schedulesToPause(replica.view, name, replica.time())) {
     const body = { kind: "pause-schedule", name: id, paused: true, mayChangeAny: true } as const;
     const paused = await proposeOne(context, caller, { body, subject });
     if (!paused.ok) return paused;
