@@ -27,7 +27,7 @@ import type { World } from "../world.ts";
 export const agent = command({
   name: "agent",
   ignoresContext: true,
-  summary: "One node in the foreground: what systemd runs",
+  summary: "Run a node in the foreground, for example under systemd",
   examples: [
     "nl agent --dir /var/lib/nl/n1",
     "nl agent --join TOKEN --addr 10.0.0.1:7181",
@@ -38,8 +38,15 @@ export const agent = command({
   ],
   args: {
     ...DIRECTORY_ARGS,
-    config: { type: "string", valueHint: "FILE", description: "Settings as YAML (nl help config)" },
-    ephemeral: { type: "boolean", description: "Keep everything in memory: lost when it stops" },
+    config: {
+      type: "string",
+      valueHint: "FILE",
+      description: "YAML configuration file (nl help config)",
+    },
+    ephemeral: {
+      type: "boolean",
+      description: "Keep all state in memory; it is lost when the node stops",
+    },
     ...JOIN_ARGS,
     ...SETTING_ARGS,
   },

@@ -16,17 +16,17 @@ type Step = Change & {
 
 export const apply = command({
   name: "apply",
-  summary: "Make the cluster have what a file says: templates, and schedules with their jobs",
+  summary: "Create or update schedules and templates from a file",
   examples: ["nl apply -f jobs.yaml", "nl apply -f jobs.yaml --dry-run"],
   args: {
     file: {
       type: "string",
       alias: ["f"],
       valueHint: "FILE|-",
-      description: "What there shall be, as YAML or JSON (nl help schedules)",
+      description: "YAML or JSON file to apply, or - for standard input (nl help schedules)",
     },
-    "dry-run": { type: "boolean", description: "Only show what would change" },
-    prune: { type: "boolean", description: "Remove what is yours and not in the file" },
+    "dry-run": { type: "boolean", description: "Show the changes without applying them" },
+    prune: { type: "boolean", description: "Remove your resources that are not in the file" },
   },
   positionals: { name: "FILE", min: 0, max: 1 },
   run: async (invocation, world) => {

@@ -14,16 +14,16 @@ const LOOK_AGAIN_MILLIS = 500;
 
 export const auditTail = command({
   name: "tail",
-  summary: "Who did what, and who was refused, as the nodes of this machine wrote it down",
+  summary: "Show the audit log of the nodes on this machine",
   examples: ["nl audit tail", "nl audit tail -f", "nl audit tail -n 100 -o jsonl"],
   args: {
     lines: {
       type: "string",
       alias: ["n"],
       valueHint: "N",
-      description: `So many of the newest (default ${LINES})`,
+      description: `Number of most recent entries to show (default ${LINES})`,
     },
-    follow: { type: "boolean", alias: ["f"], description: "Go on with what happens next" },
+    follow: { type: "boolean", alias: ["f"], description: "Keep printing new entries" },
     dir: DIR_FLAG,
   },
   run: async (invocation, world) => {

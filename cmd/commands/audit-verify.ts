@@ -8,7 +8,7 @@ import { NlFailure } from "../nl-failure.ts";
 
 export const auditVerify = command({
   name: "verify",
-  summary: "Check that no line of the audit was changed or taken out since it was written",
+  summary: "Verify that no audit log entry was changed or removed",
   examples: ["nl audit verify", "nl audit verify /var/lib/nl/n1/audit/applied.jsonl"],
   args: { dir: DIR_FLAG },
   positionals: { name: "FILE", min: 0, max: 1 },

@@ -3,7 +3,7 @@ import { LIVE_STATES } from "../jobs/job-states.ts";
 
 export const cancel = changeCommand({
   name: "cancel",
-  summary: "Cancel jobs: TERM, their grace, then KILL; a pending one at once",
+  summary: "Cancel jobs (SIGTERM, then SIGKILL after the grace period)",
   examples: [
     "nl cancel 01j9xk5a",
     "nl cancel 01j9 01ja",

@@ -9,23 +9,23 @@ import { UsageError } from "../usage-error.ts";
 
 export const certsInit = command({
   name: "init",
-  summary: "Make a certificate authority with certificates for nodes and one administrator",
+  summary: "Create a CA and certificates for nodes and one administrator",
   examples: ["nl certs init --cluster prod --node n1=10.0.0.1 --node n2=10.0.0.2 ./certs"],
   args: {
     cluster: {
       type: "string",
       valueHint: "ID",
-      description: "Cluster id the certificates are for",
+      description: "Cluster id to issue the certificates for",
     },
     node: {
       type: "string",
       valueHint: "ID=HOST",
-      description: "A node and its address; may be repeated",
+      description: "Node id and its address; may be repeated",
     },
     user: {
       type: "string",
       valueHint: "NAME",
-      description: "Administrator's name (default admin)",
+      description: "Name of the administrator (default admin)",
     },
   },
   repeat: ["node"],

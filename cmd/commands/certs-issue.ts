@@ -11,16 +11,24 @@ import { withClient } from "../with-client.ts";
 
 export const certsIssue = command({
   name: "issue",
-  summary: "Make a certificate with which somebody may come in; its key is made here, and stays",
+  summary: "Issue a user certificate; the private key is generated locally",
   examples: [
     "nl certs issue --user alice --role operator",
     "nl certs issue --user ci --role submitter --out ci-certs --note 'build server'",
   ],
   args: {
-    user: { type: "string", valueHint: "NAME", description: "Whom it names" },
-    role: { type: "string", valueHint: "ROLE", description: ROLES.join(", ") },
-    out: { type: "string", valueHint: "DIR", description: "Where its files go (default: NAME)" },
-    note: { type: "string", valueHint: "TEXT", description: "What it is for" },
+    user: { type: "string", valueHint: "NAME", description: "User to issue the certificate for" },
+    role: { type: "string", valueHint: "ROLE", description: `Role: ${ROLES.join(", ")}` },
+    out: {
+      type: "string",
+      valueHint: "DIR",
+      description: "Output directory (default: the user's name)",
+    },
+    note: {
+      type: "string",
+      valueHint: "TEXT",
+      description: "Description of the certificate's purpose",
+    },
   },
   run: async (invocation, world) => {
     const user = invocation.text("user");

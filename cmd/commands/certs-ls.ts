@@ -4,7 +4,7 @@ import { withClient } from "../with-client.ts";
 
 export const certsLs = command({
   name: "ls",
-  summary: "Certificates that nl certs issue has made, and those that were revoked",
+  summary: "List issued and revoked user certificates",
   examples: ["nl certs ls"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

@@ -14,7 +14,7 @@ import type { World } from "../world.ts";
 
 export const certsRotate = command({
   name: "rotate",
-  summary: "Take another certificate: for yourself, for nodes that go on serving, or for all",
+  summary: "Rotate your certificate, a node's certificate, or the CA",
   examples: [
     "nl certs rotate",
     "nl certs rotate --node n1 --node n2",
@@ -22,13 +22,19 @@ export const certsRotate = command({
     "nl certs rotate --authority --finish",
   ],
   args: {
-    node: { type: "string", valueHint: "ID", description: "For this node; may be repeated" },
+    node: {
+      type: "string",
+      valueHint: "ID",
+      description: "Rotate this node's certificate without a restart; may be repeated",
+    },
     authority: {
       type: "boolean",
-      description:
-        "A new authority, trusted beside the old one: everybody takes a certificate of it",
+      description: "Start a CA rotation; both CAs are trusted until --finish",
     },
-    finish: { type: "boolean", description: "With --authority, later: drop the old one" },
+    finish: {
+      type: "boolean",
+      description: "With --authority: finish the rotation and stop trusting the old CA",
+    },
   },
   repeat: ["node"],
   run: (invocation, world) => {

@@ -11,7 +11,7 @@ import { printRecord } from "../print.ts";
 
 export const certsShow = command({
   name: "show",
-  summary: "Whom the certificate names that nl uses here, and until when",
+  summary: "Show the identity and expiry of your client certificate",
   examples: ["nl certs show", "nl certs show --cert alice/client.pem"],
   run: async (invocation, world) => {
     const { cert: file, ca } = credentialPaths(

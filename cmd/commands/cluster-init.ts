@@ -13,7 +13,7 @@ import { UsageError } from "../usage-error.ts";
 
 export const clusterInit = command({
   name: "init",
-  summary: "Make the first server of a new cluster on this machine; the others join it",
+  summary: "Create a new cluster with this machine as its first server",
   examples: [
     "nl cluster init --dir /var/lib/nl --listen 10.0.0.1:7171",
     "nl cluster init --name prod --dir ./prod --listen 10.0.0.1:7171",
@@ -22,9 +22,9 @@ export const clusterInit = command({
     dir: {
       type: "string",
       valueHint: "DIR",
-      description: "Made by this command: DIR/n1, DIR/client",
+      description: "Directory in which to create n1 (node data) and client (credentials)",
     },
-    name: { type: "string", valueHint: "NAME", description: "Of the cluster (default nl)" },
+    name: { type: "string", valueHint: "NAME", description: "Cluster name (default nl)" },
     ...LISTEN_ARGS,
   },
   async run(invocation, world) {

@@ -8,7 +8,7 @@ import { withClient } from "../with-client.ts";
 
 export const clusterJoin = command({
   name: "join",
-  summary: "Make a token for a new node, and print the command to run there",
+  summary: "Create a join token and print the command to run on the new node",
   examples: [
     "nl cluster join",
     "nl cluster join --worker --uses 20",
@@ -19,18 +19,21 @@ export const clusterJoin = command({
     expires: {
       type: "string",
       valueHint: "TIME",
-      description: "The token lives so long (default 1h)",
+      description: "Lifetime of the token (default 1h)",
     },
     uses: {
       type: "string",
       valueHint: "N",
-      description: "Nodes that may join with it (default 1)",
+      description: "Number of nodes that can join with the token (default 1)",
     },
-    worker: { type: "boolean", description: "For a node that only works: no vote, no replica" },
+    worker: {
+      type: "boolean",
+      description: "Create a token for worker nodes, which do not vote or replicate the log",
+    },
     revoke: {
       type: "string",
       valueHint: "TOKEN",
-      description: "Nobody joins with this one any more",
+      description: "Revoke this join token",
     },
   },
   run: (invocation, world) =>

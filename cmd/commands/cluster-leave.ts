@@ -9,7 +9,7 @@ import { toleranceOf } from "./cluster-members.ts";
 
 export const clusterLeave = command({
   name: "leave",
-  summary: "Remove a node for good: it drains, loses its vote, and is forgotten",
+  summary: "Drain a node and remove it from the cluster permanently",
   examples: [
     "nl cluster leave n3",
     "nl cluster leave n3 --deadline 5m",
@@ -19,13 +19,17 @@ export const clusterLeave = command({
     deadline: {
       type: "string",
       valueHint: "TIME",
-      description: "Work that runs there may finish until then (default 1h)",
+      description: "Time allowed for running jobs to finish (default 1h)",
     },
-    detach: { type: "boolean", alias: ["d"], description: "Record the intent and return" },
+    detach: {
+      type: "boolean",
+      alias: ["d"],
+      description: "Start the removal and return without waiting",
+    },
     timeout: {
       type: "string",
       valueHint: "TIME",
-      description: "Stop watching after this long, exit 9",
+      description: "Stop waiting after this time and exit 9",
     },
   },
   positionals: { name: "NODE", min: 1, max: 1 },

@@ -6,15 +6,19 @@ import { withClient } from "../with-client.ts";
 
 export const clusterLog = command({
   name: "log",
-  summary: "The entries of the Raft log, one line each",
+  summary: "List Raft log entries",
   examples: ["nl cluster log", "nl cluster log --start 1 --limit 50"],
   args: {
     start: {
       type: "string",
       valueHint: "INDEX",
-      description: "From this index (default: the newest)",
+      description: "First index to show (default: show the newest entries)",
     },
-    limit: { type: "string", valueHint: "N", description: "At most this many (default 20)" },
+    limit: {
+      type: "string",
+      valueHint: "N",
+      description: "Maximum number of entries (default 20)",
+    },
   },
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

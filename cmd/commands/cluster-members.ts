@@ -7,7 +7,7 @@ import { withClient } from "../with-client.ts";
 
 export const clusterMembers = command({
   name: "members",
-  summary: "Who is in the cluster, with which vote, and how far each is behind",
+  summary: "List cluster members with their Raft role and replication lag",
   examples: ["nl cluster members", "nl cluster members -o wide"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

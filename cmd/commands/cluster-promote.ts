@@ -8,13 +8,13 @@ import { withClient } from "../with-client.ts";
 
 export const clusterPromote = command({
   name: "promote",
-  summary: "Let a learner vote, once it has caught up",
+  summary: "Promote a learner to a voter once it has caught up",
   examples: ["nl cluster promote n4", "nl cluster promote n4 --timeout 30s"],
   args: {
     timeout: {
       type: "string",
       valueHint: "TIME",
-      description: "Stop waiting after this long, exit 9",
+      description: "Stop waiting after this time and exit 9",
     },
   },
   positionals: { name: "NODE", min: 1, max: 1 },

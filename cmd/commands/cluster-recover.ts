@@ -26,9 +26,9 @@ import type { World } from "../world.ts";
 
 export const clusterRecover = command({
   name: "recover",
-  summary: "Last resort when a majority is gone for good: go on with this node alone",
+  summary: "Recover from one node after permanent loss of quorum (last resort)",
   examples: ["nl cluster recover --dir /var/lib/nl/n1"],
-  args: { dir: { type: "string", valueHint: "DIR", description: "The node's data directory" } },
+  args: { dir: { type: "string", valueHint: "DIR", description: "Data directory of the node" } },
   run: runRecover,
 });
 

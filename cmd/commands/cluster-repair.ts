@@ -27,11 +27,11 @@ import type { World } from "../world.ts";
 
 export const clusterRepair = command({
   name: "repair",
-  summary: "Say what the data of a stopped node is worth, and save what can be saved",
+  summary: "Check a stopped node's data and repair it where possible",
   examples: ["nl cluster repair --dir /var/lib/nl/n1 --dry-run"],
   args: {
-    dir: { type: "string", valueHint: "DIR", description: "The node's data directory" },
-    "dry-run": { type: "boolean", description: "Only look" },
+    dir: { type: "string", valueHint: "DIR", description: "Data directory of the node" },
+    "dry-run": { type: "boolean", description: "Check the data without changing it" },
   },
   run: runRepair,
 });

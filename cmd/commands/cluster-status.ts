@@ -9,7 +9,7 @@ import type { World } from "../world.ts";
 
 export const clusterStatus = command({
   name: "status",
-  summary: "Who leads, how far the log is, how far every member is behind",
+  summary: "Show the leader, the Raft log position and each member's lag",
   examples: ["nl cluster status", "nl cluster status -o wide", "nl cluster status -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, (client) => show(client, { invocation, world })),

@@ -9,7 +9,7 @@ const PATIENCE = "2s";
 export const completeIn = (root: CommandDef): NlCommand =>
   command({
     name: "complete",
-    summary: "What may stand in place of the last word (for the scripts of nl completion)",
+    summary: "Print completions for the last word (used by nl completion scripts)",
     examples: [],
     takesCommand: true,
     hidden: true,

@@ -35,7 +35,7 @@ complete -c nl -f -a '(__nl_complete)'
 
 export const completion = command({
   name: "completion",
-  summary: "What makes a shell complete commands, flags, ids and nodes",
+  summary: "Print a shell completion script",
   examples: [
     'eval "$(nl completion bash)"',
     'eval "$(nl completion zsh)"',

@@ -10,7 +10,7 @@ import type { World } from "../world.ts";
 
 export const configReload = command({
   name: "reload",
-  summary: "Let running nodes read their files again; what needs a restart is said",
+  summary: "Reload the configuration of running nodes and report what needs a restart",
   examples: ["nl config reload", "nl config reload n1"],
   positionals: { name: "[NODE...]", min: 0, max: 64 },
   run: (invocation, world) =>

@@ -12,14 +12,18 @@ import type { World } from "../world.ts";
 
 export const configShow = command({
   name: "show",
-  summary: "What the nodes of nl up are set to here, and nl agent, given the same flags",
+  summary: "Show the effective configuration of the local nodes or of nl agent",
   examples: [
     "nl config show --origin",
     "nl config show --config /etc/nl/node.yaml --profile production",
   ],
   args: {
-    config: { type: "string", valueHint: "FILE", description: "Settings as YAML (nl help config)" },
-    origin: { type: "boolean", description: "Also who said so" },
+    config: {
+      type: "string",
+      valueHint: "FILE",
+      description: "YAML configuration file (nl help config)",
+    },
+    origin: { type: "boolean", description: "Also show where each value comes from" },
     ...SETTING_ARGS,
   },
   repeat: SETTINGS_REPEAT,

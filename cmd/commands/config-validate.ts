@@ -6,13 +6,17 @@ import type { World } from "../world.ts";
 
 export const configValidate = command({
   name: "validate",
-  summary: "Say everything that is wrong with a node's file",
+  summary: "Validate a node's configuration file",
   examples: [
     "nl config validate /etc/nl/node.yaml",
     "nl config validate node.yaml --profile production",
   ],
   args: {
-    profile: { type: "string", valueHint: "NAME", description: "For this one, whatever it says" },
+    profile: {
+      type: "string",
+      valueHint: "NAME",
+      description: "Validate against this profile instead of the one in the file",
+    },
   },
   positionals: { name: "FILE", min: 1, max: 1 },
   run: async (invocation, world) => {

@@ -16,7 +16,7 @@ const ONE = { name: "CONTEXT", min: 1, max: 1 } as const;
 
 export const contextLs = command({
   name: "ls",
-  summary: "The clusters that have a name here; * is the one that commands mean",
+  summary: "List contexts; * marks the current one",
   examples: ["nl context ls"],
   ignoresContext: true,
   async run(invocation, world) {
@@ -41,7 +41,7 @@ export const contextLs = command({
 
 export const contextCurrent = command({
   name: "current",
-  summary: "The name of the cluster that commands mean; nothing where it has none (for prompts)",
+  summary: "Print the name of the current context, if any",
   examples: ["nl context current"],
   ignoresContext: true,
   async run(invocation, world) {
@@ -57,7 +57,7 @@ export const contextCurrent = command({
 
 export const contextUse = command({
   name: "use",
-  summary: "Which cluster commands mean from now on; - is the one of this machine again",
+  summary: "Set the current context; - selects the local cluster",
   examples: ["nl context use prod", "nl context use -"],
   positionals: ONE,
   ignoresContext: true,
@@ -75,7 +75,7 @@ export const contextUse = command({
 
 export const contextAdd = command({
   name: "add",
-  summary: "Give a cluster a name: what --addr and the certificates say, or --data",
+  summary: "Add a context from --addr and certificates, or from --data",
   examples: [
     "nl context add prod --addr 10.0.0.1:7171 --ca-cert ca.pem --cert me.pem --key me-key.pem",
     "nl context add dev",
@@ -106,7 +106,7 @@ export const contextAdd = command({
 
 export const contextRm = command({
   name: "rm",
-  summary: "Forget the name of a cluster; the cluster and its certificates stay",
+  summary: "Remove a context; the cluster and its certificates are kept",
   examples: ["nl context rm prod"],
   positionals: ONE,
   ignoresContext: true,

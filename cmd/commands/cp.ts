@@ -9,7 +9,7 @@ import { withClient } from "../with-client.ts";
 
 export const cp = command({
   name: "cp",
-  summary: "Fetch the files that a job has left (--artifact): one, a folder, or all",
+  summary: "Copy a job's artifacts (--artifact) to this machine",
   examples: [
     "nl cp 01j9xk5a:out/report.csv .",
     "nl cp 01j9xk5a: results/",
@@ -17,11 +17,11 @@ export const cp = command({
     "nl cp --ls 01j9xk5a:",
   ],
   args: {
-    ls: { type: "boolean", description: "Only say what there is" },
+    ls: { type: "boolean", description: "List the artifacts without copying them" },
     attempt: {
       type: "string",
       valueHint: "N",
-      description: "Of this attempt (default: the newest that has ended)",
+      description: "Attempt number (default: the latest finished attempt)",
     },
   },
   positionals: { name: "JOB:PATH DEST", min: 1, max: 2 },

@@ -12,7 +12,7 @@ import { newId } from "./rerun.ts";
 
 export const dlqLs = command({
   name: "ls",
-  summary: "Jobs that have failed for good, until somebody sees to them",
+  summary: "List failed jobs in the dead-letter queue",
   examples: ["nl dlq ls", "nl dlq ls --since 1d -o wide", "nl dlq ls -q | nl dlq retry -"],
   args: SELECT_ARGS,
   repeat: SELECT_REPEAT,
@@ -36,7 +36,7 @@ export const dlqGet = command({
 
 export const dlqRetry = changeCommand({
   name: "retry",
-  summary: "Run failed jobs again: their retries begin anew",
+  summary: "Retry failed jobs with a reset retry count",
   examples: ["nl dlq retry 01j9xk5a", "nl dlq retry --name 'train-*'"],
   selects: () => ({ deadLetters: true }),
   states: OVER_STATES,
@@ -49,7 +49,7 @@ export const dlqRetry = changeCommand({
 
 export const dlqDrop = changeCommand({
   name: "drop",
-  summary: "Let failed jobs be: they stay in nl ps --all",
+  summary: "Remove jobs from the dead-letter queue; nl ps --all still lists them",
   examples: ["nl dlq drop 01j9xk5a", "nl dlq drop --all"],
   selects: () => ({ deadLetters: true }),
   states: OVER_STATES,

@@ -17,13 +17,13 @@ import type { World } from "../world.ts";
 
 export const doctor = command({
   name: "doctor",
-  summary: "What works on this machine, which limits hold, and the command that mends the rest",
+  summary: "Check this machine's setup and suggest fixes",
   examples: ["nl doctor", "nl doctor -o json", "nl doctor --bundle nl-report.txt"],
   args: {
     bundle: {
       type: "string",
       valueHint: "FILE",
-      description: "Also write what a maintainer needs, without secrets",
+      description: "Also write a support bundle, without secrets, to this file",
     },
   },
   async run(invocation, world) {

@@ -18,9 +18,11 @@ const GRACE_MILLIS = 10_000;
 
 export const down = command({
   name: "down",
-  summary: "Stop the local cluster; its data stays and nl up resumes it",
+  summary: "Stop the local cluster and keep its data for the next nl up",
   examples: ["nl down", "nl down n2", "nl down --now"],
-  args: { now: { type: "boolean", description: "Give running jobs no time to end" } },
+  args: {
+    now: { type: "boolean", description: "Stop running jobs immediately, without a grace period" },
+  },
   positionals: { name: "NODE", min: 0, max: 1 },
   run: runDown,
 });

@@ -14,20 +14,28 @@ const POLL_MILLIS = 500;
 
 export const drain = command({
   name: "drain",
-  summary: "Take a node out of work; exits 0 only when it is empty",
+  summary: "Drain a node: stop scheduling jobs on it and wait until it is empty",
   examples: ["nl drain n3", "nl drain n3 --deadline 5m", "nl drain n3 --detach"],
   args: {
     deadline: {
       type: "string",
       valueHint: "TIME",
-      description: "Running work may finish until then (default 1h)",
+      description: "Time allowed for running jobs to finish (default 1h)",
     },
-    message: { type: "string", valueHint: "TEXT", description: "Why, for the others" },
-    detach: { type: "boolean", alias: ["d"], description: "Record the intent and return" },
+    message: {
+      type: "string",
+      valueHint: "TEXT",
+      description: "Reason for the drain, shown to other users",
+    },
+    detach: {
+      type: "boolean",
+      alias: ["d"],
+      description: "Start the drain and return without waiting",
+    },
     timeout: {
       type: "string",
       valueHint: "TIME",
-      description: "Stop watching after this long, exit 9",
+      description: "Stop waiting after this time and exit 9",
     },
   },
   positionals: { name: "NODE", min: 1, max: 1 },

@@ -7,7 +7,7 @@ import { withClient } from "../with-client.ts";
 
 export const exec = command({
   name: "exec",
-  summary: "Run a program in the place of a running job: a shell, or a command to look around",
+  summary: "Run a command or a shell inside a running job",
   examples: [
     "nl exec 01j9xk5a",
     "nl exec 01j9xk5a -- ls -la /work",
@@ -18,12 +18,12 @@ export const exec = command({
     interactive: {
       type: "boolean",
       alias: ["i"],
-      description: "It reads this command's standard input, as it does on a terminal",
+      description: "Attach standard input (default on a terminal)",
     },
     tty: {
       type: "boolean",
       alias: ["t"],
-      description: "Give it a terminal, as it gets when this command has one",
+      description: "Allocate a pseudo-terminal (default on a terminal)",
     },
   },
   positionals: { name: "ID", min: 1, max: 1 },

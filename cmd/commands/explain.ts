@@ -10,7 +10,7 @@ import { withClient } from "../with-client.ts";
 
 export const explain = command({
   name: "explain",
-  summary: "Why a job waits, and what is in its way on each node",
+  summary: "Explain why a job is pending and what blocks it on each node",
   examples: ["nl explain 01j9xk5a", "nl explain --name 'train-*'"],
   ...SOME_JOBS,
   run: (invocation, world) =>

@@ -15,16 +15,20 @@ import { withClient } from "../with-client.ts";
 import { newId } from "./rerun.ts";
 
 const WAIT = {
-  wait: { type: "boolean", description: "Wait until all are over; exit 0 when all completed" },
+  wait: { type: "boolean", description: "Wait for all jobs to finish; exit 0 if all completed" },
 } as const;
 
 export const flowRun = command({
   name: "run",
-  summary: "Submit the jobs of a file, which wait for one another, and print the flow's id",
+  summary: "Submit a flow from a file and print its id",
   examples: ["nl flow run build.yaml", "nl flow run --wait build.yaml"],
   args: {
     ...WAIT,
-    id: { type: "string", valueHint: "ID", description: "Flow id; repeat it to try again safely" },
+    id: {
+      type: "string",
+      valueHint: "ID",
+      description: "Flow id; reuse it to retry the same submission safely",
+    },
   },
   positionals: { name: "FILE", min: 1, max: 1 },
   run: async (invocation, world) => {
@@ -42,10 +46,10 @@ export const flowRun = command({
 
 export const flowLs = command({
   name: "ls",
-  summary: "Flows, newest first",
+  summary: "List flows, newest first",
   examples: ["nl flow ls", "nl flow ls --name 'nightly*' -o json"],
   args: {
-    name: { type: "string", valueHint: "NAME", description: "Only this name; * is any text" },
+    name: { type: "string", valueHint: "NAME", description: "Filter by name; * matches any text" },
   },
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
@@ -57,7 +61,7 @@ export const flowLs = command({
 
 export const flowShow = command({
   name: "show",
-  summary: "Where a flow stands: its jobs, below those that they wait for",
+  summary: "Show a flow's jobs and their states in dependency order",
   examples: ["nl flow show nightly", "nl flow show 01j9xk5a -o json"],
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: (invocation, world) =>
@@ -81,7 +85,7 @@ export const flowShow = command({
 
 export const flowCancel = command({
   name: "cancel",
-  summary: "Cancel what is not over of a flow",
+  summary: "Cancel a flow's unfinished jobs",
   examples: ["nl flow cancel nightly"],
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: (invocation, world) =>
@@ -100,9 +104,12 @@ export const flowCancel = command({
 
 export const flowRerun = command({
   name: "rerun",
-  summary: "Run a flow again, whole or from what did not complete",
+  summary: "Rerun all or part of a flow",
   examples: ["nl flow rerun nightly", "nl flow rerun --failed --wait nightly"],
-  args: { ...WAIT, failed: { type: "boolean", description: "Only what did not complete" } },
+  args: {
+    ...WAIT,
+    failed: { type: "boolean", description: "Rerun only the jobs that did not complete" },
+  },
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

@@ -4,7 +4,7 @@ const WAITING = ["pending"];
 
 export const hold = changeCommand({
   name: "hold",
-  summary: "Keep jobs that wait from starting, until they are released",
+  summary: "Hold pending jobs until they are released",
   examples: ["nl hold 01j9xk5a", "nl hold --name 'train-*'"],
   states: WAITING,
   takes: ({ reason }) => reason !== "held",
@@ -16,7 +16,7 @@ export const hold = changeCommand({
 
 export const release = changeCommand({
   name: "release",
-  summary: "Let held jobs start: each takes its old place in the queue",
+  summary: "Release held jobs; each keeps its position in the queue",
   examples: ["nl release 01j9xk5a", "nl release --name 'train-*'"],
   states: WAITING,
   takes: ({ reason }) => reason === "held",

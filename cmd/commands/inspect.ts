@@ -11,7 +11,7 @@ import { printData } from "../print-data.ts";
 import { withClient } from "../with-client.ts";
 import type { World } from "../world.ts";
 
-export const INSPECT_SUMMARY = "Everything known about a job, as JSON (or -o yaml)";
+export const INSPECT_SUMMARY = "Show all details of a job as JSON (or -o yaml)";
 
 export const inspect = command({
   name: "inspect",

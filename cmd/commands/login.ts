@@ -15,7 +15,7 @@ const TOKEN_BYTES_MAX = 16 * 1024;
 
 export const login = command({
   name: "login",
-  summary: "Come in by your company's login, for twelve hours; a file may hold its token instead",
+  summary: "Log in for 12 hours with single sign-on (OIDC) or a token file",
   examples: [
     "nl login nl.example.com",
     "nl login 10.0.0.1:7181 --fingerprint FXBwKcAIMUAH9DqhTg4UDPUduoCanYJ41cSaKjYrCmc",
@@ -25,7 +25,8 @@ export const login = command({
     fingerprint: {
       type: "string",
       valueHint: "TEXT",
-      description: "Of the cluster's authority, where its HTTPS has no certificate from elsewhere",
+      description:
+        "Fingerprint of the cluster's CA, if its HTTPS certificate is not publicly trusted",
     },
   },
   positionals: { name: "ADDRESS [FILE]", min: 1, max: 2 },

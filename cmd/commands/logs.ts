@@ -24,7 +24,7 @@ const { since: _since, until: _until, ...WHICH_ARGS } = SELECT_ARGS;
 
 export const logs = command({
   name: "logs",
-  summary: "The output of jobs, on stdout and stderr as they wrote it",
+  summary: "Print the stdout and stderr of jobs",
   examples: [
     "nl logs 01j9xk5a",
     "nl logs -f 01j9xk5a",
@@ -33,20 +33,33 @@ export const logs = command({
     "nl logs -f -l batch=nightly --since 10m",
   ],
   args: {
-    follow: { type: "boolean", alias: ["f"], description: "Go on until the job is over" },
-    lines: { type: "string", alias: ["n"], valueHint: "N", description: "Only the last N lines" },
+    follow: {
+      type: "boolean",
+      alias: ["f"],
+      description: "Follow the output until the job finishes",
+    },
+    lines: {
+      type: "string",
+      alias: ["n"],
+      valueHint: "N",
+      description: "Show only the last N lines",
+    },
     since: {
       type: "string",
       valueHint: "TIME",
-      description: "Only what was written in the last 90s, 2h or 7d, or since a date",
+      description: "Show only output since a time ago (90s, 2h, 7d) or a date",
     },
-    times: { type: "boolean", alias: ["t"], description: "Say when each line was begun" },
+    times: { type: "boolean", alias: ["t"], description: "Show a timestamp on each line" },
     attempt: {
       type: "string",
       valueHint: "N",
-      description: "Of this attempt (default: the newest)",
+      description: "Attempt number (default: the latest)",
     },
-    tail: { type: "string", valueHint: "BYTES", description: "Only about this many last bytes" },
+    tail: {
+      type: "string",
+      valueHint: "BYTES",
+      description: "Show only the last BYTES bytes (approximate)",
+    },
     ...WHICH_ARGS,
   },
   repeat: SELECT_REPEAT,

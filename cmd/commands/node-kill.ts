@@ -9,7 +9,7 @@ import { programName } from "../program-name.ts";
 
 export const nodeKill = command({
   name: "kill",
-  summary: "Kill a node of the local cluster (SIGKILL), to watch the others take over",
+  summary: "Kill a node of the local cluster (SIGKILL) to test failover",
   examples: ["nl node kill n2", "nl node start n2"],
   positionals: { name: "NODE", min: 1, max: 1 },
   async run(invocation, world) {

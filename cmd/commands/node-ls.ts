@@ -7,7 +7,7 @@ import { withClient } from "../with-client.ts";
 
 export const nodeLs = command({
   name: "ls",
-  summary: "List the nodes and what they have room for",
+  summary: "List nodes and their capacity",
   examples: ["nl node ls", "nl node ls -o wide"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

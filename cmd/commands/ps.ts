@@ -22,7 +22,7 @@ const LIMIT_MAX = 1_000_000;
 
 export const ps = command({
   name: "ps",
-  summary: "List jobs, newest first: those not over, or with --all every one",
+  summary: "List unfinished jobs, or all jobs with --all, newest first",
   examples: [
     "nl ps",
     "nl ps --all --name 'train-*'",
@@ -31,19 +31,22 @@ export const ps = command({
   ],
   args: {
     ...SELECT_ARGS,
-    all: { type: "boolean", description: "Also jobs that are over (also -a)" },
+    all: { type: "boolean", description: "Include finished jobs (also -a)" },
     limit: {
       type: "string",
       valueHint: "N",
-      description: `At most this many (a table on a terminal: ${LIMIT_DEFAULT}, else all)`,
+      description: `Maximum number of jobs (default ${LIMIT_DEFAULT} in a table on a terminal, otherwise all)`,
     },
     sort: {
       type: "string",
       valueHint: "KEY",
-      description: "By id, name, state, node, age or took; -KEY the other way round",
+      description: "Sort by id, name, state, node, age or took; -KEY reverses the order",
     },
-    watch: { type: "boolean", description: "Draw the list again every two seconds" },
-    stale: { type: "boolean", description: "Answer from the asked node at once, without a quorum" },
+    watch: { type: "boolean", description: "Refresh the list every 2 seconds" },
+    stale: {
+      type: "boolean",
+      description: "Read from the contacted node without a quorum; results may be stale",
+    },
   },
   repeat: SELECT_REPEAT,
   alone: { "-a": "all" },

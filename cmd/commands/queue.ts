@@ -13,13 +13,13 @@ const PAGE = 1_000;
 
 export const queue = command({
   name: "queue",
-  summary: "What waits, in the order in which it starts, and why",
+  summary: "List pending jobs in start order, with the reason each is waiting",
   examples: ["nl queue", "nl queue --limit 10 -o json"],
   args: {
     limit: {
       type: "string",
       valueHint: "N",
-      description: `At most this many (a table on a terminal: ${LIMIT_DEFAULT}, else all)`,
+      description: `Maximum number of jobs (default ${LIMIT_DEFAULT} in a table on a terminal, otherwise all)`,
     },
   },
   run: (invocation, world) =>

@@ -10,7 +10,7 @@ const LIMIT_MAX = 1_000_000;
 
 export const quotaLs = command({
   name: "ls",
-  summary: "What users may have of the cluster at a time, and have",
+  summary: "List quotas and their current usage",
   examples: ["nl quota ls"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
@@ -22,16 +22,28 @@ export const quotaLs = command({
 
 export const quotaSet = command({
   name: "set",
-  summary: "Limit a user, everybody (*) or a project, or say how big their share is; 0: no limit",
+  summary: "Set the quota of a user, a project, or all users (*)",
   examples: [
     "nl quota set alice --running 20",
     "nl quota set '*' --jobs 10000 --share 1",
     "nl quota set project=web --running 8",
   ],
   args: {
-    running: { type: "string", valueHint: "N", description: "Jobs that run at a time" },
-    jobs: { type: "string", valueHint: "N", description: "Jobs that are not over" },
-    share: { type: "string", valueHint: "N", description: "Of a full cluster, beside the others" },
+    running: {
+      type: "string",
+      valueHint: "N",
+      description: "Maximum running jobs; 0 for no limit",
+    },
+    jobs: {
+      type: "string",
+      valueHint: "N",
+      description: "Maximum unfinished jobs; 0 for no limit",
+    },
+    share: {
+      type: "string",
+      valueHint: "N",
+      description: "Fair-share weight when the cluster is full; 0 for none",
+    },
   },
   positionals: { name: "USER", min: 1, max: 1 },
   run: (invocation, world) => {
@@ -68,7 +80,7 @@ export function limitsOf(invocation: Invocation, known: Limits | undefined): Lim
 
 export const quotaRm = command({
   name: "rm",
-  summary: "Let a user have what there is",
+  summary: "Remove the quota of a user or project",
   examples: ["nl quota rm alice"],
   positionals: { name: "USER", min: 1, max: 1 },
   run: (invocation, world) =>

@@ -12,7 +12,7 @@ import { UsageError } from "../usage-error.ts";
 
 export const rerun = changeCommand({
   name: "rerun",
-  summary: "Run jobs again as they were, or changed; prints the new ids",
+  summary: "Rerun jobs, optionally with changes, and print the new ids",
   examples: [
     "nl rerun 01j9xk5a",
     "nl rerun --failed --since 1d",
@@ -23,12 +23,12 @@ export const rerun = changeCommand({
     set: {
       type: "string",
       valueHint: "FIELD=VALUE",
-      description: "A field of the job file that is another one now; may be repeated",
+      description: "Override a field of the job file; may be repeated",
     },
     failed: {
       type: "boolean",
       description:
-        "Only what failed and was not run again yet; of an array, what did not complete of it",
+        "Rerun only failed jobs not yet rerun; in an array, elements that did not complete",
     },
   },
   repeat: ["set"],

@@ -19,7 +19,7 @@ const FOREIGN = {
 
 export const run = command({
   name: "run",
-  summary: "Run a command in the cluster as if it ran here: its output, its exit code",
+  summary: "Run a command in the cluster, stream its output and return its exit code",
   examples: [
     "nl run -- echo hello",
     "nl run --image python:3.12-alpine -- python3 -c 'print(6*7)'",
@@ -38,9 +38,13 @@ export const run = command({
     interactive: {
       type: "boolean",
       alias: ["i"],
-      description: "The job reads this command's standard input",
+      description: "Forward standard input to the job",
     },
-    detach: { type: "boolean", alias: ["d"], description: "Print the id and return" },
+    detach: {
+      type: "boolean",
+      alias: ["d"],
+      description: "Print the job id and return without waiting",
+    },
   },
   repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
   foreign: FOREIGN,

@@ -9,7 +9,7 @@ import { zonedTime } from "../zoned-time.ts";
 
 export const scheduleGet = command({
   name: "get",
-  summary: "What a schedule says, and what its jobs do with -o yaml",
+  summary: "Show a schedule; -o yaml includes its job definitions",
   examples: ["nl schedule get nightly", "nl schedule get nightly -o yaml"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>

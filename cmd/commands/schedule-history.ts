@@ -9,7 +9,7 @@ import { zonedTime } from "../zoned-time.ts";
 
 export const scheduleHistory = command({
   name: "history",
-  summary: "The last 20 times of a schedule, its jobs, and why some did not start",
+  summary: "Show a schedule's last 20 runs, their jobs, and why any did not start",
   examples: ["nl schedule history nightly", "nl schedule history nightly -o json"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>

@@ -10,7 +10,7 @@ import { withChange } from "./rerun.ts";
 
 export const scheduleImport = command({
   name: "import",
-  summary: "Print crontabs as a file for nl apply; nothing changes, and no cluster is asked",
+  summary: "Convert crontabs to a file for nl apply, without contacting a cluster",
   examples: [
     "crontab -l | nl schedule import - > jobs.yaml",
     "nl schedule import /etc/crontab /etc/cron.d/*",
@@ -20,11 +20,11 @@ export const scheduleImport = command({
     set: {
       type: "string",
       valueHint: "FIELD=VALUE",
-      description: "A field that each schedule gets (nl help schedules); may be repeated",
+      description: "Set a field on every schedule (nl help schedules); may be repeated",
     },
     system: {
       type: "boolean",
-      description: "A user stands before each command, as in /etc/crontab (default: as it looks)",
+      description: "Expect a user column, as in /etc/crontab (default: detect)",
     },
   },
   repeat: ["set"],

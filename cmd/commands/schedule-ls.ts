@@ -10,7 +10,7 @@ import { zonedTime } from "../zoned-time.ts";
 
 export const scheduleLs = command({
   name: "ls",
-  summary: "Schedules, when they come next, and what became of the last time",
+  summary: "List schedules with their next run and last result",
   examples: ["nl schedule ls", "nl schedule ls -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

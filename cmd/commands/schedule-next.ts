@@ -11,10 +11,14 @@ const COUNT_MAX = 1_000;
 
 export const scheduleNext = command({
   name: "next",
-  summary: "The next times of a schedule, as the clocks show them there, and in UTC",
+  summary: "Show a schedule's next run times in its time zone and in UTC",
   examples: ["nl schedule next nightly", "nl schedule next nightly 3 --after 2027-03-27"],
   args: {
-    after: { type: "string", valueHint: "DATE", description: "Times after this one (UTC)" },
+    after: {
+      type: "string",
+      valueHint: "DATE",
+      description: "Show run times after this date (UTC)",
+    },
   },
   positionals: { name: "NAME [N]", min: 1, max: 2 },
   run: (invocation, world) => {

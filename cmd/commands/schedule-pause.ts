@@ -20,14 +20,14 @@ const switching = (
   });
 
 export const schedulePause = switching(
-  { name: "pause", summary: "Start nothing of a schedule until it is resumed" },
+  { name: "pause", summary: "Pause a schedule until it is resumed" },
   { paused: true, told: "is paused; what runs goes on" },
 );
 
 export const scheduleResume = switching(
   {
     name: "resume",
-    summary: "Let a schedule go on; its catch_up says what becomes of missed times",
+    summary: "Resume a schedule; missed runs follow its catch_up setting",
   },
   { paused: false, told: "goes on" },
 );

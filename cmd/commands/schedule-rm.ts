@@ -4,7 +4,7 @@ import { withClient } from "../with-client.ts";
 
 export const scheduleRm = command({
   name: "rm",
-  summary: "Remove a schedule; what it has started goes on",
+  summary: "Remove a schedule; jobs it has started keep running",
   examples: ["nl schedule rm nightly"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>

@@ -7,7 +7,7 @@ import { withClient } from "../with-client.ts";
 
 export const scheduleRun = command({
   name: "run",
-  summary: "Start the jobs of a schedule now, and print their ids; its own times stay",
+  summary: "Run a schedule now and print the job ids; regular runs are unaffected",
   examples: ["nl schedule run nightly", "nl wait $(nl schedule run nightly)"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>

@@ -6,7 +6,7 @@ import { withClient } from "../with-client.ts";
 
 export const secretLs = command({
   name: "ls",
-  summary: "The secrets that you may use or have set: whose they are, never what they hold",
+  summary: "List the secrets you own or can use (values are not shown)",
   examples: ["nl secret ls", "nl secret ls -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

@@ -4,7 +4,7 @@ import { withClient } from "../with-client.ts";
 
 export const secretRm = command({
   name: "rm",
-  summary: "Forget a secret: jobs that want it do not start any more",
+  summary: "Remove a secret; jobs that need it can no longer start",
   examples: ["nl secret rm db-password"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>

@@ -9,7 +9,7 @@ import type { World } from "../world.ts";
 
 export const secretSet = command({
   name: "set",
-  summary: "Keep a value for jobs, from a file or standard input; no command gives it back",
+  summary: "Set a secret from a file or standard input; it cannot be read back",
   examples: [
     "nl secret set db-password password.txt",
     "pass show db | nl secret set db-password",
@@ -19,7 +19,7 @@ export const secretSet = command({
     users: {
       type: "string",
       valueHint: "NAMES",
-      description: "Whose jobs may have it (default: as before, or yours)",
+      description: "Users whose jobs can use the secret (default: unchanged, or only you)",
     },
   },
   positionals: { name: "NAME [FILE]", min: 1, max: 2 },

@@ -16,19 +16,27 @@ const UNIT_FOLDER = "/etc/systemd/system";
 
 export const serviceInstall = command({
   name: "install",
-  summary: "Write the unit of systemd that runs a node; its tasks survive a restart",
+  summary: "Install a systemd unit for a node; jobs survive restarts of the service",
   examples: [
     "nl service install --dir /var/lib/nl/n1",
     "nl service install --dir /var/lib/nl/w1 --config /etc/nl/node.yaml --user nl",
     "nl service install --join TOKEN --addr 10.0.0.1:7181 --roles worker --label gpu=a100",
   ],
   args: {
-    config: { type: "string", valueHint: "FILE", description: "Its settings (nl help config)" },
-    user: { type: "string", valueHint: "NAME", description: "Who runs it (default: root)" },
+    config: {
+      type: "string",
+      valueHint: "FILE",
+      description: "YAML configuration file of the node (nl help config)",
+    },
+    user: {
+      type: "string",
+      valueHint: "NAME",
+      description: "User that runs the service (default root)",
+    },
     "unit-dir": {
       type: "string",
       valueHint: "DIR",
-      description: `Where the unit is written (default ${UNIT_FOLDER})`,
+      description: `Directory for the unit file (default ${UNIT_FOLDER})`,
     },
     ...JOIN_ARGS,
     ...SETTING_ARGS,

@@ -4,7 +4,7 @@ import { SELECT_ARGS } from "../jobs/selection.ts";
 
 export const signal = changeCommand({
   name: "signal",
-  summary: "Send a signal to the program of running jobs; cancel ends them for good",
+  summary: "Send a signal to running jobs",
   examples: [
     "nl signal -s HUP 01j9xk5a",
     "nl signal -s USR1 --name 'train-*'",
@@ -15,7 +15,7 @@ export const signal = changeCommand({
       type: "string",
       alias: ["s"],
       valueHint: "NAME",
-      description: `${TASK_SIGNALS.join(", ")} (default: TERM)`,
+      description: `Signal to send: ${TASK_SIGNALS.join(", ")} (default TERM)`,
     },
     // Elsewhere -s is the state: here all jobs run, and people know it from kill.
     state: { ...SELECT_ARGS.state, alias: [] },

@@ -5,7 +5,7 @@ import { printRecord } from "../print.ts";
 
 export const snapshotInspect = command({
   name: "inspect",
-  summary: "What is in a saved snapshot, once all of it was checked",
+  summary: "Verify a snapshot file and show its contents",
   examples: ["nl snapshot inspect monday.snap", "nl snapshot inspect monday.snap -o json"],
   positionals: { name: "FILE", min: 1, max: 1 },
   run: async (invocation, world) => {

@@ -18,24 +18,36 @@ import type { World } from "../world.ts";
 
 export const snapshotRestore = command({
   name: "restore",
-  summary: "Make a new cluster that begins with the jobs of a saved one",
+  summary: "Restore a snapshot into a new cluster",
   examples: [
     "nl snapshot restore monday.snap --dir /srv/nl",
     "nl snapshot restore monday.snap --dir out --node n1=10.0.0.1:7171 --node n2=10.0.0.2:7171",
   ],
   args: {
-    dir: { type: "string", valueHint: "DIR", description: "Where to: new, or empty" },
-    nodes: { type: "string", valueHint: "1|3|5", description: "How many, on this machine (3)" },
-    "port-base": { type: "string", valueHint: "PORT", description: "First gRPC port (7171)" },
+    dir: {
+      type: "string",
+      valueHint: "DIR",
+      description: "Directory for the new cluster; must be new or empty",
+    },
+    nodes: {
+      type: "string",
+      valueHint: "1|3|5",
+      description: "Number of nodes on this machine (default 3)",
+    },
+    "port-base": {
+      type: "string",
+      valueHint: "PORT",
+      description: "First gRPC port (default 7171)",
+    },
     "ca-key": {
       type: "string",
       valueHint: "FILE",
-      description: "certs/ca-key.pem of an old server: keeps the secrets",
+      description: "CA key of the old cluster (certs/ca-key.pem), needed to restore secrets",
     },
     node: {
       type: "string",
       valueHint: "ID=HOST:PORT",
-      description: "A node on a machine of its own; its web port is 10 above",
+      description: "Node on a separate machine; its web port is PORT + 10",
     },
   },
   repeat: ["node"],

@@ -17,9 +17,9 @@ import type { World } from "../world.ts";
 
 export const snapshotSave = command({
   name: "save",
-  summary: "Save all jobs of a running cluster in one file",
+  summary: "Save a snapshot of a running cluster to a file",
   examples: ["nl snapshot save monday.snap", "nl snapshot save - | ssh backup 'cat >nl.snap'"],
-  args: { force: { type: "boolean", description: "Replace the file if it is there" } },
+  args: { force: { type: "boolean", description: "Overwrite the file if it exists" } },
   positionals: { name: "FILE", min: 1, max: 1 },
   run: async (invocation, world) => {
     const path = invocation.first();

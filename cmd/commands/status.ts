@@ -18,7 +18,7 @@ import type { World } from "../world.ts";
 
 export const status = command({
   name: "status",
-  summary: "One screen: cluster, leader, nodes, jobs by state, and what to do next",
+  summary: "Show a summary of the cluster, its nodes and its jobs",
   examples: ["nl status", "nl status -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

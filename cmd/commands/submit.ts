@@ -21,7 +21,7 @@ import type { World } from "../world.ts";
 
 export const submit = command({
   name: "submit",
-  summary: "Submit a job and print its id; many with --jsonl",
+  summary: "Submit a job, or many with --jsonl, and print the ids",
   examples: [
     "nl submit -- make test",
     "nl submit -f job.yaml --wait",
@@ -35,10 +35,10 @@ export const submit = command({
       type: "string",
       alias: ["f"],
       valueHint: "FILE|-",
-      description: "Spec as YAML or JSON, or a script for sbatch",
+      description: "Job file (YAML or JSON) or sbatch script; - for standard input",
     },
-    jsonl: { type: "boolean", description: "One JSON spec a line, many jobs" },
-    wait: { type: "boolean", description: "Wait until it is over, exit as it did" },
+    jsonl: { type: "boolean", description: "Submit many jobs, one JSON spec per line" },
+    wait: { type: "boolean", description: "Wait for the job to finish and return its exit code" },
   },
   repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
   takesCommand: true,

@@ -6,14 +6,22 @@ import { VERSION } from "../version.ts";
 export const taskHost = command({
   name: "task-host",
   ignoresContext: true,
-  summary: "Holds the tasks of one node (started by its agent)",
+  summary: "Run the task host of a node (started by its agent)",
   examples: [],
   args: {
-    dir: { type: "string", valueHint: "DIR", description: "Where tasks and their output are kept" },
-    node: { type: "string", valueHint: "NODE", description: "The node it belongs to" },
-    driver: { type: "string", valueHint: "NAME", description: "auto, docker, process or plain" },
-    "min-free": { type: "string", valueHint: "BYTES", description: "Keep no output below this" },
-    "allow-plain": { type: "boolean", description: "Jobs may run without a sandbox" },
+    dir: { type: "string", valueHint: "DIR", description: "Directory for tasks and their output" },
+    node: { type: "string", valueHint: "NODE", description: "Id of the node" },
+    driver: {
+      type: "string",
+      valueHint: "NAME",
+      description: "Task driver: auto, docker, process or plain",
+    },
+    "min-free": {
+      type: "string",
+      valueHint: "BYTES",
+      description: "Stop storing output when free disk space is below this many bytes",
+    },
+    "allow-plain": { type: "boolean", description: "Allow jobs to run without a sandbox" },
   },
   hidden: true,
   async run(invocation) {

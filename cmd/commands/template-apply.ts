@@ -9,15 +9,18 @@ import { withClient } from "../with-client.ts";
 
 export const templateApply = command({
   name: "apply",
-  summary:
-    "Keep job files with parameters, each by the name of its file; the same again changes nothing",
+  summary: "Create or update templates from job files with parameters",
   examples: [
     "nl template apply resize.yaml",
     "nl template apply templates/*.yaml",
     "nl template apply --name resize - < job.yaml",
   ],
   args: {
-    name: { type: "string", valueHint: "NAME", description: "Instead of the name of the file" },
+    name: {
+      type: "string",
+      valueHint: "NAME",
+      description: "Template name (default: taken from the file name)",
+    },
   },
   positionals: { name: "FILE", min: 1, max: 1_000 },
   run: (invocation, world) => {

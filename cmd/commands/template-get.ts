@@ -7,7 +7,7 @@ import { yamlText } from "../yaml-text.ts";
 
 export const templateGet = command({
   name: "get",
-  summary: "A template as a file that nl template apply takes",
+  summary: "Print a template in the format that nl template apply reads",
   examples: ["nl template get resize > resize.yaml", "nl template get resize@2"],
   positionals: { name: "NAME[@VERSION]", min: 1, max: 1 },
   run: (invocation, world) =>

@@ -6,7 +6,7 @@ import { withClient } from "../with-client.ts";
 
 export const templateLs = command({
   name: "ls",
-  summary: "Templates: yours, and those that every cluster has",
+  summary: "List your templates and the built-in ones",
   examples: ["nl template ls", "nl template ls -o wide"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

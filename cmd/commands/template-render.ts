@@ -11,7 +11,7 @@ const { param, payload } = TYPE_ARGS;
 
 export const templateRender = command({
   name: "render",
-  summary: "The job that a template gives, as a job file; nothing is submitted",
+  summary: "Print the job file that a template produces, without submitting it",
   examples: ["nl template render test_sleep -p seconds=5 > job.yaml"],
   args: { param, payload },
   repeat: TYPE_REPEAT,

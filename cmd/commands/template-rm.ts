@@ -4,7 +4,7 @@ import { withClient } from "../with-client.ts";
 
 export const templateRm = command({
   name: "rm",
-  summary: "Forget a template with its versions; its jobs stay as they are",
+  summary: "Remove a template and all its versions; existing jobs are unaffected",
   examples: ["nl template rm resize"],
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>

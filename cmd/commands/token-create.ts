@@ -9,7 +9,7 @@ import { withClient } from "../with-client.ts";
 
 export const tokenCreate = command({
   name: "create",
-  summary: "Make a token for curl and other programs, and print it: it is not kept anywhere",
+  summary: "Create an API token and print it; it cannot be shown again",
   examples: [
     "nl token create",
     "nl token create --role viewer --ttl 30d",
@@ -19,15 +19,23 @@ export const tokenCreate = command({
     role: {
       type: "string",
       valueHint: "ROLE",
-      description: `${ROLES.join(", ")} (default: your own)`,
+      description: `Role of the token: ${ROLES.join(", ")} (default: your own)`,
     },
     ttl: {
       type: "string",
       valueHint: "TIME",
       description: "Lifetime (default 12h); never longer than your login",
     },
-    note: { type: "string", valueHint: "TEXT", description: "What it is for: nl token ls" },
-    user: { type: "string", valueHint: "NAME", description: "Whom it names (default: you)" },
+    note: {
+      type: "string",
+      valueHint: "TEXT",
+      description: "Description of the token's purpose, shown by nl token ls",
+    },
+    user: {
+      type: "string",
+      valueHint: "NAME",
+      description: "User to create the token for (default: you)",
+    },
   },
   run: async (invocation, world) => {
     const lifetimeMillis = durationFlag("ttl", invocation.text("ttl") ?? "12h");

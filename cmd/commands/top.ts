@@ -6,7 +6,7 @@ import { newId } from "./rerun.ts";
 
 export const top = command({
   name: "top",
-  summary: "Watch the cluster live: leader, log, jobs; drain, transfer, cancel, rerun",
+  summary: "Monitor and manage jobs and nodes in a live terminal view",
   examples: ["nl top", "nl top --addr 127.0.0.1:7172"],
   async run(invocation, world) {
     if (!(world.outIsTerminal && world.inIsTerminal)) {

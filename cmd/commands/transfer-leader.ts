@@ -5,13 +5,13 @@ import { withClient } from "../with-client.ts";
 
 export const transferLeader = command({
   name: "transfer-leader",
-  summary: "Hand leadership to another node; no write fails",
+  summary: "Transfer leadership to another node without failing writes",
   examples: ["nl transfer-leader", "nl transfer-leader --to n2"],
   args: {
     to: {
       type: "string",
       valueHint: "NODE",
-      description: "To this one (default: the most caught-up)",
+      description: "Target node (default: the most up-to-date one)",
     },
   },
   run: (invocation, world) =>

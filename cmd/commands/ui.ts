@@ -5,7 +5,7 @@ import { withClient } from "../with-client.ts";
 
 export const ui = command({
   name: "ui",
-  summary: "Print an address that lets your browser in",
+  summary: "Print a login URL for the web dashboard",
   examples: ["nl ui"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

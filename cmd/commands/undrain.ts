@@ -4,7 +4,7 @@ import { withClient } from "../with-client.ts";
 
 export const undrain = command({
   name: "undrain",
-  summary: "Undo a drain: the node takes work again",
+  summary: "Undo a drain so that the node accepts jobs again",
   examples: ["nl undrain n3"],
   positionals: { name: "NODE", min: 1, max: 1 },
   run: (invocation, world) =>

@@ -33,23 +33,22 @@ import type { World } from "../world.ts";
 
 export const up = command({
   name: "up",
-  summary:
-    "Start a real three-node cluster on this machine; with a command: run it as the first job",
+  summary: "Start a local cluster, and optionally run a command as its first job",
   examples: ["nl up", "nl up -- echo hello", "nl up --nodes 1"],
   args: {
-    nodes: { type: "string", valueHint: "1|3|5", description: "How many nodes (default 3)" },
+    nodes: { type: "string", valueHint: "1|3|5", description: "Number of nodes (default 3)" },
     "port-base": {
       type: "string",
       valueHint: "PORT",
-      description: "First gRPC port (default 7171); a stopped cluster moves there",
+      description: "First gRPC port (default 7171); also changes the ports of a stopped cluster",
     },
     driver: {
       type: "string",
       valueHint: "NAME",
-      description: "auto, docker, process or plain (default auto)",
+      description: "Task driver: auto, docker, process or plain (default auto)",
     },
     allow: PERMISSION_ARGS.allow,
-    fresh: { type: "boolean", description: "Move old data aside and start a new cluster" },
+    fresh: { type: "boolean", description: "Move existing data aside and start a new cluster" },
   },
   repeat: ["allow"],
   takesCommand: true,

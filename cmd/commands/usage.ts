@@ -11,15 +11,15 @@ const MEBIBYTE_SECONDS_PER_HOUR = 1_024 * 3_600;
 
 export const usage = command({
   name: "usage",
-  summary: "What jobs have had of the cluster, by day and user, or by label",
+  summary: "Show reserved resources by day and user, or by label",
   examples: ["nl usage", "nl usage --since 7d --labels", "nl usage -o json"],
   args: {
     since: {
       type: "string",
       valueHint: "TIME",
-      description: "From the day of 2h, 7d or a date on",
+      description: "Start from the day of a time ago (2h, 7d) or a date",
     },
-    labels: { type: "boolean", description: "By label instead of by user" },
+    labels: { type: "boolean", description: "Group by label instead of by user" },
   },
   run: (invocation, world) => {
     const text = invocation.text("since");

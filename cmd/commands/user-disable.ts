@@ -20,11 +20,14 @@ const switching = (
   });
 
 export const userDisable = switching(
-  { name: "disable", summary: "Let somebody do nothing, whatever they show; their jobs go on" },
+  {
+    name: "disable",
+    summary: "Disable a user and reject all their credentials; their jobs keep running",
+  },
   { disabled: true, told: "may do nothing any more: nl ps shows their jobs, which go on" },
 );
 
 export const userEnable = switching(
-  { name: "enable", summary: "Let somebody in again" },
+  { name: "enable", summary: "Enable a disabled user" },
   { disabled: false, told: "may come in again" },
 );

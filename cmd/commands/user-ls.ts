@@ -6,7 +6,7 @@ import { withClient } from "../with-client.ts";
 
 export const userLs = command({
   name: "ls",
-  summary: "Users whose role the cluster keeps; others have that of their certificate or token",
+  summary: "List users with a stored role; others have the role in their credential",
   examples: ["nl user ls", "nl user ls -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

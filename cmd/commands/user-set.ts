@@ -6,9 +6,9 @@ import { withClient } from "../with-client.ts";
 
 export const userSet = command({
   name: "set",
-  summary: "Give somebody a role, whatever their certificates say",
+  summary: "Set a user's role, overriding the role in their certificates",
   examples: ["nl user set alice --role operator"],
-  args: { role: { type: "string", valueHint: "ROLE", description: ROLES.join(", ") } },
+  args: { role: { type: "string", valueHint: "ROLE", description: `Role: ${ROLES.join(", ")}` } },
   positionals: { name: "NAME", min: 1, max: 1 },
   run: async (invocation, world) => {
     const role = invocation.text("role");

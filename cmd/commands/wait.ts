@@ -24,7 +24,7 @@ import type { World } from "../world.ts";
 
 export const wait = command({
   name: "wait",
-  summary: "Wait until jobs are over; with one job: exit as it did",
+  summary: "Wait for jobs to finish; for a single job, return its exit code",
   examples: [
     "nl wait 01j9xk5a",
     "nl wait --timeout 10m 01j9 01ja",
@@ -33,8 +33,15 @@ export const wait = command({
   ],
   args: {
     ...SELECT_ARGS,
-    any: { type: "boolean", description: "Only until the first is over, and exit as it did" },
-    timeout: { type: "string", valueHint: "TIME", description: "Give up after this long, exit 9" },
+    any: {
+      type: "boolean",
+      description: "Wait only for the first job to finish and return its exit code",
+    },
+    timeout: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Stop waiting after this time and exit 9",
+    },
   },
   repeat: SELECT_REPEAT,
   positionals: SOME_JOBS.positionals,

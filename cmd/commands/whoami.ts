@@ -5,7 +5,7 @@ import { withClient } from "../with-client.ts";
 
 export const whoami = command({
   name: "whoami",
-  summary: "Who you are to the cluster, what you may do, and until when",
+  summary: "Show your user name, your role and when your credential expires",
   examples: ["nl whoami", "nl whoami -o json"],
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {

@@ -11,14 +11,23 @@ export const RELATION_ARGS = {
   after: {
     type: "string",
     valueHint: "ID[:any]",
-    description: "Waits for its success, :failure or :any end; may be repeated",
+    description:
+      "Start after this job succeeds, fails (:failure) or finishes (:any); may be repeated",
   },
-  array: { type: "string", valueHint: "N", description: "N of them, each with NL_ARRAY_INDEX" },
-  "max-parallel": { type: "string", valueHint: "N", description: "Of an array: so many at a time" },
+  array: {
+    type: "string",
+    valueHint: "N",
+    description: "Run an array of N elements, each with its own NL_ARRAY_INDEX",
+  },
+  "max-parallel": {
+    type: "string",
+    valueHint: "N",
+    description: "Maximum array elements running at once",
+  },
   concurrency: {
     type: "string",
     valueHint: "KEY",
-    description: "Of the jobs with this key one runs at a time",
+    description: "Concurrency key; only one job with the same key runs at a time",
   },
 } as const satisfies ArgsDef;
 

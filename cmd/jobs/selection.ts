@@ -11,34 +11,38 @@ import { jobPages } from "./job-pages.ts";
 
 /** The flags that select jobs: the same words for every command that takes some. */
 export const SELECT_ARGS = {
-  all: { type: "boolean", description: "Every job that the command can take" },
+  all: { type: "boolean", description: "Select all jobs that the command applies to" },
   state: {
     type: "string",
     alias: ["s"],
     valueHint: "STATE",
-    description: "Only this state; may be repeated",
+    description: "Filter by state; may be repeated",
   },
-  node: { type: "string", valueHint: "NODE", description: "Only jobs of this node" },
-  name: { type: "string", valueHint: "NAME", description: "Only this name; * is any text" },
+  node: { type: "string", valueHint: "NODE", description: "Filter by node" },
+  name: { type: "string", valueHint: "NAME", description: "Filter by name; * matches any text" },
   label: {
     type: "string",
     alias: ["l"],
     valueHint: "KEY=VALUE",
-    description: "Only with this label; may be repeated",
+    description: "Filter by label; may be repeated",
   },
   since: {
     type: "string",
     valueHint: "TIME",
-    description: "Only submitted in the last 90s, 2h or 7d, or since a date",
+    description: "Select jobs submitted since a time ago (90s, 2h, 7d) or a date",
   },
-  until: { type: "string", valueHint: "TIME", description: "Only submitted before" },
+  until: {
+    type: "string",
+    valueHint: "TIME",
+    description: "Select jobs submitted before a time ago or a date",
+  },
   command: {
     type: "string",
     valueHint: "TEXT",
-    description: "Only with this text in the command line",
+    description: "Filter by text in the command line",
   },
-  flow: { type: "string", valueHint: "FLOW", description: "Only the jobs of this flow" },
-  array: { type: "string", valueHint: "ID", description: "Only the elements of this array" },
+  flow: { type: "string", valueHint: "FLOW", description: "Select the jobs of this flow" },
+  array: { type: "string", valueHint: "ID", description: "Select the elements of this array" },
 } as const satisfies ArgsDef;
 
 export const SELECT_REPEAT: readonly string[] = ["state", "label"];

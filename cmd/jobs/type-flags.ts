@@ -16,18 +16,18 @@ export const TYPE_ARGS = {
   type: {
     type: "string",
     valueHint: "NAME",
-    description: "By a template of the cluster (nl template ls)",
+    description: "Create the job from this template (nl template ls)",
   },
   param: {
     type: "string",
     alias: ["p"],
     valueHint: "NAME=VALUE",
-    description: "A parameter of the template; may be repeated",
+    description: "Set a template parameter; may be repeated",
   },
   payload: {
     type: "string",
     valueHint: "FILE|-|TEXT",
-    description: "Data for the template's job, as it is",
+    description: "Data passed unchanged to the template's job",
   },
 } as const satisfies ArgsDef;
 

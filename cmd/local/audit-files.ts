@@ -10,7 +10,7 @@ import { dataRoot } from "./data-root.ts";
 export const DIR_FLAG = {
   type: "string",
   valueHint: "DIR",
-  description: "Directory of a node that nl up has not made",
+  description: "Data directory of a node that was not created by nl up",
 } as const;
 
 export type NodeAudit = {

@@ -8,17 +8,18 @@ export const COMPAT_ARGS = {
   compat: {
     type: "string",
     valueHint: "LIST",
-    description: "Serve clients of nomad-lite, conductor or both, with a comma (nl help NAME)",
+    description:
+      "Compatibility APIs to serve, comma-separated: nomad-lite, conductor (nl help NAME)",
   },
   "compat-port": {
     type: "string",
     valueHint: "PORT",
-    description: "Let them in without TLS here, from this machine only",
+    description: "Port for the compatibility APIs without TLS, on loopback only",
   },
   "compat-role": {
     type: "string",
     valueHint: "ROLE",
-    description: `What they may do then: ${ROLES.join(", ")} (default submitter)`,
+    description: `Role of clients on --compat-port: ${ROLES.join(", ")} (default submitter)`,
   },
 } as const;
 

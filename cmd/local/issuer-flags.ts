@@ -7,17 +7,17 @@ export const ISSUER_ARGS = {
   "oidc-issuer": {
     type: "string",
     valueHint: "URL",
-    description: "Let in the bearers of this OpenID Connect issuer's tokens (nl help web)",
+    description: "Accept tokens from this OpenID Connect issuer (nl help web)",
   },
   "oidc-audience": {
     type: "string",
     valueHint: "TEXT",
-    description: "What its tokens must be made for",
+    description: "Audience that OIDC tokens must have",
   },
   "oidc-user": {
     type: "string",
     valueHint: "CLAIM",
-    description: `The claim that names the user (default preferred_username)`,
+    description: "OIDC claim that holds the user name (default preferred_username)",
   },
   "oidc-require": {
     type: "string",

@@ -19,16 +19,16 @@ export const JOIN_ARGS = {
     type: "string",
     valueHint: "TOKEN",
     description:
-      "Join a cluster first (nl cluster join makes the token); --addr names web addresses of members",
+      "Join a cluster with a token from nl cluster join; --addr lists the web addresses of members",
   },
   name: {
     type: "string",
     valueHint: "NODE",
-    description: "Join under this name (default: the next)",
+    description: "Node name to join with (default: assigned by the cluster)",
   },
   learner: {
     type: "boolean",
-    description: "Join without a vote (nl cluster promote gives it one)",
+    description: "Join as a non-voting learner (see nl cluster promote)",
   },
   ...LISTEN_ARGS,
 } as const;

@@ -10,12 +10,12 @@ export const LISTEN_ARGS = {
   listen: {
     type: "string",
     valueHint: "HOST:PORT",
-    description: "Where this node is reached (gRPC); of a known node: it moves there",
+    description: "gRPC address of this node; a new value changes an existing node's address",
   },
   http: {
     type: "string",
     valueHint: "HOST:PORT",
-    description: "Its web address (default: ten ports above --listen)",
+    description: "HTTPS address (default: the --listen port + 10)",
   },
 } as const;
 

@@ -8,12 +8,13 @@ export const NOTICE_ARGS = {
   "notify-host": {
     type: "string",
     valueHint: "HOST[:PORT]",
-    description: "Jobs may name addresses there in notify; *.example.com; may be repeated",
+    description: "Host that jobs may send webhooks to, such as *.example.com; may be repeated",
   },
   "notify-command": {
     type: "string",
     valueHint: "LINE",
-    description: "Run for notify: command, with the message on its standard input",
+    description:
+      'Command to run for "notify: command"; it reads the notification on standard input',
   },
 } as const satisfies ArgsDef;
 

@@ -13,23 +13,24 @@ export const PERMISSION_ARGS = {
   allow: {
     type: "string",
     valueHint: "LIST",
-    description: "What jobs may have: root-user, host-network, device=/dev/NAME, gpus, plain, none",
+    description:
+      "Privileges that jobs may use: root-user, host-network, device=/dev/NAME, gpus, plain, none",
   },
   volume: {
     type: "string",
     valueHint: "NAME=DIR",
-    description: "A folder that jobs may mount by this name; may be repeated",
+    description: "Named directory that jobs may mount; may be repeated",
   },
   folder: {
     type: "string",
     valueHint: "DIR[:ro]",
-    description: "A folder that jobs may mount; may be repeated",
+    description: "Directory that jobs may mount; may be repeated",
   },
   owner: {
     type: "string",
     valueHint: "USER",
     description:
-      "Whose machine it is: with the admin role, their jobs may mount any folder as nl's user",
+      "Owner of this machine; with the admin role, their jobs may mount any directory as nl's user",
   },
 } as const satisfies ArgsDef;
 

@@ -14,19 +14,19 @@ export const SNAPSHOT_ARGS = {
   "snapshot-entries": {
     type: "string",
     valueHint: "N",
-    description: "Make a snapshot after so many log entries (default 100000)",
+    description: "Take a snapshot after this many log entries (default 100000)",
   },
   "snapshot-bytes": {
     type: "string",
     valueHint: "SIZE",
     description:
-      "… or after so much log (default 64Mi). The defaults also wait for as much log as the last " +
-      "snapshot is long",
+      "Take a snapshot after this much log data (default 64Mi). With the defaults, the log " +
+      "must also be as large as the last snapshot",
   },
   "snapshot-keep": {
     type: "string",
     valueHint: "N",
-    description: "Entries of log kept before a snapshot (default 10000), 128Mi of them at most",
+    description: "Log entries to keep before a snapshot, up to 128Mi (default 10000)",
   },
 } as const;
 

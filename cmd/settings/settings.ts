@@ -49,7 +49,7 @@ const sizeOf = (bytes: number): string => `${bytes / 2 ** 20}Mi`;
 const asGiven = (): null => null;
 
 export const DIRECTORY_ARGS = {
-  dir: { type: "string", valueHint: "DIR", description: "The node's data directory" },
+  dir: { type: "string", valueHint: "DIR", description: "Data directory of the node" },
 } as const;
 
 /** In the order of the manual. */
@@ -57,86 +57,92 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
   ...rows(DIRECTORY_ARGS, asGiven),
   profile: {
     ...{ type: "string", valueHint: "NAME", read: profileOf },
-    description: `${PROFILES.join(", ")}: what is safe enough (nl help config)`,
+    description: `Security profile: ${PROFILES.join(", ")} (nl help config)`,
     fallback: ({ profile }) => profile,
   },
   roles: {
     ...{ type: "string", valueHint: "LIST", read: rolesOf, fallback: () => "server,worker" },
-    description: "server,worker (default), server, or worker: no vote, no replica",
+    description: "Node roles: server,worker (default), server, or worker (no vote, no Raft log)",
   },
   bind: {
     ...{ type: "string", valueHint: "HOST", read: bindHostOf },
-    description: "Listen here instead, where --listen is an address of a NAT: 0.0.0.0",
+    description: "Address to bind to, such as 0.0.0.0, when --listen is a NAT address",
   },
   web: {
     ...{ type: "string", valueHint: "PORT|off", read: webPortOf },
-    description: "Plain HTTP for this machine (default: ten ports above --http)",
+    description: "Plain HTTP address for this machine only (default: the --http port + 10)",
   },
   "https-cert": {
     reloads: "ownCertificate",
     ...{ type: "string", valueHint: "FILE", read: ownCertificateOf, beside: { "https-key": "/" } },
-    description: "A certificate that browsers know, with its chain (nl help web)",
+    description: "Browser-trusted HTTPS certificate, with its chain (nl help web)",
   },
   "https-key": {
     reloads: "ownCertificate",
     ...{ type: "string", valueHint: "FILE", read: ownCertificateOf, beside: { "https-cert": "/" } },
-    description: "Its key. Files that are renewed are taken up within a minute",
+    description: "Private key for --https-cert; renewed files are reloaded within a minute",
   },
   driver: {
-    ...{ type: "string", valueHint: "NAME", read: driverOf, description: DRIVERS.join(", ") },
+    ...{
+      type: "string",
+      valueHint: "NAME",
+      read: driverOf,
+      description: `Task driver: ${DRIVERS.join(", ")}`,
+    },
     fallback: ({ drivers }) => drivers.choice,
   },
   image: {
     ...{ type: "string", valueHint: "IMAGE", read: imageOf },
-    description: `For jobs in Docker that name no image (default ${DEFAULT_IMAGE})`,
+    description: `Image for Docker jobs that do not specify one (default ${DEFAULT_IMAGE})`,
     fallback: ({ drivers }) => drivers.defaultImage,
   },
   slots: {
     reloads: "slots",
     ...{ type: "string", valueHint: "N", read: slotsOf, fallback: ({ slots }) => `${slots}` },
-    description: "Tasks at a time (default 2 a core)",
+    description: "Maximum concurrent tasks (default 2 per core)",
   },
   "min-free": {
     reloads: "minFreeBytes",
     ...{ type: "string", valueHint: "SIZE", read: minFreeOf },
-    description: "Take no new jobs with less room on the disk (default 512Mi)",
+    description: "Minimum free disk space for accepting new jobs (default 512Mi)",
     fallback: ({ minFreeBytes }) => sizeOf(minFreeBytes),
   },
   "drain-on-exit": {
     reloads: "drainOnExitMillis",
     ...{ type: "string", valueHint: "TIME", read: drainOnExitOf },
-    description: "On SIGTERM drain first, for so long at most (default: no drain, tasks go on)",
+    description: "On SIGTERM, drain for at most this time (default: no drain, tasks keep running)",
   },
   "keep-jobs": {
     reloads: "keepJobsMillis",
     ...{ type: "string", valueHint: "TIME", read: keepJobsOf },
-    description: "Keep finished jobs so long, with their output (default 7d); say it to all nodes",
+    description: "Retention of finished jobs and their output (default 7d); set on all nodes",
     fallback: ({ keepJobsMillis }) => `${keepJobsMillis / 3_600_000}h`,
   },
   label: {
     reloads: "labels",
     ...{ type: "string", valueHint: "KEY=VALUE", read: labelFlags },
-    description: "By which jobs ask for this node (nl run --require); may be repeated",
+    description: "Node label that jobs can select (nl run --require); may be repeated",
   },
   placement: {
     reloads: "placement",
     ...{ type: "string", valueHint: "POLICY", read: placementOf },
-    description: `Which node with room a job gets: ${PLACEMENTS.join(", ")}; say it to all nodes`,
+    description: `Default placement policy: ${PLACEMENTS.join(", ")}; set on all nodes`,
     fallback: ({ placement }) => placement,
   },
   "call-rate": {
     reloads: "callsPerSecond",
     ...{ type: "string", valueHint: "N", read: callRateOf },
-    description: "Calls of one user a second, at this node (default 100000)",
+    description: "Maximum API calls per second for each user on this node (default 100000)",
     fallback: ({ callsPerSecond }) => `${callsPerSecond}`,
   },
   "no-campaign": {
     ...{ type: "boolean", read: asGiven },
-    description: "Take over only when told to, or to help another do so",
+    description:
+      "Do not start elections, except for a leadership transfer or to help another node win",
   },
   "hold-level": {
     ...{ type: "string", valueHint: "N", read: holdLevelOf },
-    description: "Keep the cluster at this feature level (nl help upgrades)",
+    description: "Hold the cluster at this feature level (nl help upgrades)",
   },
   record: {
     ...{ type: "string", valueHint: "FILE", read: asGiven },
@@ -144,7 +150,7 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
   },
   "record-bytes": {
     ...{ type: "string", valueHint: "SIZE", read: recordOf, beside: { record: "/" } },
-    description: "Keep the last so much of it (default 256Mi)",
+    description: "Maximum size of the recording; the newest data is kept (default 256Mi)",
   },
   ...rows(PERMISSION_ARGS, permissionFlags),
   ...rows(NOTICE_ARGS, noticeFlags),
@@ -157,7 +163,7 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
   "log-level": {
     reloads: "logLevel",
     ...{ type: "string", valueHint: "LEVEL", read: logLevelOf, fallback: () => "info" },
-    description: "debug, info, warn or error",
+    description: "Log level: debug, info, warn or error",
   },
 };
 
