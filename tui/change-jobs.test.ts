@@ -27,10 +27,7 @@ test("jobs that come after others are asked for once those have answered", async
     return ok({});
   };
 
-  await changeJobs(["merge", "build", "lint"], "submitted again:", ask, [
-    ["build", "lint"],
-    ["merge"],
-  ]);
+  await changeJobs(["merge", "build", "lint"], "resubmitted", ask, [["build", "lint"], ["merge"]]);
 
   expect(asked).toEqual(["build", "lint", "merge"]);
 });

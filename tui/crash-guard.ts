@@ -14,7 +14,7 @@ export function guardTerminal(unmount: () => void): () => void {
       process.stdout.write(RESTORE);
       if (process.stdin.isTTY) process.stdin.setRawMode(false);
       const text = cause instanceof Error ? cause.message : String(cause);
-      process.stderr.write(`nl top: a bug in nl, please report it: ${text}\n`);
+      process.stderr.write(`nl top: internal error, please report this bug: ${text}\n`);
       process.exit(EXIT_BUG);
     }
   };

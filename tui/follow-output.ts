@@ -63,7 +63,7 @@ export class OutputFollower {
 }
 
 function textOf({ data, skippedBytes }: OutputChunk, decoder: TextDecoder): string {
-  const skipped = skippedBytes > 0 ? `… ${skippedBytes} bytes were not kept …\n` : "";
+  const skipped = skippedBytes > 0 ? `… ${skippedBytes} bytes truncated …\n` : "";
   return skipped + decoder.decode(data, { stream: true });
 }
 

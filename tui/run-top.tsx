@@ -42,7 +42,7 @@ export async function runTop(
   const unguard = guardTerminal(display.close);
   host.quit = display.close;
   host.shell = (jobId) =>
-    report(store, `the shell beside ${jobId} has ended`, async () => {
+    report(store, `shell in ${jobId} exited`, async () => {
       let answer: Awaited<ReturnType<typeof openShell>> = ok(0);
       await display.suspend(async () => {
         answer = await openShell(jobId);
@@ -89,7 +89,7 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
     case "copy":
       process.stdout.write(`\u001b]52;c;${btoa(effect.text)}\u0007`);
       // Terminals do not acknowledge OSC 52.
-      store.say({ text: "copied, if this terminal lets programs copy", tone: "plain" });
+      store.say({ text: "copied (if the terminal allows clipboard access)", tone: "plain" });
       return;
     case "reconnect":
       host.watching?.reconnect();
@@ -104,27 +104,29 @@ function perform(host: Host, effect: Effect, store: TopStore): void {
       );
       return;
     case "undrain":
-      report(store, `${effect.nodeId} takes work again`, () => client.undrainNode(effect.nodeId));
+      report(store, `${effect.nodeId} is accepting jobs again`, () =>
+        client.undrainNode(effect.nodeId),
+      );
       return;
     case "transfer":
-      report(store, "leadership moved", () => client.transferLeader(effect.nodeId));
+      report(store, "leadership transferred", () => client.transferLeader(effect.nodeId));
       return;
     case "cancel":
       changeAll(store, effect.jobIds, "cancelling", (id) => client.cancelJob(id));
       return;
     case "hold":
-      changeAll(store, effect.jobIds, "held:", (id) => client.holdJob(id));
+      changeAll(store, effect.jobIds, "held", (id) => client.holdJob(id));
       return;
     case "release":
-      changeAll(store, effect.jobIds, "released:", (id) => client.releaseJob(id));
+      changeAll(store, effect.jobIds, "released", (id) => client.releaseJob(id));
       return;
     case "run":
-      report(store, `${effect.name} starts`, () =>
+      report(store, `${effect.name} triggered`, () =>
         changeSchedule(client, store, client.runSchedule(effect.name, host.newId())),
       );
       return;
     case "pause":
-      report(store, `${effect.name} ${effect.paused ? "is paused" : "goes on"}`, () =>
+      report(store, `${effect.name} ${effect.paused ? "paused" : "resumed"}`, () =>
         changeSchedule(client, store, client.pauseSchedule(effect.name, effect.paused)),
       );
       return;
@@ -150,7 +152,7 @@ async function rerunAll(
   const ask = (jobId: string): Answer<unknown> =>
     client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false });
   const ordered = waves.map((wave) => wave.map(({ id }) => id));
-  store.say(await changeJobs(jobIds, "submitted again:", ask, ordered));
+  store.say(await changeJobs(jobIds, "resubmitted", ask, ordered));
 }
 
 function changeAll(store: TopStore, ...change: Parameters<typeof changeJobs>): void {

@@ -11,7 +11,7 @@ export function arrayScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, ui, size, now } = scene;
   const job = model.jobs.get(ui.arrayId);
   if (job === undefined) {
-    return [EMPTY_LINE, plainLine(`   ${ui.arrayId} is not here any more`, "warn")];
+    return [EMPTY_LINE, plainLine(`   ${ui.arrayId} no longer exists`, "warn")];
   }
   const top = [...facts(job, now), plainLine("─".repeat(size.columns), "muted")];
   return [...top, ...jobWindow(scene, rows - top.length).lines];
@@ -20,7 +20,7 @@ export function arrayScreen(scene: Scene, rows: number): readonly Line[] {
 function facts(job: Job, now: number): readonly Line[] {
   const { glyph, tone } = stateTone(job);
   const parallel = job.spec?.array?.maxParallel ?? 0;
-  const limit = parallel === 0 ? "" : `   ${formatCount(parallel)} at a time`;
+  const limit = parallel === 0 ? "" : `   parallelism ${formatCount(parallel)}`;
   return [
     [bold(` ${job.id}  ${nameOf(job)}`)],
     [
@@ -39,8 +39,8 @@ export function elementWords({ elements }: Job): string {
     [failed, "failed"],
     [completed, "completed"],
     [cancelled, "cancelled"],
-    [created - completed - failed - cancelled, "under way"],
-    [total - created, "to come"],
+    [created - completed - failed - cancelled, "active"],
+    [total - created, "not started"],
   ] as const;
   const words = counts.filter(([count]) => count > 0);
   const list = words.map(([count, word]) => `${formatCount(count)} ${word}`).join(", ");

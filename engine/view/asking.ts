@@ -18,7 +18,7 @@ export function cancelDialog(jobs: readonly Job[]): Dialog | string | null {
   if (one === undefined) {
     return jobs.length === 1
       ? `${first.id} is already ${first.state}`
-      : `these ${formatCount(jobs.length)} jobs are over already`;
+      : `all ${formatCount(jobs.length)} jobs have already finished`;
   }
   const facts = live.length === 1 ? ofOne(one) : ofMany(jobs);
   return askOfJobs("cancel", live, facts);
@@ -31,12 +31,12 @@ export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
   const [one] = over;
   if (first === undefined) return null;
   if (one === undefined) {
-    return jobs.length === 1 ? `${first.id} is not over yet` : "none of these jobs is over yet";
+    return jobs.length === 1 ? `${first.id} has not finished` : "none of these jobs has finished";
   }
   const left = jobs.length - over.length;
   return askOfJobs("rerun", over, [
-    over.length === 1 ? nameOf(one) : "each as it was, with an id of its own",
-    ...(left === 0 ? [] : [`${formatCount(left)} are not over yet, and just go on`]),
+    over.length === 1 ? nameOf(one) : "each job reruns with the same spec and a new ID",
+    ...(left === 0 ? [] : [`${formatCount(left)} unfinished: not affected`]),
   ]);
 }
 
@@ -55,7 +55,7 @@ function askOfJobs(
 
 function ofOne(job: Job): readonly string[] {
   const where = job.nodeId === "" ? "" : ` on ${job.nodeId}`;
-  return [nameOf(job), `${job.state}${where}; it gets TERM, its grace, then KILL`];
+  return [nameOf(job), `${job.state}${where}; SIGTERM, then SIGKILL after the grace period`];
 }
 
 function ofMany(jobs: readonly Job[]): readonly string[] {
@@ -63,9 +63,9 @@ function ofMany(jobs: readonly Job[]): readonly string[] {
     formatCount(jobs.filter(({ state }) => states.includes(state)).length);
   const over = jobs.filter(isOver).length;
   return [
-    `${count(["running"])} run: they get TERM, their grace, then KILL`,
-    `${count(["pending", "assigned"])} have not begun, and never will`,
-    ...(over === 0 ? [] : [`${formatCount(over)} are over, and stay as they are`]),
+    `${count(["running"])} running: SIGTERM, then SIGKILL after the grace period`,
+    `${count(["pending", "assigned"])} pending: will not start`,
+    ...(over === 0 ? [] : [`${formatCount(over)} finished: not affected`]),
   ];
 }
 
@@ -74,9 +74,9 @@ export function drainDialog(nodeId: string, model: Model): Dialog {
   const live = node === undefined ? 0 : node.running + node.assigned;
   const leads = model.status?.leaderId === nodeId;
   return ask(`Drain ${nodeId}?`, `nl drain ${nodeId}`, { kind: "drain", nodeId }, [
-    `${live} live ${live === 1 ? "job" : "jobs"} may finish within 1 h, then move`,
-    `${nodeId} gets no new work until nl undrain`,
-    ...(leads ? ["it leads: leadership moves first"] : []),
+    `${live} active ${live === 1 ? "job has" : "jobs have"} 1h to finish before rescheduling`,
+    `${nodeId} accepts no new jobs until you run nl undrain`,
+    ...(leads ? ["leadership is transferred to another node first"] : []),
   ]);
 }
 
@@ -84,12 +84,12 @@ export function transferDialog(nodeId: string, model: Model): Dialog {
   const leader = model.status?.leaderId ?? "";
   const isLeader = leader === nodeId;
   return ask(
-    isLeader ? `Move leadership away from ${leader}?` : `Make ${nodeId} the leader?`,
+    isLeader ? `Transfer leadership from ${leader}?` : `Transfer leadership to ${nodeId}?`,
     isLeader ? "nl transfer-leader" : `nl transfer-leader --to ${nodeId}`,
     { kind: "transfer", nodeId: isLeader ? "" : nodeId },
     [
-      `${leader === "" ? "nobody" : leader} leads now, term ${model.status?.term ?? 0}`,
-      "writes wait for some milliseconds; none is lost",
+      `current leader: ${leader === "" ? "none" : leader}, term ${model.status?.term ?? 0}`,
+      "writes pause for a few milliseconds; none are lost",
     ],
   );
 }

@@ -44,7 +44,7 @@ function logLine({ model, size }: Scene): Line {
   const text =
     `   log ${formatCount(status.lastIndex)}  commit ${formatCount(status.commitIndex)}` +
     `  applied ${formatCount(status.appliedIndex)}   quorum ${quorum}/${voters.length}` +
-    `  tolerates ${Math.max(0, voters.filter(isUp).length - quorum)}${age}`;
+    `  can lose ${Math.max(0, voters.filter(isUp).length - quorum)}${age}`;
   const write = status.logWrite;
   const disk = write && write.count > 0 ? `  disk ${formatLatency(write.p50Micros)}` : "";
   const hasRoom = text.length + disk.length <= size.columns;

@@ -93,6 +93,6 @@ const isAny = (wanted: readonly string[], test: (word: string) => boolean): bool
 
 function unknown(what: string, word: string, known: readonly string[]): string {
   const guess = nearest(word, known);
-  const hint = guess === null ? `one of ${known.join(", ")}` : `did you mean "${guess}"?`;
+  const hint = guess === null ? `expected one of ${known.join(", ")}` : `did you mean "${guess}"?`;
   return `unknown ${what} "${word}": ${hint}`;
 }

@@ -122,8 +122,8 @@ test("says why a job waits: for which others, for its key, or for somebody", () 
 
   const text = draw(model, pressed(model, "2"), { columns: 200, rows: 60 }).join("\n");
 
-  expect(text).toMatch(/merge .*waits for shards /);
-  expect(text).toContain("one at a time: production");
+  expect(text).toMatch(/merge .*waiting for shards /);
+  expect(text).toContain("waiting for concurrency key production");
   expect(text).toContain("held: nl release");
 });
 
@@ -149,14 +149,14 @@ test.each(SIZES)("fills exactly the screen, never more, at %p", (size) => {
 test("says what it needs when the terminal is too small, and keeps running", () => {
   const lines = draw(sampleModel(), INITIAL_UI, { columns: 52, rows: 14 });
 
-  expect(lines[0]).toBe("nl top needs 60x16, this is 52x14");
+  expect(lines[0]).toBe("nl top needs 60x16, found 52x14");
   expect(lines).toHaveLength(14);
 });
 
 test("says nothing about jobs before a node has told of them", () => {
   const lines = draw(createModel(NOW), INITIAL_UI);
 
-  expect(lines.join("\n")).not.toContain("no jobs yet");
+  expect(lines.join("\n")).not.toContain("No jobs yet");
 });
 
 test("the page of a node says why it gets no new jobs", () => {
@@ -166,8 +166,8 @@ test("the page of a node says why it gets no new jobs", () => {
 
   const text = draw(model, pressed(model, "down", "down", "return")).join("\n");
 
-  expect(text).toContain("n3 is drained, as alice told it 5m00s ago: new kernel");
-  expect(text).toContain("n3 gets no new jobs: its disk is almost full");
+  expect(text).toContain("n3 is drained (requested by alice 5m00s ago): new kernel");
+  expect(text).toContain("n3 accepts no new jobs: its disk is almost full");
 });
 
 test("of a member that is down it shows no round trip, nor how far it was before this leader", () => {
@@ -195,7 +195,7 @@ test.each([
   const lines = draw(model, INITIAL_UI);
 
   expect(lines.find((line) => line.startsWith("   n3"))).toMatch(new RegExp(`\\${words} +- `));
-  expect(lines.join("\n")).toContain("quorum 2/3  tolerates 0");
+  expect(lines.join("\n")).toContain("quorum 2/3  can lose 0");
 });
 
 test("why the chosen job waits is not hidden by a warning that stays", () => {
@@ -205,7 +205,7 @@ test("why the chosen job waits is not hidden by a warning that stays", () => {
 
   const text = draw(model, pressed(model, "2", ..."/alarm", "return")).join("\n");
 
-  expect(text).toContain("held: nl release lets it start");
+  expect(text).toContain("held: run nl release to start it");
 });
 
 test("that actions wait is said until they do not", () => {
@@ -213,9 +213,9 @@ test("that actions wait is said until they do not", () => {
   reduce(model, { kind: "status", status: sampleStatus({ leaderId: "" }) }, NOW);
   const refused = pressed(model, "d");
 
-  expect(draw(model, refused)).toContain(" no leader: actions wait");
+  expect(draw(model, refused)).toContain(" no leader: actions are unavailable");
   reduce(model, { kind: "status", status: sampleStatus() }, NOW);
-  expect(draw(model, refused)).not.toContain(" no leader: actions wait");
+  expect(draw(model, refused)).not.toContain(" no leader: actions are unavailable");
 });
 
 test("a warning names the node that it is about", () => {
@@ -251,9 +251,9 @@ test("a lost node dims the screen and says that what is shown is old", () => {
 
   const lines = draw(model, INITIAL_UI);
 
-  expect(lines[0]).toContain("reconnecting 2.1s try 1");
+  expect(lines[0]).toContain("reconnecting 2.1s retry 1");
   expect(lines[2]).toBe("~".repeat(80));
-  expect(lines.join("\n")).toContain("What is shown is old");
+  expect(lines.join("\n")).toContain("Data is stale");
 });
 
 test("after a failover that resumed, rows and selection are as they were", () => {
@@ -343,13 +343,13 @@ test("an output that stands still says why", () => {
   const title = (of: UiState) => draw(model, of).find((line) => line.startsWith("── output"));
 
   expect(title(ui)).toContain("100 lines · following");
-  expect(title(press(ui, "pageup", model).ui)).toContain("frozen, 11 more below (G goes there)");
+  expect(title(press(ui, "pageup", model).ui)).toContain("paused, 11 more below (G to follow)");
   const nodes = [sampleNode("n1", { liveness: "suspect" })];
   const rows = { jobs: [], removedJobs: [], removedNodes: [], events: [] };
   reduce(model, { kind: "delta", ...rows, nodes }, NOW);
-  expect(title(ui)).toContain("frozen: nothing is heard of n1");
+  expect(title(ui)).toContain("paused: n1 is not responding");
   reduce(model, { kind: "lost", reason: "gone", retryInMillis: 0 }, NOW);
-  expect(title(ui)).toContain("frozen: not connected");
+  expect(title(ui)).toContain("paused: not connected");
 });
 
 test("a search goes to the newest line that has it, then to older ones, and round", () => {
@@ -368,7 +368,7 @@ test("a search goes to the newest line that has it, then to older ones, and roun
   expect(found("n")).toEqual([">line 19.", "11 of 12"]);
   expect(found("N")).toEqual([">line 1.", "1 of 12"]);
   const none = [..."/zzz", "return"].reduce((at, key) => press(at, key, model).ui, ui);
-  expect(none.message?.text).toBe('no line has "zzz" in it');
+  expect(none.message?.text).toBe('no matches for "zzz"');
   expect(linesOnScreen(model, withLog(none, logOf(101))).at(-1)).toBe("line 101.");
   expect(draw(model, withLog(none, logOf(101))).join("\n")).not.toContain(">line");
 });

@@ -117,11 +117,11 @@ function connectionSpan(model: Model, now: number) {
       return attachedSpan(model, connection, now);
     case "reconnecting":
       return span(
-        `◌ reconnecting ${seconds(now - connection.since)} try ${connection.tries}`,
+        `◌ reconnecting ${seconds(now - connection.since)} retry ${connection.tries}`,
         "error",
       );
     case "refused":
-      return span("✗ refused", "error");
+      return span("✗ rejected", "error");
     default:
       return connection satisfies never;
   }
@@ -140,7 +140,7 @@ function attachedSpan(
 ) {
   const silence = now - model.heardAt;
   if (silence > SILENT_MILLIS)
-    return span(`◍ ${connection.nodeId} silent ${seconds(silence)}`, "warn");
+    return span(`◍ ${connection.nodeId} no reply ${seconds(silence)}`, "warn");
   const trip = connection.roundTripMillis;
   const millis = trip === null ? "" : `  ${Math.max(1, Math.round(trip))}ms`;
   return span(`● live via ${connection.nodeId}${millis}`, "live");
@@ -173,9 +173,9 @@ function loadWords(status: ClusterStatus): string {
   const jobs = wholeJobs(status);
   if (jobs === null) return "";
   const running = (status.elements?.running ?? 0) + (status.elements?.assigned ?? 0);
-  const elements = running === 0 ? "" : ` + ${formatCount(running)} elements`;
+  const elements = running === 0 ? "" : ` (+${formatCount(running)} array)`;
   const queue = formatCount(jobs.pending + jobs.assigned);
-  return `run ${formatCount(jobs.running)}${elements}  queue ${queue} `;
+  return `running ${formatCount(jobs.running)}${elements}  queued ${queue} `;
 }
 
 function messageLine({ model, ui }: Scene): Line {
@@ -186,7 +186,7 @@ function messageLine({ model, ui }: Scene): Line {
   const { connection } = model;
   if (connection.kind === "reconnecting") {
     return plainLine(
-      ` lost the node: ${connection.reason}. What is shown is old; trying the others`,
+      ` disconnected: ${connection.reason}. Data is stale; trying other nodes`,
       "warn",
     );
   }
@@ -210,14 +210,13 @@ function whySelected(model: Model, ui: UiState): string {
 
 function filterHint(ui: UiState): Line {
   if (ui.message !== null) return [span(`   ${ui.message.text}`, ui.message.tone)];
-  if (ui.view === "job")
-    return [span("   a word of the output; ↵ looks for it, esc leaves", "muted")];
-  return [span("   state: node: name: label: or a word; ↵ keeps, esc leaves", "muted")];
+  if (ui.view === "job") return [span("   text to find; ↵ search, esc cancel", "muted")];
+  return [span("   state: node: name: label: or text; ↵ apply, esc cancel", "muted")];
 }
 
 /** The keys of this view, cut from the right when narrow; help and quit are never cut. */
 function footer({ ui, size }: Scene): Line {
-  if (ui.dialog !== null) return plainLine(" ←→ choose  ↵ take it  y yes  n no", "muted");
+  if (ui.dialog !== null) return plainLine(" ←→ select  ↵ confirm  y yes  n no", "muted");
   const shown = BINDINGS.filter(({ footer: isShown, views }) => isShown && views.includes(ui.view));
   const word = ({ keys, label }: (typeof shown)[number]) => `${keyName(keys[0] ?? "")} ${label}`;
   const last = shown.filter(({ action }) => action === "help" || action === "quit").map(word);
@@ -227,7 +226,7 @@ function footer({ ui, size }: Scene): Line {
 }
 
 function tooSmall({ columns, rows }: Size): readonly Line[] {
-  const text = `nl top needs ${COLUMNS_MIN}x${ROWS_MIN}, this is ${columns}x${rows}`;
+  const text = `nl top needs ${COLUMNS_MIN}x${ROWS_MIN}, found ${columns}x${rows}`;
   const lines = [plainLine(text.slice(0, Math.max(0, columns)))];
   return [...lines, ...Array.from({ length: Math.max(0, rows - 1) }, () => EMPTY_LINE)];
 }

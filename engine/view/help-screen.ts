@@ -13,10 +13,10 @@ export function helpScreen(view: View): readonly Line[] {
     .slice(0, half)
     .map((left, at) => plainLine(`  ${left}  ${words[at + half] ?? ""}`));
   return [
-    [bold(`  keys in ${view}`)],
+    [bold(`  Keyboard shortcuts: ${view}`)],
     EMPTY_LINE,
     ...rows,
     EMPTY_LINE,
-    plainLine("  any key closes this", "muted"),
+    plainLine("  Press any key to close", "muted"),
   ];
 }

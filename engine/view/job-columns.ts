@@ -51,6 +51,9 @@ export const commandOf = ({ spec }: Job): string => cleanLine((spec?.command ?? 
 /** Rows from here on have more to say. */
 const WIDE = 97;
 
+/** Column titles that differ from the upper-case key. */
+const TITLES: Readonly<Record<string, string>> = { why: "REASON", by: "USER" };
+
 export const JOB_COLUMNS: readonly JobColumn[] = [
   column("id", ({ id }) => id, { width: 13 }),
   column("name", nameOf, { width: 5, grows: 3 }),
@@ -124,5 +127,13 @@ type Shape = {
 function column(key: string, text: JobColumn["text"], shape: Shape): JobColumn {
   const { width, grows = 0, from = 0, isNumber = false } = shape;
   const widthIn = typeof width === "number" ? () => width : width;
-  return { key, title: key.toUpperCase(), text, width: widthIn, grows, from, isNumber };
+  return {
+    key,
+    title: TITLES[key] ?? key.toUpperCase(),
+    text,
+    width: widthIn,
+    grows,
+    from,
+    isNumber,
+  };
 }

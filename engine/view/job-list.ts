@@ -51,7 +51,7 @@ export const rowOf = (job: Job, { model, size, now }: Scene): Line =>
 
 /** Why there is no row. Until a node has told its jobs, nothing is known. */
 export function noJobs({ jobs, connection }: Model): Line {
-  if (jobs.size > 0) return plainLine("   no job matches the filter", "muted");
+  if (jobs.size > 0) return plainLine("   No jobs match the filter", "muted");
   const isKnown = connection.kind === "attached" || connection.kind === "reconnecting";
-  return isKnown ? plainLine("   no jobs yet. Try: nl run -- echo hello", "muted") : EMPTY_LINE;
+  return isKnown ? plainLine("   No jobs yet. Try: nl run -- echo hello", "muted") : EMPTY_LINE;
 }

@@ -18,9 +18,9 @@ const WORDS: Readonly<Record<SortKey, readonly [string, string]>> = {
   submitted: ["newest first", "oldest first"],
   time: ["longest first", "shortest first"],
   state: ["failed first", "completed first"],
-  name: ["by name", "by name, Z first"],
-  node: ["by node", "by node, last first"],
-  cpu: ["most cpu first", "least cpu first"],
+  name: ["name A to Z", "name Z to A"],
+  node: ["node A to Z", "node Z to A"],
+  cpu: ["most CPU first", "least CPU first"],
   memory: ["most memory first", "least memory first"],
 };
 

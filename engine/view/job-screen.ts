@@ -16,8 +16,7 @@ const ATTEMPTS_MAX = 4;
 export function jobScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, ui } = scene;
   const job = withAttempts(findJob(ui, model, ui.jobId), ui.detail);
-  if (job === undefined)
-    return [EMPTY_LINE, plainLine(`   ${ui.jobId} is not here any more`, "warn")];
+  if (job === undefined) return [EMPTY_LINE, plainLine(`   ${ui.jobId} no longer exists`, "warn")];
   const top = aboveLog(job, scene);
   return [...top, ...logLines(scene, job, rows - top.length)];
 }
@@ -83,9 +82,9 @@ function attempts(job: Job, { now, size }: Scene): readonly Line[] {
   if (job.attempts.length === 0) {
     return [plainLine(job.startedAt > 0 ? " …" : " not started yet", "muted")];
   }
-  const header = ` ${fit("TRY", 5)}${fit("NODE", 6)}${fit("STATE", 12)}${fit("END", 16)}${fit("WHY", 12)}${fit("STARTED", 10)}${fit("TOOK", 9)}`;
+  const header = ` ${fit("#", 5)}${fit("NODE", 6)}${fit("STATE", 12)}${fit("RESULT", 16)}${fit("REASON", 12)}${fit("STARTED", 10)}${fit("DURATION", 9)}`;
   const isWide = size.columns >= WIDE;
-  const used = `${fitRight("MEMORY", 10)}${fitRight("OUTPUT", 11)}  ${fit("DRIVER", 12)}WHAT WENT WRONG`;
+  const used = `${fitRight("MEMORY", 10)}${fitRight("OUTPUT", 11)}  ${fit("DRIVER", 12)}ERROR`;
   const newest = job.attempts.slice(-ATTEMPTS_MAX).reverse();
   return [
     plainLine(isWide ? header + used : header, "muted"),

@@ -85,13 +85,13 @@ function titleOf(log: LogState, place: Place): string {
 /** An output that does not move says why: else it would pass for a job that is silent. */
 function stateOf(log: LogState, { below, job, model, ui }: Place): string {
   if (log.state === "failed") return log.note;
-  const hint = ui.search === null ? " (G goes there)" : "";
-  if (below > 0) return `frozen, ${formatCount(below)} more below${hint}`;
+  const hint = ui.search === null ? " (G to follow)" : "";
+  if (below > 0) return `paused, ${formatCount(below)} more below${hint}`;
   if (log.state === "ended") return "complete";
-  if (model.connection.kind !== "attached") return "frozen: not connected";
+  if (model.connection.kind !== "attached") return "paused: not connected";
   const node = model.nodes.get(job.nodeId);
   const isAway = job.finishedAt === 0 && node !== undefined && node.liveness !== "alive";
-  return isAway ? `frozen: nothing is heard of ${node.id}` : "following";
+  return isAway ? `paused: ${node.id} is not responding` : "following";
 }
 
 function foundWords(log: LogState, { text, line }: Search): string {

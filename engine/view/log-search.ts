@@ -39,7 +39,7 @@ export function show(ui: UiState, which: "older" | "newer"): UiState {
       ? (found.findLast((at) => at < from) ?? found.at(-1))
       : (found.find((at) => at > from) ?? found[0]);
   if (next === undefined) {
-    return { ...ui, message: { text: `no line has "${wanted.text}" in it`, tone: "warn" } };
+    return { ...ui, message: { text: `no matches for "${wanted.text}"`, tone: "warn" } };
   }
   const below = ui.logWraps ? 0 : LINES_BELOW;
   const logScroll = Math.max(0, linesOf(log).length - next - 1 - below);

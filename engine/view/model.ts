@@ -55,8 +55,8 @@ export const createModel = (now: number, finishedMax = FINISHED_MAX): Model => (
 
 /** Empty: somebody is there to take them. */
 export function whyActionsWait({ connection, status }: Model): string {
-  if (connection.kind !== "attached") return "not connected: actions wait";
-  return status?.leaderId === "" ? "no leader: actions wait" : "";
+  if (connection.kind !== "attached") return "not connected: actions are unavailable";
+  return status?.leaderId === "" ? "no leader: actions are unavailable" : "";
 }
 
 /** What a watch event changes. `now` in Unix milliseconds. */

@@ -11,7 +11,7 @@ test("who drains a node, since when and why, and whose disk is full", () => {
   ];
 
   expect(nodeNotes(nodes, 301_000)).toEqual([
-    "n2 is drained, as alice told it 5m00s ago: new kernel",
-    "n3 gets no new jobs: its disk is almost full",
+    "n2 is drained (requested by alice 5m00s ago): new kernel",
+    "n3 accepts no new jobs: its disk is almost full",
   ]);
 });

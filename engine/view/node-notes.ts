@@ -7,7 +7,7 @@ export const nodeNotes = (nodes: readonly Node[], now: number): readonly string[
   nodes.flatMap((node) => {
     const notes = [];
     if (node.drain !== undefined) notes.push(drainNote(node, node.drain, now));
-    if (node.lowDisk) notes.push(`${node.id} gets no new jobs: its disk is almost full`);
+    if (node.lowDisk) notes.push(`${node.id} accepts no new jobs: its disk is almost full`);
     return notes;
   });
 
@@ -19,5 +19,5 @@ function drainNote(
   const who = principal.replace(/^user\//, "");
   const since = formatDuration(Math.max(0, now - startedAt));
   const why = message === "" ? "" : `: ${cleanLine(message)}`;
-  return `${id} is ${eligibility}, as ${cleanLine(who)} told it ${since} ago${why}`;
+  return `${id} is ${eligibility} (requested by ${cleanLine(who)} ${since} ago)${why}`;
 }

@@ -20,7 +20,7 @@ export function nodeScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, ui, size } = scene;
   const row = peerRows(model).find(({ id }) => id === ui.nodeId);
   if (row === undefined) {
-    return [EMPTY_LINE, plainLine(`   ${ui.nodeId} is not in the cluster any more`, "warn")];
+    return [EMPTY_LINE, plainLine(`   ${ui.nodeId} is no longer in the cluster`, "warn")];
   }
   const top = [...facts(row, scene.now), plainLine("─".repeat(size.columns), "muted")];
   return [...top, ...jobWindow(scene, rows - top.length).lines];
@@ -32,14 +32,14 @@ function facts(row: PeerRow, now: number): readonly Line[] {
   const head: Line = [
     bold(` ${row.id}${row.isAttached ? " ◂you" : ""}  `),
     span(`${glyph} ${word}`, tone),
-    span("   work "),
+    span("   status "),
     span(workOf(row), workTone(node)),
   ];
   const raft =
     peer?.known === true
       ? fact("log", `match ${formatCount(peer.matchIndex)}   lag ${formatCount(peer.lag)}`) +
-        `   round trip ${roundTripOf(peer)}   disk ${diskOf(peer)}`
-      : fact("log", "not known");
+        `   RTT ${roundTripOf(peer)}   disk ${diskOf(peer)}`
+      : fact("log", "unknown");
   const notes = node === null ? [] : nodeNotes([node], now);
   return [
     head,
@@ -52,14 +52,14 @@ function facts(row: PeerRow, now: number): readonly Line[] {
 function machine(node: Node): readonly Line[] {
   const labels = Object.entries(node.labels).map(([key, value]) => `${key}=${value}`);
   const roles = `${node.roles.join(", ")}   ${node.rpcAddress}   nl ${node.version}`;
-  const jobs = `${node.running} running, ${node.assigned} starting, ${node.slots} at most`;
+  const jobs = `${node.running} running, ${node.assigned} starting, ${node.slots} slots`;
   const size = `cpu ${node.cpuMillis / 1000}   memory ${formatBytes(node.memoryBytes)}`;
   return [
-    fact("is", roles),
-    fact("offers", `${size}   ${node.drivers.join(", ") || "no driver"}`),
+    fact("roles", roles),
+    fact("capacity", `${size}   ${node.drivers.join(", ") || "no driver"}`),
     fact("jobs", jobs),
     ...(labels.length === 0 ? [] : [fact("labels", labels.join(" "))]),
   ].map((text) => plainLine(cleanLine(text), "muted"));
 }
 
-const fact = (name: string, text: string): string => ` ${fit(name, 8)}${text}`;
+const fact = (name: string, text: string): string => ` ${fit(name, 10)}${text}`;

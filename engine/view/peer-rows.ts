@@ -33,7 +33,7 @@ const [WIDE, WIDEST] = [120, 150];
 const idWidth = (columns: number): number => (columns < WIDE ? 9 : 20);
 
 export function peerHeader(columns: number): Line {
-  const left = `   ${fit("NODE", idWidth(columns))}${fit("ROLE", 14)}${fit("WORK", 11)}`;
+  const left = `   ${fit("NODE", idWidth(columns))}${fit("ROLE", 14)}${fit("STATUS", 11)}`;
   const numbers = `${fitRight("MATCH", 11)}${fitRight("LAG", 8)}${fitRight("SENT", 7)}${fitRight("RTT", 8)}`;
   const more = machineCells(columns, ["DISK", "CPU", "MEMORY", "VERSION", "ADDRESS"]);
   return [span(`${left}${numbers}${fitRight("JOBS", 8)}${more}`, "muted")];

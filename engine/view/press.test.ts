@@ -86,7 +86,7 @@ test("what waits is held and released at once; what runs is not", () => {
   expect(on("merge", "h").effects).toEqual([{ kind: "hold", jobIds: ["01k0mergeaaa"] }]);
   expect(on("alarm", "H").effects).toEqual([{ kind: "release", jobIds: ["01k0alarmaaa"] }]);
   expect(on("shards", "h").effects).toEqual([]);
-  expect(on("shards", "h").ui.message?.text).toContain("only jobs that wait");
+  expect(on("shards", "h").ui.message?.text).toContain("only pending jobs");
 });
 
 test("a job that is over is not cancelled: the message says how it ended", () => {
@@ -107,7 +107,7 @@ test("actions wait while nobody answers", () => {
   const { ui } = run(model, "d");
 
   expect(ui.dialog).toBeNull();
-  expect(ui.message?.text).toBe("not connected: actions wait");
+  expect(ui.message?.text).toBe("not connected: actions are unavailable");
 });
 
 test("actions wait while nobody leads", () => {
@@ -117,7 +117,7 @@ test("actions wait while nobody leads", () => {
   const { ui } = run(model, "d");
 
   expect(ui.dialog).toBeNull();
-  expect(ui.message?.text).toBe("no leader: actions wait");
+  expect(ui.message?.text).toBe("no leader: actions are unavailable");
 });
 
 test("a typed filter runs no keys, and a wrong one says what is meant", () => {
@@ -147,9 +147,9 @@ test("an action is for all marked jobs, and says how many of them it is for", ()
 
   expect(asked?.title).toBe("Cancel 6 jobs?");
   expect(asked?.facts).toEqual([
-    "4 run: they get TERM, their grace, then KILL",
-    "2 have not begun, and never will",
-    "4 are over, and stay as they are",
+    "4 running: SIGTERM, then SIGKILL after the grace period",
+    "2 pending: will not start",
+    "4 finished: not affected",
   ]);
   expect(effects).toMatchObject([{ kind: "cancel", jobIds: { length: 6 } }]);
   expect(ui.marked.size).toBe(0);
@@ -160,8 +160,8 @@ test("of marked jobs those that are over run again", () => {
   const { ui } = run(model, "2", "/", ..."train", "return", "A", "r");
 
   expect(ui.dialog?.title).toBe("Rerun 4 jobs?");
-  expect(ui.dialog?.facts).toContain("6 are not over yet, and just go on");
-  expect(run(model, "2", "r").ui.message?.text).toMatch(/is not over yet$/);
+  expect(ui.dialog?.facts).toContain("6 unfinished: not affected");
+  expect(run(model, "2", "r").ui.message?.text).toMatch(/has not finished$/);
 });
 
 test("a mark goes on to the next row, and escape takes marks before the filter", () => {

@@ -154,7 +154,7 @@ function act(ui: UiState, action: Action, model: Model): Pressed {
 function openShell(ui: UiState, model: Model): Pressed {
   const [job, ...others] = actedOn(ui, model);
   if (job?.state !== "running" || others.length > 0) {
-    return only(warned(ui, "a shell opens beside one job that runs"));
+    return only(warned(ui, "select one running job to open a shell"));
   }
   return { ui, effects: [{ kind: "shell", jobId: job.id }] };
 }
@@ -162,7 +162,7 @@ function openShell(ui: UiState, model: Model): Pressed {
 /** It can be taken back at once, so nothing is asked. */
 function keep(ui: UiState, kind: "hold" | "release", model: Model): Pressed {
   const jobs = actedOn(ui, model).filter(({ state }) => state === "pending");
-  if (jobs.length === 0) return only(warned(ui, "only jobs that wait can be held or released"));
+  if (jobs.length === 0) return only(warned(ui, "only pending jobs can be held or released"));
   const jobIds = jobs.map(({ id }) => id);
   return { ui: { ...ui, marked: new Set() }, effects: [{ kind, jobIds }] };
 }

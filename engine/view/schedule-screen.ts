@@ -19,11 +19,11 @@ export function scheduleScreen(scene: Scene, rows: number): readonly Line[] {
   const { ui, size } = scene;
   const { schedules } = ui;
   const [name, when] = textCells(size.columns);
-  const titles = `   ${fit("NAME", name)}${fit("WHEN", when)}${fit("NEXT", NEXT)}LAST TIMES`;
+  const titles = `   ${fit("NAME", name)}${fit("SCHEDULE", when)}${fit("NEXT", NEXT)}RECENT RUNS`;
   if (schedules === null) return [plainLine("   …", "muted")];
   const chosen = chosenSchedule(ui);
   if (chosen === undefined) {
-    return [plainLine("   nothing starts by itself yet: nl help schedules", "muted")];
+    return [plainLine("   No schedules yet. See: nl help schedules", "muted")];
   }
   const at = schedules.indexOf(chosen);
   const { from, to } = windowAround(at, { length: schedules.length, room: rows - 1 });

@@ -25,15 +25,15 @@ export function firingText({
 }: Pick<ScheduleFiring, "outcome" | "detail"> & Started): string {
   switch (outcome) {
     case "started": {
-      const states = [...new Set(jobs.map(({ state }) => state || "gone"))];
+      const states = [...new Set(jobs.map(({ state }) => state || "deleted"))];
       return `started (${states.join(", ")})`;
     }
     case "skipped":
-      return `skipped: ${detail} still ran`;
+      return `skipped: ${detail} was still active`;
     case "waiting":
-      return `waits for ${detail}`;
+      return `waiting for ${detail}`;
     case "missed":
-      return "missed: nobody could start it in time";
+      return "missed: could not be started in time";
     default:
       return `${outcome}: ${detail}`;
   }

@@ -134,7 +134,7 @@ export function openFlowOf(ui: UiState, model: Model): UiState {
   if (jobId === null) return ui;
   const flowId = findJob(ui, model, jobId)?.flow ?? "";
   if (flowId === "") {
-    return { ...ui, message: { text: "this job belongs to no flow", tone: "warn" } };
+    return { ...ui, message: { text: "this job is not part of a flow", tone: "warn" } };
   }
   const trail = [...ui.trail, stopAt(ui, jobId)];
   return { ...ui, view: "flow", flowId, jobId, trail, marked: new Set() };

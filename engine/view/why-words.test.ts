@@ -3,10 +3,10 @@ import { sampleJob, sampleModel, sampleNode } from "./testing/sample-model.ts";
 import { whyOf } from "./why-words.ts";
 
 test.each([
-  [["node=n1"], "in the queue"],
-  [["disk=hdd"], "waits for a node with label disk=hdd"],
-  [["disk=ssd=2"], "its node takes no work"],
-  [["disk", "node=n1"], "fits no node"],
+  [["node=n1"], "queued"],
+  [["disk=hdd"], "waiting for a node with label disk=hdd"],
+  [["disk=ssd=2"], "no matching node is accepting jobs"],
+  [["disk", "node=n1"], "does not fit on any node"],
 ])("a job that asks for %p: %p", (require, words) => {
   const model = sampleModel();
   const drained = { labels: { disk: "ssd=2" }, eligibility: "drained" };

@@ -9,8 +9,8 @@ type Known = {
 
 /** Of a pending job, beside `queued`. */
 const REASONS: Readonly<Record<string, string>> = {
-  backoff: "is tried again soon",
-  held: "held: nl release lets it start",
+  backoff: "waiting to retry",
+  held: "held: run nl release to start it",
 };
 
 /**
@@ -29,9 +29,9 @@ export function whyOf(job: Job, { nodes, jobs }: Known): string {
 function blockedBy({ spec }: Job, jobs: ReadonlyMap<string, Job>): string {
   const before = (spec?.after ?? []).flatMap(({ job }) => jobs.get(job) ?? []);
   const open = before.filter(({ finishedAt }) => finishedAt === 0);
-  if (open.length > 0) return `waits for ${open.map(nameOf).join(", ")}`;
+  if (open.length > 0) return `waiting for ${open.map(nameOf).join(", ")}`;
   const key = spec?.concurrency?.key ?? "";
-  return key === "" ? "waits for other jobs" : `one at a time: ${cleanLine(key)}`;
+  return key === "" ? "waiting for other jobs" : `waiting for concurrency key ${cleanLine(key)}`;
 }
 
 /** Whatever the queue is like, these nodes cannot take it. */
@@ -39,15 +39,15 @@ function inTheWay({ spec }: Job, nodes: ReadonlyMap<string, Node>): string {
   const workers = [...nodes.values()].filter(({ slots }) => slots > 0);
   const ready = workers.filter(isReady);
   if (workers.length === 0 || spec === undefined) return "";
-  if (ready.length === 0) return "no node takes work";
+  if (ready.length === 0) return "no node is accepting jobs";
   const fits = (node: Node): boolean =>
     node.cpuMillis >= spec.cpuMillis &&
     node.memoryBytes >= spec.memoryBytes &&
     spec.require.every((label) => hasLabel(node, label));
   const missing = spec.require.find((label) => !workers.some((node) => hasLabel(node, label)));
-  if (missing !== undefined) return `waits for a node with label ${cleanLine(missing)}`;
-  if (ready.some(fits)) return "in the queue";
-  return workers.some(fits) ? "its node takes no work" : "fits no node";
+  if (missing !== undefined) return `waiting for a node with label ${cleanLine(missing)}`;
+  if (ready.some(fits)) return "queued";
+  return workers.some(fits) ? "no matching node is accepting jobs" : "does not fit on any node";
 }
 
 /** `KEY=VALUE`, or `KEY` with whatever value; every node has its name as `node`. */

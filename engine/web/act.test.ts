@@ -24,6 +24,6 @@ test("a job of a flow that has just ended keeps no other from being cancelled", 
   fetching.mockRestore();
   said.mockRestore();
 
-  expect(words).toEqual(["nightly is being cancelled", "ok"]);
+  expect(words).toEqual(["Cancelling nightly", "ok"]);
   expect(cancelled).toEqual(["c", "b", "a"].map((id) => `/v1/jobs/${id}/cancel`));
 });

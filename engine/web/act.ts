@@ -16,34 +16,33 @@ async function post(path: string, done: string, body?: object): Promise<boolean>
 export const drain = (id: string, running: number): Question => ({
   title: `Drain ${id}?`,
   facts: [
-    "It gets no new work. What runs there may finish within an hour, then it runs elsewhere.",
-    running === 1 ? "1 task runs there." : `${running} tasks run there.`,
+    "The node stops accepting jobs. Jobs still running after one hour are rescheduled.",
+    running === 1 ? "1 task is running." : `${running} tasks are running.`,
   ],
   command: `nl drain ${id}`,
   verb: "Drain",
-  onYes: () => void post(`/v1/nodes/${id}/drain`, `${id} drains`, {}),
+  onYes: () => void post(`/v1/nodes/${id}/drain`, `Draining ${id}`, {}),
 });
 
 export const undrain = (id: string): void =>
-  void post(`/v1/nodes/${id}/undrain`, `${id} takes work again`);
+  void post(`/v1/nodes/${id}/undrain`, `${id} is accepting jobs again`);
 
 export const makeLeader = (id: string): Question => ({
-  title: `Hand leadership to ${id}?`,
-  facts: ["Writes wait for some hundredths of a second; no job is touched."],
+  title: `Transfer leadership to ${id}?`,
+  facts: ["Writes pause for a fraction of a second. Jobs are not affected."],
   command: `nl transfer-leader --to ${id}`,
-  verb: "Hand over",
-  onYes: () => void post("/v1/transfer-leader", `${id} leads`, { to: id }),
+  verb: "Transfer",
+  onYes: () => void post("/v1/transfer-leader", `${id} is now the leader`, { to: id }),
 });
 
-const CHANGED = { run: "starts", pause: "is paused", resume: "goes on" } as const;
+const CHANGED = { run: "triggered", pause: "paused", resume: "resumed" } as const;
 
 export const changeSchedule = (name: string, change: keyof typeof CHANGED): Promise<boolean> =>
   post(`/v1/schedules/${encodeURIComponent(name)}/${change}`, `${name} ${CHANGED[change]}`);
 
-export const hold = (id: string): void => void post(`/v1/jobs/${id}/hold`, `${id} is held`);
+export const hold = (id: string): void => void post(`/v1/jobs/${id}/hold`, `Held ${id}`);
 
-export const release = (id: string): void =>
-  void post(`/v1/jobs/${id}/release`, `${id} is released`);
+export const release = (id: string): void => void post(`/v1/jobs/${id}/release`, `Released ${id}`);
 
 const newId = (): string =>
   mintJobId((n) => (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) % n);
@@ -51,31 +50,31 @@ const newId = (): string =>
 /** The same again: its page opens. */
 export async function rerun(jobId: string): Promise<void> {
   const id = newId();
-  if (await post(`/v1/jobs/${jobId}/rerun`, `${id} is submitted`, { id })) go({ view: "job", id });
+  if (await post(`/v1/jobs/${jobId}/rerun`, `Submitted ${id}`, { id })) go({ view: "job", id });
 }
 
 export async function rerunFlow(flowId: string, onlyFailed: boolean): Promise<void> {
   const id = newId();
   const path = `/v1/flows/${flowId}/rerun`;
-  if (await post(path, `${id} is submitted`, { id, onlyFailed })) go({ view: "flow", id });
+  if (await post(path, `Submitted ${id}`, { id, onlyFailed })) go({ view: "flow", id });
 }
 
 export const cancelJob = (id: string, name: string): Question => ({
   title: `Cancel ${name}?`,
-  facts: ["It is asked to end, and ended when its grace is over. It does not run again."],
+  facts: ["The job receives SIGTERM, then SIGKILL after its grace period. It is not retried."],
   command: `nl cancel ${id}`,
-  verb: "Cancel the job",
-  onYes: () => void post(`/v1/jobs/${id}/cancel`, `${id} is being cancelled`),
+  verb: "Cancel job",
+  onYes: () => void post(`/v1/jobs/${id}/cancel`, `Cancelling ${id}`),
 });
 
 type OpenFlow = { readonly id: string; readonly name: string; readonly jobs: readonly string[] };
 
 export const cancelFlow = ({ id, name, jobs }: OpenFlow): Question => ({
   title: `Cancel ${name}?`,
-  facts: [jobs.length === 1 ? "1 job is not over." : `${jobs.length} jobs are not over.`],
+  facts: [jobs.length === 1 ? "1 job has not finished." : `${jobs.length} jobs have not finished.`],
   command: `nl cancel --flow ${id}`,
-  verb: "Cancel the flow",
-  onYes: () => void cancelAll(jobs, `${name} is being cancelled`),
+  verb: "Cancel flow",
+  onYes: () => void cancelAll(jobs, `Cancelling ${name}`),
 });
 
 /** The last ones first: else they would fail with those that they wait for. */

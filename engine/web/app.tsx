@@ -59,7 +59,7 @@ export function App({ live, samples }: AppProps) {
   return (
     <>
       <a className="skip" href="#main">
-        To the content
+        Skip to content
       </a>
       <TopBar model={live.model} place={place} now={common.now} onHelp={() => setHelpOpen(true)} />
       <main id="main">

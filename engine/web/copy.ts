@@ -5,7 +5,7 @@ export async function copy(text: string): Promise<void> {
   const isCopied =
     window.isSecureContext && (await navigator.clipboard.writeText(text).then(yes, () => false));
   if (isCopied || copySelected(text)) sayings.say("Copied", "ok");
-  else sayings.say("This browser lets no page copy: select the text", "warn");
+  else sayings.say("Clipboard access is blocked. Select the text to copy it.", "warn");
 }
 
 const yes = (): boolean => true;

@@ -110,12 +110,12 @@ export class Live {
     });
     on("ping", () => undefined);
     on("end", ({ detail }) => this.#lose(detail));
-    source.addEventListener("error", () => this.#lose("the connection broke"));
+    source.addEventListener("error", () => this.#lose("connection lost"));
   }
 
   #listenOn(): void {
     clearTimeout(this.#silence);
-    this.#silence = window.setTimeout(() => this.#lose("the node fell silent"), SILENCE_MILLIS);
+    this.#silence = window.setTimeout(() => this.#lose("connection timed out"), SILENCE_MILLIS);
   }
 
   #lose(reason: string): void {

@@ -46,7 +46,7 @@ export class OutputLines {
     this.#source.addEventListener("error", () => {
       // Else the browser connects again by itself, and goes on where it was.
       if (this.#source.readyState === EventSource.CLOSED && this.#state === "reading") {
-        this.#end("broken", "the output cannot be read, or not by you");
+        this.#end("broken", "output is unavailable, or you do not have permission to read it");
       }
     });
   }
@@ -69,7 +69,7 @@ export class OutputLines {
     this.#attempt = attempt;
     if (skippedBytes > 0) {
       this.#finishLines();
-      this.#lines.push(`… ${formatCount(skippedBytes)} bytes were not kept …`);
+      this.#lines.push(`… ${formatCount(skippedBytes)} bytes truncated …`);
     }
     const bytes = Uint8Array.from(atob(data), (letter) => letter.charCodeAt(0));
     const decoder = this.#decoders.get(stream) ?? new TextDecoder();

@@ -11,8 +11,8 @@ export type Answer<T> =
   | { readonly ok: false; readonly error: Problem };
 
 const AWAY: Problem = {
-  ...{ status: 0, code: "unreachable", detail: "the node does not answer" },
-  hint: "what was asked may still happen: look before you repeat it",
+  ...{ status: 0, code: "unreachable", detail: "the node is not responding" },
+  hint: "the request may still succeed; check before you retry",
 };
 
 type Sent = {

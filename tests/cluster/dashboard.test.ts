@@ -63,7 +63,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 
   test("a job is submitted, and followed to its end without a reload", async () => {
     await page.getByRole("link", { name: "Submit", exact: true }).click();
-    await page.getByLabel("Shell line").fill(`echo '${HOSTILE}'; echo done >&2`);
+    await page.getByLabel("Shell command").fill(`echo '${HOSTILE}'; echo done >&2`);
     await page.getByLabel("Name", { exact: true }).fill(HOSTILE);
     expect(await page.getByText("nl run --name").textContent()).toContain("-- sh -ec");
 
@@ -91,11 +91,11 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await cluster.nl(["flow", "run", "--wait", "-"], { stdin: flow });
     await page.getByRole("link", { name: "Jobs", exact: true }).click();
     const row = page.getByRole("row", { name: "failed 1 of 4" });
-    const flows = page.getByRole("navigation", { name: "Newest flows" });
+    const flows = page.getByRole("navigation", { name: "Recent flows" });
     await flows.getByRole("link", { name: "nightly failed" }).waitFor();
 
     await row.getByRole("link").click();
-    const elements = page.getByRole("region", { name: "Elements, in a table" });
+    const elements = page.getByRole("region", { name: "Table of array elements" });
     await elements.getByRole("row").nth(4).waitFor();
     const first = await elements.getByRole("row").nth(1).textContent();
     await page.getByRole("definition").getByRole("link").click();
@@ -124,7 +124,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByRole("button", { name: "Resume nightly" }).click();
 
     const time = `${hour}:15`.padStart(5, "0");
-    await page.getByText(new RegExp(`^Next in .* ${time} GMT\\+9$`)).waitFor();
+    await page.getByText(new RegExp(`^Next run in .* ${time} GMT\\+9$`)).waitFor();
   });
 
   test("ten thousand jobs scroll and filter, and a filter stands in the address", async () => {
@@ -174,7 +174,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
 
     await cluster.kill(serving);
 
-    const banner = page.getByRole("alert").filter({ hasText: "does not answer" });
+    const banner = page.getByRole("alert").filter({ hasText: "is not responding" });
     const other = cluster.nodeIds.find((id) => id !== serving) ?? "";
     await banner.getByRole("link", { name: other }).click();
     await page.locator(".connection", { hasText: `via ${other}` }).waitFor();

@@ -75,7 +75,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     const after = await terminal.untilShows(/d drain/);
 
     expect(dialog).toMatch(/\$ nl drain n\d/);
-    expect(dialog).toMatch(/live jobs? may finish/);
+    expect(dialog).toMatch(/active jobs? ha(s|ve) 1h to finish/);
     expect(after).not.toContain("draining");
   });
 
@@ -101,7 +101,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     await terminal.untilShows(/^.*[$#] ?$/m);
     await terminal.type("echo of $NL_JOB_ID; exit");
     await terminal.press("Enter");
-    await terminal.untilShows(/the shell beside .* has ended/);
+    await terminal.untilShows(/shell in .* exited/);
     await terminal.type("/");
     await terminal.press("C-u");
     await terminal.press("Enter");

@@ -36,23 +36,23 @@ export function ClusterPage({ model, samples, version, now, onAsk }: ClusterPage
         <PeerTable model={model} onAsk={onAsk} />
         <LogLine model={model} />
       </section>
-      <section className="charts" aria-label="The last five minutes">
+      <section className="charts" aria-label="Metrics for the last five minutes">
         <Chart
           {...{ title: "Jobs", unit: "", at: samples.at, version }}
           curves={[
             { label: "running", color: "live", values: samples.running },
-            { label: "waiting", color: "warn", values: samples.waiting },
+            { label: "pending", color: "warn", values: samples.waiting },
             ...(samples.elements.some((count) => count > 0)
               ? [{ label: "elements", color: "accent", values: samples.elements } as const]
               : []),
           ]}
         />
         <Chart
-          {...{ title: "Log entries a second", unit: "", at: samples.at, version }}
+          {...{ title: "Raft entries per second", unit: "", at: samples.at, version }}
           curves={[{ label: "committed", color: "accent", values: samples.commits }]}
         />
         <Chart
-          {...{ title: "Slowest hundredth", unit: " ms", at: samples.at, version }}
+          {...{ title: "Latency (p99)", unit: " ms", at: samples.at, version }}
           curves={[
             { label: "commit", color: "accent", values: samples.commitMillis },
             { label: "disk", color: "warn", values: samples.writeMillis },
@@ -60,14 +60,14 @@ export function ClusterPage({ model, samples, version, now, onAsk }: ClusterPage
         />
       </section>
       <section aria-labelledby="newest">
-        <h2 id="newest">Newest jobs</h2>
+        <h2 id="newest">Recent jobs</h2>
         {newest.length === 0 ? (
           <NoJobs model={model} />
         ) : (
           <JobTable
             jobs={newest}
             facts={{ now, nodes: model.nodes, jobs: model.jobs }}
-            label="The newest, in a table"
+            label="Table of recent submissions"
           />
         )}
       </section>
@@ -79,7 +79,7 @@ export function NoJobs({ model }: { readonly model: Model }) {
   if (model.status === null) return <p className="empty">Loading …</p>;
   return (
     <p className="empty">
-      No job yet. <Link to={{ view: "submit" }}>Submit one</Link>, or{" "}
+      No jobs yet. <Link to={{ view: "submit" }}>Submit a job</Link> or run{" "}
       <code>nl run -- echo hello</code>
     </p>
   );
@@ -91,8 +91,8 @@ function Attention({ model }: { readonly model: Model }) {
   if (status === null) return null;
   const down = status.peers.filter((peer) => peer.role === "down").map(({ nodeId }) => nodeId);
   const found = [
-    ...(status.leaderId === "" ? ["The cluster has no leader: nothing can be submitted now."] : []),
-    ...(down.length === 0 ? [] : [`Not reached: ${down.join(", ")}.`]),
+    ...(status.leaderId === "" ? ["The cluster has no leader. Jobs cannot be submitted."] : []),
+    ...(down.length === 0 ? [] : [`Unreachable nodes: ${down.join(", ")}.`]),
     ...status.warnings.map((warning) => `${status.nodeId}: ${warning}`),
   ];
   if (found.length === 0) return null;
@@ -107,7 +107,7 @@ function Attention({ model }: { readonly model: Model }) {
 
 const COUNTERS = [
   { label: "running", filter: "state:running", keys: ["running"] },
-  { label: "waiting", filter: "state:pending,assigned", keys: ["pending", "assigned"] },
+  { label: "pending", filter: "state:pending,assigned", keys: ["pending", "assigned"] },
   { label: "failed", filter: "state:failed", keys: ["failed"] },
   { label: "completed", filter: "state:completed", keys: ["completed"] },
   { label: "cancelled", filter: "state:cancelled", keys: ["cancelled"] },
@@ -155,8 +155,8 @@ function LogLine({ model: { status } }: { readonly model: Model }) {
   return (
     <p className="muted">
       Term {status.term} · committed {formatCount(status.commitIndex)} · applied{" "}
-      {formatCount(status.appliedIndex)} · quorum {quorum} of {voters.length} · {spare} more may
-      fail
+      {formatCount(status.appliedIndex)} · quorum {quorum} of {voters.length} · failure tolerance{" "}
+      {spare}
     </p>
   );
 }

@@ -67,7 +67,7 @@ export function FlowPage({ model, id, now, onAsk }: FlowPageProps) {
         {flow.schedule === "" ? flow.by.replace(/^user\//, "") : `schedule ${flow.schedule}`}
       </p>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard */}
-      <section className="wide" aria-label="Steps, in the order in which they run" tabIndex={0}>
+      <section className="wide" aria-label="Steps in dependency order" tabIndex={0}>
         <ol className="stages" ref={box}>
           {stages.map((stage) => (
             <li key={stage[0]?.name}>
@@ -103,11 +103,11 @@ function FlowActions({ flow: { id, name, state }, rows, onAsk }: ActionsProps) {
     <>
       {state === "completed" ? null : (
         <button type="button" onClick={() => void rerunFlow(id, true)}>
-          Run again what failed
+          Rerun failed jobs
         </button>
       )}
       <button type="button" onClick={() => void rerunFlow(id, false)}>
-        Run again
+        Rerun
       </button>
     </>
   );

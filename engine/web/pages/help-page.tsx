@@ -98,8 +98,8 @@ function useText(path: string): string {
   useEffect(() => {
     let isWanted = true;
     void fetch(path)
-      .then((response) => (response.ok ? response.text() : "There is no such page."))
-      .catch(() => "This node does not answer.")
+      .then((response) => (response.ok ? response.text() : "Page not found."))
+      .catch(() => "This node is not responding.")
       .then((content) => {
         if (isWanted) setText(content);
       });

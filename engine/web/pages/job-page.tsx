@@ -65,7 +65,7 @@ export function JobPage({ model, id, now, onAsk }: JobPageProps) {
       {definition === null ? null : (
         <details>
           <summary>Definition</summary>
-          <Copied title="As a file: nl submit -f job.yaml" text={yamlOf(definition)} />
+          <Copied title="Job file: nl submit -f job.yaml" text={yamlOf(definition)} />
         </details>
       )}
     </>
@@ -112,7 +112,7 @@ function Actions({ job, onAsk }: Pick<JobPageProps, "onAsk"> & { readonly job: J
   if (finishedAt > 0) {
     return (
       <button type="button" onClick={() => void rerun(id)}>
-        Run again
+        Rerun
       </button>
     );
   }
@@ -136,7 +136,7 @@ type Fact = readonly [string, string, Place?];
 function Facts({ job, now }: RunProps) {
   const { spec } = job;
   const facts: readonly Fact[] = [
-    ["Id", job.id],
+    ["ID", job.id],
     [
       "Submitted",
       `${relativeTime(job.submittedAt, now)} by ${job.principal.replace(/^user\//, "")}`,
@@ -144,10 +144,10 @@ function Facts({ job, now }: RunProps) {
     job.nodeId === ""
       ? ["Node", "-"]
       : ["Node", job.nodeId, { view: "jobs", filter: `node:${job.nodeId}` }],
-    ["Image", spec?.image || "the node's default"],
-    ["Cores", String((spec?.cpuMillis ?? 0) / 1000)],
+    ["Image", spec?.image || "node default"],
+    ["CPUs", String((spec?.cpuMillis ?? 0) / 1000)],
     ["Memory", formatBytes(spec?.memoryBytes ?? 0)],
-    ["Time limit", shortestSpan(spec?.timeoutMillis ?? 0)],
+    ["Timeout", shortestSpan(spec?.timeoutMillis ?? 0)],
     ["Retries", String(spec?.retries?.count ?? 0)],
     ...(labelsOf(job) === "" ? [] : [["Labels", labelsOf(job)] as const]),
     ...linksOf(job),
@@ -159,7 +159,7 @@ function Facts({ job, now }: RunProps) {
           <dt>{name}</dt>
           <dd>
             {place === undefined ? value : <Link to={place}>{value}</Link>}
-            {name === "Id" ? <CopyId id={value} /> : null}
+            {name === "ID" ? <CopyId id={value} /> : null}
           </dd>
         </div>
       ))}
@@ -169,7 +169,7 @@ function Facts({ job, now }: RunProps) {
 
 const CopyId = ({ id }: { readonly id: string }) => (
   <button type="button" className="copy" onClick={() => void copy(id)}>
-    Copy<span className="hidden"> the id</span>
+    Copy<span className="hidden"> job ID</span>
   </button>
 );
 
@@ -177,7 +177,7 @@ const CopyId = ({ id }: { readonly id: string }) => (
 const linksOf = ({ flow, array, rerunOf }: Job): readonly Fact[] => [
   ...(flow === "" ? [] : [["Flow", flow, { view: "flow", id: flow }] as const]),
   ...(array === "" ? [] : [["Array", array, { view: "job", id: array }] as const]),
-  ...(rerunOf === "" ? [] : [["Again", rerunOf, { view: "job", id: rerunOf }] as const]),
+  ...(rerunOf === "" ? [] : [["Rerun of", rerunOf, { view: "job", id: rerunOf }] as const]),
 ];
 
 function Attempts({ job, now }: RunProps) {
@@ -188,8 +188,8 @@ function Attempts({ job, now }: RunProps) {
         <table>
           <thead>
             <tr>
-              {["#", "Node", "State", "Why", "Started", "Took", "Driver"].map((title) => (
-                <th key={title} scope="col" className={title === "Took" ? "number" : undefined}>
+              {["#", "Node", "State", "Reason", "Started", "Duration", "Driver"].map((title) => (
+                <th key={title} scope="col" className={title === "Duration" ? "number" : undefined}>
                   {title}
                 </th>
               ))}

@@ -33,7 +33,7 @@ export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProp
       {model.jobs.size === 0 ? <NoJobs model={model} /> : null}
       {model.jobs.size > 0 && jobs.length === 0 ? (
         <p className="empty">
-          No job is like that. <Link to={{ view: "jobs", filter: "" }}>Show all</Link>
+          No jobs match the filter. <Link to={{ view: "jobs", filter: "" }}>Show all</Link>
         </p>
       ) : null}
       {jobs.length === 0 ? null : (
@@ -49,7 +49,8 @@ export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProp
 }
 
 function countOf(shown: number, { jobs, totalJobs }: Model): string {
-  const older = totalJobs > jobs.size ? `; ${formatCount(totalJobs - jobs.size)} older: nl ps` : "";
+  const older =
+    totalJobs > jobs.size ? `; ${formatCount(totalJobs - jobs.size)} older jobs in nl ps` : "";
   return `${formatCount(shown)} of ${formatCount(jobs.size)} jobs${older}`;
 }
 
@@ -68,7 +69,7 @@ function Search({ filter, fault }: { readonly filter: string; readonly fault: st
         id={id}
         type="search"
         value={typed ?? filter}
-        placeholder="state:failed node:n2 name:nightly or a word"
+        placeholder="state:failed node:n2 name:nightly or text"
         aria-invalid={fault !== ""}
         aria-describedby={`${id}-fault`}
         onChange={({ target }) => change(target.value)}

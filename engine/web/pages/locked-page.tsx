@@ -3,9 +3,9 @@ export function LockedPage() {
   return (
     <main className="locked">
       <h1>nl</h1>
-      <p>This page does not know you. On a machine that may use the cluster:</p>
+      <p>You are not signed in. On a machine with access to the cluster, run:</p>
       <pre>nl ui</pre>
-      <p>It prints an address: open that, and you are in.</p>
+      <p>Then open the URL that it prints.</p>
     </main>
   );
 }

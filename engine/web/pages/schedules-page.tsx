@@ -49,8 +49,8 @@ export function SchedulesPage({ model, now }: SchedulesPageProps) {
   if (schedules.length === 0) {
     return (
       <Frame>
-        Nothing starts by itself yet.{" "}
-        <Link to={{ view: "help", topic: "schedules" }}>How it would</Link>
+        No schedules yet.{" "}
+        <Link to={{ view: "help", topic: "schedules" }}>Learn how to create one</Link>
       </Frame>
     );
   }
@@ -112,11 +112,11 @@ function ScheduleItem({ schedule, jobs, now, onChange }: ItemProps) {
         <Next schedule={schedule} now={now} />
         {last === undefined ? null : (
           <p className="muted">
-            Last {relativeTime(Date.parse(last.at), now)}: {firingText(last)}
+            Last run {relativeTime(Date.parse(last.at), now)}: {firingText(last)}
           </p>
         )}
       </div>
-      <ul className="firings" aria-label={`Last times of ${name}`}>
+      <ul className="firings" aria-label={`Recent runs of ${name}`}>
         {history.map((firing) => (
           <Firing key={firing.at} {...{ firing, timezone }} />
         ))}
@@ -142,10 +142,10 @@ function Next({
   now,
 }: Pick<ItemProps, "schedule" | "now">) {
   if (paused) return <p className="tone-warn">Paused</p>;
-  if (nextAt === null) return <p>Does not come again</p>;
+  if (nextAt === null) return <p>No upcoming runs</p>;
   return (
     <p>
-      Next {relativeTime(Date.parse(nextAt), now)}, {timeIn(timezone, nextAt)}
+      Next run {relativeTime(Date.parse(nextAt), now)}, {timeIn(timezone, nextAt)}
     </p>
   );
 }

@@ -20,10 +20,10 @@ type Field = {
 
 const FIELDS: readonly Field[] = [
   { key: "name", label: "Name", placeholder: "nightly-report" },
-  { key: "image", label: "Image", placeholder: "the node's default" },
-  { key: "cpu", label: "Cores", placeholder: "0.5" },
+  { key: "image", label: "Image", placeholder: "node default" },
+  { key: "cpu", label: "CPUs", placeholder: "0.5" },
   { key: "memory", label: "Memory", placeholder: "256Mi" },
-  { key: "timeout", label: "Time limit", placeholder: "1h" },
+  { key: "timeout", label: "Timeout", placeholder: "1h" },
   { key: "retries", label: "Retries", placeholder: "0" },
 ];
 
@@ -41,7 +41,7 @@ export function SubmitPage() {
       <h1>Submit a job</h1>
       <div className="beside">
         <form onSubmit={(event) => void submit(event)}>
-          <label htmlFor={`${id}-run`}>Shell line</label>
+          <label htmlFor={`${id}-run`}>Shell command</label>
           <textarea
             id={`${id}-run`}
             rows={4}
@@ -63,7 +63,7 @@ export function SubmitPage() {
               <option value="bridge">bridge</option>
             </select>
           </label>
-          <label htmlFor={`${id}-env`}>Environment, one NAME=VALUE a line</label>
+          <label htmlFor={`${id}-env`}>Environment variables (one NAME=VALUE per line)</label>
           <textarea id={`${id}-env`} rows={3} value={draft.env} onChange={set("env")} />
           <p className="tone-error" role="alert">
             {fault}
@@ -92,7 +92,7 @@ function useSubmission(draft: JobDraft) {
       ...{ body: documentOf(draft), key },
     });
     if (!answer.ok) return setFault(sentenceOf(answer.error));
-    sayings.say(`${answer.value.id} is submitted`, "ok");
+    sayings.say(`Submitted ${answer.value.id}`, "ok");
     go({ view: "job", id: answer.value.id });
   };
   return { fault, submit };
@@ -102,9 +102,9 @@ type Typed = HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement;
 
 function SameThing({ draft }: { readonly draft: JobDraft }) {
   return (
-    <section aria-label="The same as a command and as a file">
-      <Copied title="As a command" text={commandOf(draft)} />
-      <Copied title="As a file: nl submit -f job.yaml" text={yamlOf(documentOf(draft))} />
+    <section aria-label="Equivalent command line and job file">
+      <Copied title="Command line" text={commandOf(draft)} />
+      <Copied title="Job file: nl submit -f job.yaml" text={yamlOf(documentOf(draft))} />
     </section>
   );
 }

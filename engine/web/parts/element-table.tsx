@@ -26,7 +26,7 @@ export function ElementTable({ job, model, now }: ElementTableProps) {
       <JobTable
         jobs={jobs}
         facts={{ now, nodes: model.nodes, jobs: model.jobs }}
-        label="Elements, in a table"
+        label="Table of array elements"
       />
     </section>
   );

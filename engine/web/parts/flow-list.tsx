@@ -24,7 +24,7 @@ export function FlowList({ jobs, now }: FlowListProps) {
     .slice(0, NEWEST);
   if (newest.length === 0) return null;
   return (
-    <nav className="flows" aria-label="Newest flows">
+    <nav className="flows" aria-label="Recent flows">
       <span className="muted">Flows</span>
       {newest.map((flow) => {
         const { glyph, tone } = stateTone(flow);

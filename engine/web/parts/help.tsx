@@ -21,7 +21,7 @@ export function Help({ onClose }: { readonly onClose: () => void }) {
   );
   return (
     <dialog ref={dialog} onClose={onClose} aria-labelledby="keys">
-      <h2 id="keys">Keys</h2>
+      <h2 id="keys">Keyboard shortcuts</h2>
       <dl className="keys">
         {[...rows].map(([action, { keys, label }]) => (
           <div key={action}>
@@ -43,7 +43,7 @@ export function Help({ onClose }: { readonly onClose: () => void }) {
             setOn(target.checked);
           }}
         />
-        Single keys work
+        Enable single-key shortcuts
       </label>
       <div className="actions">
         <button type="button" onClick={() => dialog.current?.close()}>

@@ -21,7 +21,7 @@ function LeftFiles({ job: { id, state } }: FilesProps) {
     <section aria-labelledby="files">
       <h2 id="files">Files</h2>
       {problem === null ? null : <p className="muted">{sentenceOf(problem)}</p>}
-      {value !== null && files.length === 0 ? <p className="muted">It left none.</p> : null}
+      {value !== null && files.length === 0 ? <p className="muted">No files.</p> : null}
       <ul className="files">
         {files.map((file) => (
           <li key={file.path}>

@@ -47,7 +47,7 @@ export function JobLog({ jobId }: { readonly jobId: string }) {
       <section
         ref={box}
         className={wraps ? "lines wraps" : "lines"}
-        aria-label="Lines of output"
+        aria-label="Output lines"
         // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard
         tabIndex={0}
         // A line that was found stays, even if it is one of the last.
@@ -55,9 +55,7 @@ export function JobLog({ jobId }: { readonly jobId: string }) {
           setFollows((before) => isAtEnd(currentTarget) && (before || finder.at < 0))
         }
       >
-        {count === 0 && output.state === "ended" ? (
-          <p className="muted">It wrote nothing.</p>
-        ) : null}
+        {count === 0 && output.state === "ended" ? <p className="muted">No output.</p> : null}
         <div style={{ height: rows.above }} />
         {lines.slice(rows.first, rows.end).map((line, at) => (
           <LogLine
@@ -109,8 +107,8 @@ function Find({ finder, onFound }: FindProps) {
     <search className="find">
       <input
         type="search"
-        aria-label="Find in the output"
-        placeholder="Find"
+        aria-label="Search output"
+        placeholder="Search"
         value={wanted}
         onChange={({ target }) => finder.look(target.value)}
         onKeyDown={({ key, shiftKey }) => key === "Enter" && go(shiftKey ? 1 : -1)}
@@ -151,7 +149,7 @@ function lookOf({ color, isBold }: Piece): string | undefined {
 
 function titleOf({ lines, dropped, state, note }: OutputState): string {
   const count = `${formatCount(lines.length)} ${lines.length === 1 ? "line" : "lines"}`;
-  const older = dropped === 0 ? "" : `, ${formatCount(dropped)} earlier ones are in nl logs`;
+  const older = dropped === 0 ? "" : `, ${formatCount(dropped)} earlier lines in nl logs`;
   const end = state === "reading" ? "" : state === "ended" ? " · complete" : ` · ${note}`;
   return count + older + end;
 }

@@ -22,12 +22,12 @@ type PeerTableProps = {
 const COLUMNS = {
   Node: "",
   Role: "role",
-  Work: "",
+  Status: "",
   Slots: "slots",
   Match: "number spare",
   Lag: "number few",
-  "Round trip": "number few",
-  Machine: "spare",
+  RTT: "number few",
+  Capacity: "spare",
   Version: "spare",
   "": "actions",
 };
@@ -67,7 +67,7 @@ function PeerLine({ row, onAsk }: PeerLineProps) {
     <tr>
       <th scope="row">
         <Link to={{ view: "jobs", filter: `node:${id}` }}>{id}</Link>
-        {row.isAttached ? <small className="muted"> serves this page</small> : null}
+        {row.isAttached ? <small className="muted"> connected</small> : null}
       </th>
       <td className={`role tone-${role.tone}`}>
         <span aria-hidden="true">{role.glyph}</span> {role.word}
@@ -110,7 +110,7 @@ function NodeActions({ row: { id, node, peer, isLeader }, onAsk }: PeerLineProps
 }
 
 const machineOf = ({ cpuMillis, memoryBytes }: Node): string =>
-  `${cpuMillis / 1000} cores, ${formatBytes(memoryBytes)}`;
+  `${cpuMillis / 1000} CPUs, ${formatBytes(memoryBytes)}`;
 
 const BOXES_MAX = 16;
 

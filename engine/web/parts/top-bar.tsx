@@ -37,7 +37,7 @@ export function TopBar({ model, place, now, onHelp }: TopBarProps) {
           </Link>
         </nav>
         <Connection model={model} />
-        <button type="button" onClick={onHelp} aria-label="Keys and help">
+        <button type="button" onClick={onHelp} aria-label="Keyboard shortcuts">
           ?
         </button>
       </header>
@@ -53,12 +53,12 @@ function Connection({ model: { connection, status } }: { readonly model: Model }
       return (
         <span className="connection">
           <span className="tone-live">● live</span> via {connection.nodeId}
-          <span className="more">{leader === "" ? ", no leader" : `, ${leader} leads`}</span>
+          <span className="more">{leader === "" ? ", no leader" : `, leader ${leader}`}</span>
         </span>
       );
     }
     case "refused":
-      return <span className="connection tone-error">✗ refused</span>;
+      return <span className="connection tone-error">✗ rejected</span>;
     default:
       return <span className="connection tone-warn">◌ connecting</span>;
   }
@@ -77,9 +77,9 @@ function Stale({ model, now }: { readonly model: Model; readonly now: number }) 
   const here = location.pathname + location.search;
   return (
     <div className="stale" role="alert">
-      This node does not answer ({connection.reason}). What is shown is{" "}
+      This node is not responding ({connection.reason}). The data is{" "}
       {Math.round((now - connection.since) / 1000)} s old.
-      {others.length === 0 ? null : " Go on through "}
+      {others.length === 0 ? null : " Switch to another node: "}
       {others.map(({ id, address }) => (
         <a key={id} href={address + here}>
           {id}
