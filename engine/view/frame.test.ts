@@ -123,8 +123,8 @@ test("says why a job waits: for which others, for its key, or for somebody", () 
   const text = draw(model, pressed(model, "2"), { columns: 200, rows: 60 }).join("\n");
 
   expect(text).toMatch(/merge .*waiting for shards /);
-  expect(text).toContain("waiting for concurrency key production");
-  expect(text).toContain("held: nl release");
+  expect(text).toContain("waiting for key production");
+  expect(text).toContain("held: start with nl release");
 });
 
 async function expectGolden(name: string, lines: readonly string[]): Promise<void> {
@@ -205,7 +205,7 @@ test("why the chosen job waits is not hidden by a warning that stays", () => {
 
   const text = draw(model, pressed(model, "2", ..."/alarm", "return")).join("\n");
 
-  expect(text).toContain("held: run nl release to start it");
+  expect(text).toContain("held: start with nl release");
 });
 
 test("that actions wait is said until they do not", () => {

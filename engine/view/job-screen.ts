@@ -82,7 +82,9 @@ function attempts(job: Job, { now, size }: Scene): readonly Line[] {
   if (job.attempts.length === 0) {
     return [plainLine(job.startedAt > 0 ? " …" : " not started yet", "muted")];
   }
-  const header = ` ${fit("#", 5)}${fit("NODE", 6)}${fit("STATE", 12)}${fit("RESULT", 16)}${fit("REASON", 12)}${fit("STARTED", 10)}${fit("DURATION", 9)}`;
+  const header =
+    ` ${fit("#", 5)}${fit("NODE", 6)}${fit("STATE", 12)}` +
+    `${fit("RESULT", 16)}${fit("REASON", 12)}${fit("STARTED", 10)}${fit("DURATION", 9)}`;
   const isWide = size.columns >= WIDE;
   const used = `${fitRight("MEMORY", 10)}${fitRight("OUTPUT", 11)}  ${fit("DRIVER", 12)}ERROR`;
   const newest = job.attempts.slice(-ATTEMPTS_MAX).reverse();

@@ -10,7 +10,7 @@ type Known = {
 /** Of a pending job, beside `queued`. */
 const REASONS: Readonly<Record<string, string>> = {
   backoff: "waiting to retry",
-  held: "held: run nl release to start it",
+  held: "held: start with nl release",
 };
 
 /**
@@ -31,7 +31,7 @@ function blockedBy({ spec }: Job, jobs: ReadonlyMap<string, Job>): string {
   const open = before.filter(({ finishedAt }) => finishedAt === 0);
   if (open.length > 0) return `waiting for ${open.map(nameOf).join(", ")}`;
   const key = spec?.concurrency?.key ?? "";
-  return key === "" ? "waiting for other jobs" : `waiting for concurrency key ${cleanLine(key)}`;
+  return key === "" ? "waiting for other jobs" : `waiting for key ${cleanLine(key)}`;
 }
 
 /** Whatever the queue is like, these nodes cannot take it. */

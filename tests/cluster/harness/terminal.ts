@@ -1,10 +1,9 @@
 import type { Lab } from "./lab.ts";
 import { until } from "./until.ts";
 
-const COLUMNS = 80;
-const ROWS = 24;
+const DEFAULT_SIZE = { columns: 80, rows: 24 };
 
-/** A shell in a terminal of 80×24, as a person has it: a tmux server of this lab's own. */
+/** An interactive shell, 80×24 by default, in a tmux server that belongs to the lab. */
 export class Terminal {
   readonly #socket: string;
 
@@ -12,9 +11,13 @@ export class Terminal {
     this.#socket = lab.path("tmux.sock");
   }
 
-  static async open(lab: Lab, env: Readonly<Record<string, string>>): Promise<Terminal> {
+  static async open(
+    lab: Lab,
+    env: Readonly<Record<string, string>>,
+    { columns, rows } = DEFAULT_SIZE,
+  ): Promise<Terminal> {
     const terminal = new Terminal(lab);
-    const size = ["-x", String(COLUMNS), "-y", String(ROWS)];
+    const size = ["-x", String(columns), "-y", String(rows)];
     const shell = "PS1='ready> ' exec sh -i";
     await terminal.#tmux(["-f", "/dev/null", "new-session", "-d", ...size, shell], {
       ...lab.env,
@@ -24,9 +27,14 @@ export class Terminal {
     return terminal;
   }
 
-  /** The 24 lines that are seen. */
+  /** The visible lines. */
   async screen(): Promise<string> {
     return this.#tmux(["capture-pane", "-p"]);
+  }
+
+  /** The visible lines with their SGR sequences and trailing spaces. */
+  async coloredScreen(): Promise<string> {
+    return this.#tmux(["capture-pane", "-p", "-e", "-N"]);
   }
 
   /** True while a program has the screen for itself. */
