@@ -3,7 +3,7 @@ import { nlError } from "../engine/lib/error-code.ts";
 import { err, ok } from "../engine/lib/result.ts";
 import { changeJobs } from "./change-jobs.ts";
 
-test("many jobs are changed, and what was refused is counted with its reason", async () => {
+test("changes many jobs, and counts rejections with their reason", async () => {
   const asked: string[] = [];
   const ids = Array.from({ length: 200 }, (_, at) => `job-${at}`);
   const ask = async (id: string) => {
@@ -19,7 +19,7 @@ test("many jobs are changed, and what was refused is counted with its reason", a
   expect((await changeJobs(["job-1", "job-2"], "cancelling", ask)).text).toBe("cancelling 2 jobs");
 });
 
-test("jobs that come after others are asked for once those have answered", async () => {
+test("dependent jobs are requested only after their dependencies have returned", async () => {
   const asked: string[] = [];
   const ask = async (id: string) => {
     await Promise.resolve();

@@ -17,7 +17,7 @@ const chunk = (attempt: number, text: string): OutputChunk => ({
   ...{ attempt, data: Buffer.from(text), written: [] },
 });
 
-test("output of a later attempt begins on a line of its own, below its number", async () => {
+test("output of a later attempt starts on a new line, below the attempt number", async () => {
   const { promise: isRead, resolve: end } = Promise.withResolvers<void>();
   const client: Pick<Client, "readOutput"> = {
     async *readOutput() {
@@ -37,7 +37,7 @@ test("output of a later attempt begins on a line of its own, below its number", 
   store.stop();
 });
 
-test("a progress bar that goes on for hours shows how far it is", async () => {
+test("a long-running progress bar shows its latest state", async () => {
   const { promise: isRead, resolve: end } = Promise.withResolvers<void>();
   const client: Pick<Client, "readOutput"> = {
     async *readOutput() {

@@ -5,8 +5,8 @@ import { sampleSchedules } from "../engine/view/testing/sample-schedules.ts";
 import { changeSchedule } from "./follow-schedules.ts";
 import { TopStore } from "./store.ts";
 
-/** A second key would else do the same again: it goes by what is on the screen. */
-test("what a key did to a schedule is on the screen when its outcome is told", async () => {
+/** Keys act on the displayed state, so a stale row would make a second press repeat the action. */
+test("a schedule's row is updated before the result of the action is shown", async () => {
   const [before, after] = sampleSchedules();
   const schedules: Schedule[] = after === undefined ? [] : [after];
   const client: Pick<Client, "listSchedules"> = {

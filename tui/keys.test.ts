@@ -11,7 +11,7 @@ describe("keys", () => {
     expect(keysOf("c", { ...none, ctrl: true })).toEqual(["ctrl-c"]);
   });
 
-  test("that arrive together are told one by one, with Enter among them", () => {
+  test("that arrive together are reported one by one, including Enter", () => {
     expect(keysOf("a:b\r", none)).toEqual(["a", ":", "b", "return"]);
     expect(keysOf("x\u007fy", none)).toEqual(["x", "backspace", "y"]);
   });

@@ -6,7 +6,7 @@ import { jobWindow } from "./job-list.ts";
 import { nameOf, stateTone, stateWords, timeOf } from "./job-rows.ts";
 import { bold, EMPTY_LINE, type Line, plainLine, span } from "./line.ts";
 
-/** One array: how far it is, and its elements, those that failed first. */
+/** The array screen: progress, then the elements with failed ones first. */
 export function arrayScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, ui, size, now } = scene;
   const job = model.jobs.get(ui.arrayId);
@@ -31,7 +31,7 @@ function facts(job: Job, now: number): readonly Line[] {
   ];
 }
 
-/** `200 elements: 3 failed, 34 completed, 20 under way, 143 to come` */
+/** `200 elements: 3 failed, 34 completed, 20 active, 143 not started` */
 export function elementWords({ elements }: Job): string {
   if (elements === undefined) return "";
   const { total, created, completed, failed, cancelled } = elements;

@@ -4,12 +4,12 @@ import { nameOf } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 import type { Dialog, Effect } from "./ui-state.ts";
 
-/** Ids that a command line has room for in a dialog. */
+/** Number of job IDs that fit in a dialog's command line. */
 const IDS_SHOWN = 3;
 
 const isOver = ({ finishedAt }: Job): boolean => finishedAt > 0;
 
-/** The question before jobs are cancelled; a sentence when none of them can be. */
+/** The confirmation dialog for cancelling jobs, or a message if none can be cancelled. */
 export function cancelDialog(jobs: readonly Job[]): Dialog | string | null {
   const [first] = jobs;
   const live = jobs.filter((job) => !isOver(job));
@@ -24,7 +24,7 @@ export function cancelDialog(jobs: readonly Job[]): Dialog | string | null {
   return askOfJobs("cancel", live, facts);
 }
 
-/** The question before jobs are run again; a sentence when none of them can be. */
+/** The confirmation dialog for rerunning jobs, or a message if none can be rerun. */
 export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
   const over = jobs.filter(isOver);
   const [first] = jobs;

@@ -7,7 +7,7 @@ import { EMPTY_LINE, inverted, type Line, plainLine, span } from "./line.ts";
 import { isUp, peerHeader, peerLine, peerRows } from "./peer-rows.ts";
 import { listedJobs, selectedNode } from "./selection.ts";
 
-/** The first screen: who leads, how far everyone is, and the newest jobs. */
+/** The cluster screen: the leader, each node's replication progress, and recent jobs. */
 export function clusterScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, ui, size } = scene;
   const chosen = selectedNode(ui, model);

@@ -4,7 +4,7 @@ import type { Dialog } from "./ui-state.ts";
 
 const WIDTH = 58;
 
-/** A question in the middle of the body: facts first, the command line form last. */
+/** A dialog centred in the body: consequences first, the equivalent command last. */
 export function dialogScreen(dialog: Dialog, columns: number, rows: number): readonly Line[] {
   const inner = WIDTH - 4;
   const box: Line[] = [
@@ -28,7 +28,7 @@ export function dialogScreen(dialog: Dialog, columns: number, rows: number): rea
 
 const boxed = (line: Line): Line => [span("│ "), ...line, span(" │")];
 
-/** The title is a question, and may itself ask whether to cancel something. */
+/** The buttons are No and Yes: "Cancel" would be ambiguous in a dialog that cancels jobs. */
 function buttons({ focus }: Dialog, inner: number): Line {
   const no = { ...span("[ No ]"), inverse: focus === "no" };
   const yes = { ...span("[ Yes ]"), inverse: focus === "yes" };

@@ -28,6 +28,6 @@ test.each([
 test.each([
   ["state:faild", 'unknown state "faild": did you mean "failed"?'],
   ["sate:failed", 'unknown filter "sate": did you mean "state"?'],
-])("refuses %p with a suggestion", (text, sentence) => {
+])("rejects %p with a suggestion", (text, sentence) => {
   expect(parseFilter(text)).toEqual({ ok: false, error: sentence });
 });

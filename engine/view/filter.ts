@@ -2,9 +2,9 @@ import { nearest } from "../lib/nearest.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 
 /**
- * The one filter grammar of every surface: words separated by spaces, all of which must hold.
- * `state:running,failed  node:n3  name:train  id:01j9  label:team=ml  word` (a bare word looks into id
- * and name; of a label its name is enough).
+ * The filter grammar shared by all interfaces: space-separated terms that must all match, such as
+ * `state:running,failed node:n3 name:train id:01j9 label:team=ml word`. A bare word searches the ID
+ * and name. A label can be matched by its key alone.
  */
 export type JobFilter = {
   readonly states: readonly string[];
@@ -44,7 +44,7 @@ const KEYS = {
   label: "labels",
 } as const;
 
-/** The error is one sentence for people. */
+/** On failure, the error is one sentence to show to the user. */
 export function parseFilter(text: string): Result<JobFilter, string> {
   const filter: Record<keyof JobFilter, string[]> = {
     ...{ states: [], nodes: [], names: [], ids: [], labels: [], words: [] },
@@ -80,7 +80,7 @@ export function matches(filter: JobFilter, job: Filterable): boolean {
   );
 }
 
-/** What is typed is in lower case. */
+/** Filter terms are already in lower case. */
 const hasLabel = ({ labels }: Filterable, wanted: string): boolean =>
   Object.entries(labels).some(([name, value]) =>
     [name, `${name}=${value}`].some((label) => label.toLowerCase() === wanted),

@@ -6,7 +6,7 @@ import { bold, EMPTY_LINE, inverted, type Line, plainLine, span } from "./line.t
 import { selectedJob } from "./selection.ts";
 import type { OpenFlow } from "./ui-state.ts";
 
-/** The jobs of a flow, each below what it waits for. */
+/** The flow screen: each job is listed below its dependencies. */
 export function flowScreen(scene: Scene, rows: number): readonly Line[] {
   const { ui, model, size, now } = scene;
   if (ui.flow?.info.id !== ui.flowId) return [EMPTY_LINE, plainLine("   …", "muted")];
@@ -31,7 +31,7 @@ function facts({ info }: OpenFlow): readonly Line[] {
   ];
 }
 
-/** The glyph has the tone of the state. */
+/** Colours the glyph by state. */
 const lineOf = ({ glyph, tone }: StepRow, text: string, isChosen: boolean): Line => [
   span(isChosen ? " > " : "   "),
   span(glyph, tone),

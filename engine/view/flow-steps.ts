@@ -4,15 +4,15 @@ import { formatDuration } from "../lib/format-duration.ts";
 import { cellWidth, fit, type Tone } from "./format.ts";
 import { stateTone, stateWords } from "./job-rows.ts";
 
-/** A step of a flow as every surface shows it. */
+/** A flow step as all interfaces display it. */
 export type StepRow = {
   readonly job: Job | null;
-  /** How many steps stand before it: what waits stands below what it waits for. */
+  /** Depth in the dependency graph. A step is listed below its dependencies. */
   readonly depth: number;
   readonly name: string;
   readonly glyph: string;
   readonly tone: Tone;
-  /** How it stands, for how long, and where. */
+  /** State, duration and node. */
   readonly facts: readonly string[];
   readonly after: readonly string[];
 };
@@ -32,7 +32,7 @@ export function stepRows(steps: readonly FlowStep[], now: number): readonly Step
   }));
 }
 
-/** A line for each step, in columns. */
+/** Formats one line per step, aligned in columns. */
 export function stepTexts(rows: readonly StepRow[]): readonly string[] {
   const names = rows.map(({ depth, name }) => "  ".repeat(depth) + name);
   const width = Math.min(NAME_MAX, Math.max(0, ...names.map(cellWidth)));
@@ -56,7 +56,7 @@ const STATE_WIDTH = 15;
 function factsOf({ job }: FlowStep, now: number): readonly string[] {
   if (job === undefined) return [""];
   const { startedAt, finishedAt, nodeId, state, reason, elements } = job;
-  // Of an array the state says it already, and what it comes after stands here, too.
+  // The row already shows an array's progress and a step's dependencies.
   const isTold = elements !== undefined || reason === "dependency";
   const detail = isTold ? "" : cleanLine(job.detail);
   const took = startedAt === 0 ? "" : formatDuration((finishedAt || now) - startedAt);
@@ -70,7 +70,7 @@ export const flowCounts = ({ counts }: FlowInfo): string =>
     .map(([word, count]) => `${count} ${word}`)
     .join(", ");
 
-/** Another one when a step has changed: then the flow is worth asking for again. */
+/** A fingerprint that changes when any step changes, which triggers a reload of the flow. */
 export const flowMark = (steps: readonly FlowStep[], jobs: ReadonlyMap<string, Job>): string =>
   steps
     .map(({ job }) => {

@@ -14,7 +14,7 @@ test.each([
   [999, "999"],
   [48_213, "48,213"],
   [1_234_567, "1,234,567"],
-])("shows the count %p as %p", (value, expected) => {
+])("formats the count %p as %p", (value, expected) => {
   expect(formatCount(value)).toBe(expected);
 });
 
@@ -23,7 +23,7 @@ test.each([
   [42_900, "00:42"],
   [3_723_000, "1:02:03"],
   [187_200_000, "2d04h"],
-])("shows %p ms as %p", (millis, expected) => {
+])("formats %p ms as %p", (millis, expected) => {
   expect(formatClock(millis)).toBe(expected);
 });
 
@@ -32,7 +32,7 @@ test.each([
   [3_599_000, "59m"],
   [86_399_000, "23h"],
   [187_200_000, "2d"],
-])("says that %p ms is an age of %p", (millis, expected) => {
+])("formats %p ms as the age %p", (millis, expected) => {
   expect(formatAge(millis)).toBe(expected);
 });
 
@@ -40,7 +40,7 @@ test.each([
   [12, "12 B"],
   [1536, "1.5 KiB"],
   [268_435_456, "256 MiB"],
-])("shows %p bytes as %p", (bytes, expected) => {
+])("formats %p bytes as %p", (bytes, expected) => {
   expect(formatBytes(bytes)).toBe(expected);
 });
 

@@ -1,4 +1,4 @@
-/** Numbers and states as every screen shows them: one place, so that terminal and web agree. */
+/** Formatting shared by the terminal and the dashboard, so that they agree. */
 
 /** 48213 → "48,213". */
 export function formatCount(value: number): string {
@@ -14,7 +14,7 @@ export function formatClock(millis: number): string {
   return hours > 0 ? `${hours}:${clock}` : clock;
 }
 
-/** Milliseconds in the largest unit of which there is a whole one: 42s, 12m, 3h, 5d. */
+/** Milliseconds in the largest whole unit: 42s, 12m, 3h, 5d. */
 export function formatAge(millis: number): string {
   const seconds = Math.max(0, Math.floor(millis / 1000));
   if (seconds < 60) return `${seconds}s`;
@@ -41,19 +41,19 @@ export function formatTimeOfDay(unixMillis: number): string {
   return `${two(Math.floor(seconds / 3600))}:${two(Math.floor(seconds / 60) % 60)}:${two(seconds % 60)}`;
 }
 
-/** Meaning, not colour: each painter maps it to its own palette. */
+/** A semantic style. Each renderer maps it to its own palette. */
 export type Tone = "plain" | "muted" | "ok" | "live" | "warn" | "error" | "accent";
 
 const two = (value: number): string => String(value).padStart(2, "0");
 
-/** Cells of a terminal that this text takes (wide characters count two, combining marks none). */
+/** Width in terminal cells: wide characters count as two, combining marks as zero. */
 export function cellWidth(text: string): number {
   let width = 0;
   for (const character of text) width += characterWidth(character);
   return width;
 }
 
-/** Cut to `cells`, with an ellipsis when something is missing, and padded to exactly `cells`. */
+/** Truncates with an ellipsis, or pads, to exactly `cells`. */
 export function fit(text: string, cells: number): string {
   if (cells <= 0) return "";
   const width = cellWidth(text);

@@ -33,7 +33,7 @@ const SCREENS: readonly (readonly [string, readonly string[]])[] = [
   ["help", ["?"]],
 ];
 
-/** Two marked, the failed ones first; a page of a node; a job whose log was searched. */
+/** Two marked jobs with failed ones first; a node screen; a job with a log search. */
 const BUSY: readonly (readonly [string, readonly string[]])[] = [
   ["busy-cluster", []],
   ["busy-jobs", ["2", "o", "o", " ", " "]],
@@ -41,12 +41,12 @@ const BUSY: readonly (readonly [string, readonly string[]])[] = [
   ["busy-job", ["2", "return", "/", ..."loss=0.3", "return", "n"]],
 ];
 
-test.each(SCREENS)("draws the screen %p as reviewed", async (name, keys) => {
+test.each(SCREENS)("the %p screen matches its golden frame", async (name, keys) => {
   const model = sampleModel();
   await expectGolden(name, draw(model, pressed(model, ...keys)));
 });
 
-test("no screen passes control characters on to the terminal", () => {
+test("no screen sends control characters to the terminal", () => {
   const model = sampleModel();
   model.clusterName = "\u001b[2J\u202e";
 
@@ -56,7 +56,7 @@ test("no screen passes control characters on to the terminal", () => {
   expect(text).not.toContain("\u202e");
 });
 
-test.each(BUSY)("draws %p as reviewed, on 80×24 and on 200×60", async (name, keys) => {
+test.each(BUSY)("%p matches its golden frames at 80×24 and 200×60", async (name, keys) => {
   const model = busyModel(300);
   const lines = Array.from({ length: 90 }, (_, at) => `step ${at + 1} loss=0.${90 - at}`);
   const log: LogState = { ...logOf(0), lines };
@@ -66,14 +66,14 @@ test.each(BUSY)("draws %p as reviewed, on 80×24 and on 200×60", async (name, k
   await expectGolden(`${name}-wide`, draw(model, ui, { columns: 200, rows: 60 }));
 });
 
-/** One row for an array, and why others wait; its elements; a flow. */
+/** An array as one row, with wait reasons for other jobs; the array's elements; a flow. */
 const ORDER: readonly (readonly [string, readonly string[]])[] = [
   ["order-jobs", ["2"]],
   ["order-array", ["2", "/", ..."shards", "return", "return"]],
   ["order-flow", ["2", "/", ..."merge", "return", "f"]],
 ];
 
-test.each(ORDER)("draws %p as reviewed", async (name, keys) => {
+test.each(ORDER)("%p matches its golden frame", async (name, keys) => {
   const { model, flow } = orderModel();
   const start: UiState = { ...INITIAL_UI, flow };
   const ui = keys.reduce((now, key) => press(now, key, model).ui, start);
@@ -81,7 +81,7 @@ test.each(ORDER)("draws %p as reviewed", async (name, keys) => {
   await expectGolden(name, draw(model, ui));
 });
 
-test("draws schedules as reviewed, and keys run, pause and open them", async () => {
+test("schedules match their golden frame, and keys run, pause and open them", async () => {
   const model = sampleModel();
   const start: UiState = { ...INITIAL_UI, schedules: sampleSchedules() };
   const keys = (...pressed: readonly string[]) =>
@@ -97,7 +97,7 @@ test("draws schedules as reviewed, and keys run, pause and open them", async () 
   expect(keys("3", "return", "escape").ui.view).toBe("schedules");
 });
 
-test("a wide screen has whole names of schedules, and says what became of them", () => {
+test("a wide screen shows full schedule names and the last result", () => {
   const model = sampleModel();
   const name = "report-of-what-was-sold-in-every-shop";
   const [first] = sampleSchedules();
@@ -111,13 +111,13 @@ test("a wide screen has whole names of schedules, and says what became of them",
   }
 });
 
-test("no column of the nodes is cut", () => {
+test("no column of the node table is truncated", () => {
   const header = draw(sampleModel(), INITIAL_UI, { columns: 120, rows: 40 })[3];
 
   expect(header).toMatch(/CPU +MEMORY$/);
 });
 
-test("says why a job waits: for which others, for its key, or for somebody", () => {
+test("shows why a job is pending: dependencies, concurrency key or hold", () => {
   const { model } = orderModel();
 
   const text = draw(model, pressed(model, "2"), { columns: 200, rows: 60 }).join("\n");
@@ -136,7 +136,7 @@ async function expectGolden(name: string, lines: readonly string[]): Promise<voi
   expect(text).toBe(await Bun.file(golden).text());
 }
 
-test.each(SIZES)("fills exactly the screen, never more, at %p", (size) => {
+test.each(SIZES)("fills the screen exactly at %p", (size) => {
   const model = sampleModel();
   for (const [, keys] of SCREENS) {
     const lines = draw(model, pressed(model, ...keys), size);
@@ -146,20 +146,20 @@ test.each(SIZES)("fills exactly the screen, never more, at %p", (size) => {
   }
 });
 
-test("says what it needs when the terminal is too small, and keeps running", () => {
+test("shows the minimum size when the terminal is too small, and keeps running", () => {
   const lines = draw(sampleModel(), INITIAL_UI, { columns: 52, rows: 14 });
 
   expect(lines[0]).toBe("nl top needs 60x16, found 52x14");
   expect(lines).toHaveLength(14);
 });
 
-test("says nothing about jobs before a node has told of them", () => {
+test("shows no empty state before the jobs have loaded", () => {
   const lines = draw(createModel(NOW), INITIAL_UI);
 
   expect(lines.join("\n")).not.toContain("No jobs yet");
 });
 
-test("the page of a node says why it gets no new jobs", () => {
+test("the node screen shows why the node accepts no new jobs", () => {
   const model = sampleModel();
   const drain = { startedAt: NOW - 300_000, principal: "user/alice", message: "new kernel" };
   model.nodes.set("n3", sampleNode("n3", { eligibility: "drained", drain, lowDisk: true }));
@@ -170,7 +170,7 @@ test("the page of a node says why it gets no new jobs", () => {
   expect(text).toContain("n3 accepts no new jobs: its disk is almost full");
 });
 
-test("of a member that is down it shows no round trip, nor how far it was before this leader", () => {
+test("a member that is down shows no RTT and no progress from before this leader", () => {
   const model = sampleModel();
   const status = sampleStatus();
   const peers = status.peers.map((peer) =>
@@ -186,7 +186,7 @@ test("of a member that is down it shows no round trip, nor how far it was before
 test.each([
   ["down", "✗ down"],
   ["unknown", "? unknown"],
-])("a member that is %p takes no work, and no other may fail then", (role, words) => {
+])("a member that is %p accepts no jobs and leaves no failure tolerance", (role, words) => {
   const model = sampleModel();
   const status = sampleStatus();
   const peers = status.peers.map((peer) => (peer.nodeId === "n3" ? { ...peer, role } : peer));
@@ -198,7 +198,7 @@ test.each([
   expect(lines.join("\n")).toContain("quorum 2/3  can lose 0");
 });
 
-test("why the chosen job waits is not hidden by a warning that stays", () => {
+test("a persistent warning does not hide the selected job's wait reason", () => {
   const { model } = orderModel();
   const warnings = ["its task host is not connected"];
   reduce(model, { kind: "status", status: sampleStatus({ warnings }) }, NOW);
@@ -208,7 +208,7 @@ test("why the chosen job waits is not hidden by a warning that stays", () => {
   expect(text).toContain("held: start with nl release");
 });
 
-test("that actions wait is said until they do not", () => {
+test("the warning about unavailable actions clears when they are available again", () => {
   const model = sampleModel();
   reduce(model, { kind: "status", status: sampleStatus({ leaderId: "" }) }, NOW);
   const refused = pressed(model, "d");
@@ -218,7 +218,7 @@ test("that actions wait is said until they do not", () => {
   expect(draw(model, refused)).not.toContain(" no leader: actions are unavailable");
 });
 
-test("a warning names the node that it is about", () => {
+test("a warning names the affected node", () => {
   const model = sampleModel();
   const warnings = ["its task host is not connected"];
   reduce(model, { kind: "status", status: sampleStatus({ warnings }) }, NOW);
@@ -226,7 +226,7 @@ test("a warning names the node that it is about", () => {
   expect(draw(model, INITIAL_UI)).toContain(" ! n2: its task host is not connected");
 });
 
-test("a narrow screen still has room for names, and its tables end at one column", () => {
+test("a narrow screen still shows names, and its tables end at the same column", () => {
   const narrow = draw(sampleModel(), pressed(sampleModel(), "2"), { columns: 60, rows: 16 });
   const wide = draw(sampleModel(), INITIAL_UI).map((line) => line.trimEnd());
 
@@ -235,7 +235,7 @@ test("a narrow screen still has room for names, and its tables end at one column
   expect(edges).toEqual([79, 79]);
 });
 
-test("a long reason is cut before the next column", () => {
+test("a long reason is truncated before the next column", () => {
   const model = sampleModel();
   const [job] = model.jobs.values();
   if (job === undefined) throw new Error("the sample has jobs");
@@ -244,7 +244,7 @@ test("a long reason is cut before the next column", () => {
   expect(draw(model, pressed(model, "2")).join("\n")).toMatch(/failed lost-too-o\S* +n1 /);
 });
 
-test("a lost node dims the screen and says that what is shown is old", () => {
+test("a lost connection dims the screen and marks the data as stale", () => {
   const model = sampleModel();
   reduce(model, { kind: "lost", reason: "the stream closed", retryInMillis: 0 }, NOW - 2_100);
   reduce(model, { kind: "connecting", address: "127.0.0.1:7173" }, NOW);
@@ -256,7 +256,7 @@ test("a lost node dims the screen and says that what is shown is old", () => {
   expect(lines.join("\n")).toContain("Data is stale");
 });
 
-test("after a failover that resumed, rows and selection are as they were", () => {
+test("rows and selection are unchanged after a resumed failover", () => {
   const model = sampleModel();
   const ui = pressed(model, "2", "down", "down");
   reduce(model, { kind: "lost", reason: "gone", retryInMillis: 0 }, NOW);
@@ -266,7 +266,7 @@ test("after a failover that resumed, rows and selection are as they were", () =>
   expect(draw(model, ui).some((line) => line.startsWith(" > 01j9xk4tcccc"))).toBe(true);
 });
 
-test("text from outside cannot move the cursor", () => {
+test("untrusted text cannot move the cursor", () => {
   const model = sampleModel();
   const job = [...model.jobs.values()][0];
   if (job === undefined) throw new Error("the sample has jobs");
@@ -291,7 +291,7 @@ const logOf = (count: number): LogState => ({
 const linesOnScreen = (model: Model, ui: UiState): readonly string[] =>
   draw(model, ui).flatMap((line) => line.match(/^ line \d+\./)?.[0].trim() ?? []);
 
-test("the first line of the output is shown with what follows it", () => {
+test("scrolling to the top shows the first output line and the lines after it", () => {
   const model = sampleModel();
   const ui = withLog(pressed(model, "2", "return"), logOf(100));
 
@@ -300,7 +300,7 @@ test("the first line of the output is shown with what follows it", () => {
   expect([first, second]).toEqual(["line 1.", "line 2."]);
 });
 
-test("from the first line of the output each key moves on", () => {
+test("every key press scrolls away from the first output line", () => {
   const model = sampleModel();
   const ui = withLog(pressed(model, "2", "return"), logOf(100));
   const first = (...keys: readonly string[]) =>
@@ -314,7 +314,7 @@ test("from the first line of the output each key moves on", () => {
   expect(first("l", "g", "pagedown")).toBe("line 18.");
 });
 
-test("output has its colours, and neither its tabs nor its length reach another row", () => {
+test("output keeps its colours, and tabs and long lines stay within their row", () => {
   const model = sampleModel();
   const lines = ["a\tb\u001b[31mred\u001b[0m", "x".repeat(100)];
   const ui = withLog(pressed(model, "2", "return"), { ...logOf(0), lines });
@@ -325,7 +325,7 @@ test("output has its colours, and neither its tabs nor its length reach another 
   expect(draw(model, press(ui, "w", model).ui)).toContain(` ${"x".repeat(21)}`);
 });
 
-test("output that is read does not move away when more comes", () => {
+test("scrolled output stays in position when more arrives", () => {
   const model = sampleModel();
   const ui = withLog(pressed(model, "2", "return"), logOf(100));
   const scrolled = press(ui, "pageup", model).ui;
@@ -337,7 +337,7 @@ test("output that is read does not move away when more comes", () => {
   expect(linesOnScreen(model, withLog(ui, logOf(150))).at(-1)).toBe("line 150.");
 });
 
-test("an output that stands still says why", () => {
+test("paused output shows the reason", () => {
   const model = sampleModel();
   const ui = withLog(pressed(model, "2", "down", "return"), logOf(100));
   const title = (of: UiState) => draw(model, of).find((line) => line.startsWith("── output"));
@@ -352,7 +352,7 @@ test("an output that stands still says why", () => {
   expect(title(ui)).toContain("paused: not connected");
 });
 
-test("a search goes to the newest line that has it, then to older ones, and round", () => {
+test("search finds the newest match, then older ones, and wraps around", () => {
   const model = sampleModel();
   const ui = withLog(pressed(model, "2", "return"), logOf(100));
   const found = (...keys: readonly string[]) => {
@@ -373,7 +373,7 @@ test("a search goes to the newest line that has it, then to older ones, and roun
   expect(draw(model, withLog(none, logOf(101))).join("\n")).not.toContain(">line");
 });
 
-test("a search finds the line that is still written, too", () => {
+test("search also matches the incomplete last line", () => {
   const model = sampleModel();
   const log = { ...logOf(3), partial: "loading 20%" };
   const ui = withLog(pressed(model, "2", "return"), log);
@@ -384,7 +384,7 @@ test("a search finds the line that is still written, too", () => {
   expect(draw(model, found).join("\n")).toContain(">loading 20%");
 });
 
-test("nothing that the screen says can move the cursor", () => {
+test("no message on the screen can move the cursor", () => {
   const hostile = "no\u001b[2J\r\nway";
   const lost = sampleModel();
   reduce(lost, { kind: "lost", reason: hostile, retryInMillis: 0 }, NOW);

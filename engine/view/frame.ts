@@ -60,7 +60,7 @@ export function frame(scene: Scene): readonly Line[] {
   return lines.map((line) => cutLine(line.map(printable), columns));
 }
 
-/** Covers any text that a screen forgot to clean. A tab would take more than its one cell. */
+/** Sanitises any text that a screen failed to clean. A tab would occupy more than one cell. */
 const printable = (part: Span): Span => ({
   ...part,
   text: cleanLine(part.text).replaceAll("\t", " "),
@@ -127,7 +127,7 @@ function connectionSpan(model: Model, now: number) {
   }
 }
 
-/** How many there are comes with the first of them. */
+/** The total is unknown until the first jobs arrive. */
 const loadingWords = (known: number, total: number): string =>
   total === 0 ? "◌ loading" : `◌ loading ${formatCount(known)} of ${formatCount(total)}`;
 
@@ -168,7 +168,7 @@ function tabs({ model, ui, size }: Scene): Line {
   );
 }
 
-/** An array is one of the jobs; what runs of it is told apart. */
+/** An array counts as one job; its running elements are counted separately. */
 function loadWords(status: ClusterStatus): string {
   const jobs = wholeJobs(status);
   if (jobs === null) return "";
@@ -197,7 +197,7 @@ function messageLine({ model, ui }: Scene): Line {
   return warning === undefined ? EMPTY_LINE : plainLine(` ! ${nodeId}: ${warning}`, "warn");
 }
 
-/** A narrow table has no column for it, and a wide one cuts it. */
+/** The selected job's reason. A narrow table has no column for it, and a wide one truncates it. */
 function whySelected(model: Model, ui: UiState): string {
   if (ui.view === "schedules") {
     const last = chosenSchedule(ui)?.history.at(-1);
@@ -214,7 +214,7 @@ function filterHint(ui: UiState): Line {
   return [span("   state: node: name: label: or text; ↵ apply, esc cancel", "muted")];
 }
 
-/** The keys of this view, cut from the right when narrow; help and quit are never cut. */
+/** The view's shortcuts, dropped from the right on narrow screens. Help and quit always remain. */
 function footer({ ui, size }: Scene): Line {
   if (ui.dialog !== null) return plainLine(" ←→ select  ↵ confirm  y yes  n no", "muted");
   const shown = BINDINGS.filter(({ footer: isShown, views }) => isShown && views.includes(ui.view));

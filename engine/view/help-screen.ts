@@ -3,7 +3,7 @@ import { BINDINGS, keyName } from "./keymap.ts";
 import { bold, EMPTY_LINE, type Line, plainLine } from "./line.ts";
 import type { View } from "./ui-state.ts";
 
-/** Every key of a view, from the one table of bindings, in two columns. */
+/** Lists a view's key bindings in two columns. */
 export function helpScreen(view: View): readonly Line[] {
   const words = BINDINGS.filter(({ views }) => views.includes(view)).map(
     ({ keys, label }) => `${fit(keys.map(keyName).join(" "), 14)}${fit(label, 20)}`,

@@ -6,7 +6,7 @@ import { nameOf, stateTone, stateWords, timeOf } from "./job-rows.ts";
 import { type Line, span } from "./line.ts";
 import { whyOf } from "./why-words.ts";
 
-/** What a row is told with, beside the job itself. */
+/** Context needed to render a row, in addition to the job. */
 export type RowFacts = {
   /** Unix milliseconds. */
   readonly now: number;
@@ -14,18 +14,18 @@ export type RowFacts = {
   readonly jobs: ReadonlyMap<string, Job>;
 };
 
-/** A column of the job table: the same words in a terminal and in a browser. */
+/** A column of the job table, shared by the terminal and the dashboard. */
 export type JobColumn = {
   readonly key: string;
   readonly title: string;
   readonly text: (job: Job, facts: RowFacts) => string;
-  /** Numbers stand on the right. */
+  /** Numbers are right-aligned. */
   readonly isNumber: boolean;
-  /** Cells in a row of so many, the blank behind it included. */
+  /** Width in cells for a given row width, including the trailing space. */
   readonly width: (row: number) => number;
-  /** Its share of the cells that are left. */
+  /** The column's share of the remaining width. */
   readonly grows: number;
-  /** Shown in rows of at least so many cells. */
+  /** Minimum row width at which the column is shown. */
   readonly from: number;
 };
 
@@ -48,7 +48,7 @@ export const labelsOf = ({ spec }: Job): string =>
 
 export const commandOf = ({ spec }: Job): string => cleanLine((spec?.command ?? []).join(" "));
 
-/** Rows from here on have more to say. */
+/** Row width from which the table shows more detail. */
 const WIDE = 97;
 
 /** Column titles that differ from the upper-case key. */
@@ -57,7 +57,7 @@ const TITLES: Readonly<Record<string, string>> = { why: "REASON", by: "USER" };
 export const JOB_COLUMNS: readonly JobColumn[] = [
   column("id", ({ id }) => id, { width: 13 }),
   column("name", nameOf, { width: 5, grows: 3 }),
-  // On a narrow screen the state gives way, so that a name can still be told from another.
+  // On a narrow screen the state column shrinks, so that names stay distinguishable.
   column("state", (job) => `${stateTone(job).glyph} ${stateWords(job)}`, {
     width: (row) => Math.min(21, Math.max(17, row - 40)),
   }),
@@ -76,12 +76,12 @@ export const JOB_COLUMNS: readonly JobColumn[] = [
 
 /** The right margin. */
 const MARGIN = 1;
-/** Between a number and a text behind it. */
+/** Separates a number from the text column after it. */
 const GAP = "  ";
 
 type Place = { readonly column: JobColumn; readonly width: number; readonly gap: string };
 
-/** The columns that a row of so many cells has room for. */
+/** The columns that fit in a row of this width. */
 function placesIn(row: number): readonly Place[] {
   const shown = JOB_COLUMNS.filter(({ from }) => row >= from);
   let left = row - MARGIN - shown.reduce((sum, { width }) => sum + width(row), 0);

@@ -2,7 +2,7 @@ import type { ClusterStatus } from "../client/client.ts";
 
 export type JobCounts = NonNullable<ClusterStatus["counts"]>;
 
-/** By state, as lists have them: an array is one job, whatever its elements do. Null: not known. */
+/** Job counts by state, with each array counted once as in job lists. Null if unknown. */
 export function wholeJobs({ counts, elements }: ClusterStatus): JobCounts | null {
   if (counts === undefined) return null;
   if (elements === undefined) return counts;

@@ -5,17 +5,17 @@ import { EMPTY_LINE, inverted, type Line, plainLine, span } from "./line.ts";
 import type { Model } from "./model.ts";
 import { listedJobs, selectedJob, sortOf } from "./selection.ts";
 
-/** Before each row: the selection and the mark. */
+/** Cells before each row, for the selection cursor and the mark. */
 const GUTTER = 3;
 
 type JobWindow = {
   readonly lines: readonly Line[];
-  /** Place of the first and behind the last row that is shown. */
+  /** Index of the first visible row; `to` is exclusive. */
   readonly from: number;
   readonly to: number;
 };
 
-/** The jobs around the selection, cut here and not by a list component. */
+/** The visible jobs around the selection. Windowing is done here, not by a list component. */
 export function jobWindow(scene: Scene, rows: number): JobWindow {
   const { model, ui } = scene;
   const jobs = listedJobs(ui, model);
@@ -37,7 +37,7 @@ export function jobWindow(scene: Scene, rows: number): JobWindow {
   return { lines: [header, ...lines], from, to };
 }
 
-/** So many places of a list, with this one in the middle if it can be. */
+/** A window into a list, centred on the given index where possible. */
 export function windowAround(
   at: number,
   { length, room }: { readonly length: number; readonly room: number },
@@ -49,7 +49,7 @@ export function windowAround(
 export const rowOf = (job: Job, { model, size, now }: Scene): Line =>
   jobLine(job, size.columns - GUTTER, { now, nodes: model.nodes, jobs: model.jobs });
 
-/** Why there is no row. Until a node has told its jobs, nothing is known. */
+/** The empty state. Blank until the jobs have loaded. */
 export function noJobs({ jobs, connection }: Model): Line {
   if (jobs.size > 0) return plainLine("   No jobs match the filter", "muted");
   const isKnown = connection.kind === "attached" || connection.kind === "reconnecting";

@@ -3,11 +3,11 @@ import { EVERYTHING, type JobFilter, matches } from "./filter.ts";
 import { nameOf } from "./job-rows.ts";
 import type { Model } from "./model.ts";
 
-/** Columns that a table can be sorted by; `submitted` has none, and is how it begins. */
+/** Sort keys. `submitted` is the default and has no column. */
 export const SORT_KEYS = ["submitted", "time", "state", "name", "node", "cpu", "memory"] as const;
 export type SortKey = (typeof SORT_KEYS)[number];
 
-/** Each key has the order that people look for first; reversed, the other one. */
+/** Each key sorts in its most useful direction unless reversed. */
 export type JobSort = { readonly by: SortKey; readonly isReversed: boolean };
 
 export const NEWEST_FIRST: JobSort = { by: "submitted", isReversed: false };
@@ -39,8 +39,8 @@ type Kept = {
 const kept = new WeakMap<Model, Kept>();
 
 /**
- * Jobs that pass the filter, in order; those of one submission as `nl ps` lists them. A key asks for
- * them, and the frame after it again: ten thousand are put in order once, and then only filtered.
+ * The filtered jobs in sort order; jobs of one submission are ordered as in `nl ps`. Both the key
+ * handler and the next frame call this, so the sorted list is cached and only filtered again.
  */
 export function jobRows(model: Model, { filter, sort }: Wanted): readonly Job[] {
   let known = kept.get(model);
@@ -85,10 +85,10 @@ const bySubmission = (a: Job, b: Job): number =>
   b.submittedOrder - a.submittedOrder ||
   (a.id < b.id ? 1 : -1);
 
-/** What needs a look first. */
+/** States that need attention come first. */
 const STATES = ["failed", "running", "assigned", "pending", "cancelled", "completed"];
 
-/** Small ones come first. */
+/** Sort value, in ascending order. */
 function keyOf(job: Job, by: SortKey, now: number): string | number {
   switch (by) {
     case "submitted":

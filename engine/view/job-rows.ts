@@ -13,7 +13,10 @@ const GLYPHS: Readonly<Record<string, { readonly glyph: string; readonly tone: T
 
 const names = new WeakMap<Job, string>();
 
-/** Its name, or else its command; of an element with its index. A filter asks for it with every key, so it is kept. */
+/**
+ * The job's name, or its command if unnamed, plus the index for an array element. Cached, because
+ * the filter reads it on every key press.
+ */
 export function nameOf(job: Job): string {
   const known = names.get(job);
   if (known !== undefined) return known;
@@ -29,10 +32,10 @@ export const stateTone = ({
 }: Pick<Job, "state">): { readonly glyph: string; readonly tone: Tone } =>
   GLYPHS[state] ?? { glyph: "?", tone: "plain" };
 
-/** Reasons whose code says more than their name: of the others, nl itself ended the task. */
+/** Failure reasons for which the exit code is informative. For the others, nl stopped the task. */
 const TOLD_BY_CODE: readonly string[] = ["exit-code", "signal", "killed"];
 
-/** The exit code where it tells how a job failed, else null: a time-out is one, whatever its code. */
+/** The exit code if it explains the failure, otherwise null (as for a timeout). */
 export const tellingCode = ({ state, reason, exitCode }: Job): number | null =>
   state === "failed" && TOLD_BY_CODE.includes(reason) ? (exitCode ?? null) : null;
 
@@ -52,11 +55,11 @@ function progressWords({ state, reason }: Job, elements: NonNullable<Job["elemen
   return `${word} ${shortCount(completed + failed + cancelled)}/${shortCount(total)}`;
 }
 
-/** What stands in a narrow column. */
+/** Abbreviates a count for a narrow column. */
 const shortCount = (count: number): string =>
   count < 10_000 ? String(count) : `${Math.floor(count / 1_000)}k`;
 
-/** How long it has run, or ran; how long it has waited before that. */
+/** The job's run time, or its wait time if it has not started. */
 export function timeOf(job: Job, now: number): string {
   const from = job.startedAt > 0 ? job.startedAt : job.submittedAt;
   const until = job.finishedAt > 0 ? job.finishedAt : now;

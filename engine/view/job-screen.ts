@@ -12,7 +12,7 @@ import { whyOf } from "./why-words.ts";
 
 const ATTEMPTS_MAX = 4;
 
-/** One job: what it is, every attempt, and its output as it comes. */
+/** The job screen: details, attempts and live output. */
 export function jobScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, ui } = scene;
   const job = withAttempts(findJob(ui, model, ui.jobId), ui.detail);
@@ -28,7 +28,7 @@ function aboveLog(job: Job, scene: Scene): readonly Line[] {
   return [...facts(job, scene), EMPTY_LINE, ...attempts(job, scene), EMPTY_LINE];
 }
 
-/** Rows that the output has, its title included. */
+/** Rows available for the output, including its title. */
 export function logRoom(scene: Scene): number {
   const { model, ui, size } = scene;
   const job = withAttempts(findJob(ui, model, ui.jobId), ui.detail);
@@ -67,7 +67,7 @@ function facts(job: Job, scene: Scene): readonly Line[] {
   ];
 }
 
-/** Below a name; without one the command stands in its place. */
+/** The command, shown below the name. An unnamed job shows it as the title instead. */
 function commandLine(job: Job): readonly Line[] {
   const labels = labelsOf(job);
   const command = (job.spec?.name ?? "") === "" ? "" : commandOf(job);
@@ -75,7 +75,7 @@ function commandLine(job: Job): readonly Line[] {
   return text === "" ? [] : [plainLine(` ${text}`, "muted")];
 }
 
-/** Screens from here on show what an attempt used. */
+/** Screen width from which each attempt's resource usage is shown. */
 const WIDE = 120;
 
 function attempts(job: Job, { now, size }: Scene): readonly Line[] {
@@ -108,7 +108,7 @@ function attemptText(attempt: Attempt, now: number): string {
   );
 }
 
-/** At its peak; what ended without being measured has nothing to show. */
+/** Peak usage. Attempts that finished before being measured have none. */
 function usageText({ peakMemoryBytes, stdoutBytes, stderrBytes, driver, detail }: Attempt): string {
   const memory = peakMemoryBytes > 0 ? formatBytes(peakMemoryBytes) : "-";
   const output = formatBytes(stdoutBytes + stderrBytes);

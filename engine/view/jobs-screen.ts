@@ -5,7 +5,7 @@ import { sortWords } from "./job-order.ts";
 import { EMPTY_LINE, type Line, plainLine } from "./line.ts";
 import { listedJobs } from "./selection.ts";
 
-/** The job table, and below it how much of all it is. */
+/** The job table, followed by a line with the visible range and totals. */
 export function jobsScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, ui } = scene;
   const { lines, from, to } = jobWindow(scene, rows - 1);

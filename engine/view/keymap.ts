@@ -1,6 +1,8 @@
 import type { View } from "./ui-state.ts";
 
-/** One table makes the footer, the help and the dispatch: no two bindings meet in one view. */
+/**
+ * One table drives the footer, the help and key dispatch. Bindings never conflict within a view.
+ */
 export type Action =
   | "view-cluster"
   | "view-jobs"
@@ -51,7 +53,7 @@ export type Binding = {
 
 const TABLES: readonly View[] = ["cluster", "jobs", "schedules"];
 const JOB_TABLES: readonly View[] = ["jobs", "node", "array"];
-/** Where a job is selected, or open. */
+/** Views in which a job is selected or open. */
 const OF_JOBS: readonly View[] = [...JOB_TABLES, "job", "flow"];
 const PAGES: readonly View[] = ["node", "job", "array", "flow"];
 const ALL: readonly View[] = [...TABLES, ...PAGES];

@@ -1,6 +1,6 @@
 import { cellWidth, fit, type Tone } from "./format.ts";
 
-/** A stretch of text with one meaning. Painters map tones to colours, and may ignore them. */
+/** A run of text in one style. Renderers map tones to colours, and may ignore them. */
 export type Span = {
   readonly text: string;
   readonly tone: Tone;
@@ -23,14 +23,14 @@ export const lineText = (line: Line): string => line.map(({ text }) => text).joi
 const lineWidth = (line: Line): number =>
   line.reduce((width, { text }) => width + cellWidth(text), 0);
 
-/** `left` and `right` at the two ends of a line of `width` cells; the left gives way. */
+/** Aligns `left` and `right` to the ends of a `width`-cell line, truncating `left` if needed. */
 export function spread(left: Line, right: Line, width: number): Line {
   const room = width - lineWidth(right);
   const kept = cutLine(left, room);
   return [...kept, span(" ".repeat(Math.max(0, room - lineWidth(kept)))), ...right];
 }
 
-/** At most `width` cells of a line. */
+/** Truncates a line to `width` cells. */
 export function cutLine(line: Line, width: number): Line {
   const kept: Span[] = [];
   let room = width;

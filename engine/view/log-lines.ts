@@ -9,7 +9,7 @@ import type { Model } from "./model.ts";
 import { hasText } from "./output-text.ts";
 import type { LogState, Search, UiState } from "./ui-state.ts";
 
-/** What there is of a log, and the rows and cells that it has. */
+/** A log and the size of the area that displays it. */
 type LogPage = {
   readonly lines: readonly string[];
   readonly rows: number;
@@ -17,7 +17,7 @@ type LogPage = {
   readonly wraps: boolean;
 };
 
-/** The line of the title, and the cell in which a line that was found has its mark. */
+/** The title row, and the cell that holds the marker of a search match. */
 const [TITLE_ROWS, MARK_CELLS] = [1, 1];
 
 export const logPage = ({ log, logWraps: wraps }: UiState, { columns, rows }: Size): LogPage => ({
@@ -25,7 +25,7 @@ export const logPage = ({ log, logWraps: wraps }: UiState, { columns, rows }: Si
   ...{ rows: Math.max(1, rows - TITLE_ROWS), width: columns - MARK_CELLS, wraps },
 });
 
-/** So many lines up, the first one stands at the top. */
+/** The scroll offset at which the first line is at the top. */
 export function scrollMax(page: LogPage): number {
   const { lines, rows, wraps } = page;
   if (!wraps) return Math.max(0, lines.length - rows);
@@ -41,7 +41,7 @@ export function scrollMax(page: LogPage): number {
 const rowsOf = (line: string, { width, rows, wraps }: LogPage): readonly Line[] =>
   wraps ? wrapped(logText(line), { width, rows }) : [logText(line)];
 
-/** The end of a job's output, or the part that somebody has scrolled to, below a line that says which. */
+/** A status line, then the end of a job's output or the part that the user scrolled to. */
 export function logLines({ model, ui, size }: Scene, job: Job, rows: number): readonly Line[] {
   const { log, search } = ui;
   const page = logPage(ui, { columns: size.columns, rows });
@@ -67,7 +67,7 @@ export function logLines({ model, ui, size }: Scene, job: Job, rows: number): re
 }
 
 type Place = {
-  /** Lines below what is shown. */
+  /** Number of lines below the visible part. */
   readonly below: number;
   readonly job: Job;
   readonly model: Model;
@@ -82,7 +82,7 @@ function titleOf(log: LogState, place: Place): string {
   return `output · ${lines} · ${found}${stateOf(log, place)}${dropped}`;
 }
 
-/** An output that does not move says why: else it would pass for a job that is silent. */
+/** Explains why output is paused, so that it is not mistaken for a job that prints nothing. */
 function stateOf(log: LogState, { below, job, model, ui }: Place): string {
   if (log.state === "failed") return log.note;
   const hint = ui.search === null ? " (G to follow)" : "";

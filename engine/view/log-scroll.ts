@@ -5,7 +5,7 @@ import type { Model } from "./model.ts";
 import { placeAfter } from "./selection.ts";
 import type { UiState } from "./ui-state.ts";
 
-/** Moves the place in the output, as far as there is something to see. */
+/** Scrolls the output, within its bounds. */
 export function scrollLog(ui: UiState, action: Action, model: Model): UiState {
   const { size } = ui;
   const page = logPage(ui, { ...size, rows: logRoom({ ui, model, size, now: 0 }) });

@@ -1,16 +1,16 @@
 import { hasText } from "./output-text.ts";
 import type { LogState, UiState } from "./ui-state.ts";
 
-/** Lines that stay in sight below the one that was found. */
+/** Lines of context kept visible below a match. */
 const LINES_BELOW = 3;
 
 const kept = new WeakMap<LogState, { readonly text: string; readonly found: readonly number[] }>();
 
-/** The last one may still grow, as a progress bar does. */
+/** Includes the incomplete last line, such as a progress bar. */
 export const linesOf = ({ lines, partial }: LogState): readonly string[] =>
   partial === "" ? lines : [...lines, partial];
 
-/** Positions of the lines that have the text in them, whatever its case. */
+/** Indexes of the lines that contain the text, ignoring case. */
 export function foundLines(log: LogState, text: string): readonly number[] {
   const known = kept.get(log);
   if (known?.text === text) return known.found;
@@ -20,7 +20,7 @@ export function foundLines(log: LogState, text: string): readonly number[] {
   return found;
 }
 
-/** Goes to the newest line with this text that is in sight or above. */
+/** Jumps to the newest match in or above the visible part. */
 export function search(ui: UiState, text: string): UiState {
   const { log } = ui;
   if (text === "" || log === null) return { ...ui, search: null };
@@ -28,7 +28,7 @@ export function search(ui: UiState, text: string): UiState {
   return show({ ...ui, search: { text, line: log.dropped + bottom } }, "older");
 }
 
-/** Goes on to the next line that was found, and at the end to the other end. */
+/** Jumps to the next match, wrapping around at either end. */
 export function show(ui: UiState, which: "older" | "newer"): UiState {
   const { log, search: wanted } = ui;
   if (log === null || wanted === null) return ui;

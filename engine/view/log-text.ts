@@ -2,7 +2,7 @@ import { cellWidth, type Tone } from "./format.ts";
 import { cutLine, type Line, lineText, type Span, span } from "./line.ts";
 import { piecesOf } from "./output-text.ts";
 
-/** The colours of a terminal as the tones that painters know. */
+/** Maps terminal colours to tones. */
 const TONES: Readonly<Record<string, Tone>> = {
   ...{ black: "muted", red: "error", green: "ok", yellow: "warn" },
   ...{ blue: "accent", magenta: "accent", cyan: "live" },
@@ -10,7 +10,9 @@ const TONES: Readonly<Record<string, Tone>> = {
 
 const TAB_CELLS = 8;
 
-/** A line of output in its colours. A terminal would jump with a tab, and we would not know how far. */
+/**
+ * Converts an output line to coloured spans. Tabs are replaced, as their width is unpredictable.
+ */
 export function logText(text: string): Line {
   let cells = 0;
   return piecesOf(text).map((piece) => {
@@ -23,11 +25,11 @@ export function logText(text: string): Line {
   });
 }
 
-/** The same line, in which every place of a text stands out. */
+/** Highlights every occurrence of `wanted` in the line. */
 export function pointedOut(line: Line, wanted: string): Line {
   const text = lineText(line);
   const lower = text.toLowerCase();
-  // In some languages a letter changes its length with its case: then nothing can be pointed at.
+  // Lower-casing changes the length of some letters, which would make the offsets wrong.
   if (wanted === "" || lower.length !== text.length) return line;
   const parts: Span[] = [];
   let from = 0;
@@ -48,7 +50,7 @@ function partOf(line: Line, from: number, to: number): Line {
   });
 }
 
-/** The line on as many rows as it takes, or as there are: the last one is cut then. */
+/** Wraps a line, up to the number of available rows; the last row is then truncated. */
 export function wrapped(
   line: Line,
   { width, rows }: { readonly width: number; readonly rows: number },
@@ -63,7 +65,7 @@ export function wrapped(
   return [...shown, cutLine(rest, width)];
 }
 
-/** How much of a text so many cells have room for. */
+/** Length of the longest prefix that fits in the given number of cells. */
 function lengthWithin(text: string, cells: number): number {
   let [length, used] = [0, 0];
   for (const character of text) {

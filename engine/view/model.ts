@@ -5,7 +5,7 @@ export type Connection =
   | { readonly kind: "connecting"; readonly address: string; readonly tries: number }
   | { readonly kind: "loading"; readonly nodeId: string; readonly total: number }
   | { readonly kind: "attached"; readonly nodeId: string; readonly roundTripMillis: number | null }
-  /** Was attached: what is shown is old, and says so. */
+  /** The connection was lost, and the data is marked as stale. */
   | {
       readonly kind: "reconnecting";
       readonly since: number;
@@ -16,8 +16,8 @@ export type Connection =
   | { readonly kind: "refused"; readonly message: string };
 
 /**
- * Everything a screen may show. One record, changed in place by `reduce` so that ten thousand jobs
- * are not copied per frame; `version` grows with every change, which is what painters subscribe to.
+ * All cluster data that a screen can show. `reduce` mutates it in place, so that 10,000 jobs are
+ * not copied per frame. Renderers subscribe to `version`, which increases with every change.
  */
 export type Model = {
   version: number;
@@ -28,11 +28,11 @@ export type Model = {
   readonly nodes: Map<string, Node>;
   readonly events: ClusterEvent[];
   totalJobs: number;
-  /** Unix milliseconds of the last byte from the cluster. */
+  /** When data last arrived from the cluster, in Unix milliseconds. */
   heardAt: number;
-  /** The elements of the array that is looked at: `jobs` has it as one row. */
+  /** The elements of the open array, which is a single row in `jobs`. */
   elements: Model | null;
-  /** Finished jobs beyond the newest so many leave the screen, not the cluster. */
+  /** Maximum finished jobs to keep. Older ones are dropped from the model, not from the cluster. */
   readonly finishedMax: number;
 };
 
@@ -53,13 +53,13 @@ export const createModel = (now: number, finishedMax = FINISHED_MAX): Model => (
   finishedMax,
 });
 
-/** Empty: somebody is there to take them. */
+/** Why actions are unavailable, or empty if they are available. */
 export function whyActionsWait({ connection, status }: Model): string {
   if (connection.kind !== "attached") return "not connected: actions are unavailable";
   return status?.leaderId === "" ? "no leader: actions are unavailable" : "";
 }
 
-/** What a watch event changes. `now` in Unix milliseconds. */
+/** Applies a watch event to the model. `now` is in Unix milliseconds. */
 export function reduce(model: Model, event: WatchEvent, now: number): void {
   model.version += 1;
   if (event.kind !== "connecting" && event.kind !== "lost") model.heardAt = now;

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { nodeNotes } from "./node-notes.ts";
 import { sampleNode } from "./testing/sample-model.ts";
 
-test("who drains a node, since when and why, and whose disk is full", () => {
+test("notes show the user, age and message of a drain, and low disk space", () => {
   const drain = { startedAt: 1_000, principal: "user/alice", message: "new kernel" };
   const nodes = [
     sampleNode("n1"),

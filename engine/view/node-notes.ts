@@ -2,7 +2,7 @@ import type { Node } from "../client/client.ts";
 import { cleanLine } from "../lib/clean-text.ts";
 import { formatDuration } from "../lib/format-duration.ts";
 
-/** Why nodes get no new work, a sentence each, where somebody or their disk is the reason. */
+/** Explains why nodes accept no new jobs: one sentence per drain or full disk. */
 export const nodeNotes = (nodes: readonly Node[], now: number): readonly string[] =>
   nodes.flatMap((node) => {
     const notes = [];

@@ -15,7 +15,7 @@ import {
   workTone,
 } from "./peer-rows.ts";
 
-/** One node: what it is, how it keeps up, and the jobs that run or ran there. */
+/** The node screen: details, replication status, and the node's current and past jobs. */
 export function nodeScreen(scene: Scene, rows: number): readonly Line[] {
   const { model, ui, size } = scene;
   const row = peerRows(model).find(({ id }) => id === ui.nodeId);

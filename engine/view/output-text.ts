@@ -1,20 +1,20 @@
 import { cleanLine } from "../lib/clean-text.ts";
 
-/** A piece of a line in one look. */
+/** A segment of a line in one style. */
 export type Piece = {
   readonly text: string;
-  /** One of the eight of a terminal; empty: that of the text around it. */
+  /** One of the eight terminal colours, or empty for the default. */
   readonly color: string;
   readonly isBold: boolean;
 };
 
 const COLORS = ["black", "red", "green", "yellow", "blue", "magenta", "cyan", "white"];
 
-/** Colours and bold of a terminal; every other sequence is left out, whatever it wanted to do. */
+/** Matches escape sequences. Colour and bold are kept; all others are dropped. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences begin with one.
 const SEQUENCE = /\u001b(?:\[([\d;:?]*)([@-~])|\][^\u0007\u001b]*(?:\u0007|\u001b\\)|[@-Z\\^_])/g;
 
-/** One line of output as a screen shows it. */
+/** Splits an output line into styled segments. */
 export function piecesOf(line: string): readonly Piece[] {
   const text = lastWritten(line).replace(/\r+$/, "");
   const pieces: Piece[] = [];
@@ -37,15 +37,15 @@ export const plainOf = (line: string): string =>
     .map(({ text }) => text)
     .join("");
 
-/** Whatever its case and colours. `wanted` is in lower case; most lines have nothing to leave out. */
+/** Matches ignoring case and colours. `wanted` must be lower case. Most lines need no stripping. */
 export const hasText = (line: string, wanted: string): boolean =>
   (isPlain(line) ? line : plainOf(line)).toLowerCase().includes(wanted);
 
 const isPlain = (line: string): boolean => !line.includes("\u001b") && !line.includes("\r");
 
 /**
- * What a program wrote over itself is gone, as on a terminal: a progress bar stays one short line,
- * however long it goes on. A line that ends with a return keeps it, for what comes next.
+ * Drops text overwritten by a carriage return, as a terminal does, so that a progress bar stays one
+ * short line. A trailing carriage return is kept, because it applies to the next chunk.
  */
 export function lastWritten(line: string): string {
   let end = line.length;
@@ -55,7 +55,7 @@ export function lastWritten(line: string): string {
 
 function turn(look: { color: string; isBold: boolean }, codes: string): void {
   for (const code of codes.split(";").map(Number)) {
-    // 38 and 48 take numbers of their own, which are no codes.
+    // 38 and 48 are followed by arguments, which must not be read as codes.
     if (code === 38 || code === 48) return;
     Object.assign(look, changeOf(code));
   }

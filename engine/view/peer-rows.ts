@@ -5,7 +5,7 @@ import { fit, fitRight, formatBytes, formatCount, type Tone } from "./format.ts"
 import { type Line, span } from "./line.ts";
 import type { Model } from "./model.ts";
 
-/** A member of the cluster as the first screen shows it: Raft's side and the worker's side. */
+/** A row of the node table: the node's Raft status and its worker status. */
 export type PeerRow = {
   readonly id: string;
   readonly peer: PeerStatus | null;
@@ -27,7 +27,7 @@ export function peerRows(model: Model): readonly PeerRow[] {
   }));
 }
 
-/** Screens from here on show what a node is, too; and from there on its version and address. */
+/** Screen widths from which resources, and then also version and address, are shown. */
 const [WIDE, WIDEST] = [120, 150];
 
 const idWidth = (columns: number): number => (columns < WIDE ? 9 : 20);
@@ -53,7 +53,7 @@ function machineOf({ node, peer }: PeerRow): readonly string[] {
   return [disk, ...size, cleanLine(node.version), cleanLine(node.rpcAddress)];
 }
 
-/** Half of the writes to its log take less. */
+/** Median latency of Raft log writes. */
 export function diskOf(peer: PeerStatus | null): string {
   const write = peer?.logWrite;
   return write && write.count > 0 ? formatLatency(write.p50Micros) : "-";
@@ -62,7 +62,7 @@ export function diskOf(peer: PeerStatus | null): string {
 export function peerLine(row: PeerRow, columns: number): Line {
   const { glyph, word, tone } = roleOf(row);
   const { peer, node } = row;
-  // A leader begins without knowing how far the others are: 0 is no entry of any log.
+  // A new leader does not know its followers' progress yet; 0 is not a valid log index.
   const known = peer?.known === true && peer.matchIndex > 0;
   const lag = known ? formatCount(peer.lag) : "-";
   const jobs = node === null ? "-" : `${node.running + node.assigned}/${node.slots}`;
@@ -79,13 +79,13 @@ export function peerLine(row: PeerRow, columns: number): Line {
   ];
 }
 
-/** Of the leader's heartbeats, as a rule. */
+/** Typical round-trip time of the leader's heartbeats. */
 export function roundTripOf(peer: PeerStatus | null): string {
   const heartbeat = peer?.role === "down" ? undefined : peer?.heartbeat;
   return heartbeat && heartbeat.count > 0 ? formatLatency(heartbeat.p50Micros) : "-";
 }
 
-/** Entries a follower may be behind before it stands out. */
+/** Follower lag, in entries, above which it is highlighted. */
 const LAG_WARN = 1_000;
 
 export function roleOf({ peer, isLeader, node }: PeerRow): {
@@ -103,7 +103,7 @@ export function roleOf({ peer, isLeader, node }: PeerRow): {
   return { glyph: "●", word: peer.role === "" ? "follower" : peer.role, tone: "plain" };
 }
 
-/** True: it is there, as far as anybody can say. */
+/** Whether the peer is known to be reachable. */
 export const isUp = ({ role }: PeerStatus): boolean => role !== "down" && role !== "unknown";
 
 export function workOf({ node, peer }: PeerRow): string {

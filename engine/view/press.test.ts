@@ -26,7 +26,7 @@ function run(
   return { ui, effects };
 }
 
-test("no two bindings meet in one view", () => {
+test("no two bindings conflict within a view", () => {
   for (const view of ["cluster", "node", "jobs", "job", "array", "flow", "schedules"] as const) {
     const keys = BINDINGS.filter(({ views }) => views.includes(view)).flatMap((one) => one.keys);
 
@@ -34,7 +34,7 @@ test("no two bindings meet in one view", () => {
   }
 });
 
-test("a drain is confirmed: enter on the untouched dialog does nothing", () => {
+test("drain needs confirmation: Enter on the default button does nothing", () => {
   expect(run(sampleModel(), "down", "d", "return").effects).toEqual([]);
 });
 
@@ -54,7 +54,7 @@ test.each([
   expect(run(sampleModel(), ...keys).effects).toEqual([effect]);
 });
 
-test("q leaves an open job first, and its footer does not call that quitting", () => {
+test("q closes an open job, and the footer does not label it quit", () => {
   const { ui, effects } = run(sampleModel(), "2", "return", "q");
 
   expect(ui.view).toBe("jobs");
@@ -63,7 +63,7 @@ test("q leaves an open job first, and its footer does not call that quitting", (
   expect(named.map(({ label }) => label)).toEqual(["back"]);
 });
 
-test("an element opens from its array, its flow from there, and each leads back", () => {
+test("opens an element from its array and then its flow, and navigates back", () => {
   const { model, flow } = orderModel();
   const views: string[] = [];
   let ui: UiState = { ...INITIAL_UI, flow };
@@ -79,7 +79,7 @@ test("an element opens from its array, its flow from there, and each leads back"
   expect(ui.trail).toEqual([]);
 });
 
-test("what waits is held and released at once; what runs is not", () => {
+test("pending jobs are held and released without confirmation; running jobs are not", () => {
   const { model } = orderModel();
   const on = (word: string, key: string) => run(model, "2", "/", ...word, "return", key);
 
@@ -89,18 +89,18 @@ test("what waits is held and released at once; what runs is not", () => {
   expect(on("shards", "h").ui.message?.text).toContain("only pending jobs");
 });
 
-test("a job that is over is not cancelled: the message says how it ended", () => {
+test("cancelling a finished job shows its final state instead", () => {
   const { ui, effects } = run(sampleModel(), "2", "down", "down", "x");
 
   expect(effects).toEqual([]);
   expect(ui.message?.text).toBe("01j9xk4tcccc is already failed");
 });
 
-test("without a job nothing is said of its flow", () => {
+test("the flow key does nothing when no job is selected", () => {
   expect(run(createModel(NOW), "2", "f").ui.message).toBeNull();
 });
 
-test("actions wait while nobody answers", () => {
+test("actions are unavailable while disconnected", () => {
   const model = sampleModel();
   reduce(model, { kind: "lost", reason: "gone", retryInMillis: 0 }, NOW);
 
@@ -110,7 +110,7 @@ test("actions wait while nobody answers", () => {
   expect(ui.message?.text).toBe("not connected: actions are unavailable");
 });
 
-test("actions wait while nobody leads", () => {
+test("actions are unavailable without a leader", () => {
   const model = sampleModel();
   reduce(model, { kind: "status", status: sampleStatus({ leaderId: "" }) }, NOW);
 
@@ -120,14 +120,14 @@ test("actions wait while nobody leads", () => {
   expect(ui.message?.text).toBe("no leader: actions are unavailable");
 });
 
-test("a typed filter runs no keys, and a wrong one says what is meant", () => {
+test("typing a filter triggers no shortcuts, and an invalid filter gets a suggestion", () => {
   const { ui } = run(sampleModel(), "/", ..."state:faild", "return");
 
   expect(ui.draft).toBe("state:faild");
   expect(ui.message?.text).toBe('unknown state "faild": did you mean "failed"?');
 });
 
-test("the list follows a filter while it is typed, and leaving it brings back the old one", () => {
+test("the list updates while a filter is typed, and Escape restores the previous filter", () => {
   const model = sampleModel();
   const listed = (...keys: readonly string[]) =>
     listedJobs(run(model, "2", ...keys).ui, model).map(({ state }) => state);
@@ -138,7 +138,7 @@ test("the list follows a filter while it is typed, and leaving it brings back th
   expect(listed("/", ..."node:n2", "return", "/", ..." echo", "escape")).toEqual(["completed"]);
 });
 
-test("an action is for all marked jobs, and says how many of them it is for", () => {
+test("an action applies to all marked jobs and shows how many are affected", () => {
   const model = busyModel(10);
   const marked = run(model, "2", "/", ..."train", "return", "A");
 
@@ -155,7 +155,7 @@ test("an action is for all marked jobs, and says how many of them it is for", ()
   expect(ui.marked.size).toBe(0);
 });
 
-test("of marked jobs those that are over run again", () => {
+test("rerun applies only to the marked jobs that have finished", () => {
   const model = busyModel(10);
   const { ui } = run(model, "2", "/", ..."train", "return", "A", "r");
 
@@ -164,7 +164,7 @@ test("of marked jobs those that are over run again", () => {
   expect(run(model, "2", "r").ui.message?.text).toMatch(/has not finished$/);
 });
 
-test("a mark goes on to the next row, and escape takes marks before the filter", () => {
+test("marking moves to the next row, and Escape clears marks before the filter", () => {
   const model = busyModel(10);
   const keys = ["2", "/", ..."train", "return", " ", " "];
   const { ui } = run(model, ...keys);
@@ -177,7 +177,7 @@ test("a mark goes on to the next row, and escape takes marks before the filter",
 
 const nameOf = (model: Model, id: string): string => model.jobs.get(id)?.spec?.name ?? "";
 
-test("each order has its other way round, and jobs of one batch stay as submitted", () => {
+test("every sort can be reversed, and jobs of one batch keep their submission order", () => {
   const model = busyModel(10);
   const first = (...keys: readonly string[]) => {
     const { ui } = run(model, "2", "/", ..."train", "return", ...keys);
@@ -192,7 +192,7 @@ test("each order has its other way round, and jobs of one batch stay as submitte
   expect(first("o", "o", "o", "o", "o")).toEqual(["cpu", "train-007"]);
 });
 
-test("a node has a page with its jobs, and a job that is opened there leads back to it", () => {
+test("the node screen lists its jobs, and closing a job returns to it", () => {
   const model = busyModel(10);
   const { ui } = run(model, "down", "return");
 
@@ -203,7 +203,7 @@ test("a node has a page with its jobs, and a job that is opened there leads back
   expect(run(model, "down", "return", "q").ui.view).toBe("cluster");
 });
 
-test("with 10,000 jobs a key is on the screen long before anybody would notice", () => {
+test("a key press is drawn without noticeable delay with 10,000 jobs", () => {
   const model = busyModel(10_000);
   const size = { columns: 200, rows: 60 };
   let { ui } = run(model, "2", "/");
@@ -215,18 +215,18 @@ test("with 10,000 jobs a key is on the screen long before anybody would notice",
     return (user + system) / 1_000;
   });
 
-  // Processor time, and the middle one: others use this machine.
+  // Median CPU time, because other processes share the machine.
   expect(costs.sort((a, b) => a - b)[Math.floor(costs.length / 2)]).toBeLessThan(50);
 });
 
-test("the ids of what is marked are copied, else that of what is chosen", () => {
+test("copies the IDs of the marked jobs, or else of the selected job", () => {
   const copied = (...keys: readonly string[]) => run(sampleModel(), "2", ...keys, "y").effects;
 
   expect(copied()).toEqual([{ kind: "copy", text: "01j9xk5aaaaa" }]);
   expect(copied(" ", " ")).toEqual([{ kind: "copy", text: "01j9xk5aaaaa 01j9xk58bbbb" }]);
 });
 
-test("pasted text goes into the filter, or nowhere", () => {
+test("pasted text goes into the filter or is ignored", () => {
   const typing = run(sampleModel(), "/").ui;
 
   expect(paste(typing, "node:n1\nq").draft).toBe("node:n1 q");

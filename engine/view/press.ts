@@ -21,7 +21,7 @@ import type { Dialog, Effect, UiState, View } from "./ui-state.ts";
 
 export type Pressed = { readonly ui: UiState; readonly effects: readonly Effect[] };
 
-/** What a key does: the whole behaviour of the screen, without a terminal. */
+/** Handles a key press. All screen behaviour is here, independent of the terminal. */
 export function press(ui: UiState, key: string, model: Model): Pressed {
   if (key === "ctrl-c") return { ui, effects: [{ kind: "quit" }] };
   if (ui.dialog !== null) return pressInDialog(ui, ui.dialog, key);
@@ -31,7 +31,7 @@ export function press(ui: UiState, key: string, model: Model): Pressed {
   return action === null ? only(ui) : perform({ ...ui, message: null }, action, model);
 }
 
-/** Text that was pasted never runs keys: it goes into what is typed, or nowhere. */
+/** Pasted text never triggers shortcuts: it goes into the active input or is ignored. */
 export function paste(ui: UiState, text: string): UiState {
   return ui.draft === null ? ui : typed(ui, ui.draft + text.replace(/\s+/g, " "));
 }
@@ -67,7 +67,7 @@ function copyIds(ui: UiState, model: Model): Pressed {
   return { ui, effects: text === "" ? [] : [{ kind: "copy", text }] };
 }
 
-/** Actions that change nothing but what is seen. */
+/** Actions that only change what is displayed. */
 function look(ui: UiState, action: Action, model: Model): UiState {
   switch (action) {
     case "view-cluster":
@@ -111,7 +111,7 @@ function look(ui: UiState, action: Action, model: Model): UiState {
   }
 }
 
-/** On the page of a job its output takes all of the screen, or gives the rest back. */
+/** On the job screen, toggles full-screen output. */
 function showLog(ui: UiState, model: Model): UiState {
   if (ui.view === "job") return { ...ui, isLogAlone: !ui.isLogAlone };
   return { ...open(ui, model), isLogAlone: true };
@@ -122,7 +122,7 @@ const NEXT: Partial<Record<View, FirstPage>> = {
   ...{ cluster: "jobs", node: "jobs", schedules: "cluster" },
 };
 
-/** Nothing leads back from a first page. */
+/** Switches to a top-level view and clears the navigation history. */
 const elsewhere = (ui: UiState, view: FirstPage): UiState => ({
   ...{ ...ui, view, trail: [], arrayId: "", flowId: "" },
 });
@@ -159,7 +159,7 @@ function openShell(ui: UiState, model: Model): Pressed {
   return { ui, effects: [{ kind: "shell", jobId: job.id }] };
 }
 
-/** It can be taken back at once, so nothing is asked. */
+/** Hold and release are easily undone, so they need no confirmation. */
 function keep(ui: UiState, kind: "hold" | "release", model: Model): Pressed {
   const jobs = actedOn(ui, model).filter(({ state }) => state === "pending");
   if (jobs.length === 0) return only(warned(ui, "only pending jobs can be held or released"));
@@ -169,13 +169,13 @@ function keep(ui: UiState, kind: "hold" | "release", model: Model): Pressed {
 
 const warned = (ui: UiState, text: string): UiState => ({ ...ui, message: { text, tone: "warn" } });
 
-/** A question, or why there is none. */
+/** Opens the dialog, or shows the message that explains why there is none. */
 const asked = (ui: UiState, dialog: Dialog | string | null): UiState =>
   typeof dialog === "string" ? warned(ui, dialog) : { ...ui, dialog };
 
 function pressInDialog(ui: UiState, dialog: Dialog, key: string): Pressed {
   const closed = { ...ui, dialog: null };
-  // The marks were for this.
+  // The action consumes the marks.
   const taken = { ui: { ...closed, marked: new Set<string>() }, effects: [dialog.effect] };
   switch (key) {
     case "escape":

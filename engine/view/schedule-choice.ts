@@ -8,7 +8,7 @@ export const nameOfSchedule = ({ definition }: Schedule): string =>
 export const chosenSchedule = ({ schedules, scheduleName }: UiState): Schedule | undefined =>
   schedules?.find((schedule) => nameOfSchedule(schedule) === scheduleName) ?? schedules?.[0];
 
-/** Both can be taken back or cancelled at once, so nothing is asked. */
+/** Run and pause can be cancelled or undone immediately, so they need no confirmation. */
 export function scheduleEffects(ui: UiState, kind: "run" | "pause"): readonly Effect[] {
   const { definition } = chosenSchedule(ui) ?? {};
   if (definition === undefined) return [];

@@ -8,13 +8,13 @@ import { chosenSchedule, nameOfSchedule } from "./schedule-choice.ts";
 import { firingMark, firingText, shortestSpan } from "./schedule-words.ts";
 
 const [NEXT, MARKS] = [12, 11];
-/** Cells of a name and of its cron line: both grow with the screen, as does what became of it. */
+/** Widths of the name and schedule columns. Like the result column, they grow with the screen. */
 function textCells(columns: number): readonly [number, number] {
   const more = Math.max(0, columns - 80);
   return [22 + Math.min(28, Math.floor(more / 3)), 14 + Math.min(22, Math.floor(more / 4))];
 }
 
-/** What starts by itself: when it comes next, and what became of the last times. */
+/** The schedules screen: each schedule's next run and recent results. */
 export function scheduleScreen(scene: Scene, rows: number): readonly Line[] {
   const { ui, size } = scene;
   const { schedules } = ui;

@@ -2,7 +2,7 @@ import type { ScheduleFiring } from "../client/client.ts";
 import type { Tone } from "./format.ts";
 import { stateTone } from "./job-rows.ts";
 
-/** As it would be written in a file: `10m`. */
+/** Formats a duration as in a job file: `10m`. */
 export function shortestSpan(millis: number): string {
   for (const [unit, size] of UNITS) if (millis % size === 0) return `${millis / size}${unit}`;
   return `${millis}ms`;
@@ -17,7 +17,7 @@ const UNITS = [
 
 type Started = { readonly jobs: readonly { readonly state: string }[] };
 
-/** `started (completed)`, `skipped: 4yjcfsa39vcn still ran` */
+/** `started (completed)`, `skipped: 4yjcfsa39vcn was still active` */
 export function firingText({
   outcome,
   detail,
@@ -39,7 +39,7 @@ export function firingText({
   }
 }
 
-/** How the worst of its jobs stands. */
+/** The glyph and tone of the worst state among a run's jobs. */
 export function firingMark({ jobs }: Started): { readonly glyph: string; readonly tone: Tone } {
   const state = WORST_FIRST.find((one) => jobs.some((job) => job.state === one));
   return state === undefined ? { glyph: "–", tone: "warn" } : stateTone({ state });

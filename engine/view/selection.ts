@@ -7,10 +7,10 @@ import { peerRows } from "./peer-rows.ts";
 import { chosenSchedule, nameOfSchedule } from "./schedule-choice.ts";
 import { CHROME_ROWS, type OpenFlow, type Stop, type UiState } from "./ui-state.ts";
 
-/** Around the rows of a table: its titles, what is below it, and a row that stays in sight. */
+/** Rows excluded from a page step: the header, the footer and one row of overlap. */
 const AROUND_ROWS = 3;
 
-/** The jobs that the view lists, in its order. */
+/** The view's jobs, in display order. */
 export function listedJobs(ui: UiState, model: Model): readonly Job[] {
   const sort = sortOf(ui);
   switch (ui.view) {
@@ -28,7 +28,7 @@ export const sortOf = (ui: UiState): JobSort => (ui.view === "array" ? ui.elemen
 const openFlow = ({ flow, flowId }: UiState): OpenFlow | null =>
   flow?.info.id === flowId ? flow : null;
 
-/** A job that is on the screen: the table has no elements, and of old jobs only the newest. */
+/** Finds a displayed job. The main table omits array elements and older finished jobs. */
 export const findJob = (ui: UiState, model: Model, id: string): Job | undefined =>
   model.jobs.get(id) ??
   model.elements?.jobs.get(id) ??
@@ -59,7 +59,7 @@ export function move(ui: UiState, action: Action, model: Model): UiState {
 
 type Choice = {
   readonly ids: readonly string[];
-  /** Where the chosen one is kept. */
+  /** The UI state field that stores the selection. */
   readonly field: "nodeId" | "jobId" | "scheduleName";
 };
 
@@ -76,7 +76,7 @@ function choiceOf(ui: UiState, model: Model): Choice {
 
 type Extent = { readonly length: number; readonly page: number };
 
-/** Where a key leads in a list. */
+/** The list index after a navigation key. */
 export function placeAfter(at: number, action: Action, { length, page }: Extent): number {
   const steps: Partial<Record<Action, number>> = {
     ...{ up: -1, down: 1, first: -length, last: length },
@@ -85,7 +85,7 @@ export function placeAfter(at: number, action: Action, { length, page }: Extent)
   return Math.max(0, Math.min(length - 1, at + (steps[action] ?? 0)));
 }
 
-/** Marks the selected job, or takes its mark away, and goes on to the next one. */
+/** Toggles the mark on the selected job and moves to the next row. */
 export function mark(ui: UiState, model: Model): UiState {
   const jobId = selectedJob(ui, model);
   if (jobId === null) return ui;
@@ -94,14 +94,14 @@ export function mark(ui: UiState, model: Model): UiState {
   return move({ ...ui, jobId, marked }, "down", model);
 }
 
-/** Marks all that the view lists; when they are marked already, none. */
+/** Marks all listed jobs, or clears the marks if all are already marked. */
 export function markAll(ui: UiState, model: Model): UiState {
   const ids = listedJobs(ui, model).map(({ id }) => id);
   const isAll = ids.every((id) => ui.marked.has(id));
   return { ...ui, marked: new Set(isAll ? [] : ids) };
 }
 
-/** What an action is for: the marked jobs that are still there, else the selected one. */
+/** The targets of an action: the marked jobs that still exist, or else the selected job. */
 export function actedOn(ui: UiState, model: Model): readonly Job[] {
   const selected = selectedJob(ui, model);
   const isMany = ui.view !== "job" && ui.marked.size > 0;
@@ -109,7 +109,7 @@ export function actedOn(ui: UiState, model: Model): readonly Job[] {
   return ids.flatMap((id) => findJob(ui, model, id) ?? []);
 }
 
-/** Opens the page of what is selected. */
+/** Opens the screen of the selected item. */
 export function open(ui: UiState, model: Model): UiState {
   if (ui.view === "cluster") {
     const nodeId = selectedNode(ui, model);
@@ -144,7 +144,7 @@ const stopAt = ({ view, arrayId, flowId }: UiState, jobId: string): Stop => ({
   ...{ view, jobId, arrayId, flowId },
 });
 
-/** Closes the top thing: view, marks, filter. Never quits. */
+/** Closes the view, or else clears the marks, or else the filter. Never quits. */
 export function back(ui: UiState): UiState {
   if (ui.marked.size > 0 && ui.view !== "job") return { ...ui, marked: new Set() };
   const stop = ui.trail.at(-1);

@@ -2,7 +2,7 @@ import { EVERYTHING, parseFilter } from "./filter.ts";
 import { search } from "./log-search.ts";
 import type { UiState } from "./ui-state.ts";
 
-/** Keys while a filter is typed, or what a log is searched for. */
+/** Handles keys while the user types a filter or a log search. */
 export function pressWhileTyping(ui: UiState, draft: string, key: string): UiState {
   const isSearch = ui.view === "job";
   switch (key) {
@@ -19,7 +19,7 @@ export function pressWhileTyping(ui: UiState, draft: string, key: string): UiSta
   }
 }
 
-/** The list follows what is typed; half a word that means nothing yet leaves it as it is. */
+/** Applies the filter as it is typed. An incomplete, invalid term leaves the list unchanged. */
 export function typed(ui: UiState, draft: string): UiState {
   if (ui.view === "job") return { ...ui, draft };
   const parsed = parseFilter(draft);
@@ -32,7 +32,7 @@ function keepFilter(ui: UiState, draft: string): UiState {
   return { ...ui, draft: null, filter: parsed.value, filterText: draft.trim(), message: null };
 }
 
-/** As it was before somebody began to type. */
+/** The filter from before the user started typing. */
 function keptFilter({ filterText }: UiState): UiState["filter"] {
   const parsed = parseFilter(filterText);
   return parsed.ok ? parsed.value : EVERYTHING;

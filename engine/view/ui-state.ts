@@ -3,22 +3,22 @@ import { EVERYTHING, type JobFilter } from "./filter.ts";
 import { type JobSort, NEWEST_FIRST } from "./job-order.ts";
 import type { Size } from "./line.ts";
 
-/** Header, tabs, rule above the body; message and keys below it. */
+/** Header, tabs and rule above the body; message and shortcuts below it. */
 export const CHROME_ROWS = 5;
 
 export type View = "cluster" | "node" | "jobs" | "job" | "array" | "flow" | "schedules";
 
-/** What must be confirmed: facts first, the command line form last (danger level: moderate). */
+/** Confirms a moderately dangerous action: consequences first, the equivalent command last. */
 export type Dialog = {
   readonly title: string;
   readonly facts: readonly string[];
   readonly cli: string;
   readonly effect: Effect;
-  /** Stands on No until it is moved. */
+  /** Defaults to No. */
   readonly focus: "no" | "yes";
 };
 
-/** What the painter's host must do in the world; the outcome comes back as a message. */
+/** A side effect for the renderer's host to perform. The result comes back as a message. */
 export type Effect =
   | { readonly kind: "drain"; readonly nodeId: string }
   | { readonly kind: "undrain"; readonly nodeId: string }
@@ -29,7 +29,7 @@ export type Effect =
   | { readonly kind: "run"; readonly name: string }
   | { readonly kind: "pause"; readonly name: string; readonly paused: boolean }
   | { readonly kind: "shell"; readonly jobId: string }
-  /** To the clipboard. */
+  /** Copies text to the clipboard. */
   | { readonly kind: "copy"; readonly text: string }
   | { readonly kind: "reconnect" }
   | { readonly kind: "quit" };
@@ -37,11 +37,11 @@ export type Effect =
 export type Message = {
   readonly text: string;
   readonly tone: "plain" | "ok" | "warn" | "error";
-  /** It says why actions wait, and is gone when they do not. */
+  /** The message explains why actions are unavailable, and clears when they are available. */
   readonly isOfWaiting?: boolean;
 };
 
-/** Output of the job on screen, as lines. */
+/** Output lines of the open job. */
 export type LogState = {
   readonly jobId: string;
   readonly lines: readonly string[];
@@ -51,54 +51,54 @@ export type LogState = {
   readonly note: string;
 };
 
-/** `line` counts from the first line that was read, so that it stays the same one. */
+/** `line` counts from the first line ever read, so it stays valid when old lines are dropped. */
 export type Search = { readonly text: string; readonly line: number };
 
 export type OpenFlow = { readonly info: FlowInfo; readonly steps: readonly FlowStep[] };
 
-/** Where a page was opened, to which it leads back. */
+/** A navigation history entry: the view to return to. */
 export type Stop = Pick<UiState, "view" | "jobId" | "arrayId" | "flowId">;
 
-/** What the person at the screen has chosen: independent of what the cluster does. */
+/** The user's selections and inputs, independent of cluster data. */
 export type UiState = {
-  /** Of the terminal: a page is what is seen of it. */
+  /** The terminal size, which determines the page size. */
   readonly size: Size;
   readonly view: View;
   readonly nodeId: string;
   /** Selection follows the job's id, not its row: rows may move under the cursor. */
   readonly jobId: string;
-  /** Follows what is typed, as far as it means something. */
+  /** The last valid filter; updated while the user types. */
   readonly filter: JobFilter;
   readonly filterText: string;
   readonly sort: JobSort;
-  /** Ids of jobs that the next action is for, instead of the selected one. */
+  /** IDs of the jobs that the next action applies to, instead of the selected job. */
   readonly marked: ReadonlySet<string>;
-  /** What the page of a node lists. */
+  /** Selects the jobs listed on the node screen. */
   readonly nodeFilter: JobFilter;
-  /** The array and the flow that are open, or from which a job was opened; empty = none. */
+  /** The array and flow that are open, or from which the job was opened. Empty if none. */
   readonly arrayId: string;
   readonly flowId: string;
-  /** How the elements of an array stand. */
+  /** Sort order of array elements. */
   readonly elementSort: JobSort;
   readonly trail: readonly Stop[];
-  /** Not null while a filter is typed, or what a log is searched for. */
+  /** The filter or log search being typed; otherwise null. */
   readonly draft: string | null;
   readonly dialog: Dialog | null;
   readonly message: Message | null;
   readonly help: boolean;
   /** Lines scrolled up from the end of the log; 0 = following. */
   readonly logScroll: number;
-  /** Long lines go on in the next row. */
+  /** Whether long lines wrap. */
   readonly logWraps: boolean;
-  /** The output has the screen for itself. */
+  /** Whether the output fills the screen. */
   readonly isLogAlone: boolean;
   readonly log: LogState | null;
   readonly search: Search | null;
-  /** The job on screen with its attempts, which rows of the list do not carry; null = not read yet. */
+  /** The open job with its attempts, which list rows omit. Null until loaded. */
   readonly detail: Job | null;
-  /** The flow on screen; null = not read yet. */
+  /** The open flow. Null until loaded. */
   readonly flow: OpenFlow | null;
-  /** Null: not read yet. */
+  /** Null until loaded. */
   readonly schedules: readonly Schedule[] | null;
   readonly scheduleName: string;
 };
@@ -127,7 +127,7 @@ export const INITIAL_UI: UiState = {
   ...{ schedules: null, scheduleName: "" },
 };
 
-/** Output that came: who has scrolled up keeps the same lines before their eyes. */
+/** Applies new output. If the user has scrolled up, the same lines stay visible. */
 export function withLog(ui: UiState, log: LogState): UiState {
   const grown = ui.log?.jobId === log.jobId ? lineCount(log) - lineCount(ui.log) : 0;
   const logScroll = ui.logScroll === 0 ? 0 : Math.min(log.lines.length, ui.logScroll + grown);

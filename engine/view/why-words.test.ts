@@ -7,7 +7,7 @@ test.each([
   [["disk=hdd"], "waiting for a node with label disk=hdd"],
   [["disk=ssd=2"], "no matching node is accepting jobs"],
   [["disk", "node=n1"], "does not fit on any node"],
-])("a job that asks for %p: %p", (require, words) => {
+])("a job that requires %p: %p", (require, words) => {
   const model = sampleModel();
   const drained = { labels: { disk: "ssd=2" }, eligibility: "drained" };
   model.nodes.set("n3", sampleNode("n3", drained));

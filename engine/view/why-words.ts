@@ -7,15 +7,15 @@ type Known = {
   readonly jobs: ReadonlyMap<string, Job>;
 };
 
-/** Of a pending job, beside `queued`. */
+/** Text for the reasons of a pending job, other than `queued`. */
 const REASONS: Readonly<Record<string, string>> = {
   backoff: "waiting to retry",
   held: "held: start with nl release",
 };
 
 /**
- * Why a job waits, or what went wrong, in a few words. The leader alone knows all that is in the way:
- * its sentence stands where one job is looked at, and here where it is known.
+ * A short wait reason or error. Only the leader knows the full reason: it is always available for a
+ * single job, and is used here when present.
  */
 export function whyOf(job: Job, { nodes, jobs }: Known): string {
   if (job.detail !== "") return cleanLine(job.detail);
@@ -25,7 +25,7 @@ export function whyOf(job: Job, { nodes, jobs }: Known): string {
   return REASONS[job.reason] ?? inTheWay(job, nodes);
 }
 
-/** The jobs that it comes after, as far as they are not over; else whoever has its key. */
+/** Names the job's unfinished dependencies, or else its concurrency key. */
 function blockedBy({ spec }: Job, jobs: ReadonlyMap<string, Job>): string {
   const before = (spec?.after ?? []).flatMap(({ job }) => jobs.get(job) ?? []);
   const open = before.filter(({ finishedAt }) => finishedAt === 0);
@@ -34,7 +34,7 @@ function blockedBy({ spec }: Job, jobs: ReadonlyMap<string, Job>): string {
   return key === "" ? "waiting for other jobs" : `waiting for key ${cleanLine(key)}`;
 }
 
-/** Whatever the queue is like, these nodes cannot take it. */
+/** Explains why no node can run the job, regardless of the queue. */
 function inTheWay({ spec }: Job, nodes: ReadonlyMap<string, Node>): string {
   const workers = [...nodes.values()].filter(({ slots }) => slots > 0);
   const ready = workers.filter(isReady);
@@ -50,7 +50,7 @@ function inTheWay({ spec }: Job, nodes: ReadonlyMap<string, Node>): string {
   return workers.some(fits) ? "no matching node is accepting jobs" : "does not fit on any node";
 }
 
-/** `KEY=VALUE`, or `KEY` with whatever value; every node has its name as `node`. */
+/** Matches `KEY=VALUE`, or `KEY` with any value. Every node has its ID as the label `node`. */
 function hasLabel({ id, labels }: Node, label: string): boolean {
   const [key = "", ...value] = label.split("=");
   const own = key === "node" ? id : labels[key];

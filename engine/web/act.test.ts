@@ -2,11 +2,11 @@ import { expect, spyOn, test } from "bun:test";
 import { cancelFlow } from "./act.ts";
 import { sayings } from "./say.ts";
 
-test("a job of a flow that has just ended keeps no other from being cancelled", async () => {
+test("cancelling a flow continues past a job that has just finished", async () => {
   const over = { code: "already_over", detail: "job b is already completed", hint: "" };
   const cancelled: string[] = [];
   const { fetch } = globalThis;
-  // Other tests of this process ask others meanwhile.
+  // Other tests in this process fetch other URLs concurrently.
   const answer = async (asked: string | URL | Request, init?: RequestInit): Promise<Response> => {
     const path = String(asked);
     if (!path.startsWith("/v1/jobs/")) return fetch(asked, init);

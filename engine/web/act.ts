@@ -4,7 +4,7 @@ import { go } from "./place.ts";
 import { ask, sentenceOf } from "./request.ts";
 import { sayings } from "./say.ts";
 
-/** What somebody can do to the cluster here: the question before it, and the sentence after it. */
+/** Cluster actions of the dashboard, with their confirmation dialogs and toasts. */
 
 async function post(path: string, done: string, body?: object): Promise<boolean> {
   const answer = await ask("POST", path, { body });
@@ -47,7 +47,7 @@ export const release = (id: string): void => void post(`/v1/jobs/${id}/release`,
 const newId = (): string =>
   mintJobId((n) => (crypto.getRandomValues(new Uint32Array(1))[0] ?? 0) % n);
 
-/** The same again: its page opens. */
+/** Reruns the job and opens the new job's page. */
 export async function rerun(jobId: string): Promise<void> {
   const id = newId();
   if (await post(`/v1/jobs/${jobId}/rerun`, `Submitted ${id}`, { id })) go({ view: "job", id });
@@ -77,11 +77,11 @@ export const cancelFlow = ({ id, name, jobs }: OpenFlow): Question => ({
   onYes: () => void cancelAll(jobs, `Cancelling ${name}`),
 });
 
-/** The last ones first: else they would fail with those that they wait for. */
+/** Cancels dependents first; otherwise they would fail along with their dependencies. */
 async function cancelAll(jobs: readonly string[], done: string): Promise<void> {
   for (const id of jobs.toReversed()) {
     const answer = await ask("POST", `/v1/jobs/${id}/cancel`);
-    // One that has ended since the question was asked keeps no other from its end.
+    // A job that finished after the dialog opened must not prevent cancelling the rest.
     if (answer.ok || answer.error.code === "already_over") continue;
     return sayings.say(sentenceOf(answer.error), "error");
   }

@@ -95,7 +95,7 @@ function SaidLine() {
   );
 }
 
-/** The form has no keys of its own but those that lead away. */
+/** The submit form has only navigation shortcuts. */
 const VIEWS: Readonly<Record<Place["view"], View>> = {
   cluster: "cluster",
   jobs: "jobs",
@@ -106,7 +106,7 @@ const VIEWS: Readonly<Record<Place["view"], View>> = {
   help: "job",
 };
 
-/** The other way round when it is sorted by this already; the third time as at first. */
+/** Cycles through sorted, reversed and the default order. */
 function sortedBy(by: SortKey, before: JobSort): JobSort {
   if (before.by !== by) return { by, isReversed: false };
   return before.isReversed ? NEWEST_FIRST : { by, isReversed: true };
@@ -130,7 +130,7 @@ type Scene = {
   readonly onAsk: (question: Question) => void;
 };
 
-/** False: the key does nothing here, and is the browser's. */
+/** Returns false if the key has no action here and is left to the browser. */
 function actOn(action: Action, scene: Scene): boolean {
   const { live, place, selected } = scene;
   const job = live.model.jobs.get(place.view === "job" ? place.id : selected);
@@ -171,7 +171,7 @@ function actOnJob(action: Action, job: Job, { place, onAsk }: Scene): boolean {
   }
 }
 
-/** A page has one field for it: the filter of its list, or what finds a text in the output. */
+/** Focuses the page's only search field: the list filter or the output search. */
 const typeToSearch = (): void => document.querySelector<HTMLElement>("search input")?.focus();
 
 function visit(place: Place): true {

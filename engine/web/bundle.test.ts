@@ -3,7 +3,7 @@ import { bundlePage } from "./bundle.ts";
 
 const BYTES_MAX = 180_000;
 
-test("a browser loads less than 180 kB, and the manual is whole", async () => {
+test("the bundle is under 180 kB and includes the whole manual", async () => {
   const assets = await bundlePage();
 
   const loaded = [...assets]

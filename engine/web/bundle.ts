@@ -5,8 +5,8 @@ type Asset = { readonly type: string; readonly body: Uint8Array<ArrayBuffer> };
 const folder = import.meta.dir;
 
 /**
- * The page as a browser takes it. From source it is made at the first request, in a fraction of a
- * second; the binary has it made already: there `scripts/build.ts` puts the result in place of this.
+ * Bundles the dashboard's assets. From source this runs on the first request and takes under a
+ * second. In the binary, `scripts/build.ts` replaces this module with the prebuilt result.
  */
 export async function bundlePage(): Promise<ReadonlyMap<string, Asset>> {
   const built = await Bun.build({
@@ -34,18 +34,18 @@ export async function bundlePage(): Promise<ReadonlyMap<string, Asset>> {
   return assets;
 }
 
-/** A tab shows by its colour how things are: the names are those of tones. */
+/** The favicon's colour shows the status. The keys are named after tones. */
 const ICONS = {
   ...{ icon: "#0a58b8", "icon-live": "#0d9a76", "icon-ok": "#2e9e48" },
   ...{ "icon-warn": "#d98a00", "icon-error": "#cf2f25" },
 };
 
-/** The command line has the manual; here it is one more thing that the page is made of. */
+/** The manual belongs to the CLI and is bundled here as an asset. */
 const MANUAL = join(folder, "../../cmd/help/topics.ts");
 
 type Topics = ReadonlyMap<string, () => Promise<string>>;
 
-/** The pages of `nl help`, and a list of them with their titles, in the same order. */
+/** The pages of `nl help`, plus an index of their titles in the same order. */
 async function manual(): Promise<readonly (readonly [string, string])[]> {
   const { TOPICS }: { readonly TOPICS: Topics } = await import(MANUAL);
   const pages = await Promise.all(
@@ -58,7 +58,7 @@ async function manual(): Promise<readonly (readonly [string, string])[]> {
   ];
 }
 
-/** Some pages are made for a terminal alone: a title, and text in columns. */
+/** Converts terminal-only pages, which are a title and preformatted columns. */
 function asMarkdown(text: string): string {
   if (text.startsWith("# ")) return text;
   const [title = "", ...lines] = text.trimEnd().split("\n");

@@ -1,6 +1,6 @@
 import { sayings } from "./say.ts";
 
-/** To the clipboard. A page that came by plain HTTP from another machine has the old way only. */
+/** Copies to the clipboard. Pages served remotely over plain HTTP only have the legacy API. */
 export async function copy(text: string): Promise<void> {
   const isCopied =
     window.isSecureContext && (await navigator.clipboard.writeText(text).then(yes, () => false));

@@ -10,7 +10,7 @@ const draft = {
   retries: "2",
 };
 
-test("the YAML beside the form says exactly what the form submits", () => {
+test("the YAML preview matches what the form submits", () => {
   const document = documentOf(draft);
 
   expect(Bun.YAML.parse(yamlOf(document))).toEqual(document);
@@ -23,7 +23,7 @@ test("the YAML beside the form says exactly what the form submits", () => {
   });
 });
 
-test("a shell reads the command as it was meant", () => {
+test("the command preview is quoted correctly for a shell", () => {
   const words = Bun.spawnSync(["sh", "-c", `printf '%s\\n' ${commandOf(draft)}`]).stdout.toString();
 
   expect(words.split("\n")).toEqual([
@@ -34,7 +34,7 @@ test("a shell reads the command as it was meant", () => {
   ]);
 });
 
-test("what is typed wrongly is told, and never left out", () => {
+test("invalid input is reported, never dropped", () => {
   const draft = { ...EMPTY_DRAFT, run: "true", env: "A=1\nnonsense\n" };
 
   expect(draftFault(draft)).toBe('Environment: "nonsense" is not NAME=VALUE');
@@ -42,7 +42,7 @@ test("what is typed wrongly is told, and never left out", () => {
   expect(draftFault({ ...draft, retries: "x" })).toBe('Retries: "x" is not a whole number');
 });
 
-test("a script of several lines is one in the file, too, and the same one", () => {
+test("a multi-line script is preserved in the YAML", () => {
   const scripts = ["a\n  b\n\nc # d", "a\n", "a\tb\nc", "  a\nb", "a: é\nb"];
 
   const files = scripts.map((run) => yamlOf({ env: { A: run } }));

@@ -1,4 +1,4 @@
-/** What the form holds: text as it was typed. Empty = the default. */
+/** The form's raw field values. An empty field means the default. */
 export type JobDraft = {
   readonly run: string;
   readonly name: string;
@@ -22,7 +22,7 @@ type Value =
   | { readonly [name: string]: Value };
 export type JobDocument = { readonly [name: string]: Value };
 
-/** The job as a file has it: the same fields for YAML, for REST and for the command line. */
+/** The job in job-file form, used for the YAML, the REST request and the command line. */
 export function documentOf(draft: JobDraft): JobDocument {
   const env = variablesOf(draft.env);
   const resources = said({ cpu: draft.cpu, memory: draft.memory });
@@ -43,14 +43,14 @@ const said = (fields: Readonly<Record<string, string>>): Readonly<Record<string,
     ),
   );
 
-/** What the form alone can see; empty = nothing is wrong with it. */
+/** Client-side validation. Returns an error message, or empty if the draft is valid. */
 export function draftFault({ env, retries }: JobDraft): string {
   if (!/^\s*\d*\s*$/.test(retries)) return `Retries: "${retries.trim()}" is not a whole number`;
   const line = env.split("\n").find((one) => one.trim() !== "" && one.indexOf("=") <= 0);
   return line === undefined ? "" : `Environment: "${line.trim()}" is not NAME=VALUE`;
 }
 
-/** One `NAME=VALUE` a line. */
+/** Parses one `NAME=VALUE` per line. */
 function variablesOf(text: string): Readonly<Record<string, string>> {
   const pairs = text.split("\n").flatMap((line): [string, string][] => {
     const equals = line.indexOf("=");
@@ -59,7 +59,9 @@ function variablesOf(text: string): Readonly<Record<string, string>> {
   return Object.fromEntries(pairs);
 }
 
-/** Texts and lists as JSON writes them, which YAML shares: what looks like a number stays text. */
+/**
+ * Writes strings and lists as JSON, which is valid YAML, so numeric-looking strings stay strings.
+ */
 export function yamlOf(document: JobDocument, indent = ""): string {
   return Object.entries(document)
     .map(([name, value]) =>
@@ -70,10 +72,10 @@ export function yamlOf(document: JobDocument, indent = ""): string {
     .join("");
 }
 
-/** A variable may have any name. */
+/** Environment variable names can contain any character, so they may need quoting. */
 const nameIn = (name: string): string => (/^\w[\w./-]*$/.test(name) ? name : JSON.stringify(name));
 
-/** Several lines stand as they are where YAML keeps each character of them. */
+/** Uses a block scalar for multi-line text when YAML would preserve it exactly. */
 function scalarOf(value: Value, indent: string): string {
   const isPlain = typeof value === "string" && /^[!-~][ -~\n]*[!-~]$/.test(value);
   if (!isPlain || !value.includes("\n")) return JSON.stringify(value);
@@ -99,6 +101,6 @@ export function commandOf(draft: JobDraft): string {
   return ["nl run", ...flags, `-- sh -ec ${quoted(draft.run.trim())}`].join(" ");
 }
 
-/** One word of a shell. */
+/** Quotes text as one shell word. */
 export const quoted = (text: string): string =>
   /^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

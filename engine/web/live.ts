@@ -3,9 +3,9 @@ import { createModel, type Model, reduce } from "../view/model.ts";
 import { type JobRecord, jobOf } from "./records.ts";
 import { ask, type Problem } from "./request.ts";
 
-/** So many finished jobs are held here; the list asks the cluster for older ones. */
+/** Maximum finished jobs kept in the page. Older ones must be requested from the cluster. */
 const FINISHED_MAX = 5_000;
-/** The cluster says how it is once a second: a silence of this length is none. */
+/** The node sends its status every second, so this much silence means a dead connection. */
 const SILENCE_MILLIS = 6_000;
 const RETRY_MILLIS = 1_000;
 
@@ -33,12 +33,12 @@ type Frame = {
 type Name = keyof Frame;
 
 /**
- * The cluster as it is now: one stream of events for the whole page. It resumes where it was cut off;
- * what is shown meanwhile is old, and says so.
+ * Live cluster state from one event stream per page. The stream resumes after a disconnect; until
+ * then the data is marked as stale.
  */
 export class Live {
   readonly model: Model = createModel(Date.now(), FINISHED_MAX);
-  /** Nobody is logged in: there is no point in trying again. */
+  /** The user is not signed in, so retrying is pointless. */
   isLocked = false;
   readonly #listeners = new Set<() => void>();
   readonly #wanted: Readonly<Record<string, string>>;
@@ -51,7 +51,7 @@ export class Live {
   #isPaintDue = false;
   #painted = 0;
 
-  /** What the events are about: all jobs, with an array as one row, or its elements alone. */
+  /** `wanted` selects the events: all jobs with each array as one row, or one array's elements. */
   constructor(wanted: Readonly<Record<string, string>> = { wholeArrays: "true" }) {
     this.#wanted = wanted;
   }
@@ -61,12 +61,12 @@ export class Live {
     return () => this.#listeners.delete(listener);
   };
 
-  /** Changes once a frame at most, however many events come. */
+  /** Changes at most once per frame, regardless of the event rate. */
   readonly version = (): number => this.#painted;
 
   start(): void {
     this.#open();
-    // The clocks of what runs go on without any event.
+    // Durations of running jobs must advance even without events.
     this.#clock = window.setInterval(() => this.#paintSoon(), 1_000);
   }
 
@@ -127,7 +127,7 @@ export class Live {
     this.#pause = window.setTimeout(() => void this.#retry(), RETRY_MILLIS);
   }
 
-  /** The events do not say why they were refused; a plain call does. */
+  /** EventSource does not expose why it was rejected, so a plain request finds out. */
   async #retry(): Promise<void> {
     const answer = await ask("GET", "/v1/status");
     this.isLocked = !answer.ok && answer.error.status === 401;
@@ -148,7 +148,7 @@ export class Live {
       this.#painted += 1;
       for (const listener of this.#listeners) listener();
     };
-    // A tab that nobody looks at gets no frames.
+    // Hidden tabs get no animation frames.
     if (document.hidden) setTimeout(paint, 1_000);
     else requestAnimationFrame(paint);
   }

@@ -5,7 +5,7 @@ import { Sampler } from "./samples.ts";
 import "uplot/dist/uPlot.min.css";
 import "./style.css";
 
-/** The page begins here. */
+/** Entry point of the dashboard. */
 const live = new Live();
 const sampler = new Sampler();
 live.subscribe(() => {

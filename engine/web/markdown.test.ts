@@ -17,7 +17,7 @@ test("headings, paragraphs, lists, tables and code become blocks", () => {
   ]);
 });
 
-test("no page of the manual has anything else", () => {
+test("the manual uses only supported Markdown", () => {
   const manual = join(import.meta.dir, "../../cmd/help");
   const left = readdirSync(manual)
     .filter((name) => name.endsWith(".md"))

@@ -1,4 +1,4 @@
-/** The little of Markdown that the manual uses, as blocks; what they hold is text. */
+/** The subset of Markdown that the manual uses, as blocks of plain text. */
 export type Block =
   | { readonly kind: "heading"; readonly level: 1 | 2; readonly text: string }
   | { readonly kind: "paragraph"; readonly text: string }
@@ -10,7 +10,7 @@ export function blocksOf(markdown: string): readonly Block[] {
   const blocks: Block[] = [];
   const parts = markdown.split(/^```\w*\n(.*?)^```$/gms);
   for (const [at, part] of parts.entries()) {
-    // The odd ones stood between fences.
+    // Odd-numbered parts were inside code fences.
     if (at % 2 === 1) blocks.push({ kind: "code", text: part.trimEnd() });
     else blocks.push(...part.split(/\n{2,}/).flatMap(blockOf));
   }

@@ -1,9 +1,9 @@
 import { formatCount } from "../view/format.ts";
 import { lastWritten } from "../view/output-text.ts";
 
-/** Lines of a job's output that a page keeps; older ones are in `nl logs`. */
+/** Maximum output lines kept in the page. Older lines are available from `nl logs`. */
 const LINES_MAX = 20_000;
-/** A line without an end must not fill the page's memory. */
+/** Prevents an unterminated line from exhausting the page's memory. */
 const LINE_LENGTH_MAX = 8_192;
 
 export type OutputState = {
@@ -20,13 +20,13 @@ type Written = {
   readonly data: string;
 };
 
-/** The output of one job, as it comes: read while somebody looks at it. */
+/** Streams one job's output while it is displayed. */
 export class OutputLines {
   readonly #source: EventSource;
   readonly #onChange: () => void;
   readonly #decoders = new Map<string, TextDecoder>();
   #lines: string[] = [];
-  /** Of each stream, the line that has not ended yet. */
+  /** The incomplete last line of each stream. */
   readonly #partial = new Map<string, string>();
   #attempt = 0;
   #dropped = 0;
@@ -44,7 +44,7 @@ export class OutputLines {
       this.#end("broken", (JSON.parse(data) as { readonly detail: string }).detail),
     );
     this.#source.addEventListener("error", () => {
-      // Else the browser connects again by itself, and goes on where it was.
+      // Unless the source is closed, the browser reconnects and resumes automatically.
       if (this.#source.readyState === EventSource.CLOSED && this.#state === "reading") {
         this.#end("broken", "output is unavailable, or you do not have permission to read it");
       }

@@ -1,6 +1,6 @@
 import { useSyncExternalStore } from "react";
 
-/** Where the page stands: all of it is in the address, so that a link and the back button keep it. */
+/** The current route. It is stored entirely in the URL, so links and the back button work. */
 export type Place =
   | { readonly view: "cluster" }
   | { readonly view: "jobs"; readonly filter: string }
@@ -48,7 +48,7 @@ export function pathOf(place: Place): string {
 
 const MOVED = "nl-moved";
 
-/** `replace`: the step before is not worth coming back to, as while a filter is typed. */
+/** `replace` overwrites the current history entry, for example while a filter is typed. */
 export function go(place: Place, replace = false): void {
   const path = pathOf(place);
   if (replace) history.replaceState(null, "", path);
@@ -61,7 +61,7 @@ export function go(place: Place, replace = false): void {
   dispatchEvent(new Event(MOVED));
 }
 
-/** The class of a list that scrolls by itself: whoever comes back to it finds the same rows. */
+/** The class of a scrollable list whose position is restored when the user navigates back. */
 export const ROWS = "rows";
 
 export const rowsBefore = (): number =>

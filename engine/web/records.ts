@@ -1,6 +1,6 @@
 import type { Attempt, Job } from "../client/client.ts";
 
-/** A job as REST and the events write it; the screens know it as the client does. */
+/** A job as REST and events encode it. The screens use the client's `Job` type instead. */
 export type JobRecord = Omit<
   Job,
   | ("nodeId" | "principal" | "exitCode" | "submittedAt" | "startedAt" | "finishedAt")
@@ -24,7 +24,7 @@ type AttemptRecord = Omit<Attempt, "exitCode" | "assignedAt" | "startedAt" | "fi
   readonly finishedAt: string | null;
 };
 
-/** What ties a job to others, where there is something to say. */
+/** A job's links to other jobs, present only where they apply. */
 type Links = Pick<Job, "flow" | "rerunOf" | "array" | "arrayIndex" | "elements">;
 
 const ALONE: Links = { flow: "", rerunOf: "", array: "", arrayIndex: 0, elements: undefined };
@@ -39,7 +39,7 @@ export function jobOf(record: JobRecord): Job {
     submittedAt,
     startedAt: millisOf(record.startedAt),
     finishedAt: millisOf(record.finishedAt),
-    // Records name times, not places in the log: the order is the same.
+    // Records have timestamps instead of log indexes, and both sort the same way.
     submittedIndex: submittedAt,
     updatedIndex: 0,
     attempts: (record.attempts ?? []).map(attemptOf),

@@ -1,4 +1,4 @@
-/** What the cluster said no to, as RFC 9457 has it. */
+/** An API error, in the format of RFC 9457. */
 export type Problem = {
   readonly status: number;
   readonly code: string;
@@ -17,11 +17,11 @@ const AWAY: Problem = {
 
 type Sent = {
   readonly body?: object | undefined;
-  /** What is sent with the same key twice happens once. */
+  /** Idempotency key: requests with the same key take effect once. */
   readonly key?: string;
 };
 
-/** One call of the REST interface, with the browser's own session. Never throws. */
+/** Calls the REST API with the browser's session. Never throws. */
 export async function ask<T>(
   verb: "GET" | "POST",
   path: string,

@@ -5,7 +5,7 @@ import { Sampler } from "./samples.ts";
 const status = (commitIndex: number): ClusterStatus =>
   ({ commitIndex, counts: { running: 2, pending: 3, assigned: 1 } }) as ClusterStatus;
 
-test("a rate is what was committed since the sample before; another node's older view is no step back", () => {
+test("the rate counts commits since the previous sample, and ignores a node's stale status", () => {
   const sampler = new Sampler();
 
   for (const [second, index] of [
@@ -25,7 +25,7 @@ test("a rate is what was committed since the sample before; another node's older
   });
 });
 
-test("five minutes are kept", () => {
+test("keeps five minutes of samples", () => {
   const sampler = new Sampler();
 
   for (let second = 1; second <= 400; second++) sampler.take(status(second), second * 1000);

@@ -1,7 +1,7 @@
 import type { ClusterStatus } from "../client/client.ts";
 import { wholeJobs } from "../view/job-counts.ts";
 
-/** Five minutes of the cluster's own figures, one a second: what the charts draw. */
+/** The charts show five minutes of cluster metrics, at one sample per second. */
 const SECONDS_MAX = 300;
 
 export type Samples = {
@@ -22,7 +22,9 @@ export const noSamples = (): Samples => ({
 
 type Last = { readonly at: number; readonly commitIndex: number };
 
-/** Takes one status of each second; another node's may be a little older, and is no step back. */
+/**
+ * Samples one status per second. Another node's status may be slightly stale; that is no decrease.
+ */
 export class Sampler {
   readonly samples = noSamples();
   #last: Last | null = null;

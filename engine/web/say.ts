@@ -4,7 +4,7 @@ export type Said = { readonly text: string; readonly tone: Tone };
 
 const SHOWN_MILLIS = 8_000;
 
-/** What came of the last thing that somebody did here: one sentence, which goes by itself. */
+/** The toast: a one-sentence result of the user's last action, dismissed automatically. */
 export class Sayings {
   #said: Said | null = null;
   #timer = 0;

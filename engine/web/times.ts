@@ -7,7 +7,7 @@ const UNITS = [
   ["second", 1_000],
 ] as const;
 
-/** `5m ago`, `in 2h`: in the largest unit of which there is a whole one. */
+/** Relative time in the largest whole unit: `5m ago`, `in 2h`. */
 export function relativeTime(unixMillis: number, now: number): string {
   const millis = unixMillis - now;
   for (const [unit, size] of UNITS) {

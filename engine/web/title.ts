@@ -7,7 +7,7 @@ const NAMES: Readonly<Record<Place["view"], string>> = {
   ...{ schedules: "Schedules", submit: "Submit", help: "Manual" },
 };
 
-/** The icon of a tab: how its job stands, or that something is wrong with the cluster. */
+/** The favicon: shows the open job's state, or a cluster problem. */
 export function iconOf(place: Place, { jobs, connection, status }: Model): string {
   if (connection.kind === "reconnecting") return "icon-warn";
   if (status?.leaderId === "") return "icon-error";
@@ -16,7 +16,7 @@ export function iconOf(place: Place, { jobs, connection, status }: Model): strin
   return ["live", "ok", "warn", "error"].includes(tone) ? `icon-${tone}` : "icon";
 }
 
-/** What a tab says: of a job also how it stands, for who waits for it in another tab. */
+/** The tab title. It includes a job's state, so the user can watch it from another tab. */
 export function titleOf(place: Place, { jobs, clusterName }: Model): string {
   const job = place.view === "job" ? jobs.get(place.id) : undefined;
   const what = job === undefined ? NAMES[place.view] : `${stateTone(job).glyph} ${nameOf(job)}`;

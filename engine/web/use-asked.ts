@@ -3,7 +3,7 @@ import { ask, type Problem } from "./request.ts";
 
 export type Asked<T> = { readonly value: T | null; readonly problem: Problem | null };
 
-/** What REST says, asked for again whenever `change` is another one; what was there stays meanwhile. */
+/** Fetches a REST resource whenever `change` changes, and keeps the old value while loading. */
 export function useAsked<T>(path: string, change: string): Asked<T> {
   const [asked, setAsked] = useState<Asked<T> & { readonly path: string }>();
   // biome-ignore lint/correctness/useExhaustiveDependencies: the change is what asks again

@@ -4,7 +4,7 @@ import type { View } from "../view/ui-state.ts";
 
 const SWITCH = "nl-keys";
 
-/** Single keys can be switched off: they get in the way of speech input. */
+/** Single-key shortcuts can be disabled, because they interfere with speech input. */
 export const areKeysOn = (): boolean => localStorage.getItem(SWITCH) !== "off";
 export const switchKeys = (on: boolean): void => localStorage.setItem(SWITCH, on ? "on" : "off");
 
@@ -19,7 +19,7 @@ const NAMES: Readonly<Record<string, string>> = {
   End: "end",
 };
 
-/** Somebody types, answers a question, or presses what has the focus. */
+/** Whether the key belongs to the browser: typing, an open dialog, or activating a control. */
 function isTheBrowsers({ ctrlKey, metaKey, altKey, target, key }: KeyboardEvent): boolean {
   if (ctrlKey || metaKey || altKey) return true;
   const isElement = target instanceof Element;
@@ -27,7 +27,7 @@ function isTheBrowsers({ ctrlKey, metaKey, altKey, target, key }: KeyboardEvent)
   return key === "Enter" && target !== document.body;
 }
 
-/** The keys of `nl top`, by the same table; none while somebody types or answers a question. */
+/** Binds the shortcuts of `nl top` from the same keymap, except in inputs and dialogs. */
 export function useKeys(view: View, act: (action: Action) => boolean): void {
   useEffect(() => {
     const onKey = (event: KeyboardEvent): void => {

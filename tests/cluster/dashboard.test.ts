@@ -5,7 +5,7 @@ import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 
-/** The dashboard as a person uses it: Chromium, on a real cluster of three nodes. */
+/** End-to-end tests of the dashboard in Chromium, on a real three-node cluster. */
 
 const HOSTILE = "</script><img src=x onerror=alert(1)>";
 const MANY = 10_000;
@@ -24,7 +24,7 @@ afterAll(async () => {
 });
 
 const CHROMIUM = Bun.which("chromium") ?? "";
-/** The browser calls nobody but the page that it is told to open. */
+/** Stops the browser from contacting anything but the page under test. */
 const QUIET = ["--disable-quic", "--no-first-run", "--disable-background-networking"];
 
 async function open(): Promise<void> {
@@ -47,7 +47,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await open();
   });
 
-  test("knows nobody until nl ui has let them in, and a code works once", async () => {
+  test("requires signing in through nl ui, and a sign-in code works once", async () => {
     const url = (await cluster.nl(["ui"])).stdout.trim();
     await page.goto(new URL("/", url).href);
     await page.getByText("nl ui").waitFor();
@@ -61,7 +61,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     expect(await page.getByRole("table", { name: "Nodes" }).getByRole("row").count()).toBe(4);
   });
 
-  test("a job is submitted, and followed to its end without a reload", async () => {
+  test("submits a job and follows it to completion without a reload", async () => {
     await page.getByRole("link", { name: "Submit", exact: true }).click();
     await page.getByLabel("Shell command").fill(`echo '${HOSTILE}'; echo done >&2`);
     await page.getByLabel("Name", { exact: true }).fill(HOSTILE);
@@ -82,7 +82,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     expect(await faultsOf("Job")).toEqual([]);
   });
 
-  test("an array is one row of the list, and leads to its elements and to its flow", async () => {
+  test("an array is one row, and links to its elements and its flow", async () => {
     const jobs = {
       parts: { run: "test $NL_ARRAY_INDEX != 2", array: { count: 4 }, name: HOSTILE },
       merge: { run: "true", after: "parts" },
@@ -109,7 +109,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
   });
 
   test("a schedule is run, paused and resumed", async () => {
-    // Half a day from now: it must not start by itself meanwhile.
+    // Twelve hours from now, so that the schedule does not fire during the test.
     const hour = (new Date().getUTCHours() + 9 + 12) % 24;
     const cron = `15 ${hour} * * *`;
     const schedules = { nightly: { cron, timezone: "Asia/Tokyo", run: "true" } };
@@ -127,7 +127,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByText(new RegExp(`^Next run in .* ${time} GMT\\+9$`)).waitFor();
   });
 
-  test("ten thousand jobs scroll and filter, and a filter stands in the address", async () => {
+  test("10,000 jobs can be scrolled and filtered, and the filter is in the URL", async () => {
     const lines = Array.from({ length: MANY }, (_, at) =>
       JSON.stringify({ name: `bulk-${at}`, run: "true", resources: { cpu: 900 } }),
     );
@@ -155,7 +155,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     await page.getByText("111 of").waitFor();
   });
 
-  test("nothing is out of reach for who sees little, uses a keyboard or a phone", async () => {
+  test("every page passes the accessibility checks and fits a phone", async () => {
     const found: string[] = [];
     for (const name of ["Cluster", "Jobs", "Schedules", "Submit", "Manual"]) {
       await page.getByRole("link", { name, exact: true }).click();
@@ -166,7 +166,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     expect(found).toEqual([]);
   }, 180_000);
 
-  test("says when its node is gone, and through which it goes on", async () => {
+  test("reports an unreachable node and links to another one", async () => {
     await page.getByRole("link", { name: "Cluster", exact: true }).click();
     const serving =
       /via (n\d)/.exec((await page.locator(".connection").textContent()) ?? "")?.[1] ?? "";
@@ -185,13 +185,13 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
   });
 });
 
-/** What a page does not let everybody do, in both colours, and whether it is wider than a phone. */
+/** A page's accessibility violations in both colour schemes, and overflow at phone width. */
 async function faultsOf(name: string): Promise<readonly string[]> {
   const axe = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
   const found: string[] = [];
   for (const colorScheme of ["light", "dark"] as const) {
     await page.emulateMedia({ colorScheme });
-    // The policy of the page lets no script in; this one comes by the debugger.
+    // The page's CSP blocks injected scripts, so axe is loaded through the debugger.
     const rules = colorScheme === "light" ? "{}" : "{ runOnly: ['color-contrast'] }";
     const result = await page.evaluate(`${axe}; axe.run(${rules})`);
     found.push(...violationsOf(result).map((what) => `${name}, ${colorScheme}: ${what}`));

@@ -5,7 +5,7 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 import { Terminal } from "./harness/terminal.ts";
 import { until } from "./harness/until.ts";
 
-/** `nl top` as a person sees it: in a terminal of 80×24, attached to a real cluster. */
+/** End-to-end tests of `nl top` in an 80×24 terminal, on a real cluster. */
 
 const lab = new Lab();
 const cluster = await LocalCluster.place(lab, "dev");
@@ -28,7 +28,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     await terminal.press("Enter");
   });
 
-  test("shows who leads, the members, and the jobs", async () => {
+  test("shows the leader, the members and the jobs", async () => {
     const leader = await cluster.leader();
 
     const screen = await terminal.untilShows(/live via n\d/);
@@ -61,7 +61,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     expect(screen).toContain(running);
   });
 
-  test("asks before it drains, and says what would happen", async () => {
+  test("confirms before draining, and shows the consequences", async () => {
     await terminal.press("Escape");
     await terminal.untilShows(/ID +NAME/);
     await terminal.press("Escape");
@@ -79,7 +79,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     expect(after).not.toContain("draining");
   });
 
-  test("goes on through another node when the one it is attached to is killed", async () => {
+  test("reconnects through another node when the connected one is killed", async () => {
     const attached = /live via (n\d)/.exec(await terminal.screen())?.[1] ?? "";
 
     await cluster.kill(attached);
@@ -92,7 +92,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     await terminal.untilShows(new RegExp(`${attached} .*down`));
   });
 
-  test("lends the terminal to a shell beside a job, and goes on", async () => {
+  test("suspends for a shell in a job, then resumes", async () => {
     const id = await started("lent");
     await terminal.type("2/lent");
     await terminal.press("Enter");
@@ -109,7 +109,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     await terminal.untilShows(/after-the-kill/);
   });
 
-  test("leaves with q, and the terminal is as it was", async () => {
+  test("quits with q and restores the terminal", async () => {
     await terminal.type("q");
 
     const screen = await terminal.untilShows(/^ready>$/m);
@@ -121,12 +121,12 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
     await terminal.untilShows(/still 23 here$/m);
   });
 
-  test("the shell of nl exec has the terminal, in the place of the job", async () => {
+  test("nl exec opens an interactive shell in the job's sandbox", async () => {
     const id = await started("place");
     await terminal.type(`clear; ${cluster.shellCommand("exec", id)}`);
     await terminal.press("Enter");
     await terminal.untilShows(/^.*[$#] ?$/m);
-    // Ctrl-C is for what runs in the shell.
+    // Ctrl-C must go to the program running in the shell.
     await terminal.type("stty size; echo of $NL_JOB_ID; sleep 600");
     await terminal.press("Enter");
     const screen = await terminal.untilShows(new RegExp(`^of ${id}$`, "m"));
@@ -142,7 +142,7 @@ describe.skipIf(isMissing("tmux"))("nl top at 80×24", () => {
   });
 });
 
-/** A job that runs, on a node that is there. */
+/** Starts a job and waits until it runs on a live node. */
 async function started(name: string): Promise<string> {
   const id = (await cluster.nl(["submit", "--name", name, "--", "sleep", "600"])).stdout.trim();
   await until("it runs", async () => {

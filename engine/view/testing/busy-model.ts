@@ -2,7 +2,7 @@ import type { Job } from "../../client/client.ts";
 import { type Model, reduce } from "../model.ts";
 import { NOW, sampleJob, sampleModel } from "./sample-model.ts";
 
-/** How a job stands that is in this state. */
+/** Field values for a job in each state. */
 const STATES: readonly Partial<Job>[] = [
   { state: "running" },
   { state: "pending", reason: "queued" },
@@ -11,7 +11,7 @@ const STATES: readonly Partial<Job>[] = [
   { state: "running" },
 ];
 
-/** The sample's cluster with one batch of so many jobs, all of one entry of the log. */
+/** The sample cluster plus a batch of `count` jobs, all submitted in one log entry. */
 export function busyModel(count: number): Model {
   const model = sampleModel();
   const jobs = Array.from({ length: count }, (_, at) => batchJob(at));
@@ -20,7 +20,7 @@ export function busyModel(count: number): Model {
   return model;
 }
 
-/** Its ids are in no order, as those of a real batch. */
+/** IDs are unordered, as in a real batch. */
 function batchJob(at: number): Job {
   const stands = STATES[at % STATES.length] ?? {};
   const id = `01k${((at * 7_919) % 100_003).toString(32).padStart(5, "0")}aaaa`;

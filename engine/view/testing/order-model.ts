@@ -9,7 +9,7 @@ const [COMPILE, SHARDS, MERGE, ALARM, DEPLOY] = NAMES.map((name) =>
   `01k0${name}aaaaa`.slice(0, 12),
 );
 
-/** A flow with an array of 200, of which 37 are over; one job waits for its key, one is held. */
+/** A flow with a 200-element array (37 finished), a job blocked on its key, and a held job. */
 export function orderModel(): { readonly model: Model; readonly flow: OpenFlow } {
   const model = sampleModel();
   const jobs = flowJobs();

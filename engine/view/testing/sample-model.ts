@@ -3,7 +3,7 @@ import { createModel, type Model, reduce } from "../model.ts";
 
 export const NOW = Date.UTC(2026, 10, 23, 5, 1, 20);
 
-/** A cluster of three with a few jobs, as the first snapshot of a watch would show it. */
+/** A three-node cluster with a few jobs, as in the first snapshot of a watch. */
 export function sampleModel(): Model {
   const model = createModel(NOW);
   reduce(model, attached(false), NOW);

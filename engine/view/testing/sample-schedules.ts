@@ -1,7 +1,7 @@
 import type { Schedule } from "../../client/client.ts";
 import { NOW } from "./sample-model.ts";
 
-/** One whose last job failed, and one that is paused and was missed. */
+/** One schedule whose last job failed, and a paused one with a missed run. */
 export const sampleSchedules = (): readonly Schedule[] => [
   schedule("backup", { cron: "15 2 * * *" }, [
     { ...{ instant: NOW - 86_400_000, outcome: "started", detail: "" }, jobs: [COMPLETED] },
@@ -13,7 +13,7 @@ export const sampleSchedules = (): readonly Schedule[] => [
 ];
 
 const COMPLETED = { id: "01j9xk1pdddd", state: "completed" };
-/** The sample's job tells how it stands. */
+/** The state comes from the sample model's job with this ID. */
 const FAILED = { id: "01j9xk4tcccc", state: "running" };
 
 function schedule(

@@ -22,7 +22,7 @@ type ClusterPageProps = {
 
 const NEWEST = 8;
 
-/** The first page: is all well, who leads, what runs. */
+/** The home page: cluster health, nodes and recent jobs. */
 export function ClusterPage({ model, samples, version, now, onAsk }: ClusterPageProps) {
   const everything = { filter: EVERYTHING, sort: NEWEST_FIRST };
   const newest = jobRows(model, everything).slice(0, NEWEST);
@@ -85,7 +85,7 @@ export function NoJobs({ model }: { readonly model: Model }) {
   );
 }
 
-/** What people should know, first; nothing when all is well. */
+/** Warnings at the top of the page. Renders nothing when the cluster is healthy. */
 function Attention({ model }: { readonly model: Model }) {
   const { status } = model;
   if (status === null) return null;
@@ -117,7 +117,7 @@ const COUNTERS = [
   readonly keys: readonly (keyof JobCounts)[];
 }[];
 
-/** An array is one of the jobs; what runs of it is told apart. */
+/** An array counts as one job; its running elements are counted separately. */
 function Counters({ status }: { readonly status: ClusterStatus | null }) {
   const counts = status && wholeJobs(status);
   const elements = (status?.elements?.running ?? 0) + (status?.elements?.assigned ?? 0);

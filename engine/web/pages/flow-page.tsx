@@ -33,7 +33,7 @@ type FlowPageProps = {
   readonly onAsk: (question: Question) => void;
 };
 
-/** The jobs of a flow in columns: each stands to the right of those that it waits for. */
+/** A flow's jobs in columns, each to the right of its dependencies. */
 export function FlowPage({ model, id, now, onAsk }: FlowPageProps) {
   const { flow, steps, problem } = useFlow(id, model);
   const box = useRef<HTMLOListElement>(null);
@@ -128,7 +128,7 @@ function Step({ step }: { readonly step: StepRow }) {
   );
 }
 
-/** The rows of its jobs say when it has changed. */
+/** Loads the flow, and reloads it when one of its jobs changes. */
 function useFlow(id: string, { jobs }: Model) {
   const known = [...jobs.values()].filter(({ flow }) => flow === id);
   const mark = flowMark(

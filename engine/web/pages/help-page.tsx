@@ -2,7 +2,7 @@ import { useEffect, useState } from "react";
 import { type Block, blocksOf } from "../markdown.ts";
 import { Link } from "../parts/link.tsx";
 
-/** The manual, as `nl help` has it. */
+/** The manual, with the same pages as `nl help`. */
 export function HelpPage({ topic }: { readonly topic: string }) {
   const topics = useText("/assets/help.txt")
     .split("\n")
@@ -85,7 +85,7 @@ function Table({ rows: [head = [], ...rows] }: { readonly rows: readonly (readon
   );
 }
 
-/** Text, and between backticks code. */
+/** Renders text, with backtick spans as code. */
 function Words({ text }: { readonly text: string }) {
   return text.split("`").map((part, at) =>
     // biome-ignore lint/suspicious/noArrayIndexKey: a part is its place

@@ -29,7 +29,7 @@ type JobPageProps = {
   readonly onAsk: (question: Question) => void;
 };
 
-/** One job: what became of it, each attempt, and its output as it comes. */
+/** The job page: status, attempts and live output. */
 export function JobPage({ model, id, now, onAsk }: JobPageProps) {
   const row = model.jobs.get(id);
   const { job, definition, problem } = useWhole(id, row);
@@ -41,7 +41,7 @@ export function JobPage({ model, id, now, onAsk }: JobPageProps) {
       </>
     );
   }
-  // What became of an array stands beside its name.
+  // An array's result is already shown next to its name.
   const why = job.elements !== undefined && job.finishedAt > 0 ? "" : whyOf(job, model);
   return (
     <>
@@ -72,7 +72,7 @@ export function JobPage({ model, id, now, onAsk }: JobPageProps) {
   );
 }
 
-/** A shell line as it was written, else the words as a shell takes them. */
+/** The shell command as written, or else the arguments quoted for a shell. */
 const typedOf = ({ spec }: Job, definition: JobDocument | null): string =>
   typeof definition?.["run"] === "string"
     ? definition["run"]
@@ -80,7 +80,7 @@ const typedOf = ({ spec }: Job, definition: JobDocument | null): string =>
 
 type RunProps = { readonly job: Job; readonly now: number };
 
-/** What came of it, once a node had it. */
+/** The results of a job that has been assigned to a node. */
 function Run({ job, now }: RunProps) {
   if (job.attempts.length === 0) return null;
   return (
@@ -94,7 +94,7 @@ function Run({ job, now }: RunProps) {
 
 type WholeRecord = JobRecord & { readonly definition: JobDocument | null };
 
-/** The list has rows only: the rest is asked for, again after each change of the row. */
+/** Loads the full job, which list rows omit, and reloads it whenever the row changes. */
 function useWhole(id: string, row: Job | undefined) {
   const change = `${row?.state} ${row?.reason} ${row?.nodeId} ${row?.startedAt}`;
   const path = `/v1/jobs/${encodeURIComponent(id)}`;
@@ -130,7 +130,7 @@ function Actions({ job, onAsk }: Pick<JobPageProps, "onAsk"> & { readonly job: J
   );
 }
 
-/** A name, what it is, and where that leads. */
+/** A label, its value, and an optional link target. */
 type Fact = readonly [string, string, Place?];
 
 function Facts({ job, now }: RunProps) {
@@ -173,7 +173,7 @@ const CopyId = ({ id }: { readonly id: string }) => (
   </button>
 );
 
-/** The flow and the array that it is a part of. */
+/** Links to the job's flow, its array, and the job that it reruns. */
 const linksOf = ({ flow, array, rerunOf }: Job): readonly Fact[] => [
   ...(flow === "" ? [] : [["Flow", flow, { view: "flow", id: flow }] as const]),
   ...(array === "" ? [] : [["Array", array, { view: "job", id: array }] as const]),

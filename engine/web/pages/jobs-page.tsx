@@ -17,7 +17,7 @@ type JobsPageProps = {
   readonly sorting: Sorting;
 };
 
-/** All jobs that pass a filter, which stands in the address: a list can be sent to a colleague. */
+/** The filtered job list. The filter is in the URL, so the list can be shared. */
 export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProps) {
   const parsed = parseFilter(filter);
   const { sort } = sorting;
@@ -95,7 +95,7 @@ function Search({ filter, fault }: { readonly filter: string; readonly fault: st
   );
 }
 
-/** The states of a filter, and all else that it says. */
+/** Splits a filter into its states and the remaining terms. */
 function split(filter: string): readonly [readonly string[], string] {
   const words = filter.split(/\s+/).filter(Boolean);
   const states = words.filter((word) => word.startsWith("state:"));

@@ -1,4 +1,4 @@
-/** Nobody is logged in: the way in is on the terminal, where somebody already is. */
+/** Shown when the user is not signed in. Signing in starts from an authenticated terminal. */
 export function LockedPage() {
   return (
     <main className="locked">

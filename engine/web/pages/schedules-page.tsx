@@ -29,7 +29,7 @@ type ScheduleRecord = {
 
 type SchedulesPageProps = { readonly model: Model; readonly now: number };
 
-/** What starts by itself: when it comes next, and what became of the last times. */
+/** The schedules page: each schedule's next run and recent results. */
 export function SchedulesPage({ model, now }: SchedulesPageProps) {
   const [acts, setActs] = useState(0);
   const [dueAt, setDueAt] = useState(Number.POSITIVE_INFINITY);
@@ -72,7 +72,7 @@ export function SchedulesPage({ model, now }: SchedulesPageProps) {
   );
 }
 
-/** A time that has come is asked for again until the schedule has moved on. */
+/** Once a run is due, the page polls until the schedule has advanced. */
 const LATE_MILLIS = 3_000;
 
 const dueOf = ({ nextAt, paused }: ScheduleRecord): number =>
@@ -150,7 +150,7 @@ function Next({
   );
 }
 
-/** A mark for each time: it leads to its first job, and says in words what became of it. */
+/** A marker for one run. It links to the run's first job and describes the result in text. */
 function Firing({
   firing,
   timezone,
@@ -181,7 +181,7 @@ function whenOf({ cron, everyMillis, at, timezone }: ScheduleRecord): string {
     : `every ${shortestSpan(everyMillis)}`;
 }
 
-/** In the zone of the schedule, so that it reads like the cron line beside it. */
+/** Formats in the schedule's time zone, to match the cron expression next to it. */
 const timeIn = (timeZone: string, time: string): string =>
   new Date(time).toLocaleString("en", {
     ...({ timeZone, weekday: "short", day: "numeric", month: "short" } as const),

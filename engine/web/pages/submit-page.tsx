@@ -27,7 +27,7 @@ const FIELDS: readonly Field[] = [
   { key: "retries", label: "Retries", placeholder: "0" },
 ];
 
-/** A job by form, with the same thing as a file and as a command beside it: to be learnt and kept. */
+/** The submit form, with the equivalent job file and command line to learn from and copy. */
 export function SubmitPage() {
   const [draft, setDraft] = useState(EMPTY_DRAFT);
   const { fault, submit } = useSubmission(draft);
@@ -78,7 +78,7 @@ export function SubmitPage() {
   );
 }
 
-/** Sends the job, and goes to its page; what was wrong with it is told instead. */
+/** Submits the job and opens its page, or shows the error. */
 function useSubmission(draft: JobDraft) {
   const [fault, setFault] = useState("");
   // Pressed twice, or again after an answer was lost, it is still one job.

@@ -17,12 +17,12 @@ type ChartProps = {
 };
 
 const HEIGHT = 132;
-/** The last time stands below the right edge: half of it beyond. */
+/** The last time label is centred on the right edge, so half of it overhangs. */
 const HALF_TIME_WIDTH = 26;
-/** A page that was just opened has a second of history: it stands at the right, not across. */
+/** Minimum time range, so that a new page's first samples are not stretched across the chart. */
 const SECONDS_MIN = 60;
 
-/** Curves over the last minutes. The values at the pointer, else the newest, stand above as text. */
+/** A line chart of the last minutes. The values at the pointer, or the latest, appear above it. */
 export function Chart({ title, unit, at, curves, version }: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
@@ -75,25 +75,25 @@ function shown(value: number | null, unit: string): string {
 const timeOf = (unixSeconds: number): string =>
   new Date(unixSeconds * 1000).toLocaleTimeString([], { timeStyle: "medium", hourCycle: "h23" });
 
-/** Half a job is none. */
+/** Axis steps are integers, because job counts are. */
 const STEPS = [0, 1, 2, 3, 4, 5, 6].flatMap((zeros) =>
   [1, 2, 3, 5].map((step) => step * 10 ** zeros),
 );
 
-/** Two whole steps, so that the highest value is below the highest line, and that has its number. */
+/** The axis maximum: two whole steps, so that the highest value is below a labelled grid line. */
 function topOf(highest: number): number {
   const step = STEPS.find((one) => one * 2 >= highest * 1.02) ?? highest;
   return step * 2;
 }
 
-/** The newest value is the right edge: of one alone the library makes a whole day. */
+/** Puts the newest sample at the right edge. uPlot would expand a single sample to a whole day. */
 const spanOf = (first: number, last = first): [number, number] => [
   Math.min(first, last - SECONDS_MIN),
   last,
 ];
 
 type Look = Pick<ChartProps, "unit" | "curves"> & {
-  /** The place of a value that the pointer is at; the charts beside this one show theirs, too. */
+  /** Receives the index of the sample under the pointer. Adjacent charts show the same sample. */
   readonly onPoint: (at: number | null) => void;
 };
 

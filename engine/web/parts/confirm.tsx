@@ -3,7 +3,7 @@ import { type ReactNode, useEffect, useId, useRef } from "react";
 export type Question = {
   readonly title: string;
   readonly facts: readonly string[];
-  /** The same thing for a terminal. */
+  /** The equivalent CLI command. */
   readonly command: string;
   readonly verb: string;
   readonly onYes: () => void;
@@ -11,7 +11,7 @@ export type Question = {
 
 type ConfirmProps = { readonly question: Question | null; readonly onClose: () => void };
 
-/** Asks before work is moved or ended. The browser's own dialog keeps the focus, and gives it back. */
+/** Confirms actions that move or stop jobs. The native dialog traps and restores focus. */
 export function Confirm({ question, onClose }: ConfirmProps): ReactNode {
   const dialog = useRef<HTMLDialogElement>(null);
   const title = useId();

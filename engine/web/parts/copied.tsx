@@ -2,7 +2,7 @@ import { copy } from "../copy.ts";
 
 type CopiedProps = { readonly title: string; readonly text: string };
 
-/** Something to take along. */
+/** A block of text with a Copy button. */
 export function Copied({ title, text }: CopiedProps) {
   return (
     <figure className="copied">

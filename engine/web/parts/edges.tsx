@@ -2,12 +2,12 @@ import { type RefObject, useEffect, useState } from "react";
 import type { StepRow } from "../../view/flow-steps.ts";
 
 type EdgesProps = {
-  /** What holds the steps: each in an element with its name as `data-step`. */
+  /** The container of the steps. Each step's element has its name in `data-step`. */
   readonly box: RefObject<HTMLElement | null>;
   readonly steps: readonly StepRow[];
 };
 
-/** A line from each step to those that wait for it. The words say the same to who does not see it. */
+/** Draws a line from each step to its dependents. Screen readers get the same facts as text. */
 export function Edges({ box, steps }: EdgesProps) {
   const [paths, setPaths] = useState<readonly string[]>([]);
   const order = steps.map(({ name, after }) => `${name}<${after.join()}`).join("|");

@@ -10,7 +10,7 @@ import { JobTable } from "./job-table.tsx";
 
 type ElementTableProps = { readonly job: Job; readonly model: Model; readonly now: number };
 
-/** The elements of an array as they run, those that failed first. */
+/** A live table of an array's elements, with failed ones first. */
 export function ElementTable({ job, model, now }: ElementTableProps) {
   const [live] = useState(() => new Live({ array: job.id, nodes: "false", status: "false" }));
   useSyncExternalStore(live.subscribe, live.version);

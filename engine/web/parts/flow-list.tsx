@@ -15,7 +15,7 @@ const NEWEST = 5;
 
 type FlowListProps = { readonly jobs: ReadonlyMap<string, Job>; readonly now: number };
 
-/** The newest flows, one of each name; nothing where there is none. */
+/** The most recent flow of each name. Renders nothing if there are no flows. */
 export function FlowList({ jobs, now }: FlowListProps) {
   const { value } = useAsked<{ readonly flows: readonly FlowRow[] }>("/v1/flows", markOf(jobs));
   const flows = value?.flows ?? [];
@@ -42,7 +42,7 @@ export function FlowList({ jobs, now }: FlowListProps) {
   );
 }
 
-/** Another one when a job of any flow has begun or ended. */
+/** A fingerprint that changes when a job of any flow starts or finishes. */
 function markOf(jobs: ReadonlyMap<string, Job>): string {
   const counts: Record<string, number> = {};
   for (const { flow, state } of jobs.values()) {

@@ -7,12 +7,12 @@ const HERE: readonly Action[] = [
   ...(["view-schedules", "up", "down", "back", "help"] as const),
 ];
 
-/** The keys that work here, from the table that makes them work. */
+/** Lists the dashboard's shortcuts, from the keymap that dispatches them. */
 export function Help({ onClose }: { readonly onClose: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [isOn, setOn] = useState(areKeysOn);
   useEffect(() => dialog.current?.showModal(), []);
-  // The same key is in several views, in other words.
+  // An action can be bound in several views with different labels; list it once.
   const rows = new Map(
     BINDINGS.filter(({ action }) => HERE.includes(action)).map(({ keys, action, label }) => [
       action,

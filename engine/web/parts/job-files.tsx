@@ -9,7 +9,7 @@ type Files = {
 
 type FilesProps = { readonly job: Job };
 
-/** What a job has left, each file to be saved; nothing while it runs, or where it keeps none. */
+/** Download links for a job's artifacts. Renders nothing while it runs or if it declares none. */
 export const JobFiles = ({ job }: FilesProps) =>
   job.finishedAt === 0 || (job.spec?.artifacts ?? []).length === 0 ? null : <LeftFiles job={job} />;
 

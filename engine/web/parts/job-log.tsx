@@ -8,10 +8,10 @@ import { useRows } from "./use-rows.ts";
 const LINE_PIXELS = 20;
 const NOTHING: OutputState = { lines: [], dropped: 0, state: "reading", note: "" };
 
-/** Lines that wrap have no common height, so all of them are drawn: the newest so many. */
+/** Wrapped lines vary in height and cannot be virtualised, so only the newest are rendered. */
 const WRAPPED_MAX = 1_000;
 
-/** What a job writes, as it writes it; who scrolls up stays where they are. */
+/** A job's live output. Scrolling up stops following. */
 export function JobLog({ jobId }: { readonly jobId: string }) {
   const output = useOutput(jobId);
   const [follows, setFollows] = useState(true);
@@ -50,7 +50,7 @@ export function JobLog({ jobId }: { readonly jobId: string }) {
         aria-label="Output lines"
         // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard
         tabIndex={0}
-        // A line that was found stays, even if it is one of the last.
+        // A search match stays in view, even if it is one of the last lines.
         onScroll={({ currentTarget }) =>
           setFollows((before) => isAtEnd(currentTarget) && (before || finder.at < 0))
         }
@@ -95,7 +95,7 @@ const Switch = ({ name, isOn, onSwitch }: SwitchProps) => (
 
 type FindProps = { readonly finder: Finder; readonly onFound: (place: number) => void };
 
-/** As in `nl top`: first the newest line that has it, then older ones. */
+/** As in `nl top`, search starts at the newest match and moves to older ones. */
 function Find({ finder, onFound }: FindProps) {
   const { wanted, found, at } = finder;
   const go = (step: 1 | -1): void => {
@@ -141,7 +141,7 @@ function LogLine({ line, isFound }: LogLineProps) {
   );
 }
 
-/** The class names stand in the style sheet. */
+/** The class names are defined in `style.css`. */
 function lookOf({ color, isBold }: Piece): string | undefined {
   const names = [color === "" ? "" : `ansi-${color}`, isBold ? "ansi-bold" : ""].filter(Boolean);
   return names.length === 0 ? undefined : names.join(" ");
@@ -161,7 +161,7 @@ function useOutput(jobId: string): OutputState {
     const lines = new OutputLines(jobId, () => {
       if (isDue) return;
       isDue = true;
-      // One picture for all that came meanwhile.
+      // Batches all output that arrives in this interval into one render.
       setTimeout(() => {
         isDue = false;
         setOutput(lines.now);

@@ -11,17 +11,17 @@ import { useMedia } from "./use-media.ts";
 import { useRows } from "./use-rows.ts";
 
 const ROW_PIXELS = 34;
-/** On a phone a job is a card of two lines. */
+/** On a phone, each job is a two-line card. */
 const CARD_PIXELS = 58;
 export const NARROW = "(max-width: 640px)";
-/** A wide window has room for what a job needs, and why it waits. */
+/** Wide windows also show each job's requested resources and wait reason. */
 const WIDE = "(min-width: 1100px)";
 const ALWAYS: readonly string[] = ["id", "name", "state", "node", "time"];
 const IF_WIDE: readonly string[] = [...ALWAYS, "cpu", "memory", "why", "by"];
 
 type Column = Pick<JobColumn, "key" | "title" | "text" | "isNumber">;
 
-/** The list is in this order at first. */
+/** The default sort column. */
 const SUBMITTED: Column = {
   ...{ key: "submitted", title: "SUBMITTED", isNumber: true },
   text: ({ submittedAt }, { now }) => relativeTime(submittedAt, now),
@@ -37,7 +37,7 @@ type TableProps = {
 
 export type Sorting = { readonly sort: JobSort; readonly onSort: (by: SortKey) => void };
 
-/** A real table, however long: only the rows on the screen are drawn. */
+/** A virtualised `<table>`: only the visible rows are rendered. */
 export function JobTable({ jobs, facts, selected = "", label, sorting }: TableProps) {
   const box = useRef<HTMLElement>(null);
   const height = useMedia(NARROW) ? CARD_PIXELS : ROW_PIXELS;
@@ -78,7 +78,7 @@ export function JobTable({ jobs, facts, selected = "", label, sorting }: TablePr
 
 type HeadingProps = { readonly column: Column; readonly sorting: Sorting | undefined };
 
-/** A press sorts by it, another one turns the order round. */
+/** A column header. Click to sort, and again to reverse. */
 function Heading({ column: { key, title, isNumber }, sorting }: HeadingProps) {
   const word = key === "cpu" ? title : `${title.slice(0, 1)}${title.slice(1).toLowerCase()}`;
   const kind = isNumber ? `of-${key} number` : `of-${key}`;
@@ -130,12 +130,12 @@ function JobRow({ job, facts, columns, isSelected, position }: RowProps) {
   );
 }
 
-/** Often longer than their cell. */
+/** Columns whose text is often truncated. */
 const CUT: ReadonlySet<string> = new Set(["name", "why"]);
 
 type CellProps = Pick<RowProps, "job" | "facts"> & {
   readonly column: Column;
-  /** There is a column for the reason. */
+  /** Whether the table has a reason column. */
   readonly hasWhy: boolean;
 };
 
@@ -148,7 +148,7 @@ function Cell({ column, job, facts, hasWhy }: CellProps) {
   return column.key === "name" ? <Link to={{ view: "job", id: job.id }}>{text}</Link> : text;
 }
 
-/** In a narrow table what it waits for says more than that it waits. */
+/** In a narrow table, the wait reason is more useful than the word "pending". */
 const Waiting = ({ why }: { readonly why: string }) => (
   <span className="tone-muted" title={why}>
     <span aria-hidden="true">{stateTone({ state: "pending" }).glyph}</span>
@@ -156,7 +156,7 @@ const Waiting = ({ why }: { readonly why: string }) => (
   </span>
 );
 
-/** Glyph and word: colour only adds. */
+/** Shows the state as a glyph and a word, so that colour is never the only cue. */
 export function JobState({ job }: { readonly job: Job }) {
   const { glyph, tone } = stateTone(job);
   return (
@@ -166,7 +166,7 @@ export function JobState({ job }: { readonly job: Job }) {
   );
 }
 
-/** The chosen row, by keyboard, may lie outside of what is drawn. */
+/** Scrolls to the row selected by keyboard, which may be outside the rendered range. */
 function useKeepInView(
   box: RefObject<HTMLElement | null>,
   { at, height }: { readonly at: number; readonly height: number },

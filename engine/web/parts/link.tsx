@@ -8,7 +8,7 @@ type LinkProps = {
   readonly children: ReactNode;
 };
 
-/** A real link: it opens in another tab, and is copied, like any other. */
+/** A real `<a>`, so that it can be copied or opened in a new tab. */
 export function Link({ to, current = false, className, children }: LinkProps) {
   return (
     <a

@@ -18,7 +18,7 @@ type PeerTableProps = {
   readonly onAsk: (question: Question) => void;
 };
 
-/** A title, and what its column is: numbers stand on the right, and a small screen leaves some out. */
+/** Column titles and their CSS classes, which right-align numbers and hide columns when narrow. */
 const COLUMNS = {
   Node: "",
   Role: "role",
@@ -32,7 +32,7 @@ const COLUMNS = {
   "": "actions",
 };
 
-/** Who leads, how far everyone is, and how much room they have: Raft's side and the worker's side. */
+/** The node table: each node's Raft role, replication progress and worker capacity. */
 export function PeerTable({ model, onAsk }: PeerTableProps) {
   return (
     <div className="wide card">
@@ -114,7 +114,7 @@ const machineOf = ({ cpuMillis, memoryBytes }: Node): string =>
 
 const BOXES_MAX = 16;
 
-/** A box for each task that the node has room for; beyond a few, a number says more. */
+/** One box per task slot. Nodes with many slots show a number instead. */
 function Slots({ node }: { readonly node: Node }) {
   const used = node.running + node.assigned;
   const boxes = node.slots > BOXES_MAX ? [] : Array.from({ length: node.slots }, (_, at) => at);

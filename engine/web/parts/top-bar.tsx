@@ -11,7 +11,7 @@ type TopBarProps = {
 
 const OF_JOBS: readonly Place["view"][] = ["jobs", "job", "flow"];
 
-/** Where one is, and whether what is shown is true at this moment. */
+/** The navigation bar and the connection status. */
 export function TopBar({ model, place, now, onHelp }: TopBarProps) {
   return (
     <>
@@ -66,7 +66,7 @@ function Connection({ model: { connection, status } }: { readonly model: Model }
 
 const PATIENCE_MILLIS = 2_000;
 
-/** The node that served this page is gone: the others serve the same page, where they are known. */
+/** Shown when the serving node is unreachable. Links to the same page on other known nodes. */
 function Stale({ model, now }: { readonly model: Model; readonly now: number }) {
   const { connection, nodes } = model;
   if (connection.kind !== "reconnecting" || now - connection.since < PATIENCE_MILLIS) return null;

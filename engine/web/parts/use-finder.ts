@@ -3,19 +3,19 @@ import { hasText } from "../../view/output-text.ts";
 
 export type Finder = {
   readonly wanted: string;
-  /** Positions of the lines that have it, whatever its case. */
+  /** Indexes of the matching lines, ignoring case. */
   readonly found: readonly number[];
-  /** The one that is looked at; -1 = none. */
+  /** The current match, or -1 if none. */
   readonly at: number;
   readonly look: (text: string) => void;
-  /** The place of the next one, at the end that of the first. */
+  /** The position of the next match, wrapping around. */
   readonly next: (step: 1 | -1) => number | undefined;
 };
 
-/** Looks for a text in all lines: the browser itself would see only those that are drawn. */
+/** Searches all lines. The browser's own search would only see the rendered ones. */
 export function useFinder(lines: readonly string[], first: number): Finder {
   const [wanted, look] = useState("");
-  // Counted from the first line ever read, so that it stays the same one.
+  // Counted from the first line ever read, so it stays valid when old lines are dropped.
   const [line, setLine] = useState(-1);
   const found = useMemo(() => placesOf(lines, wanted.toLowerCase()), [lines, wanted]);
   const at = found.indexOf(line - first);

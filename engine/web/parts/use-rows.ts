@@ -3,15 +3,15 @@ import { type RefObject, useEffect, useState } from "react";
 type Rows = {
   readonly first: number;
   readonly end: number;
-  /** Pixels that the rows before and after would take. */
+  /** Height in pixels of the unrendered rows above and below. */
   readonly above: number;
   readonly below: number;
 };
 
-/** Rows above and below the visible ones, so that a quick scroll shows no hole. */
+/** Extra rows rendered above and below the viewport, so that fast scrolling shows no gap. */
 const SPARE = 12;
 
-/** Which of `count` equal rows are to be drawn: a long list costs what fits on the screen. */
+/** Selects which of `count` equal-height rows to render, so cost depends only on the viewport. */
 export function useRows(
   box: RefObject<HTMLElement | null>,
   count: number,

@@ -7,12 +7,12 @@ type Explanation = {
 
 type WaitingProps = { readonly job: Job; readonly nodes: ReadonlyMap<string, Node> };
 
-/** What each node has against a job that waits; nothing where it is not about nodes. */
+/** Why each node cannot run a pending job. Renders nothing if the reason is unrelated to nodes. */
 export const WhyWaiting = ({ job, nodes }: WaitingProps) =>
   job.state === "pending" ? <Reasons job={job} nodes={nodes} /> : null;
 
 function Reasons({ job: { id, reason }, nodes }: WaitingProps) {
-  // A node that has other work, or takes none, may have another reason.
+  // A node's reason may change when its load or eligibility changes.
   const change = [...nodes.values()].map(
     ({ running, assigned, eligibility, liveness }) =>
       `${running} ${assigned} ${eligibility} ${liveness}`,
