@@ -94,3 +94,15 @@ test("a job submitted without the admin role avoids nodes that reserve the plain
 
   expect(placesOf(cluster)).toEqual(["n2", "n2", "n2"]);
 });
+
+test.each([
+  ["plain", "unshare", "nl agent --allow plain"],
+  ["auto", "plain", "needs the admin role"],
+] as const)("a job for %s on a node with only %s is told what it lacks", (driver, has, words) => {
+  const cluster = clusterOf({});
+  const labels = labelsOfNode(NO_PERMISSIONS, has === "plain" ? "admins" : "nobody");
+  cluster.run({ kind: "register-node", node: nodeInfo(1, { labels, drivers: [has] }) });
+  cluster.submit(1, restricted(specWith({ driver })));
+
+  expect(new WhyWaiting(inputOf(cluster)).of(job(1))?.words).toContain(words);
+});

@@ -109,7 +109,25 @@ function reasonsFor(rooms: readonly Room[], demand: Demand): Reasons {
   const every = open.length === rooms.length ? "every node" : "every node that takes work";
   const missing = open.map(({ obstacle }) => obstacle);
   const labels = (): string => labelsAwaited(rooms, demand.asks.requires);
-  return { isForRoom, words: wordsFor(missing, every, labels), nodes };
+  const words = plainAwaited(open, demand) ?? wordsFor(missing, every, labels);
+  return { isForRoom, words, nodes };
+}
+
+/** Null unless every node with the required labels lacks only the permission for the plain driver. */
+function plainAwaited(
+  open: readonly { readonly room: Room; readonly obstacle: Obstacle | null }[],
+  { asks }: Demand,
+): string | null {
+  const named = open.filter(({ room }) => asks.requires.every((one) => hasLabel(room.node, one)));
+  if (named.length === 0 || named.some(({ obstacle }) => obstacle?.kind !== "no-driver"))
+    return null;
+  if (asks.drivers.includes("plain")) {
+    return "waits for a node that allows jobs without a sandbox: nl agent --allow plain";
+  }
+  const isReserved = asks.isRestricted && named.some(({ room }) => room.node.drivers.length > 0);
+  return isReserved
+    ? "waits for a node with a sandbox: running without one needs the admin role"
+    : null;
 }
 
 /** The nearest miss: a node that is only too small has all that was asked for. */
