@@ -85,6 +85,8 @@ const job = fc.record({
   members: fc.option(fc.array(member, { maxLength: 4 }), { freq: 4 }),
   isCompressed: fc.boolean(),
   files: fc.uniqueArray(mostly(relative, escaping), { maxLength: 2 }),
+  /** The files lie below the first member, whatever that is. */
+  isBelowMember: fc.boolean(),
   artifacts: fc.array(
     mostly(fc.oneof(relative, fc.constantFrom("**", "*/*", "/tmp/**")), escaping),
     { maxLength: 2 },
@@ -111,7 +113,10 @@ function blocksOf({ name, type, link, mode }: Member): Uint8Array[] {
   return [...blocks, Buffer.alloc(size, "x"), Buffer.alloc(paddingAfter(size))];
 }
 
-function launchOf(lab: DriverLab, { members, isCompressed, files, artifacts, user, leaves }: Job) {
+function launchOf(lab: DriverLab, wanted: Job) {
+  const { members, isCompressed, artifacts, user, leaves } = wanted;
+  const parent = wanted.isBelowMember ? `${members?.[0]?.name ?? "."}/` : "";
+  const files = wanted.files.map((path) => `${parent}${path}`);
   const tar = Buffer.concat([...(members ?? []).flatMap(blocksOf), Buffer.alloc(TAR_END_BYTES)]);
   mkdirSync(join(lab.folder, "uploads"), { recursive: true });
   writeFileSync(join(lab.folder, `uploads/${HASH}.tar`), isCompressed ? Bun.gzipSync(tar) : tar);
@@ -168,6 +173,25 @@ async function run(lab: DriverLab, wanted: Job, starts: boolean) {
   }
 }
 
+/** Tried first with every driver, however few random jobs it gets. */
+const LINK = { name: "a", type: "2", link: outside, mode: 0o777 } as const;
+const THROUGH_LINK: Job = {
+  members: [LINK],
+  isCompressed: false,
+  files: [],
+  isBelowMember: true,
+  artifacts: ["**"],
+  user: "",
+  leaves: ["c", outside],
+};
+const EXAMPLES: Job[] = [
+  THROUGH_LINK,
+  { ...THROUGH_LINK, files: ["a"] },
+  { ...THROUGH_LINK, members: [LINK, { ...LINK, name: "a/a", type: "0" }] },
+  { ...THROUGH_LINK, members: [LINK, { ...LINK, name: "b", type: "1", link: "a/a" }] },
+  { ...THROUGH_LINK, members: null, artifacts: [], user: "4294967295" },
+];
+
 async function holds(create: (folder: string) => TaskDriver, numRuns: number, starts = true) {
   const lab = new DriverLab(create);
   let ranCount = 0;
@@ -183,7 +207,8 @@ async function holds(create: (folder: string) => TaskDriver, numRuns: number, st
     expect(ran.stdout + ran.kept).not.toContain(SECRET);
     if (starts) expect(ran.stdout).toMatch(/^[1-9]\d*\n[1-9]\d*( [1-9]\d*)*\n/);
   });
-  await fc.assert(property, { seed: SEED, numRuns }).finally(() => lab.remove());
+  const examples = EXAMPLES.map((example): [Job] => [example]);
+  await fc.assert(property, { seed: SEED, numRuns, examples }).finally(() => lab.remove());
   // A boundary that rejects everything would hold, too.
   expect(ranCount).toBeGreaterThan(2);
 }
