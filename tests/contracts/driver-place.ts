@@ -167,6 +167,16 @@ export function namesEverything(lab: DriverLab): void {
     },
   );
 
+  test("a job's own /etc/passwd does not make it root", async () => {
+    const source = join(lab.folder, "passwd");
+    writeFileSync(source, "65534:x:0:0::/:/bin/sh\n");
+    const mounts = [{ source, target: "/etc/passwd", readOnly: true }];
+
+    const ran = await lab.run(["id", "-u"], {}, { mounts }).then(({ stdout }) => stdout, String);
+
+    expect(ran).toMatch(/^65534\n$|did not become user/);
+  });
+
   test("a workdir that the job may not make is named", async () => {
     const launch = lab.launch(["true"], { workdir: "/nowhere/to/be" });
     const gate = { mayStart: () => true, signal: new AbortController().signal };

@@ -66,3 +66,14 @@ test("an ordinary user's sandbox mounts nothing through a link, or where another
 
   expect(faults).toEqual([true, true, true, false]);
 });
+
+test("root's sandbox takes no file that selects libraries for the programs that set it up", () => {
+  const getuid = spyOn(process, "getuid").mockReturnValue(0);
+
+  const faults = ["/etc/nsswitch.conf", "/etc/alternatives"].map((path) =>
+    placeFault(launch({}, path)),
+  );
+  getuid.mockRestore();
+
+  for (const fault of faults) expect(fault).toContain("is the machine's own");
+});

@@ -7,6 +7,9 @@ import { SYSTEM_FILES } from "./system-files.ts";
 /** The machine's own in a process sandbox; the loader's files would speak for programs of root's. */
 const SYSTEM = /^\/(?:(?:usr|bin|sbin|lib\w*|proc|dev|sys)(?:\/.*)?|etc(?:\/ld\.so.*)?)?$/;
 
+/** They choose code that runs in root's sandbox before it has given up root. */
+const LOADED_BY_ROOT = /^\/etc\/(?:nsswitch\.conf|ld-musl.*|alternatives(?:\/.*)?)$/;
+
 /**
  * What a job asks for that no process sandbox can give, in one sentence; null = it can be had. A field
  * that is not obeyed is refused: a job that runs elsewhere than it thinks does harm.
@@ -27,7 +30,9 @@ export const isImageUser = (user: string): boolean => !/^(?:[\d:]*|nobody)$/.tes
 
 function mountFault(mounts: readonly Mount[]): string | null {
   const targets = mounts.map(({ target }) => posix.normalize(target).replace(/(.)\/$/, "$1"));
-  const system = targets.find((target) => SYSTEM.test(target));
+  const system = targets.find(
+    (target) => SYSTEM.test(target) || (isRoot() && LOADED_BY_ROOT.test(target)),
+  );
   if (system !== undefined) {
     return `${system} is the machine's own in a process sandbox: mount it elsewhere, or --driver docker`;
   }
