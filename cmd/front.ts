@@ -11,7 +11,7 @@ import {
   resolve,
   wordsOf,
 } from "./command.ts";
-import { TOPICS } from "./help/topics.ts";
+import { TOPIC_ALIASES, TOPICS } from "./help/topics.ts";
 import type { Invocation } from "./invocation.ts";
 import { sameVerb } from "./same-verb.ts";
 import { UsageError } from "./usage-error.ts";
@@ -41,12 +41,18 @@ export async function dispatch(root: CommandDef, words: readonly string[]): Prom
   if (first === "help") return helpOn(root, rest);
   const found = await findCommand(root, words);
   if (found.leaf === null) return { kind: "help", path: found.path, command: found.command };
-  const line = checkFlags(found.leaf, found.rest);
-  if (line.occurrences.get("help")?.[0] === "true") {
-    return { kind: "help", path: found.path, command: found.leaf };
-  }
-  checkPositionals(found.leaf, found.path.join(" "), line);
-  return runnable(found.leaf, line);
+  return dispatchLeaf(found.leaf, found.path, found.rest);
+}
+
+function dispatchLeaf(
+  leaf: NlCommand,
+  path: readonly string[],
+  words: readonly string[],
+): Dispatch {
+  const line = checkFlags(leaf, words);
+  if (line.occurrences.get("help")?.[0] === "true") return { kind: "help", path, command: leaf };
+  checkPositionals(leaf, path.join(" "), line);
+  return runnable(leaf, line);
 }
 
 const runnable = (command: NlCommand, line: CheckedLine): Runnable => ({
@@ -65,11 +71,16 @@ const runnable = (command: NlCommand, line: CheckedLine): Runnable => ({
 
 const VERSION_FLAGS: ReadonlySet<string> = new Set(["--version", "-V", "-v"]);
 
-/** `nl help`, `nl help run`, `nl help cluster log`, `nl help exit-codes`. */
+/** `nl help`, `nl help run`, `nl help cluster log`, `nl help exit-codes`, `nl help --search WORD`. */
 async function helpOn(root: CommandDef, words: readonly string[]): Promise<Dispatch> {
   const [name = ""] = words;
+  if (name.startsWith("-") && words.some((word) => /^--search(=|$)/.test(word))) {
+    const { searchCommand } = await import("./help/search.ts");
+    return dispatchLeaf(searchCommand(root), ["nl", "help"], words);
+  }
   if (words.length === 1) {
-    if (TOPICS.has(name)) return { kind: "topic", name };
+    const topic = TOPIC_ALIASES.get(name) ?? name;
+    if (TOPICS.has(topic)) return { kind: "topic", name: topic };
     const page = await pageMeant(root, name);
     if (page !== null) throw new UsageError(`there is no page "${name}"`, `nl help ${page}`);
   }

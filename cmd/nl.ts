@@ -51,9 +51,10 @@ async function main(words: readonly string[], world: World): Promise<number> {
   }
 }
 
-async function topicText(name: string, { env }: World): Promise<string> {
+async function topicText(name: string, { env, columns }: World): Promise<string> {
   const { renderPage } = await import("./help/render-page.ts");
-  return renderPage((await TOPICS.get(name)?.()) ?? "", (line) => asTyped(line, env));
+  const markdown = (await TOPICS.get(name)?.()) ?? "";
+  return renderPage(markdown, { columns, asTyped: (line) => asTyped(line, env) });
 }
 
 async function helpText(

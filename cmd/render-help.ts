@@ -85,7 +85,9 @@ async function groupHelp(command: CommandDef, options: HelpOptions): Promise<rea
     "",
     ...(isRoot ? inSections(rows) : ["Commands", ...[...rows.values()].flat(), ""]),
     options.asTyped(`More: ${path.join(" ")} COMMAND --help`),
-    ...(isRoot ? ["", options.asTyped("Manual: nl help PAGE"), ...pages(columns)] : []),
+    ...(isRoot
+      ? ["", options.asTyped("Manual: nl help PAGE, or nl help --search WORD"), ...pages(columns)]
+      : []),
   ];
 }
 

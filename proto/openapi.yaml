@@ -33,87 +33,87 @@ paths:
               type: object
               properties:
                 name:
-                  description: a label for lists; need not be unique
+                  description: Display name; does not have to be unique
                 command:
-                  description: "the program and its arguments, as a list of words"
+                  description: "Program and arguments, as a list"
                 run:
-                  description: "a line for a shell, instead of `command`"
+                  description: "Shell script to run instead of `command`"
                 image:
-                  description: "the container image; without one the node's default, or a process sandbox"
+                  description: "Container image; without one, the node's default image or a process sandbox is used"
                 driver:
-                  description: "`auto`, `docker`, `process` (a sandbox without Docker) or `plain` (none)"
+                  description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
                 env:
-                  description: "variables; those that begin with NL_ are nl's own"
+                  description: Environment variables; names that start with NL_ are reserved
                 resources:
-                  description: "`cpu` (0.5), `memory` (256Mi) and `pids` (128): reserved, and not exceeded"
+                  description: "`cpu` (default 0.5), `memory` (default 256Mi) and `pids` (default 128), reserved and enforced as limits; the smallest CPU limit is 10m"
                 timeout:
-                  description: "per attempt, from its start (1h)"
+                  description: Maximum run time of each attempt (default 1h)
                 start_timeout:
-                  description: "for what comes before, pulling the image among it (10m)"
+                  description: "Maximum time to start an attempt, including the image pull (default 10m)"
                 kill_grace:
-                  description: between TERM and KILL (10s)
+                  description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
                 retries:
-                  description: "`count` (0), `backoff` (5s, then twice as long each time), `max_backoff` (5m), `on_exit`, `not_on_exit`; or just a number"
+                  description: "A number, or `count` (default 0), `backoff` (default 5s, doubled after each failure), `max_backoff` (default 5m, or `backoff` if that is longer), `on_exit` and `not_on_exit`"
                 on_lost:
-                  description: "when its node is lost: `rerun`, `fail` or `wait` for the node"
+                  description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
                 once:
-                  description: never starts a second time
+                  description: Start the job at most once
                 priority:
-                  description: "0 to 100, higher first (50)"
+                  description: 0 to 100; higher priorities start first (default 50)
                 labels:
-                  description: names and values of your own
+                  description: Key-value pairs for selecting and grouping jobs
                 output_keep:
-                  description: first and last bytes of each stream that are kept (32Mi)
+                  description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
                 entrypoint:
-                  description: "replaces that of the image; `[\"\"]` is none"
+                  description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
                 workdir:
-                  description: "where it starts: the image's, or /tmp"
+                  description: "Working directory; defaults to the image's, or /tmp"
                 user:
-                  description: "`UID`, `UID:GID` or a name of the image; without one the image's, or nobody"
+                  description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
                 network:
-                  description: "`none`, `bridge` (out, not into this machine) or `host`"
+                  description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
                 tmp:
-                  description: "room in /tmp, on top of the memory (64Mi within it)"
+                  description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
                 pull:
-                  description: "the image: when it is `missing`, `always` or `never`"
+                  description: "When to pull the image: `missing`, `always` or `never`"
                 stdin:
-                  description: text that it reads from its standard input
+                  description: Text to pass on standard input
                 files:
-                  description: "path and text of small files; `{base64: …, executable: true}` for others"
+                  description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
                 upload:
-                  description: "a folder beside the file, which goes along as /work; over REST its hash"
+                  description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
                 volumes:
-                  description: "`SOURCE:DIR[:ro]`, folders or named volumes of the node"
+                  description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
                 secrets:
-                  description: "`NAME` as a file in /run/secrets, `NAME:VARIABLE` as a variable"
+                  description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
                 artifacts:
-                  description: globs of files that are kept when it has ended
+                  description: Glob patterns of files to keep when the job finishes
                 devices:
-                  description: "devices of the node, such as /dev/fuse"
+                  description: "Devices of the node to expose, such as /dev/fuse"
                 gpus:
-                  description: "a number, or `all`"
+                  description: "Number of GPUs, or `all`"
                 result:
-                  description: "a file with a JSON value, up to 64 KiB, for the jobs after it (`nl help order`)"
+                  description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
                 notify:
-                  description: "who is told when it fails: an address, `command`, or `{to, when, secret}` (`nl help order`)"
+                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
                 require:
-                  description: "labels that its node must have: `{gpu: a100}`; `node` is the name of the node"
+                  description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
                 prefer:
-                  description: "the same, where there is room on such a node"
+                  description: Labels of nodes to use first if they have free capacity
                 placement:
-                  description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; or as the cluster is set"
+                  description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
                 after:
-                  description: "jobs that must have ended before: `[ID]`, or `{job: ID, when}`; in a flow, their names"
+                  description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
                 array:
-                  description: "many of one: `200`, or `count` or `items`, `max_parallel`, `only`"
+                  description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
                 concurrency:
-                  description: "`KEY` that one job has at a time; `overlap` is `queue`, `replace` or `refuse`"
+                  description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
                 type:
-                  description: "a template, which gives what is not said here"
+                  description: Template that supplies the fields that are not set here
                 parameters:
-                  description: "values for the template, by their names"
+                  description: "Template parameter values, by name"
                 payload:
-                  description: "data for the template's job"
+                  description: "Input data for the template's job"
                 id:
                   description: "of your own choice: the same again makes no second job"
                   type: string
@@ -1304,87 +1304,87 @@ paths:
                     type: object
                     properties:
                       name:
-                        description: a label for lists; need not be unique
+                        description: Display name; does not have to be unique
                       command:
-                        description: "the program and its arguments, as a list of words"
+                        description: "Program and arguments, as a list"
                       run:
-                        description: "a line for a shell, instead of `command`"
+                        description: "Shell script to run instead of `command`"
                       image:
-                        description: "the container image; without one the node's default, or a process sandbox"
+                        description: "Container image; without one, the node's default image or a process sandbox is used"
                       driver:
-                        description: "`auto`, `docker`, `process` (a sandbox without Docker) or `plain` (none)"
+                        description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
                       env:
-                        description: "variables; those that begin with NL_ are nl's own"
+                        description: Environment variables; names that start with NL_ are reserved
                       resources:
-                        description: "`cpu` (0.5), `memory` (256Mi) and `pids` (128): reserved, and not exceeded"
+                        description: "`cpu` (default 0.5), `memory` (default 256Mi) and `pids` (default 128), reserved and enforced as limits; the smallest CPU limit is 10m"
                       timeout:
-                        description: "per attempt, from its start (1h)"
+                        description: Maximum run time of each attempt (default 1h)
                       start_timeout:
-                        description: "for what comes before, pulling the image among it (10m)"
+                        description: "Maximum time to start an attempt, including the image pull (default 10m)"
                       kill_grace:
-                        description: between TERM and KILL (10s)
+                        description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
                       retries:
-                        description: "`count` (0), `backoff` (5s, then twice as long each time), `max_backoff` (5m), `on_exit`, `not_on_exit`; or just a number"
+                        description: "A number, or `count` (default 0), `backoff` (default 5s, doubled after each failure), `max_backoff` (default 5m, or `backoff` if that is longer), `on_exit` and `not_on_exit`"
                       on_lost:
-                        description: "when its node is lost: `rerun`, `fail` or `wait` for the node"
+                        description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
                       once:
-                        description: never starts a second time
+                        description: Start the job at most once
                       priority:
-                        description: "0 to 100, higher first (50)"
+                        description: 0 to 100; higher priorities start first (default 50)
                       labels:
-                        description: names and values of your own
+                        description: Key-value pairs for selecting and grouping jobs
                       output_keep:
-                        description: first and last bytes of each stream that are kept (32Mi)
+                        description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
                       entrypoint:
-                        description: "replaces that of the image; `[\"\"]` is none"
+                        description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
                       workdir:
-                        description: "where it starts: the image's, or /tmp"
+                        description: "Working directory; defaults to the image's, or /tmp"
                       user:
-                        description: "`UID`, `UID:GID` or a name of the image; without one the image's, or nobody"
+                        description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
                       network:
-                        description: "`none`, `bridge` (out, not into this machine) or `host`"
+                        description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
                       tmp:
-                        description: "room in /tmp, on top of the memory (64Mi within it)"
+                        description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
                       pull:
-                        description: "the image: when it is `missing`, `always` or `never`"
+                        description: "When to pull the image: `missing`, `always` or `never`"
                       stdin:
-                        description: text that it reads from its standard input
+                        description: Text to pass on standard input
                       files:
-                        description: "path and text of small files; `{base64: …, executable: true}` for others"
+                        description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
                       upload:
-                        description: "a folder beside the file, which goes along as /work; over REST its hash"
+                        description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
                       volumes:
-                        description: "`SOURCE:DIR[:ro]`, folders or named volumes of the node"
+                        description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
                       secrets:
-                        description: "`NAME` as a file in /run/secrets, `NAME:VARIABLE` as a variable"
+                        description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
                       artifacts:
-                        description: globs of files that are kept when it has ended
+                        description: Glob patterns of files to keep when the job finishes
                       devices:
-                        description: "devices of the node, such as /dev/fuse"
+                        description: "Devices of the node to expose, such as /dev/fuse"
                       gpus:
-                        description: "a number, or `all`"
+                        description: "Number of GPUs, or `all`"
                       result:
-                        description: "a file with a JSON value, up to 64 KiB, for the jobs after it (`nl help order`)"
+                        description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
                       notify:
-                        description: "who is told when it fails: an address, `command`, or `{to, when, secret}` (`nl help order`)"
+                        description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
                       require:
-                        description: "labels that its node must have: `{gpu: a100}`; `node` is the name of the node"
+                        description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
                       prefer:
-                        description: "the same, where there is room on such a node"
+                        description: Labels of nodes to use first if they have free capacity
                       placement:
-                        description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; or as the cluster is set"
+                        description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
                       after:
-                        description: "jobs that must have ended before: `[ID]`, or `{job: ID, when}`; in a flow, their names"
+                        description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
                       array:
-                        description: "many of one: `200`, or `count` or `items`, `max_parallel`, `only`"
+                        description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
                       concurrency:
-                        description: "`KEY` that one job has at a time; `overlap` is `queue`, `replace` or `refuse`"
+                        description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
                       type:
-                        description: "a template, which gives what is not said here"
+                        description: Template that supplies the fields that are not set here
                       parameters:
-                        description: "values for the template, by their names"
+                        description: "Template parameter values, by name"
                       payload:
-                        description: "data for the template's job"
+                        description: "Input data for the template's job"
                     additionalProperties: {}
                   description: "by their names, which `after` uses"
               required:
@@ -2575,105 +2575,105 @@ paths:
               type: object
               properties:
                 cron:
-                  description: "minute, hour, day, month and weekday, or `@daily` and the like"
+                  description: "Cron expression (minute, hour, day, month, weekday), or a shortcut such as `@daily`"
                 every:
-                  description: "instead of `cron`: a pause between two starts, such as 10m"
+                  description: "Interval between runs, such as 10m; use instead of `cron`"
                 at:
-                  description: "instead of `cron`: once, such as 2026-12-24 18:00"
+                  description: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`"
                 timezone:
-                  description: "where `cron` and `at` are read (UTC), such as Europe/Paris"
+                  description: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)"
                 overlap:
-                  description: "while the last start still runs: `skip` this one, `queue`, `replace` that one, or `allow` both"
+                  description: "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both"
                 catch_up:
-                  description: "of starts that were missed: the `latest`, `all`, `none`, or a number of the newest"
+                  description: "Which missed runs to start: `latest`, `all` (up to 100), `none`, or a number of the most recent"
                 jitter:
-                  description: "each start comes later by a part of this, so that not all begin at once (0)"
+                  description: "Maximum delay added to each run, to spread out start times (default 0)"
                 paused:
-                  description: "true or false; without it, as it is"
+                  description: "`true` or `false`; if omitted, the schedule keeps its current state"
                 jobs:
-                  description: "several jobs, by name; without it the job's own fields stand here"
+                  description: "Several jobs, by name; for a single job, put its fields directly in the schedule"
                 name:
-                  description: a label for lists; need not be unique
+                  description: Display name; does not have to be unique
                 command:
-                  description: "the program and its arguments, as a list of words"
+                  description: "Program and arguments, as a list"
                 run:
-                  description: "a line for a shell, instead of `command`"
+                  description: "Shell script to run instead of `command`"
                 image:
-                  description: "the container image; without one the node's default, or a process sandbox"
+                  description: "Container image; without one, the node's default image or a process sandbox is used"
                 driver:
-                  description: "`auto`, `docker`, `process` (a sandbox without Docker) or `plain` (none)"
+                  description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
                 env:
-                  description: "variables; those that begin with NL_ are nl's own"
+                  description: Environment variables; names that start with NL_ are reserved
                 resources:
-                  description: "`cpu` (0.5), `memory` (256Mi) and `pids` (128): reserved, and not exceeded"
+                  description: "`cpu` (default 0.5), `memory` (default 256Mi) and `pids` (default 128), reserved and enforced as limits; the smallest CPU limit is 10m"
                 timeout:
-                  description: "per attempt, from its start (1h)"
+                  description: Maximum run time of each attempt (default 1h)
                 start_timeout:
-                  description: "for what comes before, pulling the image among it (10m)"
+                  description: "Maximum time to start an attempt, including the image pull (default 10m)"
                 kill_grace:
-                  description: between TERM and KILL (10s)
+                  description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
                 retries:
-                  description: "`count` (0), `backoff` (5s, then twice as long each time), `max_backoff` (5m), `on_exit`, `not_on_exit`; or just a number"
+                  description: "A number, or `count` (default 0), `backoff` (default 5s, doubled after each failure), `max_backoff` (default 5m, or `backoff` if that is longer), `on_exit` and `not_on_exit`"
                 on_lost:
-                  description: "when its node is lost: `rerun`, `fail` or `wait` for the node"
+                  description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
                 once:
-                  description: never starts a second time
+                  description: Start the job at most once
                 priority:
-                  description: "0 to 100, higher first (50)"
+                  description: 0 to 100; higher priorities start first (default 50)
                 labels:
-                  description: names and values of your own
+                  description: Key-value pairs for selecting and grouping jobs
                 output_keep:
-                  description: first and last bytes of each stream that are kept (32Mi)
+                  description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
                 entrypoint:
-                  description: "replaces that of the image; `[\"\"]` is none"
+                  description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
                 workdir:
-                  description: "where it starts: the image's, or /tmp"
+                  description: "Working directory; defaults to the image's, or /tmp"
                 user:
-                  description: "`UID`, `UID:GID` or a name of the image; without one the image's, or nobody"
+                  description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
                 network:
-                  description: "`none`, `bridge` (out, not into this machine) or `host`"
+                  description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
                 tmp:
-                  description: "room in /tmp, on top of the memory (64Mi within it)"
+                  description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
                 pull:
-                  description: "the image: when it is `missing`, `always` or `never`"
+                  description: "When to pull the image: `missing`, `always` or `never`"
                 stdin:
-                  description: text that it reads from its standard input
+                  description: Text to pass on standard input
                 files:
-                  description: "path and text of small files; `{base64: …, executable: true}` for others"
+                  description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
                 upload:
-                  description: "a folder beside the file, which goes along as /work; over REST its hash"
+                  description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
                 volumes:
-                  description: "`SOURCE:DIR[:ro]`, folders or named volumes of the node"
+                  description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
                 secrets:
-                  description: "`NAME` as a file in /run/secrets, `NAME:VARIABLE` as a variable"
+                  description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
                 artifacts:
-                  description: globs of files that are kept when it has ended
+                  description: Glob patterns of files to keep when the job finishes
                 devices:
-                  description: "devices of the node, such as /dev/fuse"
+                  description: "Devices of the node to expose, such as /dev/fuse"
                 gpus:
-                  description: "a number, or `all`"
+                  description: "Number of GPUs, or `all`"
                 result:
-                  description: "a file with a JSON value, up to 64 KiB, for the jobs after it (`nl help order`)"
+                  description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
                 notify:
-                  description: "who is told when it fails: an address, `command`, or `{to, when, secret}` (`nl help order`)"
+                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
                 require:
-                  description: "labels that its node must have: `{gpu: a100}`; `node` is the name of the node"
+                  description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
                 prefer:
-                  description: "the same, where there is room on such a node"
+                  description: Labels of nodes to use first if they have free capacity
                 placement:
-                  description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; or as the cluster is set"
+                  description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
                 after:
-                  description: "jobs that must have ended before: `[ID]`, or `{job: ID, when}`; in a flow, their names"
+                  description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
                 array:
-                  description: "many of one: `200`, or `count` or `items`, `max_parallel`, `only`"
+                  description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
                 concurrency:
-                  description: "`KEY` that one job has at a time; `overlap` is `queue`, `replace` or `refuse`"
+                  description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
                 type:
-                  description: "a template, which gives what is not said here"
+                  description: Template that supplies the fields that are not set here
                 parameters:
-                  description: "values for the template, by their names"
+                  description: "Template parameter values, by name"
                 payload:
-                  description: "data for the template's job"
+                  description: "Input data for the template's job"
               additionalProperties: {}
       responses:
         2XX:

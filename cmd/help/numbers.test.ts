@@ -12,13 +12,13 @@ const { suspectMillis, leaseMillis, leaseKillMillis, lostMillis } = defaultNodeC
 });
 
 test.each([
-  ["promises.md", /no new work after (\d+) s;/, suspectMillis / SECOND],
-  ["promises.md", /its tasks end there after (\d+) to/, leaseMillis / SECOND],
-  ["promises.md", /its tasks end there after \d+ to (\d+) s;/, leaseKillMillis / SECOND],
-  ["promises.md", /after (\d+) s they run elsewhere/, lostMillis / SECOND],
-  ["output-and-files.md", /the newest ([\d,]+) of them/, LEADER_DEFAULTS.finishedMax],
-  ["output-and-files.md", /Above (\d+) GiB on a/, (OUTPUTS_BYTES_MAX + COPIES_BYTES_MAX) / 2 ** 30],
-  ["output-and-files.md", /copies it with its files, up to (\d+) MiB/, COPY_BYTES_MAX / 2 ** 20],
+  ["guarantees.md", /no new work after (\d+) s;/, suspectMillis / SECOND],
+  ["guarantees.md", /its tasks end there after (\d+) to/, leaseMillis / SECOND],
+  ["guarantees.md", /its tasks end there after \d+ to (\d+) s;/, leaseKillMillis / SECOND],
+  ["guarantees.md", /after (\d+) s they run elsewhere/, lostMillis / SECOND],
+  ["files.md", /the newest ([\d,]+) of them/, LEADER_DEFAULTS.finishedMax],
+  ["files.md", /Above (\d+) GiB on a/, (OUTPUTS_BYTES_MAX + COPIES_BYTES_MAX) / 2 ** 30],
+  ["files.md", /copies it with its files, up to (\d+) MiB/, COPY_BYTES_MAX / 2 ** 20],
 ])("%s says the number that holds: %p", async (page, words, holds) => {
   const text = await Bun.file(join(import.meta.dir, page)).text();
 

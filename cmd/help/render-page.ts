@@ -1,8 +1,14 @@
-/**
- * A page of the manual for a terminal: plain text, tables in columns, commands indented, and as they
- * can be pasted here.
- */
-export function renderPage(markdown: string, asTyped: (line: string) => string): string {
+type Terminal = {
+  readonly columns: number;
+  /** Replaces `nl` in a line with the name that the program was started by. */
+  readonly asTyped: (line: string) => string;
+};
+
+/** The last column of a table is wrapped to the terminal, but never narrower than this. */
+const LAST_COLUMN_MIN = 30;
+
+/** Renders a page of the manual as plain text, with aligned tables and indented code. */
+export function renderPage(markdown: string, { columns, asTyped }: Terminal): string {
   const lines: string[] = [];
   let table: string[][] = [];
   let isCode = false;
@@ -11,12 +17,12 @@ export function renderPage(markdown: string, asTyped: (line: string) => string):
       table.push(cellsOf(line));
       continue;
     }
-    lines.push(...columns(table));
+    lines.push(...tableLines(table, columns));
     table = [];
     if (line.startsWith("```")) isCode = !isCode;
-    else lines.push(isCode ? `  ${asTyped(line)}` : plain(line));
+    else lines.push(isCode ? `  ${asTyped(line)}`.trimEnd() : plain(line));
   }
-  return `${[...lines, ...columns(table)].join("\n")}\n`;
+  return `${[...lines, ...tableLines(table, columns)].join("\n")}\n`;
 }
 
 const plain = (line: string): string =>
@@ -28,13 +34,16 @@ const cellsOf = (line: string): string[] =>
     .split(/(?<!\\)\|/)
     .map((cell) => plain(cell.trim()).replaceAll("\\|", "|"));
 
-/** The first row is the head; the rule below it is not shown. */
-function columns(table: readonly (readonly string[])[]): readonly string[] {
+function tableLines(table: readonly (readonly string[])[], columns: number): readonly string[] {
   const rows = table.filter((cells) => !cells.every((cell) => /^:?-+:?$/.test(cell)));
-  const widths = (rows[0] ?? []).map((_, at) =>
-    Math.max(...rows.map((cells) => cells[at]?.length ?? 0)),
-  );
-  return rows.map((cells) =>
-    `  ${cells.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join("  ")}`.trimEnd(),
-  );
+  const widths = (rows[0] ?? [])
+    .slice(0, -1)
+    .map((_, at) => Math.max(...rows.map((cells) => cells[at]?.length ?? 0)));
+  return rows.flatMap((cells) => {
+    const left = `  ${widths.map((width, at) => `${(cells[at] ?? "").padEnd(width)}  `).join("")}`;
+    const width = Math.max(LAST_COLUMN_MIN, columns - left.length);
+    return Bun.wrapAnsi(cells.at(-1) ?? "", width)
+      .split("\n")
+      .map((part, at) => `${at === 0 ? left : " ".repeat(left.length)}${part}`.trimEnd());
+  });
 }

@@ -1,43 +1,136 @@
 import type { Role } from "../../engine/security/identity.ts";
 import { type Access, TABLE } from "../../engine/security/roles.ts";
+import { markdownTable } from "./markdown-table.ts";
 
-const COLUMNS: readonly Role[] = ["viewer", "submitter", "operator", "admin"];
-const SIGNS: Readonly<Record<Access, string>> = { all: "yes", own: "own", none: "-" };
-const NAME_WIDTH = 32;
+const ROLES: readonly Role[] = ["viewer", "submitter", "operator", "admin"];
+const CELLS: Readonly<Record<Access, string>> = { all: "yes", own: "own", none: "-" };
 
-const line = (name: string, cells: readonly string[]): string =>
-  `  ${name.padEnd(NAME_WIDTH)}${cells.map((cell) => cell.padEnd(11)).join("")}`.trimEnd();
+/**
+ * The API operation that decides who may use each command. A command that has several modes has a
+ * row for each. Permissions are never written here: they come from the table that the API enforces.
+ */
+export const COMMAND_OPERATIONS: Readonly<Record<string, string>> = {
+  run: "Jobs.SubmitJob",
+  submit: "Jobs.SubmitJob",
+  ps: "Jobs.ListJobs",
+  inspect: "Jobs.GetJob",
+  wait: "Jobs.WaitJob",
+  queue: "Queue.ListQueue",
+  explain: "Queue.ExplainJob",
+  logs: "Jobs.ReadOutput",
+  cp: "Jobs.ReadArtifacts",
+  result: "Jobs.ReadArtifacts",
+  exec: "Programs.Exchange",
+  signal: "Jobs.SignalJob",
+  cancel: "Jobs.CancelJob",
+  hold: "Jobs.HoldJob",
+  release: "Jobs.ReleaseJob",
+  rerun: "Jobs.RerunJob",
+  rm: "Jobs.RemoveJob",
+  "dlq ls": "Jobs.ListJobs",
+  "dlq get": "Jobs.GetJob",
+  "dlq retry": "Jobs.RerunJob",
+  "dlq drop": "Jobs.DropDeadLetters",
+  "flow run": "Flows.SubmitFlow",
+  "flow ls": "Flows.ListFlows",
+  "flow show": "Flows.GetFlow",
+  "flow cancel": "Jobs.CancelJob",
+  "flow rerun": "Flows.RerunFlow",
+  "apply (schedules)": "Schedules.PutSchedule",
+  "apply (templates)": "Templates.PutTemplate",
+  "schedule ls": "Schedules.ListSchedules",
+  "schedule get": "Schedules.GetSchedule",
+  "schedule next": "Schedules.GetSchedule",
+  "schedule history": "Schedules.GetSchedule",
+  "schedule run": "Schedules.RunSchedule",
+  "schedule pause": "Schedules.PauseSchedule",
+  "schedule resume": "Schedules.PauseSchedule",
+  "schedule rm": "Schedules.RemoveSchedule",
+  "template ls": "Templates.ListTemplates",
+  "template get": "Templates.GetTemplate",
+  "template render": "Templates.RenderTemplate",
+  "template apply": "Templates.PutTemplate",
+  "template rm": "Templates.RemoveTemplate",
+  "secret ls": "Secrets.ListSecrets",
+  "secret set": "Secrets.SetSecret",
+  "secret rm": "Secrets.RemoveSecret",
+  usage: "Shares.ListUsage",
+  "quota ls": "Shares.ListQuotas",
+  "quota set": "Shares.SetQuota",
+  "quota rm": "Shares.SetQuota",
+  status: "Cluster.GetStatus",
+  top: "Watch.Watch",
+  ui: "Access.CreateLogin",
+  "node ls": "Nodes.ListNodes",
+  drain: "Nodes.DrainNode",
+  undrain: "Nodes.UndrainNode",
+  "cluster status": "Cluster.GetStatus",
+  "cluster members": "Cluster.ListMembers",
+  "cluster join": "Cluster.CreateJoinToken",
+  "cluster leave": "Cluster.RemoveMember",
+  "cluster promote": "Cluster.PromoteMember",
+  "cluster log": "Cluster.ListLog",
+  "transfer-leader": "Cluster.TransferLeader",
+  "snapshot save": "Cluster.SaveSnapshot",
+  "config reload": "Upkeep.ReloadSettings",
+  whoami: "Access.WhoAmI",
+  login: "Access.LogIn",
+  "token create": "Access.CreateToken",
+  "token ls": "Access.ListCredentials",
+  "token revoke": "Access.RevokeCredential",
+  "certs issue": "Access.IssueCertificate",
+  "certs ls": "Access.ListCredentials",
+  "certs revoke": "Access.RevokeCredential",
+  "certs rotate": "Access.RenewCertificate",
+  "certs rotate --node": "Upkeep.RenewNode",
+  "certs rotate --authority": "Upkeep.RotateAuthority",
+  "user ls": "Access.ListUsers",
+  "user set": "Access.SetUser",
+  "user disable": "Access.SetUser",
+  "user enable": "Access.SetUser",
+  "user rm": "Access.RemoveUser",
+};
 
-/** The table that makes the checks, but for what only nodes ask each other. */
-const rows = TABLE.filter(({ grants }) => COLUMNS.some((role) => grants[role] !== undefined)).map(
-  ({ operation, grants }) =>
-    line(
-      operation,
-      COLUMNS.map((role) => SIGNS[grants[role] ?? "none"]),
-    ),
-);
+/** Commands that work on this machine's files and processes, which no role protects. */
+export const LOCAL_COMMANDS: readonly string[] = [
+  "up",
+  "down",
+  "agent",
+  "service install",
+  "node kill",
+  "node start",
+  "cluster init",
+  "cluster repair",
+  "cluster recover",
+  "snapshot inspect",
+  "snapshot restore",
+  "certs init",
+  "certs show",
+  "config show",
+  "config validate",
+  "audit tail",
+  "audit verify",
+  "schedule import",
+  "context ls",
+  "context add",
+  "context use",
+  "context current",
+  "context rm",
+  "doctor",
+  "completion",
+  "version",
+];
 
-export const ROLE_TABLE = `Roles
+/** The reference part of `nl help roles`. */
+export function roleTable(): string {
+  const rows = Object.entries(COMMAND_OPERATIONS).map(([name, needed]) => {
+    const grants = TABLE.find(({ operation }) => operation === needed)?.grants ?? {};
+    return [`\`nl ${name}\``, ...ROLES.map((role) => CELLS[grants[role] ?? "none"])];
+  });
+  return `${markdownTable([["Command", ...ROLES], ...rows])}
+## Local commands
 
-  nl certs issue --user ann --role submitter   a folder, with which ann comes in
-  nl token create --role viewer --ttl 30d      for curl and other programs
-  nl user set ann --role operator              another role, at once
-  nl user disable ann                          she may do nothing any more
+These commands need no role. They work on the files and processes of this machine.
 
-What each role may do:
-
-${line("", COLUMNS)}
-${rows.join("\n")}
-
-Own: jobs that they have submitted; tokens and certificates that name them.
-
-Without the admin role, a token or browser session lists and revokes only itself,
-and a certificate only credentials of its user that are no stronger than it is.
-No credential creates one with a higher role, and what a token or login creates
-ends no later than it does.
-
-Somebody's role is that of nl user set, and without one that of the certificate
-or token they show. A token that was made for less than its user may do stays so.
-Who is disabled, or shows what has expired or was revoked, may do nothing.
-nl whoami says how the cluster sees you.
-`;
+${LOCAL_COMMANDS.map((name) => `- \`nl ${name}\`\n`).join("")}`;
+}

@@ -1,54 +1,53 @@
-/** A page as Markdown, loaded when it is asked for. */
+/** Loads a page of the manual as Markdown. */
 type Page = () => Promise<string>;
 
+/** A Markdown file, followed by an optional part that is generated from the code. */
 const page =
-  (load: () => Promise<{ readonly default: string }>): Page =>
+  (load: () => Promise<{ readonly default: string }>, generate?: Page): Page =>
   async () =>
-    (await load()).default;
+    (await load()).default + (generate === undefined ? "" : `\n${await generate()}`);
 
-/** The manual, in the order in which people need it: `nl help TOPIC`. */
+const jobFields: Page = async () => (await import("./fields.ts")).jobFieldTable();
+const scheduleFields: Page = async () => (await import("./fields.ts")).scheduleFieldTable();
+const roles: Page = async () => (await import("./roles.ts")).roleTable();
+const settings: Page = async () => (await import("./config.ts")).settingsTable();
+
+/** The pages of `nl help PAGE`, in reading order. */
 export const TOPICS: ReadonlyMap<string, Page> = new Map([
-  ["first-day", page(() => import("./first-day.md", { with: { type: "text" } }))],
-  ["jobs", jobsPage],
-  ["order", page(() => import("./order.md", { with: { type: "text" } }))],
+  ["getting-started", page(() => import("./getting-started.md", { with: { type: "text" } }))],
+  ["jobs", page(() => import("./jobs.md", { with: { type: "text" } }), jobFields)],
+  ["files", page(() => import("./files.md", { with: { type: "text" } }))],
+  ["flows", page(() => import("./flows.md", { with: { type: "text" } }))],
+  ["schedules", page(() => import("./schedules.md", { with: { type: "text" } }), scheduleFields)],
   ["templates", page(() => import("./templates.md", { with: { type: "text" } }))],
-  ["schedules", schedulesPage],
-  ["output-and-files", page(() => import("./output-and-files.md", { with: { type: "text" } }))],
-  ["scripts", page(() => import("./scripts.md", { with: { type: "text" } }))],
-  ["machines", page(() => import("./machines.md", { with: { type: "text" } }))],
-  ["web", page(() => import("./web.md", { with: { type: "text" } }))],
+  ["scripting", page(() => import("./scripting.md", { with: { type: "text" } }))],
+  ["rest-api", page(() => import("./rest-api.md", { with: { type: "text" } }))],
+  ["nodes", page(() => import("./nodes.md", { with: { type: "text" } }))],
+  ["config", page(() => import("./config.md", { with: { type: "text" } }), settings)],
+  ["roles", page(() => import("./roles.md", { with: { type: "text" } }), roles)],
   ["monitoring", page(() => import("./monitoring.md", { with: { type: "text" } }))],
-  ["promises", page(() => import("./promises.md", { with: { type: "text" } }))],
-  ["trouble", page(() => import("./trouble.md", { with: { type: "text" } }))],
   ["backups", page(() => import("./backups.md", { with: { type: "text" } }))],
   ["upgrades", page(() => import("./upgrades.md", { with: { type: "text" } }))],
-  ["coming-from", page(() => import("./coming-from.md", { with: { type: "text" } }))],
-  ["roles", async () => (await import("./roles.ts")).ROLE_TABLE],
-  ["config", async () => (await import("./config.ts")).configPage()],
+  ["guarantees", page(() => import("./guarantees.md", { with: { type: "text" } }))],
+  ["troubleshooting", page(() => import("./troubleshooting.md", { with: { type: "text" } }))],
+  ["migration", page(() => import("./migration.md", { with: { type: "text" } }))],
   ["nomad-lite", page(() => import("./nomad-lite.md", { with: { type: "text" } }))],
   ["conductor", page(() => import("./conductor.md", { with: { type: "text" } }))],
   ["exit-codes", page(() => import("./exit-codes.md", { with: { type: "text" } }))],
-  ["env", page(() => import("./env.md", { with: { type: "text" } }))],
+  ["environment", page(() => import("./environment.md", { with: { type: "text" } }))],
 ]);
 
-/** The fields stand in the schema: the page cannot forget one. */
-async function jobsPage(): Promise<string> {
-  const [{ default: text }, { FIELD_WORDS }] = await Promise.all([
-    import("./jobs.md", { with: { type: "text" } }),
-    import("../../engine/config/field-words.ts"),
-  ]);
-  return text + tableOf(FIELD_WORDS);
-}
-
-async function schedulesPage(): Promise<string> {
-  const [{ default: text }, { SCHEDULE_WORDS }] = await Promise.all([
-    import("./schedules.md", { with: { type: "text" } }),
-    import("../../engine/config/schedule-words.ts"),
-  ]);
-  return `${text}${tableOf(SCHEDULE_WORDS)}\nAll others are fields of its job: nl help jobs\n`;
-}
-
-function tableOf(fields: Readonly<Record<string, string>>): string {
-  const rows = Object.entries(fields).map(([name, words]) => `| \`${name}\` | ${words} |`);
-  return `\n| field | what it says |\n|---|---|\n${rows.join("\n")}\n`;
-}
+/** Page names of earlier releases. Bookmarks and the hints of older nodes still use them. */
+export const TOPIC_ALIASES: ReadonlyMap<string, string> = new Map([
+  ["first-day", "getting-started"],
+  ["order", "flows"],
+  ["notifications", "flows"],
+  ["output-and-files", "files"],
+  ["scripts", "scripting"],
+  ["machines", "nodes"],
+  ["web", "rest-api"],
+  ["promises", "guarantees"],
+  ["trouble", "troubleshooting"],
+  ["coming-from", "migration"],
+  ["env", "environment"],
+]);

@@ -4,10 +4,10 @@ import { parseJobSpec } from "./job-spec-schema.ts";
 
 const asValue = (text: string): string | number => (/^[\d.]+$/.test(text) ? Number(text) : text);
 
-test("a job that says what the words call the default is the job that says nothing", () => {
+test("the defaults in the descriptions are the defaults of the schema", () => {
   const said = Object.entries(FIELD_WORDS).flatMap(([field, words]) => {
-    const [, own] = /\((\d\w*)\)$/.exec(words) ?? [];
-    const parts = [...words.matchAll(/`(\w+)` \((\d[\w.]*)/g)];
+    const [, own] = /\(default (\d\w*)\)$/.exec(words) ?? [];
+    const parts = [...words.matchAll(/`(\w+)` \(default (\d[\w.]*)/g)];
     if (own !== undefined) return [[field, asValue(own)]];
     const inner = parts.map(([, name = "", value = ""]) => [name, asValue(value)]);
     return inner.length === 0 ? [] : [[field, Object.fromEntries(inner)]];

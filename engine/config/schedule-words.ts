@@ -1,14 +1,14 @@
-/** What each field of a schedule says, for people. What is not here belongs to its job. */
+/** Schedule field descriptions for the manual and OpenAPI. All other fields belong to the job. */
 export const SCHEDULE_WORDS = {
-  cron: "minute, hour, day, month and weekday, or `@daily` and the like",
-  every: "instead of `cron`: a pause between two starts, such as 10m",
-  at: "instead of `cron`: once, such as 2026-12-24 18:00",
-  timezone: "where `cron` and `at` are read (UTC), such as Europe/Paris",
+  cron: "Cron expression (minute, hour, day, month, weekday), or a shortcut such as `@daily`",
+  every: "Interval between runs, such as 10m; use instead of `cron`",
+  at: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`",
+  timezone: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)",
   overlap:
-    "while the last start still runs: `skip` this one, `queue` (up to 100), `replace` that one, or `allow` both",
+    "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both",
   catch_up:
-    "of starts that were missed: the `latest`, `all` (up to 100), `none`, or a number of the newest",
-  jitter: "each start comes later by a part of this, so that not all begin at once (0)",
-  paused: "true or false; without it, as it is",
-  jobs: "several jobs, by name; without it the job's own fields stand here",
+    "Which missed runs to start: `latest`, `all` (up to 100), `none`, or a number of the most recent",
+  jitter: "Maximum delay added to each run, to spread out start times (default 0)",
+  paused: "`true` or `false`; if omitted, the schedule keeps its current state",
+  jobs: "Several jobs, by name; for a single job, put its fields directly in the schedule",
 } as const;

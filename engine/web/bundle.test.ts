@@ -13,7 +13,10 @@ test("the bundle is under 180 kB and includes the whole manual", async () => {
 
   expect(loaded).toHaveLength(8);
   expect(loaded.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(BYTES_MAX);
-  expect(topics.slice(0, 2)).toEqual(["first-day First day", "jobs Jobs"]);
+  expect(topics[0]).toBe("getting-started Getting started");
+  expect(assets.get("/assets/help-first-day.md")).toEqual(
+    assets.get("/assets/help-getting-started.md"),
+  );
   for (const topic of topics) {
     expect(assets.has(`/assets/help-${topic.split(" ")[0]}.md`)).toBeTrue();
   }

@@ -43,26 +43,23 @@ const ICONS = {
 /** The manual belongs to the CLI and is bundled here as an asset. */
 const MANUAL = join(folder, "../../cmd/help/topics.ts");
 
-type Topics = ReadonlyMap<string, () => Promise<string>>;
+type Manual = {
+  readonly TOPICS: ReadonlyMap<string, () => Promise<string>>;
+  readonly TOPIC_ALIASES: ReadonlyMap<string, string>;
+};
 
-/** The pages of `nl help`, plus an index of their titles in the same order. */
+/** The pages of `nl help`, also under their aliases, and an index with their titles. */
 async function manual(): Promise<readonly (readonly [string, string])[]> {
-  const { TOPICS }: { readonly TOPICS: Topics } = await import(MANUAL);
-  const pages = await Promise.all(
-    [...TOPICS].map(async ([name, load]) => [name, asMarkdown(await load())] as const),
+  const { TOPICS, TOPIC_ALIASES }: Manual = await import(MANUAL);
+  const pages = new Map(
+    await Promise.all([...TOPICS].map(async ([name, load]) => [name, await load()] as const)),
   );
-  const list = pages.map(([name, text]) => `${name} ${/^# (.*)/.exec(text)?.[1] ?? name}`);
+  const list = [...pages].map(([name, text]) => `${name} ${/^# (.*)/.exec(text)?.[1] ?? name}`);
+  for (const [alias, name] of TOPIC_ALIASES) pages.set(alias, pages.get(name) ?? "");
   return [
     ["help.txt", list.join("\n")],
-    ...pages.map(([name, text]) => [`help-${name}.md`, text] as const),
+    ...[...pages].map(([name, text]) => [`help-${name}.md`, text] as const),
   ];
-}
-
-/** Converts terminal-only pages, which are a title and preformatted columns. */
-function asMarkdown(text: string): string {
-  if (text.startsWith("# ")) return text;
-  const [title = "", ...lines] = text.trimEnd().split("\n");
-  return `# ${title}\n\n\`\`\`text\n${lines.join("\n").replace(/^\n+/, "")}\n\`\`\`\n`;
 }
 
 const read = (name: string): Promise<Uint8Array<ArrayBuffer>> =>

@@ -11,7 +11,7 @@ export type Place =
   /** A page of the manual. */
   | { readonly view: "help"; readonly topic: string };
 
-const FIRST_TOPIC = "first-day";
+const FIRST_TOPIC = "getting-started";
 
 export function placeOf(path: string, search: string): Place {
   const [first = "", second = ""] = path.split("/").filter(Boolean);

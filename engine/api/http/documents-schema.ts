@@ -5,9 +5,9 @@ import { SCHEDULE_WORDS } from "../../config/schedule-words.ts";
 /** What people send as documents, for its description; `engine/config` judges them. */
 
 const TYPE_WORDS = {
-  type: "a template, which gives what is not said here",
-  parameters: "values for the template, by their names",
-  payload: "data for the template's job",
+  type: "Template that supplies the fields that are not set here",
+  parameters: "Template parameter values, by name",
+  payload: "Input data for the template's job",
 } as const;
 
 const fields = (words: Readonly<Record<string, string>>) =>

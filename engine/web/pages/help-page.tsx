@@ -9,17 +9,20 @@ export function HelpPage({ topic }: { readonly topic: string }) {
     .filter(Boolean)
     .map((line) => line.split(/ (.*)/));
   const text = useText(`/assets/help-${encodeURIComponent(topic)}.md`);
+  const blocks = blocksOf(text);
+  // By title, because `topic` can be an alias of the page.
+  const shownTitle = blocks.find((block) => block.kind === "heading")?.text;
   return (
     <div className="manual">
       <nav aria-label="Topics">
         {topics.map(([name = "", title]) => (
-          <Link key={name} to={{ view: "help", topic: name }} current={name === topic}>
+          <Link key={name} to={{ view: "help", topic: name }} current={title === shownTitle}>
             {title}
           </Link>
         ))}
       </nav>
       <article>
-        {blocksOf(text).map((block, at) => (
+        {blocks.map((block, at) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: a block is its place
           <BlockView key={at} block={block} />
         ))}

@@ -32,7 +32,7 @@ export function TopBar({ model, place, now, onHelp }: TopBarProps) {
           <Link to={{ view: "submit" }} current={place.view === "submit"}>
             Submit
           </Link>
-          <Link to={{ view: "help", topic: "first-day" }} current={place.view === "help"}>
+          <Link to={{ view: "help", topic: "getting-started" }} current={place.view === "help"}>
             Manual
           </Link>
         </nav>

@@ -1,0 +1,84 @@
+import { describe, expect, test } from "bun:test";
+import { dispatch } from "../../cmd/front.ts";
+import { COMMAND_OPERATIONS, LOCAL_COMMANDS, roleTable } from "../../cmd/help/roles.ts";
+import { tree } from "../../cmd/tree.ts";
+import { TABLE } from "../../engine/security/roles.ts";
+import { listCommands } from "./command-tree.ts";
+
+test.each([
+  ["first-day", "getting-started"],
+  ["order", "flows"],
+  ["output-and-files", "files"],
+  ["scripts", "scripting"],
+  ["machines", "nodes"],
+  ["web", "rest-api"],
+  ["promises", "guarantees"],
+  ["trouble", "troubleshooting"],
+  ["coming-from", "migration"],
+  ["env", "environment"],
+])("the released page name %s opens %s", async (released, name) => {
+  expect(await dispatch(tree, ["help", released])).toEqual({ kind: "topic", name });
+});
+
+describe("nl help roles", () => {
+  test("lists every visible command, and nothing else", async () => {
+    const commands = await listCommands();
+    const hidden = commands.filter(({ isHidden }) => isHidden).map(({ path }) => `${path} `);
+    const visible = commands
+      .filter(({ definition }) => definition.subCommands === undefined)
+      .filter(({ path }) => !hidden.some((prefix) => `${path} `.startsWith(prefix)));
+
+    const listed = [...Object.keys(COMMAND_OPERATIONS), ...LOCAL_COMMANDS].map(
+      (row) => `nl ${row.replace(/ (--|\().*/, "")}`,
+    );
+
+    expect(new Set(listed)).toEqual(new Set(visible.map(({ path }) => path)));
+  });
+
+  test("names only operations of the role table", () => {
+    const known = new Set(TABLE.map(({ operation }) => operation));
+
+    expect(Object.values(COMMAND_OPERATIONS).filter((name) => !known.has(name))).toEqual([]);
+  });
+
+  test("shows the permissions that the API enforces", () => {
+    expect(roleTable()).toContain("| `nl logs` | - | own | yes | yes |");
+  });
+});
+
+describe("nl help --search", () => {
+  const search = (...words: readonly string[]) => {
+    const nl = [process.execPath, `${import.meta.dir}/../../cmd/nl.ts`, "help"];
+    const { stdout, stderr, exitCode } = Bun.spawnSync([...nl, ...words]);
+    return { stdout: stdout.toString(), stderr: stderr.toString(), exitCode };
+  };
+
+  test("prints the page, the heading and the line, ignoring case", () => {
+    const { stdout, exitCode } = search("--search", "sighup");
+
+    expect(stdout).toMatch(/^nl help config: Reload the configuration\n {2}.*SIGHUP/m);
+    expect(exitCode).toBe(0);
+  });
+
+  test("finds a phrase that continues on the next line", () => {
+    expect(search("--search", "node applies the settings").stdout).toContain("nl help config: ");
+  });
+
+  test("finds commands and flags, and prints JSON", () => {
+    const matches = JSON.parse(search("--search=drain", "-o", "json").stdout);
+
+    expect(matches).toContainEqual(expect.objectContaining({ page: "drain", heading: "Command" }));
+    expect(matches).toContainEqual(expect.objectContaining({ page: "agent", heading: "Flags" }));
+  });
+
+  test.each([
+    [["--search", "(.*zebra"], 3, 'no manual page, command or flag mentions "(.*zebra"'],
+    [["--search", " "], 2, "--search needs a word"],
+    [["--search"], 2, "--search needs a value"],
+    [["--search", "exit", "code"], 2, 'unexpected argument "code"'],
+  ])("%p exits with %d", (words, exitCode, message) => {
+    const stderr = expect.stringContaining(message);
+
+    expect(search(...words)).toEqual({ stdout: "", stderr, exitCode });
+  });
+});
