@@ -15,5 +15,5 @@ test("what is revoked stays so, and is said, when the list cannot be had afterwa
 
   await revokeCredential(client, "token/abc", world);
 
-  expect(said).toEqual(["token abc opens nothing any more\n"]);
+  expect(said).toEqual(["token abc revoked\n"]);
 });

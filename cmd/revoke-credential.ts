@@ -13,5 +13,5 @@ export async function revokeCredential(client: Client, id: string, world: World)
   const doubt = isListed
     ? ""
     : "; but it is on no list: if it was mistyped, the right one is still good";
-  world.err(`${what} opens nothing any more${doubt}\n`);
+  world.err(`${what} revoked${doubt}\n`);
 }

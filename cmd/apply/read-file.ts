@@ -16,11 +16,11 @@ export type NamedWish = { readonly section: Section; readonly name: string; read
 
 type Wishes = {
   readonly wishes: readonly NamedWish[];
-  /** Those that its jobs name: to be sent before they are asked for. */
+  /** Uploads that the file's jobs refer to. They must be sent before the changes are applied. */
   readonly uploads: Uploads;
 };
 
-/** Everything that the file asks for; the first fault is named with its place. */
+/** Reads every resource in the file. Reports the first validation error with its location. */
 export async function readWishes(
   file: string,
   asked: { readonly invocation: Invocation; readonly world: World },
@@ -36,7 +36,11 @@ export async function readWishes(
   for (const [part, entries] of parts) {
     const section = SECTIONS.get(part);
     if (section === undefined) throw new NlFailure(unknownPart(part, file, where));
-    const things = entriesOf(entries, `${where}: ${part}`, `a name for each ${section.noun}`);
+    const things = entriesOf(
+      entries,
+      `${where}: ${part}`,
+      `use the name of each ${section.noun} as its key`,
+    );
     for (const [name, value] of things) {
       const written = (path: readonly string[]) => document.written([part, name, ...path]);
       const wish = await section.read(name, value, written);
@@ -55,15 +59,19 @@ function entriesOf(value: unknown, where: string, example: string): [string, unk
 }
 
 const aFlow = (file: string, where: string): NlError =>
-  nlError("invalid_spec", `${where}: jobs without a schedule run once`, `nl flow run ${file}`);
+  nlError(
+    "invalid_spec",
+    `${where}: nl apply does not run jobs that have no schedule`,
+    `nl flow run ${file}`,
+  );
 
 function unknownPart(part: string, file: string, where: string): NlError {
   const known = [...SECTIONS.keys()];
-  const sentence = `${where}: ${part} is no part of a file for nl apply`;
+  const sentence = `${where}: unknown section ${part}`;
   if (Object.hasOwn(FIELD_WORDS, part)) {
-    return nlError("invalid_spec", sentence, `one job: nl submit -f ${file}`);
+    return nlError("invalid_spec", sentence, `to submit a single job: nl submit -f ${file}`);
   }
   const meant = nearest(part, known);
-  const hint = meant === null ? `known parts: ${known.join(", ")}` : `did you mean ${meant}?`;
+  const hint = meant === null ? `valid sections: ${known.join(", ")}` : `did you mean ${meant}?`;
   return nlError("invalid_spec", sentence, hint);
 }

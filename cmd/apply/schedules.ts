@@ -28,7 +28,7 @@ export const schedules: Section = {
 const wishFor = (schedule: ScheduleDefinition): Wish => ({
   plan: async (client) => {
     const { change, fields, nextAt } = orFail(await client.putSchedule(schedule, true));
-    const next = nextAt === 0 ? "never again" : `next ${zonedTime(nextAt, schedule.timezone)}`;
+    const next = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;
     return { change: change as Change["change"], fields, note: next };
   },
   apply: async (client) => {

@@ -4,7 +4,7 @@ import { err, ok } from "../../engine/lib/result.ts";
 import { orFail } from "../nl-failure.ts";
 import type { Section, Wish } from "./wish.ts";
 
-/** Job files with parameters. They come before what may use them. */
+/** Job files with parameters. They are applied before the resources that may use them. */
 export const templates: Section = {
   noun: "template",
   read: async (name, value, written) => {

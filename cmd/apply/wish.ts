@@ -5,29 +5,29 @@ import type { Result } from "../../engine/lib/result.ts";
 
 export type Change = {
   readonly change: "created" | "changed" | "same" | "removed";
-  /** What is different, by the names in the file. */
+  /** The fields that differ, named as in the file. */
   readonly fields: readonly string[];
-  /** For people: what follows from it; may be empty. */
+  /** A human-readable consequence of the change; may be empty. */
   readonly note: string;
 };
 
-/** One thing that a file asks for. */
+/** One desired resource from a file. */
 export type Wish = {
-  /** What would change. Nothing does. */
+  /** Computes the change without applying it. */
   readonly plan: (client: Client) => Promise<Change>;
   readonly apply: (client: Client) => Promise<void>;
 };
 
-/** One part of a file, and the things in it by their names. */
+/** One section of a file: resources of one kind, by name. */
 export type Section = {
-  /** What one of them is called. */
+  /** The singular name of this kind of resource. */
   readonly noun: string;
   readonly read: (
     name: string,
     value: unknown,
     written: Written,
   ) => Promise<Result<Wish, SpecError>>;
-  /** Those that the cluster has of the caller's own: what `--prune` looks at. */
+  /** Names of the caller's own resources in the cluster: the candidates for `--prune`. */
   readonly ownNames: (client: Client) => Promise<readonly string[]>;
   readonly remove: (client: Client, name: string) => Promise<void>;
 };

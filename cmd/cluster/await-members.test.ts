@@ -6,7 +6,7 @@ import { waitLimit } from "../wait-limit.ts";
 import type { World } from "../world.ts";
 import { awaitMembers } from "./await-members.ts";
 
-test("waiting for members ends when it shall, also while the cluster does not answer", async () => {
+test("a timeout or interrupt stops the wait even if the cluster does not respond", async () => {
   const client = { listMembers: () => new Promise<never>(() => {}) };
   const interruption = new AbortController();
   const world = { errIsTerminal: false, interrupted: interruption.signal } as unknown as World;

@@ -9,8 +9,8 @@ import type { World } from "../world.ts";
 const POLL_MILLIS = 250;
 
 /**
- * Looks at the members until `look` answers null; what it answers meanwhile is shown. A failed look
- * is no answer: leadership may be on its way to another node.
+ * Polls the members until `look` returns null, showing its other results as progress. A failed
+ * poll is retried, because leadership may be moving to another node.
  */
 export async function awaitMembers(
   {
@@ -25,7 +25,7 @@ export async function awaitMembers(
   look: (listed: ListMembersResponse) => string | null,
 ): Promise<void> {
   const progress = new ProgressLine(world);
-  let waiting = "the cluster does not answer";
+  let waiting = "the cluster is not responding";
   try {
     for (;;) {
       const listed = await limit.within(client.listMembers());
@@ -34,7 +34,9 @@ export async function awaitMembers(
       waiting = said;
       progress.show(null, waiting);
       if (world.interrupted.aborted)
-        throw new Interrupted("it goes on by itself: nl cluster members");
+        throw new Interrupted(
+          "the change continues in the background; check it with: nl cluster members",
+        );
       if (limit.signal.aborted) throw late(waiting);
       await limit.within(Bun.sleep(POLL_MILLIS));
     }
@@ -47,7 +49,7 @@ const late = (waiting: string): NlFailure =>
   new NlFailure(
     nlError(
       "timed_out",
-      `not yet: ${waiting}`,
-      "it goes on by itself; watch it: nl cluster members",
+      `timed out: ${waiting}`,
+      "the change continues in the background; check it with: nl cluster members",
     ),
   );

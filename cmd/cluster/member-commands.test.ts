@@ -11,7 +11,7 @@ import { dispatch } from "../front.ts";
 import { tree } from "../tree.ts";
 import type { World } from "../world.ts";
 
-/** What an operator types about the members; the nodes are whole, and in this process. */
+/** Tests the membership commands against complete nodes that run in this process. */
 
 setDefaultTimeout(60_000);
 
@@ -57,7 +57,7 @@ async function nl(...words: readonly string[]) {
 }
 
 describe("nl cluster", () => {
-  test("join prints a line that a new machine takes as it stands", async () => {
+  test("join prints a command that a new machine can run unchanged", async () => {
     const { code, stdout } = await nl("cluster", "join");
     const [program, ...words] = stdout.trim().split(" ");
     const { invocation } = await parsed(words);
@@ -71,7 +71,7 @@ describe("nl cluster", () => {
     expect(invocation.text("addr")?.split(",").sort()).toEqual(addresses.sort());
   });
 
-  test("members lists them with their roles, and says how many may fail", async () => {
+  test("members lists roles and the number of tolerated failures", async () => {
     const leader = await cluster.leader();
 
     const { code, stdout, stderr } = await nl("cluster", "members");
@@ -82,14 +82,14 @@ describe("nl cluster", () => {
     expect(stderr).toBe("3 voters: 1 may fail\n");
   });
 
-  test("leave ends once the node is not needed any more, and says what that costs", async () => {
+  test("leave waits for the removal and reports the fault tolerance", async () => {
     const { id } = await cluster.follower();
 
     const { code, stderr } = await nl("cluster", "leave", id, "--timeout", "15s");
     const after = await nl("cluster", "members");
 
     expect(stderr).toContain(`${id} has left the cluster`);
-    expect(stderr).toContain("2 voters: none may fail, no more than with 1");
+    expect(stderr).toContain("2 voters: none may fail, the same as with 1");
     expect(code).toBe(0);
     expect(after.stdout).not.toMatch(new RegExp(`^${id} `, "m"));
     expect(after.stderr).toContain(`${id} (peer `);

@@ -5,7 +5,7 @@ import { Invocation } from "../invocation.ts";
 import type { World } from "../world.ts";
 import { agent } from "./agent.ts";
 
-test("a log level that is none is refused before the node joins, which uses up its token", async () => {
+test("an invalid log level is rejected before joining uses up the token", async () => {
   const flags = new Map([
     ["dir", "/none/n2"],
     ["join", "a token"],
@@ -19,7 +19,7 @@ test("a log level that is none is refused before the node joins, which uses up i
   await expect(starting).rejects.toThrow('unknown log level "loud"');
 });
 
-test("a runtime that was not started as a node's begins again as one, before all else", async () => {
+test("a process started without a node's runtime options re-executes itself first", async () => {
   const flags = new Map([["dir", "/none/n1"]]);
 
   const starting = agent.start(new Invocation({ flags, positionals: [], command: [] }), {
@@ -32,7 +32,7 @@ test("a runtime that was not started as a node's begins again as one, before all
   await expect(starting).rejects.toEqual(nodeEnvironment({ HOME: "/h" }));
 });
 
-test("a directory is the one that it is here: its task host stands elsewhere", async () => {
+test("--dir is made absolute, because the task host has another working directory", async () => {
   const flags = new Map([["dir", "none/n1"]]);
   const interrupted = new AbortController().signal;
 
@@ -44,7 +44,7 @@ test("a directory is the one that it is here: its task host stands elsewhere", a
 });
 
 test.each(["dir", "join", "listen"])(
-  "a member that has promised something does not start with an empty log: --%s",
+  "an existing member does not start with an empty log: --%s",
   async (name) => {
     const flags = new Map<string, string | boolean>([
       ["ephemeral", true],
@@ -55,6 +55,6 @@ test.each(["dir", "join", "listen"])(
       env: {},
     } as unknown as World);
 
-    await expect(starting).rejects.toThrow(`--ephemeral takes no --${name}`);
+    await expect(starting).rejects.toThrow(`--ephemeral cannot be used with --${name}`);
   },
 );

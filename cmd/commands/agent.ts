@@ -62,18 +62,18 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
   const isEphemeral = invocation.isSet("ephemeral");
   const joins = !isEphemeral && invocation.isGiven("join");
   const named = invocation.text("dir") ?? (joins ? joinedDirectory(world.env) : null);
-  // The task host is started elsewhere, and gets it from here.
+  // Make the path absolute: the task host receives it and has another working directory.
   const given = named === null ? null : resolve(named);
   if (isEphemeral) refuseMember(invocation);
   else if (given === null) {
     throw new UsageError(
       "--dir is missing",
-      "a local cluster: nl up; all in memory: nl agent --ephemeral",
+      "for a local cluster: nl up; for an in-memory node: nl agent --ephemeral",
     );
   }
   const roles = rolesOf(invocation);
   const logger = bunLogger({ level: () => config.logLevel, write: writeLog, fields: {} });
-  // A runtime reads its settings when it starts: `nl up` gives them, systemd and users do not.
+  // The runtime reads its options only at startup. `nl up` sets them; systemd and users do not.
   if (!isNodeEnvironment(world.env)) world.beginAgain(nodeEnvironment(world.env));
   if (given !== null) await joinOrMove(given, invocation, world);
   hideJoinSecret(invocation, world);
@@ -87,17 +87,17 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
   }
 }
 
-/** One that began again with an empty log would break what it has promised to the others. */
+/** A member that restarted with an empty log would break its Raft promises to the others. */
 function refuseMember(invocation: Invocation): void {
   const named = ["dir", ...Object.keys(JOIN_ARGS)].find((flag) => invocation.isGiven(flag));
   if (named === undefined) return;
   throw new UsageError(
-    `--ephemeral takes no --${named}: it makes a cluster of its own, which ends with the process`,
-    "leave one of the two out",
+    `--ephemeral cannot be used with --${named}: it creates its own temporary cluster`,
+    "remove one of the two flags",
   );
 }
 
-/** A log that nobody reads any more, or not fast enough, loses lines: its node serves on. */
+/** If the log's reader is gone or too slow, lines are dropped and the node keeps serving. */
 function writeLog(line: string): void {
   try {
     writeSync(2, line);
@@ -123,7 +123,7 @@ async function serve(options: Serving): Promise<number> {
   const start = onlyWorks(directory) ? startWorking : startServing;
   const { node, opened } = await start({ ...options, reload });
   writeProcessFile(join(directory, "agent.json"), process.pid);
-  // Of somebody's terminal it says that the window is gone, and the node with it.
+  // On a terminal, SIGHUP means that the window was closed, and the node should exit too.
   if (!world.inIsTerminal) process.on("SIGHUP", () => void reload());
   logger.log("info", "serving", { node: opened.identity.nodeId, address: opened.rpcAddress });
   const connect = connectAsNode(opened, config);
@@ -131,7 +131,10 @@ async function serve(options: Serving): Promise<number> {
   const asked = toldToEnd(own, { config, stopping }).then(() => "asked" as const);
   const end = await Promise.race([asked, node.failed, bug()]);
   if (end === "asked") {
-    logger.log("info", isEphemeral ? "stopping, with its tasks" : "stopping; tasks go on");
+    logger.log(
+      "info",
+      isEphemeral ? "stopping the node and its tasks" : "stopping; tasks keep running",
+    );
     await node.stop();
     return 0;
   }
@@ -144,8 +147,8 @@ async function startServing(options: Serving) {
   const { directory, isEphemeral, roles, config, reload, logger } = options;
   if (roles === "worker") {
     throw new UsageError(
-      `${directory} is not that of a node that only works`,
-      "it joins as one: --roles worker --join TOKEN (nl cluster join --worker)",
+      `${directory} is not the data directory of a worker node`,
+      "to join as a worker node: --roles worker --join TOKEN (nl cluster join --worker)",
     );
   }
   const [{ startNode }, { diskOf, openNode, openEphemeralNode }] = await Promise.all([
@@ -160,7 +163,7 @@ async function startServing(options: Serving) {
   return { opened, node: orFail(await startNode(parts)) };
 }
 
-/** Whatever its roles are said to be: it has no log. */
+/** Starts a worker node, whatever roles are configured: it has no Raft log. */
 async function startWorking(options: Serving) {
   const { directory, config, reload, logger } = options;
   const [{ startWorker }, { diskOf, openWorker }] = await Promise.all([
@@ -174,7 +177,7 @@ async function startWorking(options: Serving) {
   return { opened, node: orFail(await startWorker(parts)) };
 }
 
-/** Whoever sends a signal gets no answer: it is in the log. */
+/** A signal has no reply, so the result is logged. */
 const telling =
   (reload: ReloadSettings, logger: NodeLogger): ReloadSettings =>
   async () => {
@@ -182,12 +185,12 @@ const telling =
     if (reloaded.ok) {
       const { changed, waiting } = reloaded.value;
       const names = { changed: changed.join(" "), waitingForAStart: waiting.join(" ") };
-      logger.log("info", "read the settings again", names);
-    } else logger.log("error", `the settings stay as they were: ${reloaded.error.message}`);
+      logger.log("info", "reloaded the configuration", names);
+    } else logger.log("error", `the configuration was not reloaded: ${reloaded.error.message}`);
     return reloaded;
   };
 
-/** What broke an invariant inside of the loop: the node stops, it does not guess. */
+/** Reports an invariant violation in the loop. The node stops rather than guess. */
 function bug(): Promise<never> {
   const { promise, reject } = Promise.withResolvers<never>();
   process.once("uncaughtException", reject);

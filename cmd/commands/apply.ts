@@ -7,7 +7,7 @@ import { formatOf, isForPeople, type Printing, printRows } from "../print.ts";
 import { UsageError } from "../usage-error.ts";
 import { withClient } from "../with-client.ts";
 
-/** What will become of one thing, and how. */
+/** The planned change to one resource, and how to apply it. */
 type Step = Change & {
   readonly kind: string;
   readonly name: string;
@@ -33,8 +33,8 @@ export const apply = command({
     const [word = null] = invocation.positionals;
     const file = invocation.text("file") ?? word;
     if (word !== null && word !== file)
-      throw new UsageError("two files are named", "one at a time");
-    if (file === null) throw new UsageError("no file is named", "nl apply -f jobs.yaml");
+      throw new UsageError("more than one file specified", "apply one file at a time");
+    if (file === null) throw new UsageError("no file specified", "nl apply -f jobs.yaml");
     const format = formatOf(invocation);
     const { wishes, uploads } = await readWishes(file, { invocation, world });
     return withClient({ invocation, world }, async (client) => {
@@ -47,7 +47,7 @@ export const apply = command({
         print(steps);
         return 0;
       }
-      // Also when nothing changes: the nodes that had them may be gone.
+      // Send uploads even if nothing changes: the nodes that stored them may be gone.
       await uploads.send(client);
       await takeAll(client, steps, print);
       const changes = steps.filter(({ change }) => change !== "same");
@@ -77,7 +77,7 @@ async function takeAll(
   print(taken);
 }
 
-/** The cluster has judged all of it before the first change. */
+/** The cluster validates every step before the first change is made. */
 async function planned(client: Client, wishes: readonly NamedWish[]): Promise<readonly Step[]> {
   const steps: Step[] = [];
   for (const { section, name, wish } of wishes) {

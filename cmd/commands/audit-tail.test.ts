@@ -8,7 +8,7 @@ import { Invocation } from "../invocation.ts";
 import type { World } from "../world.ts";
 import { auditTail } from "./audit-tail.ts";
 
-test("the newest lines are those of the file before, too, where the last one has just begun", async () => {
+test("the newest lines include the previous file just after a rotation", async () => {
   const folder = await mkdtemp(join(tmpdir(), "nl-audit-tail-"));
   const path = join(folder, "audit", "applied.jsonl");
   const timers = bunTimers();

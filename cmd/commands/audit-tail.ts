@@ -9,7 +9,7 @@ import { limitOf } from "../wait-limit.ts";
 
 const LINES = 20;
 const LINES_MAX = 100_000;
-/** Nodes write once a second. */
+/** Nodes write their audit log once a second. */
 const LOOK_AGAIN_MILLIS = 500;
 
 export const auditTail = command({
@@ -42,11 +42,11 @@ export const auditTail = command({
   },
 });
 
-/** What the nodes of this machine write down, as one list. */
+/** The audit logs of this machine's nodes, merged into one list. */
 class Audit {
   readonly #applied: readonly GrowingLines[];
   readonly #refused: readonly GrowingLines[];
-  /** Of the last entry of the log that was shown. */
+  /** Index of the last Raft log entry that was shown. */
   #index = 0;
 
   constructor(nodes: readonly NodeAudit[]) {
@@ -54,12 +54,12 @@ class Audit {
     this.#refused = nodes.map(({ refused }) => linesOf(refused));
   }
 
-  /** In the order of time, what came since the last call; of each node the newest `most`. */
+  /** Returns the records since the last call in time order, at most the newest `most` per node. */
   async next(most: number): Promise<readonly AuditRecord[]> {
     const newest = (file: GrowingLines) => newestOf(file, most);
     const applied = await Promise.all(this.#applied.map(newest));
     const refused = await Promise.all(this.#refused.map(newest));
-    // All nodes write the same of what the cluster did: whoever is furthest says the most.
+    // All nodes record the same cluster events, so the most advanced node has the most.
     const furthest = applied.reduce((best, one) => (lastIndex(one) > lastIndex(best) ? one : best));
     const known = furthest.findLastIndex((one) => indexOf(one) > 0 && indexOf(one) <= this.#index);
     this.#index = Math.max(this.#index, lastIndex(furthest));
@@ -74,7 +74,7 @@ class Audit {
   }
 }
 
-/** A gap has no time of its own: it stands behind the line before it. */
+/** A gap has no timestamp: it sorts after the line before it. */
 function inTime(records: readonly AuditRecord[]) {
   let time = "";
   return records
@@ -90,12 +90,12 @@ const timeOf = (record: AuditRecord): string => textOf(record, "at");
 const indexOf = (record: AuditRecord): number => Number(record["index"] ?? 0);
 const lastIndex = (records: readonly AuditRecord[]): number => indexOf(records.at(-1) ?? {});
 
-/** Those of the file before it, too: the last one may have just begun. */
+/** Includes the previous file's lines, because the log may have just been rotated. */
 const linesOf = (path: string): GrowingLines => new GrowingLines(path, auditFilesOf(path).at(-2));
 
 const newestOf = async (file: GrowingLines, most: number): Promise<readonly AuditRecord[]> =>
   (await file.next())
-    // One may be the beginning of a file.
+    // One of the lines may be a file header.
     .slice(-most - 1)
     .map((line) => readLine(line)?.record)
     .filter((record) => record !== undefined);

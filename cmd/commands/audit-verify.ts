@@ -24,7 +24,7 @@ export const auditVerify = command({
       for (const path of parts.filter((one) => existsSync(one) || one === file)) {
         const found = await verifyAuditFile(path, last);
         if (found.kind === "broken") throw broken(path, found.line);
-        world.out(`${path}: ${found.lines} lines are as they were written\n`);
+        world.out(`${path}: ${found.lines} lines verified\n`);
         last = found.last;
       }
     }
@@ -36,7 +36,7 @@ const broken = (path: string, line: number): NlFailure =>
   new NlFailure(
     nlError(
       "refused",
-      `${path}: line ${line} is not as it was written, or a line before it is missing`,
-      "every node has an audit of its own: compare it with that of another one",
+      `${path}: line ${line} was modified, or a line before it is missing`,
+      "each node has its own audit log: compare this one with another node's",
     ),
   );

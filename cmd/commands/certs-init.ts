@@ -39,8 +39,8 @@ export const certsInit = command({
       throw new NlFailure(
         nlError(
           "wrong_state",
-          `${directory} already holds an authority`,
-          "it was left as it is; name another directory",
+          `${directory} already contains a CA`,
+          "nothing was changed; specify another directory",
         ),
       );
     }
@@ -54,7 +54,7 @@ export const certsInit = command({
         now: bunClock().now(),
       }),
     );
-    world.err(`made an authority for "${clusterId}" in ${directory}\n`);
+    world.err(`created a CA for "${clusterId}" in ${directory}\n`);
     world.out(`${directory}\n`);
     return 0;
   },

@@ -39,7 +39,7 @@ export const certsIssue = command({
     if (existsSync(join(directory, "client.pem"))) throw taken(directory);
     const { createKeyRequest } = await import("../../engine/security/certificates.ts");
     const { saveIdentity } = await import("../../engine/security/certificate-files.ts");
-    // Where nothing can be written, nothing is made either.
+    // Create the directory first, so that no certificate is issued that cannot be saved.
     await mkdir(directory, { recursive: true, mode: 0o700 });
     const { requestPem, keyPem } = await createKeyRequest();
     return withClient({ invocation, world }, async (client) => {
@@ -51,8 +51,8 @@ export const certsIssue = command({
       world.out(`${directory}\n`);
       const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
       world.err(
-        `${user} (${role}), serial ${serial}, until ${end} UTC.\n` +
-          `Give them this directory; there it is used by:\n` +
+        `${user} (${role}), serial ${serial}, expires ${end} UTC.\n` +
+          "Give this directory to the user, who can then run:\n" +
           "  export NL_CA=DIR/ca.pem NL_CERT=DIR/client.pem NL_KEY=DIR/client-key.pem\n" +
           `  ${programName(world.env)} --addr HOST:PORT whoami\n`,
       );
@@ -63,10 +63,18 @@ export const certsIssue = command({
 
 const taken = (directory: string): NlFailure =>
   new NlFailure(
-    nlError("wrong_state", `${directory} already holds a certificate`, "name another: --out DIR"),
+    nlError(
+      "wrong_state",
+      `${directory} already contains a certificate`,
+      "specify another directory: --out DIR",
+    ),
   );
 
 const unsaved = (path: string): NlFailure =>
   new NlFailure(
-    nlError("refused", `cannot write ${path}`, "make room, then make another: --out DIR"),
+    nlError(
+      "refused",
+      `cannot write ${path}`,
+      "free some disk space, then issue a new certificate: --out DIR",
+    ),
   );

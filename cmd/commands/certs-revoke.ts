@@ -13,7 +13,7 @@ export const certsRevoke = command({
       const serial = invocation.first().toLowerCase().replaceAll(":", "");
       await revokeCredential(client, `certificate/${serial}`, world);
       const lists = ["nl token ls", "nl certs ls"].map((line) => asTyped(line, world.env));
-      world.err(`other credentials of its user stay valid; see ${lists.join(" and ")}\n`);
+      world.err(`the user's other credentials remain valid; see ${lists.join(" and ")}\n`);
       return 0;
     }),
 });

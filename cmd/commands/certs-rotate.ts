@@ -41,14 +41,15 @@ export const certsRotate = command({
     const nodes = invocation.list("node");
     const [isForAll, finish] = [invocation.isSet("authority"), invocation.isSet("finish")];
     if (finish && !isForAll) throw new UsageError("--finish needs --authority");
-    if (isForAll && nodes.length > 0) throw new UsageError("--authority is for all nodes");
+    if (isForAll && nodes.length > 0)
+      throw new UsageError("--authority applies to all nodes and cannot be used with --node");
     return withClient({ invocation, world }, async (client) => {
       const rows = isForAll ? [await rotateAuthority(client, { finish, world })] : [];
       for (const id of nodes) {
         const { nodeId, serial, expiresAt } = orFail(await client.renewNode(id));
         rows.push({ holder: `node/${nodeId}`, id: serial, expiresAt });
       }
-      // Also of who changes the authority: else they would be the first to be locked out.
+      // Also rotate the caller's certificate with the CA, or they would be locked out first.
       if (nodes.length === 0) rows.push(await rotateOwn(client, invocation, world));
       printRows(rows, PRINTING, { invocation, world });
       return 0;
@@ -74,17 +75,19 @@ async function rotateAuthority(
 ): Promise<Row> {
   const { fingerprint, expiresAt, ending } = orFail(await client.rotateAuthority({ finish }));
   const next = asTyped("nl certs rotate --authority --finish", world.env);
-  if (finish) world.err("the old authority is dropped: what it has made opens nothing any more\n");
+  if (finish)
+    world.err("the old CA was removed: credentials issued under it are no longer valid\n");
   else {
     const once = asTyped("nl certs rotate", world.env);
-    world.err(`two authorities are trusted. Everybody says once: ${once}\n`);
-    for (const { id, user } of ending) world.err(`  ends with the old one: ${id} (${user})\n`);
-    world.err(`Then drop the old one: ${next}\n`);
+    world.err(`both CAs are now trusted. Each user must run: ${once}\n`);
+    for (const { id, user } of ending)
+      world.err(`  stops working when the old CA is removed: ${id} (${user})\n`);
+    world.err(`Then remove the old CA: ${next}\n`);
   }
   return { holder: "authority", id: fingerprint, expiresAt };
 }
 
-/** In the place of the files that were used to ask for it. */
+/** Overwrites the credential files that were used for the request. */
 async function rotateOwn(client: Client, invocation: Invocation, world: World): Promise<Row> {
   const root = dataRoot(invocation.text("data"), world.env);
   const { ca, cert: certificate, key } = credentialPaths(invocation, world, root);
@@ -100,12 +103,14 @@ async function rotateOwn(client: Client, invocation: Invocation, world: World): 
     ? await files.saveKeyedCertificate({ certificate, key }, { certificatePem, keyPem })
     : trusted;
   if (!saved.ok) {
-    const sentence = `cannot write ${saved.error.path}: the certificate there stays as it was`;
-    throw new NlFailure(nlError("refused", sentence, "make room, then say it again"));
+    const sentence = `cannot write ${saved.error.path}: the existing certificate is unchanged`;
+    throw new NlFailure(
+      nlError("refused", sentence, "free some disk space, then run the command again"),
+    );
   }
   if (!invocation.isSet("authority")) {
     const revoke = asTyped(`nl certs revoke ${before}`, world.env);
-    world.err(`the one before it stays good, until you say: ${revoke}\n`);
+    world.err(`the previous certificate remains valid until you run: ${revoke}\n`);
   }
   const { user } = orFail(await client.whoAmI());
   return { holder: `user/${user}`, id: serial, expiresAt };

@@ -25,7 +25,7 @@ export const certsShow = command({
     const { name: user, role } = named.value;
     const { id: serial, expiresAt } = datesOf(certificate);
     const until = new Date(expiresAt).toISOString();
-    // What somebody needs who has nothing of this cluster yet.
+    // A new user needs the fingerprint to verify this cluster.
     const fingerprint = caFingerprint(await readPem(ca));
     const data = { fingerprint, user, role, cluster: clusterId, serial, expiresAt: until, file };
     const fields = [
@@ -52,7 +52,7 @@ const notAUser = (file: string): NlFailure =>
   new NlFailure(
     nlError(
       "unauthenticated",
-      `${file} is no certificate of a user`,
-      "name one with --cert, or let an administrator make one: nl certs issue",
+      `${file} is not a user certificate`,
+      "specify one with --cert, or ask an administrator to run: nl certs issue",
     ),
   );

@@ -6,7 +6,7 @@ import { Invocation } from "../invocation.ts";
 import type { World } from "../world.ts";
 import { clusterInit } from "./cluster-init.ts";
 
-test("a new cluster is named in the environment: what later commands print means it, too", async () => {
+test("init prints environment variables that select the new cluster", async () => {
   const folder = mkdtempSync(join(tmpdir(), "nl-cluster-init-"));
   const directory = join(folder, "nl");
   const flags = new Map([

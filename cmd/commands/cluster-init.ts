@@ -34,7 +34,7 @@ export const clusterInit = command({
     if (addresses === null) {
       throw new UsageError(
         "--listen is missing",
-        "the address that others reach: --listen 10.0.0.1:7171",
+        "specify the address that other machines connect to: --listen 10.0.0.1:7171",
       );
     }
     const directory = resolve(given);
@@ -43,7 +43,7 @@ export const clusterInit = command({
         nlError(
           "refused",
           `${directory} is not empty`,
-          "nothing was changed: name another directory",
+          "nothing was changed; specify another directory",
         ),
       );
     }
@@ -57,13 +57,13 @@ export const clusterInit = command({
       }),
     );
     const program = programName(world.env);
-    world.err(`made cluster ${clusterId} with one server, n1\n\n`);
+    world.err(`created cluster ${clusterId} with one server, n1\n\n`);
     world.err(`  start it     ${program} agent --dir ${shellWord(join(directory, "n1"))}\n`);
-    // In the environment, so that every command printed later means this cluster, too.
+    // Use environment variables, so that commands printed later also target this cluster.
     const place = `NL_ADDR=${addresses.rpcAddress} NL_DATA_DIR=${shellWord(directory)}`;
     world.err(`  use it       export ${place}; ${program} status\n`);
     world.err(`  add servers  ${program} cluster join\n\n`);
-    world.err("! one server tolerates no failure: add two\n");
+    world.err("! a single server cannot tolerate a failure: add two more\n");
     world.out(`${directory}\n`);
     return 0;
   },

@@ -42,24 +42,30 @@ export const clusterJoin = command({
       if (revoked !== null) {
         const [id = ""] = revoked.split(".");
         orFail(await client.revokeJoinToken(id));
-        world.err(`token ${id} opens nothing any more\n`);
+        world.err(`token ${id} revoked\n`);
         return 0;
       }
       const lifetimeMillis = durationFlag("expires", invocation.text("expires") ?? "1h");
       if (lifetimeMillis === 0) {
-        throw new UsageError("--expires: the token would open nothing", "give it time: 10m, 1h");
+        throw new UsageError("--expires must be greater than zero", "for example: 10m, 1h");
       }
       const role = invocation.isSet("worker") ? "worker" : "server";
       const uses = invocation.integer("uses", 1, 1_000) ?? 1;
       const made = orFail(await client.createJoinToken({ lifetimeMillis, uses, role }));
       const line = `${programName(world.env)} ${joining(made, role)}`;
-      world.err(`on the new machine (nl agent --help: its directory, address and labels):\n\n`);
+      world.err(
+        "run this on the new machine (see nl agent --help for its directory, address and " +
+          "labels):\n\n",
+      );
       printRecord(
         { fields: [["", line]], data: { ...made, command: line }, name: made.token },
         { invocation, world },
       );
       const until = new Date(made.expiresAt).toISOString().slice(0, 16).replace("T", " ");
-      world.err(`\nthe token opens ${uses === 1 ? "once" : `${uses} times`}, until ${until} UTC\n`);
+      world.err(
+        `\nthe token can be used ${uses === 1 ? "once" : `${uses} times`} and expires ${until} ` +
+          "UTC\n",
+      );
       return 0;
     }),
 });
@@ -71,5 +77,5 @@ const joining = (
   `agent --join ${token} --addr ${addresses.slice(0, MEMBERS_NAMED).join(",")}` +
   `${role === "worker" ? " --roles worker" : ""}`;
 
-/** One of them answers, as a rule. */
+/** Enough addresses that one of them usually responds. */
 const MEMBERS_NAMED = 3;

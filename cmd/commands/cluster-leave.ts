@@ -40,7 +40,9 @@ export const clusterLeave = command({
     return withClient({ invocation, world }, async (client) => {
       await answered(client.removeMember({ nodeId, deadlineMillis }), { limit, world });
       if (invocation.isSet("detach")) {
-        world.err(`${nodeId} is leaving; watch it: ${programName(world.env)} cluster members\n`);
+        world.err(
+          `${nodeId} is leaving; check progress with: ${programName(world.env)} cluster members\n`,
+        );
         return 0;
       }
       let voters = 0;
@@ -48,20 +50,23 @@ export const clusterLeave = command({
         voters = listed.members.filter(({ role }) => role === "voter" || role === "leader").length;
         return leavingOf(listed, nodeId);
       });
-      world.err(`${nodeId} has left the cluster, and its name does not come back\n`);
+      world.err(`${nodeId} has left the cluster; its name cannot be reused\n`);
       world.err(`${asTyped(toleranceOf(voters), world.env)}\n`);
       return 0;
     });
   },
 });
 
-/** What keeps it; null once it is gone. */
+/** Describes what the removal is waiting for; null once the node has left. */
 function leavingOf({ members }: ListMembersResponse, nodeId: string): string | null {
   const member = members.find((one) => one.nodeId === nodeId);
   if (member === undefined) return null;
   if (member.running > 0) {
-    const tasks = member.running === 1 ? "1 task runs" : `${member.running} tasks run`;
+    const tasks =
+      member.running === 1 ? "1 task is running" : `${member.running} tasks are running`;
     return `${tasks} on ${nodeId}`;
   }
-  return member.role === "leader" ? `${nodeId} hands leadership over` : `${nodeId} loses its vote`;
+  return member.role === "leader"
+    ? `${nodeId} is transferring leadership`
+    : `${nodeId} is being removed as a voter`;
 }

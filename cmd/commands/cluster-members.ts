@@ -20,9 +20,12 @@ export const clusterMembers = command({
         world.err(`  ${nodeId} (peer ${peerId}) left at ${at}\n`);
       }
       for (const { nodeId } of listed.members.filter(({ known, active }) => known && !active)) {
-        world.err(`! ${nodeId} does not answer\n`);
+        world.err(`! ${nodeId} is not responding\n`);
       }
-      if (listed.joint) world.err("! the voters are being changed: both halves must agree\n");
+      if (listed.joint)
+        world.err(
+          "! membership change in progress: both the old and the new voters must reach a quorum\n",
+        );
       const voters = listed.members.filter(({ role }) => role === "voter" || role === "leader");
       const silent = voters.filter((voter) => voter.known && !voter.active);
       world.err(`${asTyped(toleranceOf(voters.length, silent.length), world.env)}\n`);
@@ -30,21 +33,21 @@ export const clusterMembers = command({
     }),
 });
 
-/** What a cluster of so many voters survives, and what an even number is worth. */
+/** Describes how many failures the cluster tolerates, and warns about an even voter count. */
 export function toleranceOf(voters: number, silent = 0): string {
   const tolerates = Math.floor((voters - 1) / 2);
   if (silent > 0) {
     const more = tolerates > silent ? `${tolerates - silent} more` : "no other";
-    return `! ${voters} voters, of which ${silent} ${silent === 1 ? "does" : "do"} not answer: ${more} may fail`;
+    return `! ${voters} voters, ${silent} not responding: ${more} may fail`;
   }
   const may = `${voters} ${voters === 1 ? "voter" : "voters"}: ${tolerates === 0 ? "none" : tolerates} may fail`;
   if (voters > 1 && voters % 2 === 0) {
-    return `! ${may}, no more than with ${voters - 1}: add one (nl cluster join)`;
+    return `! ${may}, the same as with ${voters - 1}: add one (nl cluster join)`;
   }
   return tolerates === 0 ? `! ${may}: add two (nl cluster join)` : may;
 }
 
-/** The role it has, and what it shall be where that differs. */
+/** The member's current role, and its target role if that differs. */
 function roleOf({ role, seat, liveness }: Member): string {
   if (seat === "leaving") return `${role}, leaving`;
   if (seat === "voter" && (role === "learner" || role === "joining")) return `${role}, to vote`;

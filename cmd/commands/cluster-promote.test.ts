@@ -15,7 +15,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** `nl cluster promote n4`, and what it sees each time it lists the members. */
+/** Runs `nl cluster promote n4` against the given sequence of member lists. */
 async function promote(lists: Parameters<typeof ListMembersResponse.fromPartial>[0][]) {
   const { ca, cert, key } = await servers.credentials();
   mkdirSync(join(folder, "client"), { recursive: true });
@@ -39,13 +39,13 @@ async function promote(lists: Parameters<typeof ListMembersResponse.fromPartial>
 
 const member = (role: string) => ({ nodeId: "n4", peerId: 4, role, active: true, lag: 5_000 });
 
-test("a node that is removed while it catches up is not said to vote", async () => {
+test("a node that is removed while catching up is not reported as a voter", async () => {
   const promoted = promote([{ members: [member("learner")] }, { members: [member("learner")] }]);
 
   await expect(promoted).rejects.toMatchObject({ error: { code: "wrong_state" } });
 });
 
-test("a promotion is done once one set of voters decides, and not before", async () => {
+test("a promotion finishes only after joint consensus ends", async () => {
   const joint = { members: [member("voter")], joint: true };
   const lists = [joint, joint, { members: [member("voter")] }];
 

@@ -24,23 +24,23 @@ export const clusterPromote = command({
     return withClient({ invocation, world }, async (client) => {
       await answered(client.promoteMember(nodeId), { limit, world });
       await awaitMembers({ client, world, limit }, (listed) => keptFrom(listed, nodeId));
-      world.err(`${nodeId} votes\n`);
+      world.err(`${nodeId} is now a voter\n`);
       return 0;
     });
   },
 });
 
-/** What keeps it from voting; null once it votes. Fails when it never will: it was removed. */
+/** Describes what the promotion is waiting for; null once done. Fails if the node was removed. */
 function keptFrom({ members, joint }: ListMembersResponse, nodeId: string): string | null {
   const member = members.find((one) => one.nodeId === nodeId);
   if (member?.role === "voter" || member?.role === "leader") {
-    // While two sets of voters must agree, it may still come to nothing.
-    return joint ? `${nodeId} votes as soon as that is agreed on` : null;
+    // During joint consensus the promotion can still fail.
+    return joint ? `${nodeId} becomes a voter once the change is committed` : null;
   }
   if (member === undefined || member.seat === "leaving") {
-    const sentence = `${nodeId} was told to leave the cluster meanwhile: it does not vote`;
+    const sentence = `${nodeId} was not promoted: it is being removed from the cluster`;
     throw new NlFailure(nlError("wrong_state", sentence, "nl cluster members"));
   }
-  if (!member.active) return `${nodeId} does not answer, so it cannot vote`;
+  if (!member.active) return `${nodeId} is not responding and cannot be promoted`;
   return member.lag === 0 ? `${nodeId} has caught up` : `${nodeId} is ${member.lag} entries behind`;
 }

@@ -34,7 +34,7 @@ export const clusterRecover = command({
 
 async function runRecover(invocation: Invocation, world: World): Promise<number> {
   const given = invocation.text("dir");
-  if (given === null) throw new UsageError("--dir is missing", "the data directory of a node");
+  if (given === null) throw new UsageError("--dir is missing", "specify the node's data directory");
   const directory = resolve(given);
   requireNodeData(directory);
   requireStopped(directory);
@@ -49,8 +49,8 @@ async function runRecover(invocation: Invocation, world: World): Promise<number>
   }
   const { term, firstIndex, lastIndex } = recover(directory, node);
   world.err(
-    `${node.self.nodeId} is the only voter now, from term ${term} on; its log says so in entries ` +
-      `${firstIndex} to ${lastIndex}\nstart it, then join new nodes\n`,
+    `${node.self.nodeId} is now the only voter, from term ${term}; the change is in log ` +
+      `entries ${firstIndex} to ${lastIndex}\nstart it, then join new nodes\n`,
   );
   return 0;
 }
@@ -66,33 +66,34 @@ async function examined(
     nlError(
       "refused",
       `${detail}; nothing was changed`,
-      "recover another node of this cluster; all files: nl cluster repair --dry-run --dir DIR",
+      "recover another node of this cluster; to check all files: nl cluster repair --dry-run " +
+        "--dir DIR",
     ),
   );
 }
 
-/** Whoever runs may know more than this node, and would go on without it. */
+/** A running voter may have newer data than this node, and would continue without it. */
 async function requireAlone(directory: string, node: ExaminedNode): Promise<void> {
   const answers = await askMembers(directory, node.others);
   const there = answers.filter(({ isRunning, isVoter }) => isRunning && isVoter);
   if (hasHealthyMajority(answers)) {
     throw refusal(
-      `a healthy majority answers: ${namesOf(there)}`,
-      "start this node: the leader repairs it. Or remove it and join a new one",
+      `a healthy majority is responding: ${namesOf(there)}`,
+      "start this node and the leader will repair it, or remove it and join a new one",
     );
   }
   if (there.length === 0) return;
   throw refusal(
-    `${namesOf(there)} still runs`,
-    "start this node, too: together they may be a majority. Else stop all of them, and recover " +
-      "the one whose log ends in the highest term, of several the longest: nl cluster repair " +
-      "--dry-run --dir DIR",
+    `still running: ${namesOf(there)}`,
+    "start this node too: together they may form a majority. Otherwise stop them all and " +
+      "recover the node whose log ends in the highest term (on a tie, the longest log): nl " +
+      "cluster repair --dry-run --dir DIR",
   );
 }
 
 /**
- * Those of `nl up` lie side by side, and start together: a majority of whole ones would go on without
- * this node, as another cluster. And one that is whole knows more than one that is damaged.
+ * The nodes of `nl up` are in sibling directories and start together, so a majority of intact ones
+ * would continue as a second cluster. An intact node is also a better source than a damaged one.
  */
 function requireGone(directory: string, node: ExaminedNode, verdict: Verdict): void {
   const voters = node.others.filter(({ isVoter }) => isVoter);
@@ -101,9 +102,9 @@ function requireGone(directory: string, node: ExaminedNode, verdict: Verdict): v
   const isMajority = (here.length + (isWhole ? 1 : 0)) * 2 > voters.length + 1;
   if (here.length === 0 || (isWhole && !isMajority)) return;
   throw refusal(
-    `the data of ${namesOf(here)} is here and whole`,
-    `${isMajority ? "start all of them: nl up" : "recover that one"}. Or, if it must not be used, ` +
-      "move it away first",
+    `intact data of ${namesOf(here)} is on this machine`,
+    `${isMajority ? "start all of them: nl up" : "recover that node"}. If that data must not ` +
+      "be used, move it away first",
   );
 }
 
@@ -121,16 +122,17 @@ function consequences(node: ExaminedNode, verdict: Verdict): string {
   const { self, others, lastIndex, lastTerm, commitIndex, jobCount } = node;
   const unsure = lastIndex - commitIndex;
   return [
-    `${self.nodeId} would go on alone with its log up to entry ${lastIndex} of term ${lastTerm}: ` +
-      counted(jobCount, "job"),
+    `${self.nodeId} would continue alone with its log up to entry ${lastIndex} of term ` +
+      `${lastTerm}: ${counted(jobCount, "job")}`,
     verdict === "starts-damaged"
-      ? "its log is damaged: what was acked and is missing here is lost for good"
-      : "what the others had acked and this node had not received yet is lost for good",
-    `${unsure} entries that it does not know as committed would count as committed`,
+      ? "its log is damaged: acknowledged writes that are missing from it will be lost permanently"
+      : "acknowledged writes that this node has not received will be lost permanently",
+    `${unsure} entries not known to be committed would be treated as committed`,
     others.length === 0
-      ? "no other member is on record"
-      : "these would not follow it, nor it them. Started again they are another cluster of the same " +
-        `name, which runs the same jobs; join them as new nodes instead: ${namesOf(others)}`,
+      ? "no other members are recorded"
+      : "the other members would be excluded. If restarted, they would form a second cluster " +
+        "with the same name and run the same jobs; join them as new nodes instead: " +
+        namesOf(others),
     "",
   ].join("\n");
 }
@@ -138,21 +140,21 @@ function consequences(node: ExaminedNode, verdict: Verdict): string {
 async function isConfirmed(invocation: Invocation, world: World, nodeId: string): Promise<boolean> {
   if (invocation.isSet("yes")) return true;
   if (!world.inIsTerminal) {
-    world.err("say -y to do it\n");
+    world.err("pass -y to confirm\n");
     return false;
   }
-  world.err(`type ${nodeId} to do it: `);
+  world.err(`type ${nodeId} to confirm: `);
   for await (const line of world.inputLines()) return line.trim() === nodeId;
   return false;
 }
 
 function recover(directory: string, { self }: ExaminedNode): Recovered {
   const opened = openStoppedNode(directory, self);
-  if (!opened.ok) throw refusal(opened.error.detail, "keep the directory");
+  if (!opened.ok) throw refusal(opened.error.detail, "do not delete the directory");
   const storeId = newStoreId(bunRandom());
   const recovered = recoverNode(opened.value, Date.now() as UnixMillis, storeId);
   const closed = opened.value.log.close();
-  if (!recovered.ok) throw refusal(recovered.error.detail, "keep the directory");
-  if (!closed.ok) throw refusal(closed.error.detail, "keep the directory");
+  if (!recovered.ok) throw refusal(recovered.error.detail, "do not delete the directory");
+  if (!closed.ok) throw refusal(closed.error.detail, "do not delete the directory");
   return recovered.value;
 }

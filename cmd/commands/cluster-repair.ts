@@ -38,7 +38,7 @@ export const clusterRepair = command({
 
 async function runRepair(invocation: Invocation, world: World): Promise<number> {
   const given = invocation.text("dir");
-  if (given === null) throw new UsageError("--dir is missing", "the data directory of a node");
+  if (given === null) throw new UsageError("--dir is missing", "specify the node's data directory");
   const directory = resolve(given);
   requireNodeData(directory);
   requireStopped(directory);
@@ -51,24 +51,25 @@ async function runRepair(invocation: Invocation, world: World): Promise<number> 
     await requireNoLeaderAt(directory, givenAddresses(invocation, world));
     await repair(directory, found, world);
   }
-  world.err(`${isUsable ? CONCLUSIONS[found.verdict] : "it does not start: see above"}\n`);
+  world.err(`${isUsable ? CONCLUSIONS[found.verdict] : "the node cannot start: see above"}\n`);
   return isUsable && STARTING.includes(found.verdict) ? 0 : EXIT_FAILED;
 }
 
 const STARTING: readonly Verdict[] = ["starts-whole", "starts-damaged"];
 
 const CONCLUSIONS: Readonly<Record<Verdict, string>> = {
-  "starts-whole": "nothing is missing: start it",
+  "starts-whole": "the data is intact: start the node",
   "starts-damaged":
-    "start it: it does not vote until a leader has given it everything again. If no leader can " +
-    "come (a single node, or a majority in that state): nl cluster recover --dir DIR",
-  "needs-later-nl": "nothing is wrong with it, but it needs a later nl: start it with that one",
+    "start the node: it will not vote until a leader has restored its data. If no leader can " +
+    "be elected (a single node, or a majority is damaged): nl cluster recover --dir DIR",
+  "needs-later-nl":
+    "the data is intact but needs a newer version of nl: start the node with that version",
   refuses:
-    "it does not start, and nothing of it can be used: keep the directory, remove the node from " +
-    "the cluster and join a new one; a cluster of one begins again: nl snapshot restore",
+    "the node cannot start and its data is unusable: keep the directory, remove the node from " +
+    "the cluster and join a new one; for a single-node cluster: nl snapshot restore",
 };
 
-/** What a start of the node would do: cut off what is rotten, and remember that it was. */
+/** Does what starting the node would do: truncates corrupt data and records the damage. */
 async function repair(directory: string, found: Examination, world: World): Promise<void> {
   const { node } = found;
   if (node === null) return;
@@ -78,17 +79,17 @@ async function repair(directory: string, found: Examination, world: World): Prom
     throw new NlFailure(
       nlError(
         "refused",
-        `a healthy majority answers: ${there}; nothing was changed`,
-        "start this node: the leader repairs it, and knows better than this directory what is right",
+        `a healthy majority is responding: ${there}; nothing was changed`,
+        "start this node: the leader has the authoritative data and will repair it",
       ),
     );
   }
   const opened = openStoppedNode(directory, node.self);
   const closed = opened.ok ? opened.value.log.close() : opened;
   if (!closed.ok) {
-    throw new NlFailure(nlError("refused", closed.error.detail, "keep the directory"));
+    throw new NlFailure(nlError("refused", closed.error.detail, "do not delete the directory"));
   }
-  world.err(`kept everything up to entry ${node.lastIndex}; what was cut off is not deleted\n`);
+  world.err(`kept everything up to entry ${node.lastIndex}; the truncated data was not deleted\n`);
 }
 
 const printing: Printing<FileFinding> = {

@@ -46,7 +46,7 @@ const recordOf = (status: ClusterStatus, isWide: boolean) => ({
   name: status.leaderId,
 });
 
-/** Of the node that answered: its log, its vote, and how long things take there. */
+/** Details of the responding node: its log, its vote and its latencies. */
 const ownFields = (status: ClusterStatus): readonly (readonly [string, string])[] => [
   [
     "kept log",

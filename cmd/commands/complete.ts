@@ -5,7 +5,7 @@ import { withClient } from "../with-client.ts";
 
 const PATIENCE = "2s";
 
-/** `root` is the tree that this command stands in, too. */
+/** `root` is the command tree, which also contains this command. */
 export const completeIn = (root: CommandDef): NlCommand =>
   command({
     name: "complete",

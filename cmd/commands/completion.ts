@@ -2,8 +2,8 @@ import { command } from "../command.ts";
 import { UsageError } from "../usage-error.ts";
 
 /**
- * Each hands the words so far to `complete` of the program that is being typed, which knows commands,
- * flags, and what the cluster has. Where nothing fits there are files.
+ * Each script passes the words typed so far to `nl complete`, which knows the commands, the flags
+ * and the cluster's objects. If nothing matches, the shell completes file names.
  */
 const SCRIPTS: Readonly<Record<string, string>> = {
   bash: `_nl() {

@@ -25,7 +25,7 @@ async function reload(...ids: string[]) {
   return { code, out: said.out.join(""), err: said.err.join("") };
 }
 
-test("what nodes have reloaded is said, also when another one refuses", async () => {
+test("successful reloads are reported even if another node fails", async () => {
   const { code, ...said } = await reload("zz", "n1");
 
   expect(code).toBe(8);

@@ -18,13 +18,14 @@ export const configReload = command({
       const named = invocation.positionals;
       const known = named.length > 0 ? [] : orFail(await client.listNodes()).nodes;
       const away = known.filter(({ liveness }) => liveness !== "alive");
-      for (const { id } of away) world.err(`! ${id} is away: it reads them when it starts\n`);
+      for (const { id } of away)
+        world.err(`! ${id} is unreachable: it will read its configuration when it starts\n`);
       const there = known.filter((node) => !away.includes(node)).map(({ id }) => id);
       return reloadEach(client, [...named, ...there], { invocation, world });
     }),
 });
 
-/** Asks all of them: what one refuses is said after what the others have done. Answers the exit code. */
+/** Reloads every node, reports errors after the successful results, and returns the exit code. */
 export async function reloadEach(
   client: Pick<Client, "reloadSettings">,
   ids: readonly string[],

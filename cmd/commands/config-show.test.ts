@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(root, { recursive: true }));
 
-/** What it shows of these settings, and who said so. */
+/** Returns the displayed value and origin of these settings. */
 async function shown(env: World["env"], flags: Readonly<Record<string, string>> = {}) {
   const said: string[] = [];
   const world = {
@@ -33,12 +33,12 @@ async function shown(env: World["env"], flags: Readonly<Record<string, string>> 
     .map((line) => line.replace(/ +/g, " "));
 }
 
-test("what nl up keeps for its nodes is shown, under what this shell says", async () => {
+test("settings saved by nl up are shown, and the environment overrides them", async () => {
   const lines = await shown({ NL_PLACEMENT: "spread" });
 
   expect(lines).toContain("slots 3 NL_SLOTS, kept by nl up");
   expect(lines).toContain("allow gpus,root-user NL_ALLOW, kept by nl up");
   expect(lines).toContain("placement spread NL_PLACEMENT");
-  // A node with a directory of its own is none of them.
+  // A node with its own directory does not belong to `nl up`.
   expect(await shown({}, { dir: "/var/lib/nl/n1" })).toContain("placement least-loaded default");
 });

@@ -49,7 +49,7 @@ export const configShow = command({
 
 const OWNER = variableOf("owner");
 
-/** A node with a folder or a file of its own is none of `nl up`. */
+/** A node with its own directory or configuration file does not belong to `nl up`. */
 function keptHere(typed: Invocation, world: World): KeptSettings {
   if (typed.isGiven("dir") || typed.isGiven("config")) return {};
   const root = dataRoot(typed.text("data"), world.env);

@@ -6,7 +6,7 @@ import { Invocation } from "../invocation.ts";
 import type { World } from "../world.ts";
 import { configValidate } from "./config-validate.ts";
 
-test("a file may name variables of this shell, whose own settings are not judged", async () => {
+test("a file may use variables, but settings in the environment are not validated", async () => {
   const folder = await mkdtemp(join(tmpdir(), "nl-validate-"));
   const file = join(folder, "node.yaml");
   await writeFile(file, "slots: ${CORES}\n");
@@ -17,7 +17,7 @@ test("a file may name variables of this shell, whose own settings are not judged
 
   try {
     expect(await configValidate.start(typed, world)).toBe(0);
-    expect(said).toEqual([`${file}: 1 setting, nothing is wrong\n`]);
+    expect(said).toEqual([`${file}: 1 setting, no errors\n`]);
   } finally {
     await rm(folder, { recursive: true });
   }

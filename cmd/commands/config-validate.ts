@@ -25,12 +25,14 @@ export const configValidate = command({
     const { givens, warnings } = await nodeSettings(typed, { ...world, env: othersIn(world.env) });
     for (const warning of warnings) world.err(`warning: ${warning}\n`);
     const count = [...givens.values()].filter(({ origin }) => origin.startsWith(file)).length;
-    world.err(`${file}: ${counted(count, "setting")}, nothing is wrong\n`);
+    world.err(`${file}: ${counted(count, "setting")}, no errors\n`);
     return 0;
   },
 });
 
-/** The file is judged, not what this shell sets; but a value of the file may be any variable. */
+/**
+ * Validates the file alone, ignoring this shell's settings. Its values may still use any variable.
+ */
 function othersIn(env: World["env"]): World["env"] {
   const settings = new Set(Object.keys(SETTINGS).map(variableOf));
   return Object.fromEntries(Object.entries(env).filter(([name]) => !settings.has(name)));

@@ -49,7 +49,7 @@ export const contextCurrent = command({
       const name = contextName(invocation, world.env);
       if (name !== "") world.out(`${name}\n`);
     } catch {
-      // A prompt is no place for what is wrong with a file: the next command says it.
+      // Keep file errors out of the shell prompt: the next command reports them.
     }
     return 0;
   },
@@ -68,7 +68,7 @@ export const contextUse = command({
       return { ...known, current: name === "-" ? "" : name };
     });
     const hiding = ["NL_CONTEXT", "NL_ADDR", "NL_DATA_DIR"].find((word) => world.env[word]);
-    if (hiding !== undefined) world.err(`${hiding} is set, and comes first: unset ${hiding}\n`);
+    if (hiding !== undefined) world.err(`${hiding} is set and takes precedence: unset ${hiding}\n`);
     return 0;
   },
 });
@@ -85,7 +85,7 @@ export const contextAdd = command({
   async run(invocation, world) {
     const name = invocation.first();
     if (!/^[\w][\w.-]{0,62}$/.test(name)) {
-      throw new UsageError(`"${name}" is no name for a context`, "letters, digits, . _ and -");
+      throw new UsageError(`"${name}" is not a valid context name`, "letters, digits, . _ and -");
     }
     const root = dataRoot(invocation.text("data"), world.env);
     const addresses = givenAddresses(invocation, world);

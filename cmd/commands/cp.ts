@@ -50,12 +50,12 @@ export const cp = command({
 const noPath = (from: string) =>
   nlError(
     "invalid_argument",
-    `"${from}" names no file of a job`,
-    `all that it has left: nl cp ${from}: .`,
+    `"${from}" is not JOB:PATH`,
+    `to copy all artifacts: nl cp ${from}: .`,
   );
 
 const noTarget = (from: string) =>
-  nlError("invalid_argument", "it is not said where to", `nl cp ${from} .`);
+  nlError("invalid_argument", "no destination specified", `nl cp ${from} .`);
 
 const PRINTING: Printing<ArtifactPiece> = {
   columns: [

@@ -44,7 +44,7 @@ export const doctor = command({
         status: answer.ok ? answer.value : null,
         env: world.env,
       });
-      world.err(`wrote ${file}: read it before you send it, it names machines and folders\n`);
+      world.err(`wrote ${file}: review it before sharing, it contains host names and paths\n`);
     }
     return canRunJobs ? 0 : EXIT_FAILED;
   },
@@ -52,7 +52,9 @@ export const doctor = command({
 
 async function findHere(root: string, hasCluster: boolean): Promise<readonly Finding[]> {
   if (process.platform !== "linux") {
-    return [failure("jobs", "run on Linux only: here nl is a client of other machines")];
+    return [
+      failure("jobs", "run on Linux only: on this system nl works as a client of remote clusters"),
+    ];
   }
   return [...findDrivers(await tryDrivers()), ...(await findMachine(root, hasCluster))];
 }

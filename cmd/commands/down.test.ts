@@ -3,10 +3,10 @@ import { Invocation } from "../invocation.ts";
 import type { World } from "../world.ts";
 import { down } from "./down.ts";
 
-test("who is too impatient for the jobs that end is told what becomes of them", async () => {
+test("interrupting the shutdown explains what happens to the stopping jobs", async () => {
   const env = { NL_DATA_DIR: `/none/${crypto.randomUUID()}` };
   const world = { env, err: () => {}, interrupted: AbortSignal.abort() } as unknown as World;
   const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
 
-  await expect(down.start(invocation, world)).rejects.toThrow("at once: nl down --now");
+  await expect(down.start(invocation, world)).rejects.toThrow("immediately: nl down --now");
 });

@@ -31,13 +31,13 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
   const root = dataRoot(invocation.text("data"), world.env);
   const [only] = invocation.positionals;
   const read = readClusterFile(root);
-  // A file that cannot be read is no reason to leave processes behind: they are found without it.
+  // Stop the processes even if the file is unreadable: they can be found without it.
   const cluster = read.ok ? read.value : null;
   if (only !== undefined) checkNode(cluster, only);
   const stopping = withRootLock(root, world, async () => {
     const jobs = only === undefined ? await runningJobs(root, cluster) : [];
     if (jobs.length > 0)
-      world.err(`ending ${counted(jobs.length, "running job")}: ${jobs.join(" ")}\n`);
+      world.err(`stopping ${counted(jobs.length, "running job")}: ${jobs.join(" ")}\n`);
     return stopCluster(root, {
       graceMillis: invocation.isSet("now") ? 0 : GRACE_MILLIS,
       ...(only === undefined ? {} : { only: [only] }),
@@ -45,7 +45,9 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
   });
   const stopped = await limitOf(world.interrupted).within(stopping);
   if (stopped === null)
-    throw new Interrupted("what was told to end does so; at once: nl down --now");
+    throw new Interrupted(
+      "the shutdown continues in the background; to stop immediately: nl down --now",
+    );
   if (!read.ok && stopped.nodes.length === 0) throw new NlFailure(read.error);
   sayWhatStopped(stopped, cluster, world);
   return stopped.stuck.length === 0 ? 0 : EXIT_FAILED;
@@ -54,7 +56,8 @@ async function runDown(invocation: Invocation, world: World): Promise<number> {
 function checkNode(cluster: LocalCluster | null, only: string): void {
   const known = (cluster?.nodes ?? []).map(({ id }) => id);
   if (known.includes(only)) return;
-  const there = known.length === 0 ? "there is no cluster here" : `there are: ${known.join(", ")}`;
+  const there =
+    known.length === 0 ? "there is no local cluster" : `available nodes: ${known.join(", ")}`;
   throw new NlFailure(nlError("not_found", `no node "${only}"`, there));
 }
 
@@ -63,9 +66,9 @@ function sayWhatStopped(
   cluster: LocalCluster | null,
   world: World,
 ): void {
-  const resumes = `data stays, ${programName(world.env)} up resumes`;
+  const resumes = `data is kept, ${programName(world.env)} up resumes`;
   if (nodes.length > 0) world.err(`stopped ${nodes.join(" ")}; ${resumes}\n`);
-  else if (cluster === null) world.err("no local cluster here: nothing to stop\n");
+  else if (cluster === null) world.err("no local cluster: nothing to stop\n");
   else world.err(`nothing was running; ${resumes}\n`);
-  for (const id of stuck) world.err(`error: a process of ${id} did not end\n`);
+  for (const id of stuck) world.err(`error: a process of ${id} did not exit\n`);
 }

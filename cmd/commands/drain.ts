@@ -61,13 +61,13 @@ export const drain = command({
 
 type Watching = { readonly nodeId: string; readonly world: World; readonly limit: WaitLimit };
 
-/** Tells the truth: `drained` only when it is, a time-out as a time-out. */
+/** Reports `drained` only when the node is empty, and reports a timeout as a timeout. */
 export async function watchDrain(
   client: Pick<Client, "listNodes">,
   watching: Watching,
 ): Promise<number> {
   const { nodeId, world } = watching;
-  let told = "nobody says how much is left";
+  let told = "number of remaining jobs unknown";
   const onLeft = (left: string): void => {
     world.err(`draining ${nodeId}: ${left}\n`);
     told = left;
@@ -79,11 +79,11 @@ export async function watchDrain(
 }
 
 type Emptying = Pick<Watching, "nodeId" | "limit"> & {
-  /** Told each time when it is another number. */
+  /** Called whenever the number of remaining jobs changes. */
   readonly onLeft: (left: string) => void;
 };
 
-/** True once the node is empty, false when the wait is over first. */
+/** Returns true once the node is empty, or false if the wait ends first. */
 export async function becomesDrained(
   client: Pick<Client, "listNodes">,
   { nodeId, limit, onLeft }: Emptying,
@@ -106,7 +106,7 @@ export async function becomesDrained(
 function isDrained({ id, eligibility }: Node): boolean {
   if (eligibility !== "ready") return eligibility === "drained";
   throw new NlFailure(
-    nlError("refused", `the drain of ${id} was undone`, "nl drain starts it again"),
+    nlError("refused", `the drain of ${id} was undone`, "run nl drain to start it again"),
   );
 }
 
@@ -115,7 +115,7 @@ function leaveDraining(left: string, { nodeId, world }: Watching): number {
     world.err(`${nodeId} is still draining; ${undoing(nodeId, world)}\n`);
     return EXIT_INTERRUPTED;
   }
-  world.err(`${nodeId} is not drained yet (${left}); it goes on draining\n`);
+  world.err(`${nodeId} is not drained yet (${left}); the drain continues\n`);
   return EXIT_NOT_MET;
 }
 
@@ -126,5 +126,5 @@ export function findNode(nodes: readonly Node[], nodeId: string): Node {
   const node = nodes.find(({ id }) => id === nodeId);
   if (node !== undefined) return node;
   const known = nodes.map(({ id }) => id).join(", ");
-  throw new NlFailure(nlError("not_found", `no node "${nodeId}"`, `there are: ${known}`));
+  throw new NlFailure(nlError("not_found", `no node "${nodeId}"`, `available nodes: ${known}`));
 }

@@ -19,7 +19,7 @@ export const explain = command({
       const explained = orFail(await client.explainJob(await idOf(client, invocation.first())));
       const { id, state, waitingFor, nodes } = explained;
       const isWaiting = waitingFor !== "";
-      const more = `${programName(world.env)} inspect ${id} has the rest`;
+      const more = `for details: ${programName(world.env)} inspect ${id}`;
       printRecord(
         {
           fields: [
@@ -35,7 +35,7 @@ export const explain = command({
     }),
 });
 
-/** Of many a line each: what keeps them is mostly the same. */
+/** Prints one line per job: many jobs are usually blocked for the same reason. */
 const explainEach = (client: Client, asked: Asked): Promise<number> =>
   changeJobs(client, asked, {
     name: "explain",

@@ -91,7 +91,7 @@ export const flowCancel = command({
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
       const { steps } = orFail(await client.getFlow(invocation.first()));
-      // The last ones first: else the end of one would let the next begin.
+      // Cancel in reverse order, or cancelling one job could start its dependents.
       for (const { name, job } of steps.toReversed()) {
         if (job === undefined || !LIVE_STATES.includes(job.state)) continue;
         const cancelled = await client.cancelJob(job.id);

@@ -36,7 +36,7 @@ export const inspectOne = (invocation: Invocation, world: World): Promise<number
     return 0;
   });
 
-/** One list of them, however many. */
+/** Prints the jobs as a single list, whatever their number. */
 async function inspectMany(client: Client, asked: Asked): Promise<number> {
   const format = formatOf(asked.invocation);
   const printing = { columns: [], data: jobDetail, name: ({ id }: { readonly id: string }) => id };

@@ -2,7 +2,7 @@ import type { NlCommand } from "../command.ts";
 import { ps } from "./ps.ts";
 import { submit } from "./submit.ts";
 
-/** As nomad-lite has it: the words are a line for a shell. */
+/** As in nomad-lite, the arguments form a shell command line. */
 export const jobSubmit: NlCommand = {
   ...submit,
   start: (invocation, world) => {
@@ -12,7 +12,7 @@ export const jobSubmit: NlCommand = {
   },
 };
 
-/** As nomad-lite has it: every job, also those that are over. */
+/** As in nomad-lite, finished jobs are listed too. */
 export const jobList: NlCommand = {
   ...ps,
   start: (invocation, world) => ps.start(invocation.with(new Map([["all", true]])), world),

@@ -53,7 +53,7 @@ export const login = command({
     if (!saved.ok) throw new NlFailure(nlError("refused", `cannot write ${saved.error.path}`));
     rememberRemote(root, { format: 1, at: address, addresses, expiresAt });
     const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
-    world.err(`${user} (${role}), until ${end} UTC; next: ${programName(world.env)} status\n`);
+    world.err(`${user} (${role}), expires ${end} UTC; next: ${programName(world.env)} status\n`);
     return 0;
   },
 });
@@ -64,7 +64,7 @@ async function askIssuer(
 ): Promise<string> {
   const { deviceToken } = await import("../../engine/client/device-token.ts");
   const token = await deviceToken(place, { show: world.err, signal: world.interrupted });
-  if (world.interrupted.aborted) throw new Interrupted("nobody has logged in");
+  if (world.interrupted.aborted) throw new Interrupted("the login was not completed");
   return orFail(token);
 }
 
@@ -81,15 +81,17 @@ async function readToken(file: string, world: World): Promise<string> {
     .replace(/^\uFEFF/, "")
     .trim();
   if (/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token)) return token;
-  const sentence = `${file === "-" ? "standard input" : file} holds no token`;
-  throw new NlFailure(nlError("invalid_argument", sentence, "three parts with dots between them"));
+  const sentence = `${file === "-" ? "standard input" : file} does not contain a token`;
+  throw new NlFailure(
+    nlError("invalid_argument", sentence, "expected a JWT: three parts separated by dots"),
+  );
 }
 
 const ownCluster = (root: string): NlFailure =>
   new NlFailure(
     nlError(
       "wrong_state",
-      `${root} holds a cluster of its own`,
-      "name a directory for the other one: NL_DATA_DIR or --data",
+      `${root} already contains a local cluster`,
+      "use another directory for the remote cluster: NL_DATA_DIR or --data",
     ),
   );

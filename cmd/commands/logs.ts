@@ -19,7 +19,7 @@ import type { World } from "../world.ts";
 const TAIL_BYTES_MAX = 64 * 1024 * 1024;
 const LINES_MAX = 10_000_000;
 
-/** Here times are about the output. */
+/** In this command, time flags filter the output, not the jobs. */
 const { since: _since, until: _until, ...WHICH_ARGS } = SELECT_ARGS;
 
 export const logs = command({
@@ -77,9 +77,9 @@ export const logs = command({
         const writers = page.map((one) => writersOf(client, one, states));
         jobs.push(...(await Promise.all(writers)).flat());
       }
-      if (jobs.length === 0) world.err("no job is selected\n");
+      if (jobs.length === 0) world.err("no jobs match\n");
       if (options.follow && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
-        world.err("nl: elements that begin later are not followed\n");
+        world.err("nl: array elements that start later are not followed\n");
       }
       return readLogs(client, withLabels(jobs), { options, format: formatOf(invocation), world });
     }),
@@ -89,7 +89,7 @@ function optionsOf(invocation: Invocation, world: World): LogOptions {
   const lines = invocation.integer("lines", 1, LINES_MAX);
   const tailBytes = invocation.integer("tail", 1, TAIL_BYTES_MAX);
   if (lines !== null && tailBytes !== null) {
-    throw new UsageError("--lines and --tail exclude each other", "--tail counts bytes");
+    throw new UsageError("--lines and --tail cannot be used together", "--tail counts bytes");
   }
   return {
     follow: invocation.isSet("follow"),

@@ -24,9 +24,11 @@ export const nodeKill = command({
     signal(pid, "SIGKILL");
     await gone(pid, 5_000);
     const again = `${programName(world.env)} node start ${id}`;
-    // Their lease is renewed through the other servers.
+    // The tasks' lease is renewed through the other servers.
     const span = cluster.nodes.length > 1 ? "" : " for 15 s";
-    world.err(`killed ${id} (pid ${pid}); its tasks go on${span}. Start it again: ${again}\n`);
+    world.err(
+      `killed ${id} (pid ${pid}); its tasks keep running${span}. Start it again: ${again}\n`,
+    );
     return 0;
   },
 });

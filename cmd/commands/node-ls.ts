@@ -21,7 +21,7 @@ export const nodeLs = command({
     }),
 });
 
-/** Without those of nl itself, which say what jobs may have there. */
+/** Omits nl's built-in labels, which describe what jobs may use on the node. */
 const labelsOf = ({ labels }: Node): string =>
   Object.entries(labels)
     .filter(([name]) => !name.startsWith("nl."))
@@ -34,7 +34,7 @@ const nodePrinting: Printing<Node> = {
     { title: "LIVENESS", value: ({ liveness }) => liveness },
     {
       title: "WORK",
-      // One that is silent, or has a full disk, gets no new jobs, whatever it was told.
+      // An unresponsive node, or one with a full disk, gets no new jobs even if it is eligible.
       value: ({ eligibility, liveness, lowDisk }) =>
         eligibility === "ready" && (liveness !== "alive" || lowDisk) ? "-" : eligibility,
     },

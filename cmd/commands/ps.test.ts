@@ -20,7 +20,7 @@ const JOB = {
 };
 const JOBS = Array.from({ length: 250 }, (_, at) => ({ ...JOB, id: `job${at}` }) as Job);
 
-/** A cluster with more jobs than it lists at once; its cursor is the next place. */
+/** A cluster with more than one page of jobs; its cursor is the next offset. */
 const client: Pick<Client, "listJobs" | "getFlow" | "getJob"> = {
   getJob: async () => err(nlError("not_found", "no job")),
   getFlow: async () => err(nlError("not_found", "no flow")),
@@ -50,7 +50,7 @@ async function ps(flags: Readonly<Record<string, string | boolean>>, outIsTermin
   return said;
 }
 
-test("what programs read is every job, and none is said to be missing", async () => {
+test("output for programs has every job and no truncation message", async () => {
   const quiet = await ps({ quiet: true });
   const json = await ps({ output: "json" });
   const yaml = await ps({ output: "yaml" });
@@ -65,7 +65,7 @@ test("what programs read is every job, and none is said to be missing", async ()
   }
 });
 
-test("a table on a terminal has a page, and --limit holds in every format", async () => {
+test("a table on a terminal shows one page, and --limit applies to every format", async () => {
   const table = await ps({}, true);
   const quiet = await ps({ quiet: true, limit: "150" });
 
@@ -74,7 +74,7 @@ test("a table on a terminal has a page, and --limit holds in every format", asyn
   expect(quiet.out.trimEnd().split("\n")).toHaveLength(150);
 });
 
-test("what is sorted is sorted whole before it is cut", async () => {
+test("the full list is sorted before it is truncated", async () => {
   const sorted = await ps({ quiet: true, sort: "-id", limit: "2" });
 
   const last = JOBS.map(({ id }) => id).sort((one, other) => other.localeCompare(one));

@@ -62,13 +62,13 @@ export const ps = command({
 type Lister = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
 const WATCH_MILLIS = 2_000;
-/** The titles, what is said below them, and the line of the cursor. */
+/** Rows taken by the header, the footer and the cursor line. */
 const ROWS_BESIDE_JOBS = 4;
 
-/** The list again and again, as much of it as the terminal has room for. */
+/** Redraws the list periodically, with as many jobs as fit in the terminal. */
 async function watchJobs(client: Lister, invocation: Invocation, world: World): Promise<number> {
   if (!world.outIsTerminal) {
-    throw new UsageError("--watch draws on a terminal", "nl wait answers once jobs are over");
+    throw new UsageError("--watch needs a terminal", "to wait until jobs finish, use nl wait");
   }
   while (!world.interrupted.aborted) {
     let screen = "";
@@ -83,7 +83,7 @@ async function watchJobs(client: Lister, invocation: Invocation, world: World): 
   return EXIT_INTERRUPTED;
 }
 
-/** What a program reads is whole: a page would be taken for everything. */
+/** Output for programs is not truncated: one page would be mistaken for the full list. */
 export async function listJobs(
   client: Lister,
   invocation: Invocation,
@@ -114,7 +114,7 @@ const selected = (invocation: Invocation, world: World): JobSelection => ({
   stale: invocation.isSet("stale"),
 });
 
-/** What is sorted must be known whole, whatever is shown of it. */
+/** Sorting needs the full list, even if only part of it is shown. */
 async function* sorted(
   pages: AsyncIterable<JobPage>,
   order: (one: Job, other: Job) => number,
@@ -135,9 +135,9 @@ type Listed = {
   readonly count: number;
   /** 0: not counted. */
   readonly total: number;
-  /** Of the oldest page. */
+  /** Staleness of the oldest page. */
   readonly ageMillis: number;
-  /** There were more than the limit. */
+  /** True if the list was truncated to the limit. */
   readonly isCut: boolean;
 };
 
@@ -162,10 +162,8 @@ async function printPages(
 
 function sayAge(ageMillis: number, world: World): void {
   const isKnown = ageMillis < UNKNOWN_AGE_MILLIS;
-  const age = isKnown
-    ? `at most ${(ageMillis / 1000).toFixed(1)} s ago`
-    : "at a time that is unknown";
-  world.err(`what the asked node knew ${age}\n`);
+  const age = isKnown ? `at most ${(ageMillis / 1000).toFixed(1)} s ago` : "at an unknown time";
+  world.err(`stale read: the node was last up to date ${age}\n`);
 }
 
 function sayWhatIsMissing(
@@ -175,7 +173,9 @@ function sayWhatIsMissing(
 ): void {
   const isOfAllStates = invocation.isSet("all") || invocation.isGiven("state");
   if (count === 0 && !isOfAllStates && isForPeople(formatOf(invocation))) {
-    world.err(`none waits or runs; those that are over: ${programName(world.env)} ps --all\n`);
+    world.err(
+      `no pending or running jobs; to list finished jobs: ${programName(world.env)} ps --all\n`,
+    );
   }
   const all = total === 0 ? "" : ` of ${total}`;
   if (isCut) world.err(`showing ${count}${all}; more with --limit\n`);

@@ -29,7 +29,7 @@ async function queue(flags: Readonly<Record<string, string | boolean>>, outIsTer
   return { lines: said.out.join("").split("\n").length - 1, err: said.err.join("") };
 }
 
-test("the queue is cut on a terminal only, and says so there", async () => {
+test("the queue is truncated only on a terminal, with a message", async () => {
   expect(await queue({}, false)).toEqual({ lines: 251, err: "" });
   expect(await queue({ quiet: true }, true)).toEqual({ lines: 250, err: "" });
   expect(await queue({}, true)).toEqual({

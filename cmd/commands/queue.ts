@@ -26,7 +26,7 @@ export const queue = command({
     withClient({ invocation, world }, (client) => listQueue(client, invocation, world)),
 });
 
-/** What a program reads is whole: a page would be taken for everything. */
+/** Output for programs is not truncated: one page would be mistaken for the full list. */
 export async function listQueue(
   client: Pick<Client, "listQueue">,
   invocation: Invocation,
@@ -46,7 +46,7 @@ export async function listQueue(
     if (cursor !== "" && shown < limit) continue;
     list.end();
     if (cursor !== "") world.err(`showing ${shown} of ${page.total}; more with --limit\n`);
-    if (shown === 0 && isForPeople(format)) world.err("nothing waits\n");
+    if (shown === 0 && isForPeople(format)) world.err("the queue is empty\n");
     return 0;
   }
 }

@@ -64,12 +64,12 @@ export const quotaSet = command({
 
 type Limits = Pick<QuotaInfo, "running" | "jobs" | "share">;
 
-/** What is not said stays as it is. */
+/** Limits that are not specified keep their current value. */
 export function limitsOf(invocation: Invocation, known: Limits | undefined): Limits {
   const limit = (name: string) => invocation.integer(name, 0, LIMIT_MAX);
   const [running, jobs, share] = [limit("running"), limit("jobs"), limit("share")];
   if ((running ?? jobs ?? share) === null) {
-    throw new UsageError("nothing is limited", "--running N, --jobs N or --share N");
+    throw new UsageError("no limit specified", "--running N, --jobs N or --share N");
   }
   return {
     running: running ?? known?.running ?? 0,
@@ -94,7 +94,7 @@ export const quotaRm = command({
 
 const shown = (limit: number): string => (limit === 0 ? "-" : `${limit}`);
 
-/** Everybody together has no number of their own. */
+/** The default quota (`*`) has no usage of its own. */
 const used = ({ user }: QuotaInfo, now: number, limit: number): string =>
   user === "*" ? shown(limit) : `${now}/${shown(limit)}`;
 

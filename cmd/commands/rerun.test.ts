@@ -9,7 +9,7 @@ test.each([
   ["resources.memory=2Gi", { resources: { memory: "2Gi" } }],
   ['env={"B":"2"}', { env: { B: "2" } }],
   ["run=make test", { run: "make test", command: undefined }],
-])("--set %s changes that field, and a text stays one", (change, expected) => {
+])("--set %s changes that field, and strings stay strings", (change, expected) => {
   const fields = { env: { A: "x" }, command: ["true"] };
 
   expect(withChange(fields, change)).toEqual({ ...fields, ...expected });

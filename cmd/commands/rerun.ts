@@ -49,7 +49,7 @@ export const rerun = changeCommand({
 
 export const newId = (): JobId => mintJobId((n) => bunRandom().below(n));
 
-/** Null: as it was. */
+/** Returns null if the job is unchanged. */
 async function changed(
   client: Client,
   jobId: string,
@@ -64,7 +64,7 @@ async function changed(
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Texts, whatever they look like, alone or under a name: `env.N=1`, as `-e N=1` has it. */
+/** Fields whose values are always strings, also when nested: `env.N=1` acts like `-e N=1`. */
 const TEXTS: ReadonlySet<string> = new Set(["name", "image", "user", "concurrency"]);
 const NAMED_TEXTS: ReadonlySet<string> = new Set(["env", "labels", "require", "prefer"]);
 
@@ -75,7 +75,7 @@ export function withChange(fields: Fields, change: string): Fields {
   const [field = "", ...names] = change.slice(0, equals).split(".");
   const value = change.slice(equals + 1);
   if (names.length > 0 && NAMED_TEXTS.has(field)) {
-    // A name may have dots in it.
+    // A key may contain dots.
     return changedAt(fields, [field, names.join(".")], value);
   }
   return changedAt(fields, [field, ...names], TEXTS.has(field) ? value : readValue(value));
@@ -83,7 +83,7 @@ export function withChange(fields: Fields, change: string): Fields {
 
 function changedAt(fields: Fields, path: readonly string[], value: unknown): Fields {
   const [name = "", ...rest] = path;
-  // A command and a line for a shell are two ways to say the same.
+  // `command` and `run` are alternatives, so setting one removes the other.
   const { [name === "run" ? "command" : name === "command" ? "run" : ""]: _, ...kept } = fields;
   if (rest.length === 0) return { ...kept, [name]: value };
   const inner = fields[name];
@@ -95,7 +95,7 @@ function readValue(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    // Not a number, a list or a mapping: a plain text.
+    // Not a number, a list or a mapping: treat it as a string.
     return text;
   }
 }

@@ -19,13 +19,13 @@ export const result = command({
       const { job } = orFail(await client.getJob(await idOf(client, invocation.first())));
       const path = job?.spec?.result ?? "";
       if (job === undefined || path === "")
-        throw failure("has no result", "result: FILE in its spec");
+        throw failure("has no result", "set result: FILE in the job file");
       world.out(await readResult(client, { jobId: job.id, path }, world));
       return 0;
     }),
 });
 
-/** With a line end. */
+/** Returns the result with a trailing newline. */
 async function readResult(
   client: Client,
   { jobId, path }: { readonly jobId: string; readonly path: string },
@@ -36,13 +36,13 @@ async function readResult(
   const request = { jobId, attempt: 0, path, list: false };
   for await (const piece of client.readArtifacts(request, interrupted)) {
     const { sizeBytes, data } = orFail(piece);
-    if (sizeBytes > BYTES_MAX) throw failure("has a result of over 64 KiB", hint);
+    if (sizeBytes > BYTES_MAX) throw failure("has a result larger than 64 KiB", hint);
     parts.push(data);
   }
   const bytes = Buffer.concat(parts);
-  if (!isUtf8(bytes)) throw failure("has left a result that is not UTF-8", hint);
+  if (!isUtf8(bytes)) throw failure("wrote a result that is not UTF-8", hint);
   const written = bytes.toString("utf8");
-  if (!isJson(written)) throw failure("has left no JSON", hint);
+  if (!isJson(written)) throw failure("wrote a result that is not JSON", hint);
   // In JSON a carriage return is only whitespace, and escaping it would make the text invalid.
   const text = written.replaceAll("\r", "");
   return text.endsWith("\n") ? text : `${text}\n`;

@@ -5,14 +5,14 @@ import { TYPE_ARGS, TYPE_REPEAT } from "../jobs/type-flags.ts";
 import { UsageError } from "../usage-error.ts";
 
 const NO_TERMINAL =
-  "-i alone passes on its standard input; nl exec opens a shell in a job that runs";
+  "use -i alone to forward standard input, or nl exec to open a shell in a running job";
 const FOREIGN = {
-  "--rm": "leave it out: a job leaves no container behind",
+  "--rm": "omit it: a job's container is always removed",
   "-t": NO_TERMINAL,
   "--tty": NO_TERMINAL,
   "-it": NO_TERMINAL,
   "-ti": NO_TERMINAL,
-  "--publish": "--network host, where a node allows it",
+  "--publish": "use --network host, if the node allows it",
   "-f": "nl submit --wait -f FILE",
   "--file": "nl submit --wait -f FILE",
 } as const;
@@ -51,7 +51,7 @@ export const run = command({
   takesCommand: true,
   async run(invocation, world) {
     if (invocation.command.length === 0 && !invocation.isGiven("type")) {
-      throw new UsageError("nothing to run", "try: nl run -- echo hello");
+      throw new UsageError("no command specified", "try: nl run -- echo hello");
     }
     return runJob({ invocation, world, detach: invocation.isSet("detach") });
   },

@@ -11,7 +11,7 @@ type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
 const invocationOf = (flags: Flags): Invocation =>
   new Invocation({ flags: new Map(Object.entries(flags)), positionals: ["-"], command: [] });
 
-/** What the command makes of a crontab on standard input. */
+/** Runs the command with a crontab on standard input. */
 async function imported(crontab: string, flags: Flags = {}) {
   const said: Record<"out" | "err", string[]> = { out: [], err: [] };
   const world = {
@@ -30,7 +30,7 @@ async function schedulesOf(crontab: string, flags: Flags = {}) {
   return schedules;
 }
 
-/** As they stand in crontabs of users. */
+/** Lines as they appear in user crontabs. */
 const LINES = String.raw`
 15 2 * * * /usr/local/bin/backup.sh --full > /var/log/backup.log 2>&1
 15 14 * * 1-5 /usr/local/bin/backup.sh --incremental
@@ -54,7 +54,7 @@ const LINES = String.raw`
 0 1 * * * sudo -u www-data php -f /var/www/nextcloud/cron.php
 `;
 
-test("what comes out is a file for nl apply, with a name for each line that its command gives", async () => {
+test("the output is a file for nl apply, with each schedule named after its command", async () => {
   const { code, out, err } = await imported(LINES);
   const world = { readInput: async () => out } as unknown as World;
 
@@ -68,7 +68,7 @@ test("what comes out is a file for nl apply, with a name for each line that its 
   ]);
 });
 
-describe("a line means what it means to cron:", () => {
+describe("an entry keeps its cron semantics:", () => {
   test.each<[string, string, object]>([
     ["a command as it stands", "1 2 3 4 * a && b | c", { cron: "1 2 3 4 *", run: "a && b | c" }],
     [
@@ -113,7 +113,7 @@ describe("a line means what it means to cron:", () => {
     expect(fields).toEqual({ ...expected, driver: "process" });
   });
 
-  test("its zone is that of this machine, or of CRON_TZ above it", async () => {
+  test("the time zone is this machine's, or that of a preceding CRON_TZ", async () => {
     const { a, b } = await schedulesOf("@daily a\nCRON_TZ=Asia/Tokyo\n@daily b");
 
     expect(a).not.toHaveProperty("timezone", "Asia/Tokyo");
@@ -137,7 +137,7 @@ describe("a line means what it means to cron:", () => {
   });
 });
 
-test("a crontab of the system has a user before each command, who is named", async () => {
+test("a system crontab has a user column, and the user is noted", async () => {
   const { out } = await imported("17 * * * * root cd / && run-parts /etc/cron.hourly");
 
   expect(out).toContain("  # ran as root\n  cron.hourly:\n");
@@ -147,19 +147,19 @@ test("a crontab of the system has a user before each command, who is named", asy
   expect(await schedulesOf("@daily root a.C", { system: false })).toHaveProperty("root");
 });
 
-test("what cannot be taken is said with its line and stands in the file, and the rest is there", async () => {
+test("an unsupported line is reported and commented out; the rest is converted", async () => {
   const lines = ["# dumps", "MAILTO=ann", "@reboot a", "0 25 * * * b", "0 0 * * * * c", "@daily d"];
 
   const { code, out, err } = await imported(lines.join("\n"));
 
   expect(code).toBe(8);
   expect(err.split("\n")).toEqual([
-    "standard input, line 3: @reboot is about one machine: leave the line in its crontab",
+    "standard input, line 3: @reboot applies to a single machine: keep this line in its crontab",
     expect.stringMatching(/^standard input, line 4: cron: "25" is no hour/),
     "standard input, line 5: has more than five fields before its command",
     "",
   ]);
-  expect(out).toContain("  # dumps\n  # MAILTO=ann\n  #   nl sends no mail: `notify:`");
+  expect(out).toContain("  # dumps\n  # MAILTO=ann\n  #   nl does not send mail: use `notify:`");
   expect(out).toContain("  # left out: @reboot a\n");
   expect(out).toMatch(
     /\n {2}d:\n {4}cron: "@daily"\n(?: {4}.*\n)* {4}run: d\n {4}driver: process\n$/,
@@ -167,7 +167,7 @@ test("what cannot be taken is said with its line and stands in the file, and the
   expect((await imported("@reboot a")).code).toBe(1);
 });
 
-test("--set gives every schedule a field, and is judged before any line", async () => {
+test("--set applies to every schedule and is validated first", async () => {
   const schedules = await schedulesOf("CRON_TZ=UTC\n@daily a\n@daily b", {
     set: ["network=bridge"],
   });
@@ -179,7 +179,7 @@ test("--set gives every schedule a field, and is judged before any line", async 
   await expect(imported("@daily a", { set: ["network=wide"] })).rejects.toThrow("network");
 });
 
-test("--set takes a folder for nl apply to send", async () => {
+test("--set accepts a directory for nl apply to upload", async () => {
   const { a } = await schedulesOf("CRON_TZ=UTC\n@daily a", { set: ["upload=src"] });
 
   expect(a).toEqual({ cron: "@daily", run: "a", driver: "process", upload: "src" });

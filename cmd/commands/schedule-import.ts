@@ -49,18 +49,18 @@ export const scheduleImport = command({
   },
 });
 
-/** What a line had from cron and has not here, once for all of them. */
+/** The header that explains, once for all entries, how jobs differ from cron's environment. */
 const headOf = (timezone: string): string => `\
-# For nl apply -f. Times are those of this machine, ${timezone}; --set timezone=ZONE names another.
+# For nl apply -f. Times use this machine's zone, ${timezone}; change it with --set timezone=ZONE.
 #
-# Cron ran these lines on one machine, with all that it has. Here each starts on any node, as nobody
-# in a sandbox: without a network, without the files of the node, with half a core and 256 MiB, for
-# an hour at most, and not while the last one still runs. Fields say what it needs (nl help jobs),
-# and nl schedule import says it for all lines:
-#   --set 'volumes=["/srv/data:/srv/data"]'    a folder of the node
-#   --set network=bridge                       other machines
-#   --set require.node=NAME                    only on that node
-#   --set driver=docker --set user=0           root of a container, after nl agent --allow root-user
+# Cron ran these entries on one machine, with full access to it. nl runs each on any node, as nobody
+# in a sandbox: no network, no files of the node, half a core, 256 MiB and a timeout of one hour.
+# A run is skipped while the previous one is still running. Add fields for what an entry needs
+# (nl help jobs), or set them on all entries with nl schedule import:
+#   --set 'volumes=["/srv/data:/srv/data"]'    mount a directory of the node
+#   --set network=bridge                       allow network access
+#   --set require.node=NAME                    run only on that node
+#   --set driver=docker --set user=0           root in a container; needs nl agent --allow root-user
 #   --set timeout=6h --set resources.memory=2Gi
-#   --set driver=docker --set image=NAME       the programs of an image, not those of the node
+#   --set driver=docker --set image=NAME       use an image's programs instead of the node's
 `;

@@ -25,7 +25,7 @@ export const scheduleNext = command({
     const [name = "", count = String(COUNT)] = invocation.positionals;
     const nextCount = /^\d{1,4}$/.test(count) ? Number(count) : 0;
     if (nextCount < 1 || nextCount > COUNT_MAX) {
-      throw new UsageError(`N is a whole number from 1 to ${COUNT_MAX}, not "${count}"`);
+      throw new UsageError(`N must be an integer from 1 to ${COUNT_MAX}, not "${count}"`);
     }
     const after = timeOf(invocation.text("after"));
     return withClient({ invocation, world }, async (client) => {

@@ -14,14 +14,16 @@ const switching = (
       withClient({ invocation, world }, async (client) => {
         const name = invocation.first();
         const { existed } = orFail(await client.pauseSchedule(name, paused));
-        world.err(`schedule ${name} ${existed ? "was so already" : told}\n`);
+        world.err(
+          `schedule ${name} ${existed ? `is already ${paused ? "paused" : "active"}` : told}\n`,
+        );
         return 0;
       }),
   });
 
 export const schedulePause = switching(
   { name: "pause", summary: "Pause a schedule until it is resumed" },
-  { paused: true, told: "is paused; what runs goes on" },
+  { paused: true, told: "paused; running jobs continue" },
 );
 
 export const scheduleResume = switching(
@@ -29,5 +31,5 @@ export const scheduleResume = switching(
     name: "resume",
     summary: "Resume a schedule; missed runs follow its catch_up setting",
   },
-  { paused: false, told: "goes on" },
+  { paused: false, told: "resumed" },
 );

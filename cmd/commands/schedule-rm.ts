@@ -11,7 +11,7 @@ export const scheduleRm = command({
     withClient({ invocation, world }, async (client) => {
       const name = invocation.first();
       orFail(await client.removeSchedule(name));
-      world.err(`schedule ${name} is gone\n`);
+      world.err(`schedule ${name} removed\n`);
       return 0;
     }),
 });

@@ -18,7 +18,7 @@ export const scheduleRun = command({
       for (const id of jobIds) world.out(`${id}\n`);
       if (jobIds.length === 0) {
         const history = asTyped(`nl schedule history ${name}`, world.env);
-        world.err(`nothing has started yet: ${history} says why\n`);
+        world.err(`no job has started yet; for the reason, see: ${history}\n`);
       }
       return 0;
     }),

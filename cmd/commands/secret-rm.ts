@@ -11,7 +11,7 @@ export const secretRm = command({
     withClient({ invocation, world }, async (client) => {
       const name = invocation.first();
       orFail(await client.removeSecret(name));
-      world.err(`secret ${name} is gone; what runs keeps it\n`);
+      world.err(`secret ${name} removed; running jobs keep their copy\n`);
       return 0;
     }),
 });

@@ -31,25 +31,31 @@ export const secretSet = command({
       const { existed } = orFail(await client.setSecret({ name, value, users }));
       const use = `${programName(world.env)} run --secret ${name}`;
       world.err(
-        `secret ${name} is ${existed ? "changed for jobs that start now" : "set"}: ${use}\n`,
+        `secret ${name} is ${existed ? "updated for jobs that start from now on" : "set"}: ` +
+          `${use}\n`,
       );
       return 0;
     });
   },
 });
 
-/** As it is, to the last byte: a pipe has no size, so it is counted. */
+/** Reads the value byte for byte. A pipe has no size, so the bytes are counted while reading. */
 async function readValue(file: string, world: World): Promise<Uint8Array> {
-  if (file === "-" && world.inIsTerminal) world.err("type the value, then Ctrl-D in a new line:\n");
+  if (file === "-" && world.inIsTerminal)
+    world.err("type the value, then press Ctrl-D on a new line:\n");
   const parts: Uint8Array[] = [];
   let bytes = 0;
   for await (const part of file === "-" ? world.input() : createReadStream(file)) {
     parts.push(part);
     bytes += part.length;
     if (bytes > SECRET_BYTES_MAX) {
-      const sentence = `a secret has ${SECRET_BYTES_MAX / 1024} KiB at most`;
+      const sentence = `a secret can be at most ${SECRET_BYTES_MAX / 1024} KiB`;
       throw new NlFailure(
-        nlError("too_large", sentence, "keep a key, and what it opens elsewhere"),
+        nlError(
+          "too_large",
+          sentence,
+          "store an encryption key as the secret, and keep the encrypted data elsewhere",
+        ),
       );
     }
   }

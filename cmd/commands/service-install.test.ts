@@ -20,7 +20,7 @@ const install = (
     { env: {}, err: (text: string) => said.push(text) } as unknown as World,
   );
 
-test("writes the unit into the folder it is given, and says where", async () => {
+test("writes the unit to the given directory and prints its path", async () => {
   writeFileSync(join(folder, "node.json"), "{}");
   const units = join(folder, "units");
   const said: string[] = [];
@@ -34,7 +34,7 @@ test("writes the unit into the folder it is given, and says where", async () => 
   expect(readFileSync(path, "utf8")).toBe(serviceUnit({ command, user: "nl" }));
 });
 
-test("the node is set to what was asked for here", async () => {
+test("the unit passes the given settings to the node", async () => {
   const units = join(folder, "units");
 
   await install({ dir: folder, "unit-dir": units, slots: "3", label: ["gpu=a100", "disk=ssd"] });
@@ -44,7 +44,7 @@ test("the node is set to what was asked for here", async () => {
   );
 });
 
-test("a file is named as the service finds it, which starts in another folder", async () => {
+test("file paths are made absolute for the service's working directory", async () => {
   const units = join(folder, "units");
 
   await install({ dir: folder, "unit-dir": units, record: "calls.log" });
@@ -54,6 +54,8 @@ test("a file is named as the service finds it, which starts in another folder", 
   );
 });
 
-test("a folder without a node is refused: its service would never start", async () => {
-  await expect(install({ dir: join(folder, "none") })).rejects.toThrow("holds no node");
+test("a directory without a node is rejected, because the service could not start", async () => {
+  await expect(install({ dir: join(folder, "none") })).rejects.toThrow(
+    "is not a node's data directory",
+  );
 });

@@ -46,13 +46,15 @@ export const serviceInstall = command({
     const { invocation, config: settings } = await nodeSettings(typed, world);
     const joins = invocation.isGiven("join");
     const directory = invocation.text("dir") ?? (joins ? joinedDirectory(world.env) : null);
-    if (directory === null) throw new UsageError("--dir is missing", "the node's data directory");
+    if (directory === null)
+      throw new UsageError("--dir is missing", "specify the node's data directory");
     const node = resolve(directory);
-    // Before anything is written: the unit needs no token.
+    // Join before writing the unit, so that the unit needs no token.
     if (joins) await joinOrMove(node, invocation, world);
     if (!existsSync(join(node, "node.json"))) {
-      const hint = "make it first: nl cluster init, or the line that nl cluster join prints";
-      throw new NlFailure(nlError("not_found", `${node} holds no node`, hint));
+      const hint =
+        "create it first with nl cluster init, or with the command that nl cluster join prints";
+      throw new NlFailure(nlError("not_found", `${node} is not a node's data directory`, hint));
     }
     const config = typed.text("config");
     const file = config === null ? [] : ["--config", resolve(config)];
@@ -69,7 +71,7 @@ export const serviceInstall = command({
   },
 });
 
-/** As they were typed, for the agent; but a service starts in another folder. */
+/** The agent's flags as typed, adjusted for the service's different working directory. */
 const settingsIn = (typed: Invocation): readonly string[] =>
   Object.entries<Setting>(SETTINGS)
     .filter(([name]) => name !== "dir")
@@ -88,7 +90,7 @@ function write(folder: string, path: string, text: string): void {
     mkdirSync(folder, { recursive: true });
     writeFileSync(path, text, { mode: 0o644 });
   } catch (cause) {
-    const hint = "as root, or elsewhere: --unit-dir DIR";
+    const hint = "run as root, or choose another directory: --unit-dir DIR";
     throw new NlFailure(nlError("refused", `cannot write ${path}: ${String(cause)}`, hint));
   }
 }

@@ -17,7 +17,7 @@ export const signal = changeCommand({
       valueHint: "NAME",
       description: `Signal to send: ${TASK_SIGNALS.join(", ")} (default TERM)`,
     },
-    // Elsewhere -s is the state: here all jobs run, and people know it from kill.
+    // Elsewhere -s means --state. Here all jobs are running, and users know -s from kill.
     state: { ...SELECT_ARGS.state, alias: [] },
   },
   states: ["running"],

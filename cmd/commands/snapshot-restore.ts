@@ -59,7 +59,8 @@ const COUNTS = ["1", "3", "5"];
 
 async function runRestore(invocation: Invocation, world: World): Promise<number> {
   const given = invocation.text("dir");
-  if (given === null) throw new UsageError("--dir is missing", "where to put the new cluster");
+  if (given === null)
+    throw new UsageError("--dir is missing", "specify a directory for the new cluster");
   const root = resolve(given);
   const nodes = nodesOf(invocation);
   checkPlace(root);
@@ -78,13 +79,15 @@ async function runRestore(invocation: Invocation, world: World): Promise<number>
   if (nodes === null) await restoreHere({ root, invocation, saved, steps, world });
   else await restoreElsewhere({ root, nodes, saved, world });
   if (running > 0) {
-    world.err(`jobs that were running run again, unless they forbid it: ${running}\n`);
+    world.err(`jobs that were running will run again, unless their spec forbids it: ${running}\n`);
   }
   if (caKeyPem === null && saved.secrets.length > 0) {
     const names = saved.secrets.join(", ");
-    world.err(`secrets to be set again, as only --ca-key FILE would have kept them: ${names}\n`);
+    world.err(`set these secrets again (they are restored only with --ca-key FILE): ${names}\n`);
   }
-  world.err("the old cluster, if it still lives, goes on by itself: end it first\n");
+  world.err(
+    "if the old cluster is still running, stop it first: it would continue independently\n",
+  );
   world.err(`start the new one: ${asTyped(startOf(root, nodes), world.env)}\n`);
   return 0;
 }
@@ -101,14 +104,14 @@ type RestoredNode = {
   readonly httpAddress: string;
 };
 
-/** Null: a cluster on this machine. */
+/** Returns null for a cluster on this machine. */
 function nodesOf(invocation: Invocation): readonly RestoredNode[] | null {
   const given = invocation.list("node");
   const count = invocation.text("nodes") ?? "3";
   if (!COUNTS.includes(count)) throw new UsageError(`--nodes takes 1, 3 or 5, not "${count}"`);
   if (given.length === 0) return null;
   if (invocation.isGiven("nodes") || invocation.isGiven("port-base")) {
-    throw new UsageError("--node says all: without --nodes and --port-base");
+    throw new UsageError("--node cannot be used with --nodes or --port-base");
   }
   const nodes = given.map(nodeOf);
   const names = new Set(nodes.map(({ id }) => id));
@@ -129,7 +132,10 @@ function nodeOf(text: string): RestoredNode {
   }
   const { host, port } = reachable("node", address);
   if (port > PORT_MAX) {
-    throw new UsageError(`--node ${text}: no port is left for the web`, `at most ${PORT_MAX}`);
+    throw new UsageError(
+      `--node ${text}: the port is too high to leave a web port above it`,
+      `at most ${PORT_MAX}`,
+    );
   }
   return {
     id: id as NodeId,

@@ -3,7 +3,7 @@ import { Invocation } from "../invocation.ts";
 import type { World } from "../world.ts";
 import { snapshotSave } from "./snapshot-save.ts";
 
-test("--force replaces files only: never a device, whose place the snapshot would take", async () => {
+test("--force replaces only regular files, never a device", async () => {
   const flags = new Map([["force", true]]);
   const invocation = new Invocation({ flags, positionals: ["/dev/null"], command: [] });
 

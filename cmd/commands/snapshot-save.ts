@@ -37,16 +37,20 @@ export const snapshotSave = command({
 });
 
 const taken = (path: string): NlError =>
-  nlError("refused", `${path} is there already`, "another name, or replace it: --force");
+  nlError("refused", `${path} already exists`, "choose another name, or overwrite it with --force");
 
-/** The snapshot appears by a rename: it would take the place of /dev/null itself. */
+/** The snapshot is renamed into position, which would replace a device such as /dev/null. */
 const notFile = (path: string): NlError =>
-  nlError("refused", `${path} is not a file`, "name one: it appears once the snapshot is whole");
+  nlError(
+    "refused",
+    `${path} is not a file`,
+    "specify a regular file; it is created once the snapshot is complete",
+  );
 
-/** First into a file: whoever reads gets the whole of one that was checked, or nothing. */
+/** Saves to a file first, so that the reader gets a complete, verified snapshot or nothing. */
 async function saveToOutput(client: Client, world: World): Promise<number> {
   if (world.outIsTerminal) {
-    throw new UsageError("a snapshot is no text for a terminal", "nl snapshot save FILE");
+    throw new UsageError("cannot write a binary snapshot to a terminal", "nl snapshot save FILE");
   }
   const folder = await mkdtemp(join(tmpdir(), "nl-snapshot-"));
   const path = join(folder, "snapshot");
@@ -62,7 +66,7 @@ async function saveToOutput(client: Client, world: World): Promise<number> {
 async function save(options: {
   readonly client: Client;
   readonly path: string;
-  /** As it was typed. */
+  /** The name as the user typed it. */
   readonly name: string;
   readonly mayReplace: boolean;
   readonly world: World;
@@ -82,7 +86,9 @@ async function save(options: {
   progress.clear();
   orFail(written);
   const { index, bytes } = snapshot;
-  world.err(`saved ${name}: all that was acked, at index ${index}, ${bytes} bytes, checked\n`);
+  world.err(
+    `saved ${name}: all acknowledged writes, at index ${index}, ${bytes} bytes, verified\n`,
+  );
   return 0;
 }
 
@@ -121,4 +127,8 @@ function headOf(piece: SavedPiece | null) {
 }
 
 const unknownPiece = (): NlError =>
-  nlError("refused", "the cluster's answer is not a snapshot", "use a client of its version");
+  nlError(
+    "refused",
+    "the cluster's response is not a snapshot",
+    "use a client of the same version as the cluster",
+  );

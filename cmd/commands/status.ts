@@ -47,13 +47,13 @@ export const status = command({
     }),
 });
 
-/** Also without a leader: what the asked node knows. */
+/** Works without a leader too, using the contacted node's view. */
 async function nodesOf(client: Client): Promise<readonly Node[]> {
   const listed = await client.listNodes({ stale: true });
   return listed.ok ? listed.value.nodes : [];
 }
 
-/** Of the local cluster the processes are there to see: the leader notices an end a little later. */
+/** Local nodes' processes can be checked directly; the leader detects an exit slightly later. */
 function endedNodes(root: string): readonly string[] {
   const cluster = readClusterFile(root);
   const nodes = cluster.ok ? (cluster.value?.nodes ?? []) : [];
@@ -64,7 +64,7 @@ type More = {
   readonly found: ClusterStatus;
   readonly down: readonly string[];
   readonly notes: readonly string[];
-  /** Those that can be started from here. */
+  /** Nodes that can be started from this machine. */
   readonly here: readonly string[];
   readonly world: World;
 };
@@ -78,7 +78,9 @@ function sayMore({ found, down, notes, here, world }: More): void {
   }
   if (found.leaderId === "") world.err("! no leader: reads with --stale work, writes wait\n");
   const isMissing = down.some((id) => here.includes(id));
-  const next = isMissing ? `${nl} up starts what is missing` : `${nl} run -- echo hello; ${nl} top`;
+  const next = isMissing
+    ? `${nl} up starts the stopped nodes`
+    : `${nl} run -- echo hello; ${nl} top`;
   world.err(`next: ${next}\n`);
 }
 
@@ -94,7 +96,7 @@ function fieldsOf(found: ClusterStatus, up: string) {
   ] as const;
 }
 
-/** An array is one of the jobs, its elements are told apart. */
+/** An array counts as one job; its elements are reported separately. */
 const elementsOf = ({ elements }: ClusterStatus): readonly (readonly [string, string])[] =>
   elements === undefined || sumOf(elements) === 0 ? [] : [["elements", jobsOf(elements)]];
 

@@ -11,12 +11,12 @@ test.each([
   ["--param", "day=1"],
   ["--payload", "x"],
   ["--upload", "."],
-])("what is said of one job is not passed over for many: %s", async (flag, value) => {
+])("a single-job flag is rejected with --jsonl: %s", async (flag, value) => {
   const root = group({ subCommands: { submit: () => submit } });
   const found = await dispatch(root, ["submit", "--jsonl", "-f", "/none", flag, value]);
   if (found.kind !== "run") throw new Error("not a command");
 
   const submitting = submit.start(found.invocation, { env: {} } as unknown as World);
 
-  await expect(submitting).rejects.toThrow(`${flag} is of one job`);
+  await expect(submitting).rejects.toThrow(`${flag} applies to a single job`);
 });

@@ -46,25 +46,35 @@ export const submit = command({
     invocation.isSet("jsonl") ? submitMany(invocation, world) : submitOne(invocation, world),
 });
 
-/** What is said of one job only, and how it is said of each of many. */
+/** Flags that apply to a single job, each with its equivalent for --jsonl. */
 const OF_ONE_JOB: Readonly<Record<string, string>> = {
-  type: '{"type": …, "parameters": …} in a line',
-  param: '{"type": …, "parameters": …} in a line',
-  payload: '{"type": …, "payload": …} in a line',
-  upload: '{"upload": "DIR"} in a line',
-  id: '{"id": …} in a line',
-  "idempotency-key": '{"id": …} in a line',
+  type: 'put {"type": …, "parameters": …} in each line',
+  param: 'put {"type": …, "parameters": …} in each line',
+  payload: 'put {"type": …, "payload": …} in each line',
+  upload: 'put {"upload": "DIR"} in each line',
+  id: 'put {"id": …} in each line',
+  "idempotency-key": 'put {"id": …} in each line',
 };
 
 async function submitMany(invocation: Invocation, world: World): Promise<number> {
   if (invocation.command.length > 0) {
-    throw new UsageError("--jsonl takes its commands from the lines", "each line is a whole spec");
+    throw new UsageError(
+      "--jsonl cannot be used with a command",
+      "each line is a complete job spec",
+    );
   }
   if (invocation.isSet("wait")) {
-    throw new UsageError("--jsonl does not wait", "nl submit --jsonl … > ids; nl wait - < ids");
+    throw new UsageError(
+      "--jsonl cannot be used with --wait",
+      "nl submit --jsonl … > ids; nl wait - < ids",
+    );
   }
   for (const [flag, hint] of Object.entries(OF_ONE_JOB)) {
-    if (invocation.isGiven(flag)) throw new UsageError(`--${flag} is of one job`, hint);
+    if (invocation.isGiven(flag))
+      throw new UsageError(
+        `--${flag} applies to a single job and cannot be used with --jsonl`,
+        hint,
+      );
   }
   const file = invocation.text("file") ?? "-";
   const source = openSource(file, world);
@@ -96,13 +106,13 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
     const job = await client.waitJob(jobId, world.interrupted);
     hasStarted();
     if (world.interrupted.aborted) {
-      throw new Interrupted(`${jobId} goes on: nl wait ${jobId}, or nl cancel ${jobId}`);
+      throw new Interrupted(`${jobId} was not cancelled: nl wait ${jobId}, or nl cancel ${jobId}`);
     }
     return finish(orFail(job), world);
   });
 }
 
-/** What is to run, before the flags are looked at; a command after `--` wins over the file's. */
+/** The job before flags are applied. A command after `--` overrides the one in the file. */
 async function bodyOf(invocation: Invocation, world: World, uploads: Uploads): Promise<JobSpec> {
   const file = invocation.text("file");
   const { command: words } = invocation;

@@ -27,10 +27,11 @@ export const taskHost = command({
   async run(invocation) {
     const directory = invocation.text("dir");
     const nodeId = invocation.text("node");
-    if (directory === null || nodeId === null) throw new UsageError("--dir and --node are needed");
+    if (directory === null || nodeId === null)
+      throw new UsageError("--dir and --node are required");
     const driver = DRIVERS.find((known) => known === (invocation.text("driver") ?? "auto"));
     if (driver === undefined) throw new UsageError("unknown driver");
-    // All of it now: by the time it is needed another version may lie on the disk.
+    // Load everything now: by the time it is needed, another version may be on disk.
     const [{ runTaskHost }, { linkOfHost }] = await Promise.all([
       import("../../engine/task-host/run-task-host.ts"),
       import("../../engine/host-link.ts"),

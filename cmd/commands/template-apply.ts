@@ -27,7 +27,10 @@ export const templateApply = command({
     const files = invocation.positionals;
     const name = invocation.text("name");
     if (name !== null && files.length > 1) {
-      throw new UsageError("--name is of one template", "each has the name of its file");
+      throw new UsageError(
+        "--name applies to a single template",
+        "omit it: each template is named after its file",
+      );
     }
     if (name === null && files.includes("-")) {
       throw new UsageError("a template from standard input needs a name", "--name NAME");

@@ -11,7 +11,7 @@ export const templateRm = command({
     withClient({ invocation, world }, async (client) => {
       const name = invocation.first();
       orFail(await client.removeTemplate(name));
-      world.err(`template ${name} is gone\n`);
+      world.err(`template ${name} removed\n`);
       return 0;
     }),
 });

@@ -39,7 +39,7 @@ export const tokenCreate = command({
   },
   run: async (invocation, world) => {
     const lifetimeMillis = durationFlag("ttl", invocation.text("ttl") ?? "12h");
-    if (lifetimeMillis === 0) throw new UsageError("--ttl: the token would open nothing", "12h");
+    if (lifetimeMillis === 0) throw new UsageError("--ttl must be greater than zero", "12h");
     const request = {
       user: invocation.text("user") ?? "",
       role: invocation.text("role") ?? "",
@@ -54,7 +54,7 @@ export const tokenCreate = command({
       printWord(token, data, { invocation, world });
       const end = until.slice(0, 16).replace("T", " ");
       const revoke = asTyped(`nl token revoke ${made.tokenId}`, world.env);
-      world.err(`${user} (${role}), until ${end} UTC; to end it: ${revoke}\n`);
+      world.err(`${user} (${role}), expires ${end} UTC; to revoke it: ${revoke}\n`);
       return 0;
     });
   },

@@ -15,7 +15,7 @@ export const top = command({
     if (world.env["TERM"] === "dumb") {
       throw new UsageError("a dumb terminal cannot show nl top", "use: nl status, or nl ps");
     }
-    // The screen itself shows how the connection is: no other line may fall into it.
+    // The screen shows the connection state itself, and any other output would corrupt it.
     const client = await openClient(invocation, world, () => {});
     try {
       const { runTop } = await import("../../tui/run-top.tsx");

@@ -17,7 +17,7 @@ export const transferLeader = command({
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
       const { leaderId, term } = orFail(await client.transferLeader(invocation.text("to") ?? ""));
-      world.err(`${cleanLine(leaderId)} leads, term ${term}\n`);
+      world.err(`${cleanLine(leaderId)} is the leader, term ${term}\n`);
       return 0;
     }),
 });

@@ -12,7 +12,7 @@ export const ui = command({
       const { url, expiresAt } = orFail(await client.createLogin());
       const data = { url, expiresAt: new Date(expiresAt).toISOString() };
       printWord(url, data, { invocation, world });
-      world.err("open it within two minutes: it works once\n");
+      world.err("this link works once and expires in two minutes\n");
       return 0;
     }),
 });

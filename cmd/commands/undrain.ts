@@ -11,7 +11,7 @@ export const undrain = command({
     withClient({ invocation, world }, async (client) => {
       const nodeId = invocation.first();
       orFail(await client.undrainNode(nodeId));
-      world.err(`${nodeId} takes work again\n`);
+      world.err(`${nodeId} accepts jobs again\n`);
       return 0;
     }),
 });

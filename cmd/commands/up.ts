@@ -100,7 +100,7 @@ async function start(options: {
     known === null
       ? await foundCluster({ root, count, invocation, steps, world })
       : await asAsked(known, invocation, root);
-  if (interrupted.aborted) throw new Interrupted("the cluster is made but not started: nl up");
+  if (interrupted.aborted) throw new Interrupted("the cluster was created but not started: nl up");
   const changed = changedSettings(settings, known?.settings);
   const chosen = changed.length === 0 ? choices : { ...choices, settings };
   const cluster = rememberChoices(root, found, chosen);
@@ -114,7 +114,9 @@ async function start(options: {
   printEndpoints({ root, isNamed, cluster, up: result, world });
 }
 
-/** By flags or variables. What is wrong with any setting is said before a node starts, or it is kept. */
+/**
+ * Reads flags and variables. Invalid settings are reported before a node starts or they are saved.
+ */
 async function choicesOf(typed: Invocation, world: World): Promise<Choices> {
   await nodeSettings(typed, world);
   const { invocation } = await gather(typed, { ...world, env: { ...world.env, NL_CONFIG: "" } });
@@ -127,11 +129,11 @@ async function choicesOf(typed: Invocation, world: World): Promise<Choices> {
 
 type Meant = Pick<Starting, "root" | "cluster" | "steps"> & { readonly world: World };
 
-/** They were told at their start what they are set to. */
+/** Running nodes keep the settings that they were started with. */
 function warnOfRunning(names: readonly string[], { root, cluster, steps, world }: Meant): void {
   const running = cluster.nodes.map(({ id }) => id).filter((id) => agentPid(root, id) !== null);
   if (names.length === 0 || running.length === 0) return;
-  const what = `the next start of ${running.join(" ")} changes ${names.join(" ")}`;
+  const what = `changes to ${names.join(" ")} apply at the next start of ${running.join(" ")}`;
   steps.warn(`${what}: ${asTyped("nl down, then nl up", world.env)}`);
 }
 
@@ -139,7 +141,9 @@ function heading(name: string, count: number, root: string): string {
   return `nl ${VERSION} · cluster "${name}" · ${counted(count, "node")} · data in ${root}`;
 }
 
-/** The cluster that is there decides: what flags say otherwise is done or refused, not ignored. */
+/**
+ * The existing cluster takes precedence. Conflicting flags are applied or rejected, never ignored.
+ */
 async function asAsked(
   known: LocalCluster,
   invocation: Invocation,
@@ -150,8 +154,9 @@ async function asAsked(
     throw new NlFailure(
       nlError(
         "wrong_state",
-        `the cluster here has ${counted(known.nodes.length, "node")}, and nl up does not change that`,
-        "grow it as nl cluster join tells; shrink it: nl cluster leave NODE; another: nl up --data DIR",
+        `the local cluster has ${counted(known.nodes.length, "node")}, and nl up cannot resize it`,
+        "add a node: nl cluster join; remove one: nl cluster leave NODE; start another " +
+          "cluster: nl up --data DIR",
       ),
     );
   }

@@ -24,10 +24,10 @@ export const userDisable = switching(
     name: "disable",
     summary: "Disable a user and reject all their credentials; their jobs keep running",
   },
-  { disabled: true, told: "may do nothing any more: nl ps shows their jobs, which go on" },
+  { disabled: true, told: "is disabled; their jobs keep running (see nl ps)" },
 );
 
 export const userEnable = switching(
   { name: "enable", summary: "Enable a disabled user" },
-  { disabled: false, told: "may come in again" },
+  { disabled: false, told: "is enabled" },
 );

@@ -16,7 +16,7 @@ export const userSet = command({
     return withClient({ invocation, world }, async (client) => {
       const name = invocation.first();
       orFail(await client.setUser({ name, role }));
-      world.err(`${name} has the role ${role}; a token that was made for less stays so\n`);
+      world.err(`${name} has the role ${role}; tokens created with a lower role keep that role\n`);
       return 0;
     });
   },

@@ -20,7 +20,7 @@ const [ONE, TWO, THREE] = ["01j9xk5aaaaa", "01j9xk5bbbbb", "01j9xk5ccccc"];
 
 type Waiter = Parameters<typeof waitForJobs>[0];
 
-/** Jobs end one after the other, the last first. */
+/** Jobs finish one at a time, in reverse order. */
 const client: Waiter = {
   waitJob: silence,
   getJob: async () => err(nlError("not_found", "no job")),
@@ -62,15 +62,15 @@ async function wait(
   return { code, out };
 }
 
-test("a job that is not there is told at once, however long the others take", async () => {
+test("a missing job is reported immediately, without waiting for the others", async () => {
   await expect(wait([ONE, "zzzzzzzzzzzz"], {})).rejects.toBeInstanceOf(NlFailure);
 });
 
-test("--timeout ends a wait also while its ids are still being read", async () => {
+test("--timeout also applies while ids are still being read", async () => {
   expect(await wait(["-"], { timeout: "10ms" })).toMatchObject({ code: EXIT_NOT_MET });
 });
 
-test("each of several ends is a record, in the format that is asked for", async () => {
+test("each finished job is printed as a record in the requested format", async () => {
   const json = await wait([ONE, TWO], { output: "json" });
 
   expect(json.code).toBe(EXIT_PARTLY_FAILED);
@@ -87,6 +87,6 @@ test("each of several ends is a record, in the format that is asked for", async 
   expect(await wait([ONE, THREE], {})).toEqual({ code: 0, out });
 });
 
-test("--any waits for the first end, names it, and exits as that job", async () => {
+test("--any waits for the first job to finish, names it and returns its exit code", async () => {
   expect(await wait([ONE, TWO], { any: true })).toEqual({ code: 7, out: `${TWO} failed 7\n` });
 });

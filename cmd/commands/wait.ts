@@ -60,7 +60,7 @@ type Waiting = {
   readonly limit: WaitLimit;
 };
 
-/** The limit also holds while ids are still being read. */
+/** The timeout also applies while ids are still being read. */
 export async function waitForJobs(client: Waiter, waiting: Waiting): Promise<number> {
   const { invocation, world, limit } = waiting;
   const ids = await limit.within(idsToWaitFor(client, waiting));
@@ -74,7 +74,7 @@ export async function waitForJobs(client: Waiter, waiting: Waiting): Promise<num
   }
   if (code !== null) return code;
   if (world.interrupted.aborted) return EXIT_INTERRUPTED;
-  world.err(`nl: not over after ${invocation.text("timeout")}\n`);
+  world.err(`nl: not finished after ${invocation.text("timeout")}\n`);
   return EXIT_NOT_MET;
 }
 
@@ -83,7 +83,7 @@ async function idsToWaitFor(client: Waiter, asked: Waiting): Promise<readonly st
   for await (const page of selectedJobs(client, asked, { states: [] }))
     ids.push(...page.map(({ id }) => id));
   if (ids.length <= 1) return ids;
-  // Standard input may have only the beginnings of some.
+  // Standard input may contain id prefixes.
   const whole = ids.map(async (id) =>
     isJobId(id) ? id : (orFail(await client.getJob(id)).job?.id ?? id),
   );
@@ -100,7 +100,7 @@ async function waitForOne(client: Waiter, id: string, waiting: Waiting): Promise
   return finish(job, waiting.world);
 }
 
-/** 0 when all of them completed; with --any the exit code of the first; null: too late. */
+/** Returns 0 if all jobs completed, the first job's exit code with --any, or null on timeout. */
 async function waitForAll(
   client: Waiter,
   ids: readonly string[],
@@ -123,14 +123,16 @@ async function waitForAll(
     record(jobs, waiting);
     failed += sayFailed(jobs, waiting);
     over += jobs.length;
-    const counts = `${formatCount(over)} of ${formatCount(ids.length)} over, ${formatCount(failed)} failed or cancelled`;
+    const counts =
+      `${formatCount(over)} of ${formatCount(ids.length)} finished, ${formatCount(failed)} ` +
+      "failed or cancelled";
     progress.show(over / ids.length, counts);
   }
   progress.clear();
   return failed === 0 ? 0 : EXIT_PARTLY_FAILED;
 }
 
-/** Answers how many they are. What a record does not tell people is said beside it. */
+/** Returns the number of failed jobs, and prints the details that their records do not show. */
 function sayFailed(jobs: readonly Job[], { invocation, world }: Waiting): number {
   const failed = jobs.filter((job) => jobExitCode(job) !== 0);
   if (!isForPeople(formatOf(invocation))) return failed.length;
@@ -138,7 +140,7 @@ function sayFailed(jobs: readonly Job[], { invocation, world }: Waiting): number
   return failed.length;
 }
 
-/** One line a job on stdout; who waits for one that it knows reads the exit code, unless it asks. */
+/** Whether to print one line per job. For a single known job the exit code is enough by default. */
 function isRecorded({ invocation }: Waiting): boolean {
   const isAsked = ["output", "quiet", "any"].some((flag) => invocation.isGiven(flag));
   return isAsked || !isOneWord(invocation);

@@ -14,7 +14,10 @@ export const whoami = command({
       const until = new Date(me.expiresAt).toISOString();
       const fields = [
         ["user", user] as const,
-        ["role", role === shownRole ? role : `${role} (the ${shown} says ${shownRole})`] as const,
+        [
+          "role",
+          role === shownRole ? role : `${role} (the ${shown} has the role ${shownRole})`,
+        ] as const,
         ["by", `${shown} ${shownId}`] as const,
         ["until", until.slice(0, 16).replace("T", " ")] as const,
       ];

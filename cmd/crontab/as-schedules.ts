@@ -6,13 +6,16 @@ import { scheduleName } from "./schedule-name.ts";
 
 export type Imported = {
   readonly schedules: Readonly<Record<string, Fields>>;
-  /** The same, with all that stood around them as comments. */
+  /** The same schedules as YAML, with the surrounding lines as comments. */
   readonly yaml: string;
-  /** A sentence for each line that is no schedule here. */
+  /** One message for each line that could not be converted. */
   readonly refused: readonly string[];
 };
 
-/** A part of a file for `nl apply`, whose rules judge each line. `complete` has the last word. */
+/**
+ * Builds a section for `nl apply` and validates each entry by its rules. `complete` is applied
+ * last.
+ */
 export function asSchedules(
   items: readonly Item[],
   complete: (fields: Fields) => Fields,
@@ -39,7 +42,7 @@ export function asSchedules(
   return { schedules, refused, yaml: `schedules:${isEmpty ? " {}" : ""}\n${body}\n` };
 }
 
-/** A line for each field, as people write it. */
+/** Formats one field per line, as a person would write it. */
 const yamlOf = (name: string, fields: Fields): string =>
   [
     `  ${Bun.YAML.stringify(name)}:`,
@@ -55,16 +58,16 @@ const textOf = (value: unknown): string =>
 
 const remark = (text: string): string => (text === "" ? "" : `  # ${cleanLine(text)}`);
 
-/** What `nl apply` would say of it; null: nothing. */
+/** Returns the error that `nl apply` would report, or null. */
 function faultOf(name: string, fields: Fields): string | null {
   if (fields["cron"] === "@reboot") {
-    return "@reboot is about one machine: leave the line in its crontab";
+    return "@reboot applies to a single machine: keep this line in its crontab";
   }
   const error = errorIn(name, fields);
   return error === null ? null : sentenceOf(error);
 }
 
-/** A folder is left to `nl apply`, which sends it: a schedule has its hash. */
+/** Skips `upload`: `nl apply` sends the directory, and a schedule stores only its hash. */
 export function errorIn(name: string, { upload: _, ...fields }: Fields): SpecError | null {
   const parsed = parseSchedule(name, fields);
   return parsed.ok ? null : parsed.error;

@@ -2,12 +2,12 @@ import { type CrontabEntry, namesUsers, readLine } from "./read-line.ts";
 import { insteadOf, type Settings, withVariable } from "./variables.ts";
 
 export type Crontab = {
-  /** As errors name it. */
+  /** The file name to use in errors. */
   readonly file: string;
   readonly text: string;
-  /** Whether users stand before the commands; null: the file shows it. */
+  /** Whether entries have a user column; null to detect it from the file. */
   readonly hasUsers: boolean | null;
-  /** Of the clocks that cron goes by. */
+  /** The time zone that cron uses. */
   readonly timezone: string;
 };
 
@@ -15,7 +15,7 @@ export type Fields = Readonly<Record<string, unknown>>;
 
 type Place = { readonly where: string; readonly written: string };
 
-/** What stands in a crontab, in its order. */
+/** One element of a crontab, in file order. */
 export type Item =
   /** Empty: a blank line. */
   | { readonly kind: "comment"; readonly text: string }
@@ -54,17 +54,17 @@ export function readCrontab({ file, text, hasUsers, timezone }: Crontab): readon
 
 const comment = (text: string): Item => ({ kind: "comment", text });
 
-/** What explains the columns of a crontab explains nothing here; lines keep their numbers. */
+/** Drops the stock comment that explains crontab columns, preserving line numbers. */
 const withoutManual = (text: string): string =>
   text.replace(MANUAL, (lines) => lines.replace(/.+/g, ""));
 
-/** As Debian and others begin a crontab. */
+/** The stock header that Debian and others put in a crontab. */
 const MANUAL =
   /^# (?:Edit this file to introduce|Example of job definition|m h )(?:.*\n#)*?.*(?:dow|\*)\s+(?:user\S*\s+)?command.*$/gm;
 
 function fieldsOf(entry: CrontabEntry, settings: Settings): Fields {
   const { env, timezone } = settings;
-  // Cron lets go of what a line starts in the background; a job ends with its shell.
+  // Cron lets background processes keep running, but a job ends when its shell exits.
   const command = entry.command.replace(/\s*(?<![&\\])&$/, "");
   return {
     cron: entry.when,
@@ -72,14 +72,14 @@ function fieldsOf(entry: CrontabEntry, settings: Settings): Fields {
     ...(Object.keys(env).length === 0 ? {} : { env }),
     ...linesFor(settings, command),
     ...(entry.input === "" ? {} : { stdin: entry.input }),
-    // It was written for the programs of a machine, not for those of an image.
+    // The command was written for the host's programs, not for those of an image.
     driver: "process",
   };
 }
 
 /**
- * `run:` ends at the first failure, and cron goes on: a difference only where something follows. It
- * also looks for its shell in PATH, which cron does not.
+ * `run:` stops at the first failure while cron continues, which matters only if another command
+ * follows. Unlike cron, it also looks up its shell in PATH.
  */
 const linesFor = ({ env, shell }: Settings, command: string): Fields =>
   shell === "/bin/sh" && !command.includes(";") && HAS_SHELL.test(env["PATH"] ?? "/bin")

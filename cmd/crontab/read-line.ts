@@ -4,17 +4,17 @@ export type CrontabLine =
   | { readonly kind: "comment"; readonly text: string }
   | { readonly kind: "variable"; readonly name: string; readonly value: string }
   | CrontabEntry
-  /** Cron does not take it either. */
+  /** A line that cron rejects too. */
   | { readonly kind: "fault"; readonly message: string };
 
 export type CrontabEntry = {
   readonly kind: "entry";
   /** Five fields, or a name such as `@daily`. */
   readonly when: string;
-  /** Empty: the one whose crontab it is. */
+  /** Empty for the crontab's owner. */
   readonly user: string;
   readonly command: string;
-  /** What the command reads from its standard input; empty: nothing. */
+  /** The command's standard input; empty for none. */
   readonly input: string;
 };
 
@@ -22,7 +22,7 @@ const COMMENT = /^(?:#+ ?(.*))?$/;
 const VARIABLE = /^(["']?)([^\s"'=]+)\1\s*=\s*(.*)$/;
 const ENTRY = /^-?(@\w+|(?:[^\s@]\S*\s+){4}\S+)\s+(.*)$/;
 
-/** `hasUser`: one stands before each command, as in /etc/crontab. */
+/** `hasUser`: a user name precedes each command, as in /etc/crontab. */
 export function readLine(written: string, hasUser: boolean): CrontabLine {
   const line = written.trim();
   const remark = COMMENT.exec(line);
@@ -32,7 +32,7 @@ export function readLine(written: string, hasUser: boolean): CrontabLine {
     return { kind: "variable", name, value: value.replace(/^(["'])(.*)\1$/, "$2") };
   }
   const [, when, rest = ""] = ENTRY.exec(line) ?? [];
-  if (when === undefined) return fault("is neither a time with a command nor a variable");
+  if (when === undefined) return fault("is neither a cron entry nor a variable");
   if (rest.startsWith("*")) return fault("has more than five fields before its command");
   const [, user = "", task = ""] = hasUser ? (/^(\S+)\s+(.*)$/.exec(rest) ?? []) : ["", "", rest];
   if (task === "") return fault("has a user, but no command after it");
@@ -42,8 +42,8 @@ export function readLine(written: string, hasUser: boolean): CrontabLine {
 const fault = (message: string): CrontabLine => ({ kind: "fault", message });
 
 /**
- * Whether users stand before the commands: the place of the file says so, or the line over its
- * columns, or root, where all lines begin with what may be a user.
+ * Detects a user column from the file's path, from its header comment, or because every command
+ * starts with a possible user name and one of them is root.
  */
 export function namesUsers(file: string, text: string): boolean {
   if (/(?:^|\/)(?:etc\/crontab|cron\.d\/[^/]+)$/.test(file)) return true;
@@ -55,8 +55,8 @@ export function namesUsers(file: string, text: string): boolean {
 }
 
 /**
- * To cron either of two days will do, but not where one begins with a star: then it is the Mondays
- * among every second day. Here a plus says so.
+ * Cron matches either day field, unless one starts with a star: then both must match, as in
+ * Mondays that fall on every second day. nl writes that with a plus.
  */
 function withBothDays(when: string): string {
   const fields = when.split(/\s+/);
@@ -66,7 +66,7 @@ function withBothDays(when: string): string {
   return (isOne || isEither ? fields : fields.with(4, `+${weekday}`)).join(" ");
 }
 
-/** The first `%` ends the command; what follows is its input, where each further one ends a line. */
+/** The first `%` ends the command. The rest is its input, in which each `%` is a newline. */
 function taskOf(text: string): Pick<CrontabEntry, "command" | "input"> {
   const [command = "", ...lines] = text
     .split(/(?<!\\)%/)

@@ -2,20 +2,20 @@ const LENGTH_MAX = 60;
 
 const setOf = (text: string): ReadonlySet<string> => new Set(text.split(" "));
 
-/** Programs that only run another one, which comes after their options. */
+/** Programs that only run another program, named after their options. */
 const WRAPPERS = setOf(
   "bash chronic cronic dash env exec flock ionice java nice node nohup perl php python python3 ruby " +
     "run-one run-parts setsid sh sudo time timeout zsh",
 );
 
-/** What comes before the thing itself: nothing, a check, a pause, a folder. */
+/** Commands that precede the main one: a no-op, a check, a pause or a directory change. */
 const PREPARES = setOf(
   " [ [[ . cd command export false fi mkdir set sleep source test true type umask which",
 );
 
 /**
- * A name that follows from the command alone, so that the next import finds the same: its program
- * and the words after it, as many more as it takes to differ from `taken`.
+ * Derives a name from the command alone, so that the next import gives the same name: the program,
+ * plus as many following words as are needed to differ from `taken`.
  */
 export function scheduleName(command: string, taken: object): string {
   const [program = "", ...words] = wordsOf(command);
@@ -31,10 +31,12 @@ export function scheduleName(command: string, taken: object): string {
   return `${name}-${number}`;
 }
 
-/** The words of that part of a line which it is about, its program first, without folder and ending. */
+/**
+ * The words of the line's main command, starting with the program without directory or extension.
+ */
 function wordsOf(command: string): readonly string[] {
   const parts = command
-    // What only says as whom, where to, and why.
+    // Remove quotes, the user option, redirections and comments.
     .replaceAll(/["'\\]|\s-u\s+\S+|\d?[<>]+&?\s*\S+|\s#.*$/g, (found) =>
       /\s/.test(found) ? " " : "",
     )
@@ -56,7 +58,7 @@ function withoutWrappers(words: readonly string[]): readonly string[] {
   const at = words.findIndex((word) => !/^(?:\w+=.*|then|else|do|if|!)$/.test(word));
   const [program = "", ...rest] = words.slice(Math.max(at, 0));
   if (!WRAPPERS.has(baseOf(program))) return [baseOf(program), ...rest];
-  // Numbers are what an option says, or how long it may take.
+  // Numbers are option values or timeouts.
   const begin = rest.findIndex((word) => !/^(?:-.*|\d+[a-z]?|\w+=.*)$/.test(word));
   if (begin < 0) return [baseOf(program)];
   const isLock = baseOf(program) === "flock";

@@ -1,4 +1,4 @@
-/** What the variables of a crontab have said so far, about the lines after them. */
+/** The crontab variables seen so far, which apply to the lines after them. */
 export type Settings = {
   readonly env: Readonly<Record<string, string>>;
   readonly shell: string;
@@ -7,17 +7,17 @@ export type Settings = {
 
 type Variable = { readonly name: string; readonly value: string };
 
-/** Those that say something to cron, and what nl has instead. */
+/** Variables with a special meaning to cron, and nl's alternative to each. */
 const INSTEAD: Readonly<Record<string, string>> = {
-  MAILTO: "nl sends no mail: `notify:` says who is told of a failure (nl help order)",
-  HOME: "a job starts in a folder of its own: `workdir:` names another, `volumes:` brings it",
-  RANDOM_DELAY: "`jitter:` spreads the starts of a schedule",
+  MAILTO: "nl does not send mail: use `notify:` for failure notifications (nl help order)",
+  HOME: "a job starts in its own directory: set another with `workdir:`, mount it with `volumes:`",
+  RANDOM_DELAY: "use `jitter:` to randomize a schedule's start times",
 };
 
-/** Folders that every job looks in. */
+/** Directories that are in every job's PATH. */
 const SYSTEM_PATH = /^(?:\/(?:usr\/(?:local\/)?)?s?bin(?::|$))+$/;
 
-/** Empty: the variable holds, or says nothing that was not so before. */
+/** Returns an empty string if the variable is supported or has no effect. */
 export const insteadOf = ({ name, value }: Variable): string =>
   value !== "" && Object.hasOwn(INSTEAD, name) ? (INSTEAD[name] ?? "") : "";
 

@@ -1,11 +1,11 @@
-/** One thing that was looked at on this machine. */
+/** The result of one check on this machine. */
 export type Finding = {
-  /** Stable: programs look for it. */
+  /** A stable name that programs rely on. */
   readonly check: string;
-  /** `warning`: jobs run, but something is missing; `failure`: no job runs here before it is mended. */
+  /** `warning`: jobs run, but something is missing. `failure`: no job runs until it is fixed. */
   readonly state: "ok" | "warning" | "failure";
   readonly detail: string;
-  /** The command that mends it; empty = nothing to mend, or `detail` says how. */
+  /** The command that fixes it; empty if there is nothing to fix or `detail` explains how. */
   readonly fix: string;
 };
 

@@ -1,4 +1,4 @@
-/** Package managers, and how each is told to install. */
+/** Package managers and their install commands. */
 const MANAGERS = [
   ["apt-get", "apt-get install -y"],
   ["dnf", "dnf install -y"],
@@ -7,7 +7,7 @@ const MANAGERS = [
   ["zypper", "zypper install -y"],
 ] as const;
 
-/** What installs a package on this machine; Docker has another name in Debian than elsewhere. */
+/** The command that installs a package on this machine. Debian uses another name for Docker. */
 export function installCommand(name: string): string {
   const [manager, words] = MANAGERS.find(([program]) => Bun.which(program) !== null) ?? MANAGERS[0];
   const known = name === "docker" && manager === "apt-get" ? "docker.io" : name;

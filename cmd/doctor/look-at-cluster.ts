@@ -10,7 +10,7 @@ import { asTyped } from "../program-name.ts";
 import type { World } from "../world.ts";
 import { type Finding, fine, warning } from "./finding.ts";
 
-/** What the cluster that the command line means says of itself, or why it does not. */
+/** Returns the status of the selected cluster, or the reason it is unavailable. */
 export async function askCluster(
   invocation: Invocation,
   world: World,
@@ -28,7 +28,7 @@ export async function askCluster(
   }
 }
 
-/** A cluster that is not there is no fault of the machine. `here`: nodes to be started from here. */
+/** A missing cluster is not a problem of the machine. `here`: nodes that can be started locally. */
 export function findCluster(
   answer: Result<ClusterStatus, NlError>,
   here: readonly string[],

@@ -12,19 +12,19 @@ const status = (name: DriverStatus["name"], said: Partial<DriverStatus> = {}): D
 const statesOf = (drivers: readonly DriverStatus[]) =>
   Object.fromEntries(findDrivers(drivers).map(({ check, state }) => [check, state]));
 
-test("where no driver works, no job runs", () => {
+test("reports a failure when no driver works", () => {
   const broken = [status("docker", { usable: false }), status("plain", { usable: false })];
 
   expect(statesOf(broken)).toMatchObject({ jobs: "failure", docker: "warning", plain: "warning" });
 });
 
-test("jobs without isolation or without limits are worth a word", () => {
+test("warns about jobs without isolation or limits", () => {
   const onlyPlain = [status("docker", { usable: false }), status("plain", { limits: [] })];
 
   expect(statesOf(onlyPlain)).toMatchObject({ jobs: "warning", limits: "warning" });
 });
 
-test("Docker without the image for jobs that name none is mended by one command", () => {
+test("suggests one command when Docker lacks the default image", () => {
   const lacking = status("docker", { detail: "the image alpine:latest is not there" });
 
   const findings = findDrivers([lacking, status("bubblewrap")]);

@@ -5,19 +5,23 @@ import { asRoot, installCommand } from "./install-command.ts";
 
 const LIMITS = ["memory", "cpu", "pids"] as const;
 
-/** Each way to run a job, whether one of them works, and which limits hold there. */
+/** Reports each driver, whether any of them works, and which limits it enforces. */
 export function findDrivers(drivers: readonly DriverStatus[]): readonly Finding[] {
   const first = drivers.find(runsUnnamed);
   return [jobsFinding(first), ...drivers.map(driverFinding), limitsFinding(first)];
 }
 
-/** Docker that has something to say works, but lacks the image for jobs that name none. */
+/** A usable Docker with a `detail` lacks the default image for jobs that specify none. */
 const runsUnnamed = ({ name, usable, detail }: DriverStatus): boolean =>
   usable && (name !== "docker" || detail === "");
 
 function jobsFinding(first: DriverStatus | undefined): Finding {
   if (first === undefined) {
-    return failure("jobs", "no driver works here: jobs cannot run", installCommand("bubblewrap"));
+    return failure(
+      "jobs",
+      "no task driver is available: jobs cannot run",
+      installCommand("bubblewrap"),
+    );
   }
   if (first.name !== "plain") return fine("jobs", `run in ${first.name}`);
   const how = "run as plain processes, without isolation";
@@ -33,7 +37,7 @@ function driverFinding(status: DriverStatus): Finding {
 function dockerFix(answers: boolean): string {
   if (answers) return "docker pull alpine:latest";
   if (Bun.which("docker") === null) return installCommand("docker");
-  // Elsewhere than at its usual place nl cannot know how it is started.
+  // With a custom DOCKER_HOST, nl cannot know how to start Docker.
   if ((process.env["DOCKER_HOST"] ?? "") !== "") return "";
   return isForbidden("/var/run/docker.sock")
     ? "sudo usermod -aG docker $USER      # then log in again, and restart nl"
@@ -66,7 +70,7 @@ function sandboxFix(name: keyof typeof PROGRAM_OF): string {
     : asRoot(`sysctl -w ${off.map(([key, , wanted]) => `${key}=${wanted}`).join(" ")}`);
 }
 
-/** Null: this kernel does not have it. */
+/** Returns null if this kernel does not have the setting. */
 function sysctl(key: string): string | null {
   try {
     return readFileSync(`/proc/sys/${key.replaceAll(".", "/")}`, "latin1").trim();
@@ -78,12 +82,12 @@ function sysctl(key: string): string | null {
 function limitsFinding(first: DriverStatus | undefined): Finding {
   const holding = first?.limits ?? [];
   const missing = LIMITS.filter((limit) => !holding.includes(limit));
-  if (missing.length === 0) return fine("limits", `${LIMITS.join(", ")} of a job hold`);
+  if (missing.length === 0) return fine("limits", `${LIMITS.join(", ")} limits are enforced`);
   const isRoot = process.getuid?.() === 0;
-  const why = isRoot ? "nl may not make control groups here" : "nl does not run as root";
+  const why = isRoot ? "nl cannot create cgroups on this machine" : "nl does not run as root";
   return warning(
     "limits",
-    `${missing.join(", ")} of a job are not limited: ${why}, and Docker is not used`,
+    `${missing.join(", ")} limits are not enforced: ${why}, and Docker is not used`,
     dockerFix(false),
   );
 }

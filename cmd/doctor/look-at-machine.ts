@@ -7,7 +7,7 @@ import { findFreeRow, firstTaken, holderOf } from "../local/ports.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
 
-/** What nodes and commands need of this machine beside a driver. `root` is the data directory. */
+/** Checks what nodes and commands need other than a driver. `root` is the data directory. */
 export async function findMachine(root: string, hasCluster: boolean): Promise<readonly Finding[]> {
   return [
     networkFinding(),
@@ -21,13 +21,13 @@ export async function findMachine(root: string, hasCluster: boolean): Promise<re
 
 function networkFinding(): Finding {
   if (Bun.which("pasta") !== null)
-    return fine("pasta", "gives sandboxed jobs a network of their own");
+    return fine("pasta", "provides an isolated network for sandboxed jobs");
   const lacks = "not found: `--network bridge` works in Docker only";
   return warning("pasta", lacks, installCommand("passt"));
 }
 
 function gitFinding(): Finding {
-  if (Bun.which("git") !== null) return fine("git", "tells --upload which files are tracked");
+  if (Bun.which("git") !== null) return fine("git", "lets --upload detect tracked files");
   const lacks = "not found: --upload also leaves out tracked files that match an ignore rule";
   return warning("git", lacks, installCommand("git"));
 }
@@ -44,7 +44,7 @@ function folderFinding(root: string): Finding {
 const nearestExisting = (path: string): string =>
   existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
 
-/** Of the room at which a node takes no more jobs: below this it is told in time. */
+/** Warn when free space is below this multiple of the minimum for accepting jobs. */
 const SCARCE = 4;
 
 function diskFinding(root: string): Finding {
@@ -52,7 +52,7 @@ function diskFinding(root: string): Finding {
   const freeBytes = bavail * bsize;
   const { minFreeBytes } = defaultNodeConfig({ cores: 1, profile: "development" });
   const room = `${formatBytes(freeBytes)} free`;
-  const needed = `a node takes no jobs below ${formatBytes(minFreeBytes)}`;
+  const needed = `a node accepts no jobs below ${formatBytes(minFreeBytes)}`;
   if (freeBytes < minFreeBytes)
     return failure("disk", `${room}: ${needed}`, `du -xh ${root} | sort -h | tail`);
   return freeBytes < SCARCE * minFreeBytes
@@ -60,13 +60,15 @@ function diskFinding(root: string): Finding {
     : fine("disk", room);
 }
 
-/** Certificates and timeouts go by it. Only systemd says whether it is kept right. */
+/**
+ * Certificates and timeouts depend on the clock. Only systemd reports whether it is synchronised.
+ */
 function clockFinding(): Finding {
   const time = new Date().toISOString().slice(0, 19).replace("T", " ");
   const ask = ["timedatectl", "show", "--property=NTPSynchronized", "--value"];
   const said = Bun.which("timedatectl") === null ? "" : Bun.spawnSync(ask).stdout.toString().trim();
   if (said === "no") {
-    const detail = `${time} UTC, not synchronised with others`;
+    const detail = `${time} UTC, not synchronised`;
     return warning("clock", detail, asRoot("timedatectl set-ntp true"));
   }
   return fine("clock", `${time} UTC${said === "yes" ? ", synchronised" : ""}`);

@@ -7,11 +7,11 @@ const FIELDS = new Set([
 const LEFT_OUT = "…";
 
 /**
- * A line of a node's log as it may be shown to others. Why a task failed may quote its command, and
- * what a crash prints may quote anything: of such lines only their form is left.
+ * Redacts a line of a node's log for sharing. A task's failure reason may quote its command, and
+ * crash output may quote anything, so only the structure of such lines is kept.
  */
 export function safeLogLine(line: string): string {
-  // Where in the program a crash was, without what it had in hand.
+  // Keep stack frames: they show where a crash happened, but none of its data.
   if (/^\s+at [\w.<>$# ]*\(?[\w/.$-]+:\d+(:\d+)?\)?$/.test(line)) return line;
   const fields = fieldsOf(line);
   if (fields === null) return LEFT_OUT;

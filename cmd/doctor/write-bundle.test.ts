@@ -10,7 +10,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const PLANTED = "hunter2";
 
-/** What a log may hold: lines of nl's own, what a task's failure quotes, and what a crash prints. */
+/** Sample log: nl's own lines, a task failure that quotes its command, and crash output. */
 const LOG = [
   '{"at":"2026-01-01T00:00:00.000Z","level":"info","message":"serving","node":"n1"}',
   `{"level":"warn","message":"a task could not be handed over","attempt":"a1","detail":"sh -c ${PLANTED}"}`,
@@ -21,7 +21,7 @@ const LOG = [
   `{"message":"cut in the middle","detail":"${PLANTED}`,
 ];
 
-test("the bundle tells versions, findings and the log, and none of the secrets beside them", () => {
+test("the bundle contains versions, findings and the log, but no secrets", () => {
   const cluster = {
     format: 1,
     name: "dev",

@@ -10,7 +10,7 @@ import { safeLogLine } from "./safe-log-line.ts";
 type Report = {
   readonly root: string;
   readonly findings: readonly Finding[];
-  /** Null: no cluster has answered. */
+  /** Null if no cluster responded. */
   readonly status: ClusterStatus | null;
   readonly env: World["env"];
 };
@@ -18,8 +18,8 @@ type Report = {
 const LOG_LINES = 200;
 
 /**
- * What a maintainer asks for first, as one text that its sender can read. It is made of things that
- * hold no secrets; nothing is copied first and blackened afterwards.
+ * Writes what a maintainer needs first, as one text file that the sender can review. It is built
+ * only from data without secrets, not copied and then redacted.
  */
 export function writeBundle(file: string, { root, findings, status, env }: Report): void {
   const cluster = readClusterFile(root);
@@ -46,7 +46,7 @@ const versions = () => ({
   memoryBytes: totalmem(),
 });
 
-/** People edit the file: only what nl reads in it is told. */
+/** Users edit this file, so include only the fields that nl reads. */
 const shapeOf = (cluster: LocalCluster | null) =>
   cluster === null
     ? null
@@ -55,7 +55,7 @@ const shapeOf = (cluster: LocalCluster | null) =>
         nodes: cluster.nodes.map(({ id, rpcPort, httpPort }) => ({ id, rpcPort, httpPort })),
       };
 
-/** Only their names: a value may be a token, or the address of a collector with its password. */
+/** Names only: a value may be a token, or a collector's address with a password. */
 const settings = (env: World["env"]) => ({
   set: Object.keys(env)
     .filter((name) => /^(NL|OTEL|DOCKER)_/.test(name))

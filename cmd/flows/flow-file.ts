@@ -6,7 +6,7 @@ import { withTypes } from "../jobs/typed-jobs.ts";
 import type { Uploads } from "../upload/uploads.ts";
 import type { World } from "../world.ts";
 
-/** Jobs that name one another, from a file or standard input. */
+/** Reads a flow's jobs from a file or standard input. */
 export async function readFlowFile(
   file: string,
   asked: { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads },

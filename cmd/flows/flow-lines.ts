@@ -6,6 +6,6 @@ import { flowCounts, stepRows, stepTexts } from "../../engine/view/flow-steps.ts
 export const flowLine = (flow: FlowInfo): string =>
   `${cleanLine(flow.name)} ${flow.id}: ${flow.state}, ${flowCounts(flow)}`;
 
-/** One line a job, what waits below what it waits for. */
+/** One line per job, with each job below its dependencies. */
 export const flowLines = (steps: readonly FlowStep[], now: number): readonly string[] =>
   stepTexts(stepRows(steps, now));

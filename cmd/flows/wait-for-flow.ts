@@ -8,7 +8,7 @@ import { flowLine } from "./flow-lines.ts";
 
 const EXIT_OF: Readonly<Record<string, number>> = { completed: 0, cancelled: 143 };
 
-/** Says on standard error how each job ends, in the order of their ends; exits 0 when all completed. */
+/** Prints each job's outcome to standard error as it finishes. Returns 0 if all completed. */
 export async function waitForFlow(client: Client, id: string, world: World): Promise<number> {
   const { steps } = orFail(await client.getFlow(id));
   await Promise.all(
@@ -20,7 +20,7 @@ export async function waitForFlow(client: Client, id: string, world: World): Pro
       world.err(`${cleanLine(name)} ${over.value.state}${why === "" ? "" : `: ${why}`}\n`);
     }),
   );
-  if (world.interrupted.aborted) throw new Interrupted(`flow ${id} goes on: nl flow show ${id}`);
+  if (world.interrupted.aborted) throw new Interrupted(`flow ${id} continues: nl flow show ${id}`);
   const { flow } = orFail(await client.getFlow(id));
   if (flow !== undefined) world.err(`${flowLine(flow)}\n`);
   return EXIT_OF[flow?.state ?? ""] ?? 1;

@@ -9,6 +9,6 @@ test("only a node of this machine is started by a command that is typed here", (
 
 test("how many may fail is counted from now: who does not answer has failed already", () => {
   expect(toleranceOf(3)).toBe("3 voters: 1 may fail");
-  expect(toleranceOf(3, 1)).toBe("! 3 voters, of which 1 does not answer: no other may fail");
+  expect(toleranceOf(3, 1)).toBe("! 3 voters, 1 not responding: no other may fail");
   expect(toleranceOf(5, 1)).toContain("1 more may fail");
 });

@@ -42,7 +42,7 @@ describe("a command line that is wrong", () => {
     { words: ["up", "--nodes", "2"], code: 2, says: ["--nodes takes 1, 3 or 5"] },
     { words: ["drain"], code: 2, says: ["nl drain needs NODE"] },
     { words: ["run", "--imge", "x", "--", "true"], code: 125, says: ["did you mean --image?"] },
-    { words: ["run"], code: 125, says: ["nothing to run", "nl run -- echo hello"] },
+    { words: ["run"], code: 125, says: ["no command specified", "nl run -- echo hello"] },
     { words: ["submit"], code: 2, says: ["nothing to submit"] },
     { words: ["top"], code: 2, says: ["nl top needs a terminal"] },
     {

@@ -41,7 +41,9 @@ test("a list without a quorum says how old it is", async () => {
   const listed = await cluster.nl(["ps", "--stale"]);
 
   expect(listed.code).toBe(0);
-  expect(listed.stderr).toMatch(/^what the asked node knew at most \d+\.\d s ago$/m);
+  expect(listed.stderr).toMatch(
+    /^stale read: the node was last up to date at most \d+\.\d s ago$/m,
+  );
 });
 
 describe("a cancel", () => {
@@ -177,7 +179,7 @@ describe("a drain", () => {
 
     expect(elsewhere).not.toContain(drained);
     expect(undrain.code).toBe(0);
-    expect(undrain.stderr).toContain(`${drained} takes work again`);
+    expect(undrain.stderr).toContain(`${drained} accepts jobs again`);
   });
 });
 

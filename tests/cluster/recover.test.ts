@@ -48,12 +48,12 @@ describe("while a healthy majority runs", () => {
 
     expect(looked.code).toBe(0);
     expect(looked.stdout).toMatch(/^mark +missing +what this node promised/m);
-    expect(looked.stderr).toMatch(/does not vote until a leader/);
+    expect(looked.stderr).toMatch(/will not vote until a leader/);
     expectRefusal(
       repaired,
-      /a healthy majority answers: n\d \(.*\), n\d \(.*\); nothing was changed/,
+      /a healthy majority is responding: n\d \(.*\), n\d \(.*\); nothing was changed/,
     );
-    expectRefusal(recovered, /a healthy majority answers/);
+    expectRefusal(recovered, /a healthy majority is responding/);
   });
 });
 
@@ -63,7 +63,7 @@ describe("when the others are gone for good", () => {
     const recovered = await tool("recover", "-y");
     for (const id of others()) cluster.signal(id, "SIGCONT");
 
-    expectRefusal(recovered, /n\d \(.*\), n\d \(.*\) still runs; nothing was changed/);
+    expectRefusal(recovered, /still running: n\d \(.*\), n\d \(.*\); nothing was changed/);
   });
 
   test("one that still runs is named, and nothing is changed", async () => {
@@ -77,9 +77,9 @@ describe("when the others are gone for good", () => {
     });
     await end(second ?? "");
 
-    expectRefusal(refused, new RegExp(`${second} .* still runs; nothing was changed`));
+    expectRefusal(refused, new RegExp(`still running: ${second} .*; nothing was changed`));
     // A longer log of an older term is a deposed leader's: it may lack what was committed since.
-    expect(refused.stderr).toContain("the one whose log ends in the highest term");
+    expect(refused.stderr).toContain("the node whose log ends in the highest term");
   });
 
   test("whose data lies beside it is not gone: nl up would start it again", async () => {
@@ -89,10 +89,16 @@ describe("when the others are gone for good", () => {
     const oneHere = await tool("recover", "-y");
     rmSync(nodeDirectory(cluster.root, second), { recursive: true });
 
-    expectRefusal(bothHere, /the data of n\d \(.*\), n\d \(.*\) is here and whole; nothing was/);
+    expectRefusal(
+      bothHere,
+      /intact data of n\d \(.*\), n\d \(.*\) is on this machine; nothing was/,
+    );
     expect(bothHere.stderr).toContain("start all of them");
-    expectRefusal(oneHere, new RegExp(`the data of ${second} \\(.*\\) is here and whole; nothing`));
-    expect(oneHere.stderr).toContain("recover that one");
+    expectRefusal(
+      oneHere,
+      new RegExp(`intact data of ${second} \\(.*\\) is on this machine; nothing`),
+    );
+    expect(oneHere.stderr).toContain("recover that node");
   });
 
   test("what would be lost is said before anything is done", async () => {
@@ -100,10 +106,10 @@ describe("when the others are gone for good", () => {
 
     expect(asked.code).toBe(1);
     expect(asked.stderr).toMatch(
-      /would go on alone .* 3 jobs\nits log is damaged: .* lost for good/,
+      /would continue alone .* 3 jobs\nits log is damaged: .* lost permanently/,
     );
     expect(asked.stderr).toMatch(
-      /another cluster of the same name, .*\n.*\nnothing was changed\n$/,
+      /a second cluster with the same name .*\n.*\nnothing was changed\n$/,
     );
   });
 
@@ -119,7 +125,7 @@ describe("when the others are gone for good", () => {
     });
 
     expect(recovered.code).toBe(0);
-    expect(recovered.stderr).toMatch(/is the only voter now, from term \d+ on/);
+    expect(recovered.stderr).toMatch(/is now the only voter, from term \d+;/);
     expect(submitted.code).toBe(0);
     known = [...known, submitted.stdout.trim()].sort();
     expect(await jobIds()).toEqual(known);

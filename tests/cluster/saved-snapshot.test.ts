@@ -58,7 +58,7 @@ describe("nl snapshot save", () => {
 
       await load.stop();
       acked.push(...before);
-      expect(saved.stderr).toContain("all that was acked");
+      expect(saved.stderr).toContain("all acknowledged writes");
       expect(saved.code).toBe(0);
       const inspected = await old.nl(["snapshot", "inspect", file, "-o", "json"]);
       const found = JSON.parse(inspected.stdout);
@@ -80,7 +80,7 @@ describe("nl snapshot save", () => {
 
       expect(refused).toMatchObject({
         code: 1,
-        stderr: expect.stringContaining("is there already"),
+        stderr: expect.stringContaining("already exists"),
       });
       expect(forced.code).toBe(0);
       expect((await old.nl(["snapshot", "inspect", path])).code).toBe(0);

@@ -33,7 +33,7 @@ describe("nl up and nl down", () => {
   test("ps, which lists what is not over, says where the rest is when that is nothing", async () => {
     const [table, ids] = await Promise.all([cluster.nl(["ps"]), cluster.nl(["ps", "-q"])]);
 
-    expect(table.stderr).toBe("none waits or runs; those that are over: nl ps --all\n");
+    expect(table.stderr).toBe("no pending or running jobs; to list finished jobs: nl ps --all\n");
     expect(ids).toMatchObject({ code: 0, stdout: "", stderr: "" });
   });
 
