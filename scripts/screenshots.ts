@@ -7,12 +7,12 @@ import { terminalHtml } from "./screenshots/terminal-html.ts";
 
 /**
  * Regenerates the README's screenshots of `nl top` and the dashboard from a temporary cluster.
- * Requires `tmux` and `chromium` on PATH.
+ * Requires `tmux` and `chromium` on PATH, and `bwrap` for the process driver.
  */
 
 const DIRECTORY = join(import.meta.dir, "screenshots");
-const TERMINAL = { columns: 120, rows: 24 };
-const VIEWPORT = { width: 1200, height: 940 };
+const TERMINAL = { columns: 120, rows: 21 };
+const VIEWPORT = { width: 1200, height: 1060 };
 /** The charts show at least one minute, counted from when the page was opened. */
 const CHART_MILLIS = 60_000;
 const CHROMIUM_FLAGS = [
@@ -40,7 +40,7 @@ async function submitJobs(cluster: LocalCluster): Promise<void> {
 }
 
 async function captureTop(terminal: Terminal, browser: Browser): Promise<void> {
-  const page = await browser.newPage({ deviceScaleFactor: 1.5 });
+  const page = await browser.newPage({ deviceScaleFactor: 1.25 });
   await terminal.untilShows(/live via[\s\S]*train-model/);
   await page.setContent(terminalHtml(await terminal.coloredScreen(), TERMINAL.columns));
   await page.locator("pre").screenshot({ path: join(DIRECTORY, "top.png") });
@@ -48,7 +48,7 @@ async function captureTop(terminal: Terminal, browser: Browser): Promise<void> {
 
 async function capture(lab: Lab, browser: Browser): Promise<void> {
   const cluster = await LocalCluster.place(lab, "dev");
-  await nl(cluster, "up", "--port-base", String(cluster.portBase), "--driver", "plain");
+  await nl(cluster, "up", "--port-base", String(cluster.portBase), "--driver", "process");
   const terminal = await Terminal.open(lab, cluster.env, TERMINAL);
   await terminal.type(cluster.shellCommand("top"));
   await terminal.press("Enter");

@@ -56,7 +56,7 @@ const STATE_WIDTH = 15;
 function factsOf({ job }: FlowStep, now: number): readonly string[] {
   if (job === undefined) return [""];
   const { startedAt, finishedAt, nodeId, state, reason, elements } = job;
-  // The row already shows an array's progress and a step's dependencies.
+  // The detail would repeat the row, which shows an array's progress and a step's dependencies.
   const isTold = elements !== undefined || reason === "dependency";
   const detail = isTold ? "" : cleanLine(job.detail);
   const took = startedAt === 0 ? "" : formatDuration((finishedAt || now) - startedAt);

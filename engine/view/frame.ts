@@ -156,7 +156,7 @@ function tabs({ model, ui, size }: Scene): Line {
   const open = TAB_OF[ui.view] ?? "jobs";
   const tab = (view: string, text: string) =>
     open === view ? bold(`[${text}]`) : span(` ${text} `);
-  const filtered = ui.filterText === "" ? "" : `filter ${ui.filterText}   `;
+  const filtered = ui.filterText === "" ? "" : `filter ${ui.filterText}  `;
   const load = model.status === null ? "" : loadWords(model.status);
   return spread(
     [
@@ -173,7 +173,7 @@ function loadWords(status: ClusterStatus): string {
   const jobs = wholeJobs(status);
   if (jobs === null) return "";
   const running = (status.elements?.running ?? 0) + (status.elements?.assigned ?? 0);
-  const elements = running === 0 ? "" : ` +${formatCount(running)} array`;
+  const elements = running === 0 ? "" : ` (+${formatCount(running)} array)`;
   const queue = formatCount(jobs.pending + jobs.assigned);
   return `running ${formatCount(jobs.running)}${elements}  queued ${queue} `;
 }

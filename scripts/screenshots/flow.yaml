@@ -1,5 +1,5 @@
 name: sales-report
 jobs:
   extract: {run: sleep 11}
-  transform: {run: sleep 600, after: extract}
-  publish: {run: sleep 1, after: transform}
+  merge: {run: sleep 600, after: extract}
+  publish: {run: sleep 1, after: merge}

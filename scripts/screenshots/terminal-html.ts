@@ -29,8 +29,9 @@ export function terminalHtml(screen: string, columns: number): string {
       return `<span style="${cssOf(style)}">${Bun.escapeHTML(part.slice(end + 1))}</span>`;
     });
   const font = "font: 14px/1.3 'DejaVu Sans Mono', monospace";
-  const box = `width: ${columns}ch; margin: 0; padding: 14px; background: ${BACKGROUND}`;
-  return `<pre style="${font}; ${box}">${spans.join("")}</pre>`;
+  const box = `width: ${columns}ch; margin: 0; padding: 14px`;
+  const pre = `<pre style="${font}; ${box}">${spans.join("")}</pre>`;
+  return `<body style="background: ${BACKGROUND}">${pre}</body>`;
 }
 
 function changeOf(code: number): Partial<Style> {

@@ -80,7 +80,8 @@ type HeadingProps = { readonly column: Column; readonly sorting: Sorting | undef
 
 /** A column header. Click to sort, and again to reverse. */
 function Heading({ column: { key, title, isNumber }, sorting }: HeadingProps) {
-  const word = key === "cpu" ? title : `${title.slice(0, 1)}${title.slice(1).toLowerCase()}`;
+  const word =
+    key === "cpu" || key === "id" ? title : `${title.slice(0, 1)}${title.slice(1).toLowerCase()}`;
   const kind = isNumber ? `of-${key} number` : `of-${key}`;
   if (sorting === undefined || !isSortKey(key)) {
     return (
