@@ -25,6 +25,7 @@ export const TOPICS: ReadonlyMap<string, Page> = new Map([
   ["nodes", page(() => import("./nodes.md", { with: { type: "text" } }))],
   ["config", page(() => import("./config.md", { with: { type: "text" } }), settings)],
   ["roles", page(() => import("./roles.md", { with: { type: "text" } }), roles)],
+  ["security", page(() => import("./security.md", { with: { type: "text" } }))],
   ["monitoring", page(() => import("./monitoring.md", { with: { type: "text" } }))],
   ["backups", page(() => import("./backups.md", { with: { type: "text" } }))],
   ["upgrades", page(() => import("./upgrades.md", { with: { type: "text" } }))],
