@@ -222,22 +222,25 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   P29: [
     at(
       "engine/storage/crash-image.test.ts",
-      "an unfinished write of which any sectors arrived is there whole or not at all (P29)",
+      "an unfinished write is atomic whichever of its sectors reached the disk (P29)",
     ),
   ],
   P30: [
     at(
       "engine/storage/crash-image.test.ts",
-      "an unfinished write, cut at any byte, costs that write and is no damage (P30)",
+      "an unfinished write, cut at any byte, loses only that write and is not damage (P30)",
     ),
     at(
       "engine/storage/crash-image.test.ts",
-      "a byte that rots before the last write is damage, although the mark is far behind (P30)",
+      "a corrupt byte before the last write is damage, even if the mark is far behind (P30)",
     ),
   ],
   P31: [
     at("engine/raft/election.test.ts", "does not forget its vote in a crash (P31)"),
-    at("engine/storage/sqlite-log.test.ts", "names a vote before the vote is reported done (P31)"),
+    at(
+      "engine/storage/sqlite-log.test.ts",
+      "records a vote before the vote is reported done (P31)",
+    ),
     at("tests/contracts/transport.ts", "P31, P50: refuses a peer that shows"),
   ],
   P32: [
@@ -385,13 +388,13 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   P50: [
     at(
       "engine/storage/sqlite-log.test.ts",
-      "of another cluster is refused, although the node's name is the same (P50)",
+      "of another cluster is rejected, even with the same node name (P50)",
     ),
     at("tests/contracts/transport.ts", "P31, P50: refuses a peer that shows"),
   ],
   P52: [
     at("engine/raft/durability.test.ts", "jobs are reported in order, or the node stops (P52)"),
-    at("engine/storage/sqlite-log.test.ts", "refuses jobs out of their order as a bug (P52)"),
+    at("engine/storage/sqlite-log.test.ts", "rejects out-of-order jobs as a bug (P52)"),
   ],
 };
 

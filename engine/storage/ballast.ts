@@ -7,7 +7,7 @@ import { FILE_MODE, nodeFiles } from "./node-files.ts";
 import { writeAll } from "./snapshot-bytes.ts";
 import { StorageFault } from "./storage-fault.ts";
 
-/** The file `ballast`: blocks of the disk that are set aside for the day when it is full. */
+/** The `ballast` file reserves disk blocks that can be released when the disk is full. */
 
 const { ENOSPC, EDQUOT } = constants.errno;
 
@@ -15,8 +15,8 @@ export const hasBallast = (directory: string): boolean =>
   statSync(nodeFiles(directory).ballast, { throwIfNoEntry: false }) !== undefined;
 
 /**
- * All of it or nothing. Rejects with what the disk throws. What may take long, writing and syncing,
- * is done beside the loop: a disk that hangs must not stop the whole node.
+ * Creates the whole ballast or nothing, and rejects with the disk's error. Writing and syncing run
+ * off the event loop, so that a hanging disk cannot block the node.
  */
 export async function makeBallast(directory: string): Promise<void> {
   const { ballast } = nodeFiles(directory);
@@ -39,13 +39,13 @@ export function releaseBallast(directory: string): void {
   removeUnfinishedBallast(directory);
 }
 
-/** What the end of a process has left of one: nobody would give it back on a full disk. */
+/** Remove a partial ballast left by a dead process: nothing would release it on a full disk. */
 export const removeUnfinishedBallast = (directory: string): void =>
   rmSync(`${nodeFiles(directory).ballast}.new`, { force: true });
 
 /**
- * Blocks without writing them: false where that cannot be done. What finds no room must not be tried
- * with bytes: they would take the last of a quota, which the log needs.
+ * Allocates blocks without writing them; returns false where that is unsupported. If allocation
+ * fails for lack of space, do not fall back to writing: that would use up the quota the log needs.
  */
 function allocate(fd: number): boolean {
   const status = fallocate(fd);
@@ -54,8 +54,8 @@ function allocate(fd: number): boolean {
 }
 
 /**
- * 0, or the error number. Null: there is no such call. Not `posix_fallocate`, which writes to every
- * block, and holds the loop so long, where the file system cannot do it.
+ * Returns 0 or the errno, or null if the call is unavailable. Avoids `posix_fallocate`, which falls
+ * back to writing every block and would block the event loop.
  */
 function fallocate(fd: number): number | null {
   try {
@@ -66,7 +66,7 @@ function fallocate(fd: number): number | null {
       },
       __errno_location: { args: [], returns: FFIType.ptr },
     });
-    // Asked for first: nothing may come between the call and its error number.
+    // Look this up first, so that nothing runs between the call and reading errno.
     const errorNumber = libc.symbols.__errno_location();
     if (errorNumber === null) return null;
     const isDone = libc.symbols.fallocate(fd, 0, 0, BALLAST_BYTES) === 0;

@@ -3,20 +3,20 @@ import { crc32c } from "../lib/crc32c.ts";
 import type { Index, Term } from "../lib/ids.ts";
 import type { Entry, EntryKind, SnapshotMeta } from "../raft/types.ts";
 
-/** A place in one node's log, and the checksum of everything up to it. Chains are local. */
+/** A position in one node's log, and the checksum of everything up to it. Chains are local. */
 export type Position = { readonly index: Index; readonly term: Term; readonly chain: number };
 
 /** Before the first entry of a log without a snapshot. Every log contains it. */
 export const ORIGIN: Position = { index: 0 as Index, term: 0 as Term, chain: 0 };
 
-/** How an entry's kind is written: its place in this list. Append only. */
+/** An entry's kind is stored as its index in this list. Append only. */
 export const ENTRY_KINDS: readonly EntryKind[] = ["normal", "noop", "conf"];
 
 const HEAD_BYTES = 17;
 const head = new Uint8Array(HEAD_BYTES);
 const headView = new DataView(head.buffer);
 
-/** The position after `entry`: one flipped bit anywhere before it gives another chain. */
+/** The position after `entry`. Any flipped bit before it changes the checksum. */
 export function extend(previous: number, entry: Entry): Position {
   headView.setFloat64(0, entry.index);
   headView.setFloat64(8, entry.term);
@@ -25,7 +25,7 @@ export function extend(previous: number, entry: Entry): Position {
   return { index: entry.index, term: entry.term, chain };
 }
 
-/** Where a log begins that was replaced by `snapshot`. */
+/** The start position of a log that was replaced by `snapshot`. */
 export function positionOf(snapshot: SnapshotMeta): Position {
   const { index, term } = snapshot;
   const named = new TextEncoder().encode(`${index} ${term} ${snapshot.sha256}`);

@@ -21,7 +21,7 @@ import { digestOf } from "./snapshot-bytes.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
 import type { SqliteLog } from "./sqlite-log.ts";
 
-/** Snapshots and the log together: what a crash leaves is always one of the two states. */
+/** Snapshots and the log together: a crash always leaves the old state or the new one. */
 
 let scratch: Scratch;
 let clock: HandClock;
@@ -59,7 +59,7 @@ function longLog(covered: number): SqliteLog {
   return log;
 }
 
-/** What a process finds that starts on what a crash left. */
+/** Opens the files left by a crash and returns what the log contains. */
 function bootAfterCrash(directory = scratch.copy()) {
   const log = logIn(directory);
   const { snapshot, lastIndex, termRuns, damaged } = must(log.boot());
@@ -71,7 +71,7 @@ function bootAfterCrash(directory = scratch.copy()) {
 }
 
 describe("compaction", () => {
-  test("leaves a whole log behind every chunk, down to the tail that is kept", () => {
+  test("leaves an intact log after every chunk, down to the retained tail", () => {
     const log = longLog(8_000);
     log.truncateBefore(7_900 as Index);
     const firsts: number[] = [];
@@ -88,7 +88,7 @@ describe("compaction", () => {
     must(log.close());
   });
 
-  test("takes few large entries at a time: the log does not stop for long", () => {
+  test("deletes large entries a few at a time, so that the log is not blocked for long", () => {
     const log = openLogIn(scratch.directory, clock);
     const megabyte = "x".repeat(1024 * 1024);
     const entries = Array.from({ length: 10 }, (_, at) => entry(at + 2, 1, megabyte));
@@ -113,14 +113,14 @@ describe("compaction", () => {
     for (let next: number | null = 0; next === 0; ) {
       const before = scratch.copy();
       next = must(log.tend());
-      // The mark goes first: this is the database of before beside the mark of after.
+      // The mark is written first, so combine the old database with the new mark.
       cpSync(join(scratch.directory, "mark"), join(before, "mark"));
       expect(bootAfterCrash(before)).toMatchObject({ snapshot: 8_000, damaged: false });
     }
     must(log.close());
   });
 
-  test("never passes the recorded snapshot, whatever is asked for", () => {
+  test("never passes the recorded snapshot, whatever is requested", () => {
     const log = longLog(5_000);
 
     log.truncateBefore(9_001 as Index);
@@ -137,7 +137,7 @@ describe("compaction", () => {
     must(log.close());
   });
 
-  test("goes on where the last one ended after a restart that forgot it", () => {
+  test("resumes after a restart that lost its progress", () => {
     const log = longLog(8_000);
     log.truncateBefore(7_900 as Index);
     must(log.tend());
@@ -190,7 +190,7 @@ describe("a snapshot from a leader", () => {
     return copies;
   }
 
-  test("is there whole, or the one before it is, wherever a crash comes", async () => {
+  test("is installed completely or not at all, wherever a crash occurs", async () => {
     const found: (string | undefined)[] = [];
 
     for (const directory of await moments()) {
@@ -211,7 +211,7 @@ describe("a snapshot from a leader", () => {
     expect(found).toEqual([old, old, old, old, now, now]);
   });
 
-  test("leaves no file that nothing names once the node has started again", async () => {
+  test("leaves no unreferenced file after a restart", async () => {
     const left: string[][] = [];
 
     for (const directory of await moments()) {
@@ -225,10 +225,10 @@ describe("a snapshot from a leader", () => {
   });
 });
 
-describe("a start", () => {
+describe("startup", () => {
   const folder = () => join(scratch.directory, "snapshots");
 
-  test("removes unnamed snapshots, and keeps what a transfer has brought", () => {
+  test("removes unreferenced snapshots and keeps partial transfers", () => {
     for (const name of ["old", "made.tmp", "coming.part"]) writeFileSync(join(folder(), name), "x");
 
     must(openLogIn(scratch.directory).close());
@@ -236,7 +236,7 @@ describe("a start", () => {
     expect(readdirSync(folder()).sort()).toEqual(["coming.part", FOUNDING.id]);
   });
 
-  test("removes nothing while the log is damaged: it may name an old one", () => {
+  test("removes nothing while the log is damaged, since it may refer to an old snapshot", () => {
     writeFileSync(join(folder(), "newer"), "x");
     rmSync(join(scratch.directory, "mark"));
 

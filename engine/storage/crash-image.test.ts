@@ -15,8 +15,8 @@ import {
 } from "./log-fixture.ts";
 
 /**
- * P30: a torn tail is no corruption, and corruption no torn tail. The WAL is taken after every
- * write of a workload; what a crash makes of the last, unfinished write is mixed from two of them.
+ * P30: a torn tail must not be mistaken for corruption, nor corruption for a torn tail. The WAL is
+ * captured after every write; a crash in an unfinished write is simulated by mixing two captures.
  */
 
 const SEED = 20_261_128;
@@ -40,7 +40,7 @@ beforeAll(() => {
     must(log.write([job({ entries: [entry(index, index, text)], hardState: stateOf(index) })]));
     const wal = new Uint8Array(readFileSync(join(scratch.directory, "log.sqlite-wal")));
     wals.push({ wal, directory });
-    // The next frames overwrite this WAL from its beginning: the old ones stay behind them.
+    // The next frames overwrite this WAL from the start, and stale frames remain after them.
     if (draw(15) === 0) {
       clock.millis += 1_000;
       while (must(log.tend()) !== null) clock.millis += 1_000;
@@ -51,10 +51,10 @@ beforeAll(() => {
 });
 afterAll(() => scratch.remove());
 
-/** Each write has a term and a commit index of its own: they tell which one they came with. */
+/** Each write has a unique term and commit index, which identify it. */
 const stateOf = (index: number): HardState => hardState(index, 1, index - 1);
 
-/** What a log opens as whose last write was that of entry `index`, all of it. */
+/** The expected state of a log whose last complete write was entry `index`. */
 const wholeAt = (index: number): ReturnType<typeof openWith> => ({
   damage: null,
   lastIndex: index,
@@ -79,14 +79,14 @@ function firstDifference(a: Uint8Array, b: Uint8Array): number {
   return at;
 }
 
-/** Behind the end of the frames may lie old ones, in which both are the same. */
+/** Stale frames, identical in both, may follow the end of the valid ones. */
 function lastDifference(a: Uint8Array, b: Uint8Array): number {
   let at = b.length - 1;
   while (at > 0 && a[at] === b[at]) at -= 1;
   return at;
 }
 
-test("an unfinished write, cut at any byte, costs that write and is no damage (P30)", () => {
+test("an unfinished write, cut at any byte, loses only that write and is not damage (P30)", () => {
   const draw = seeded(SEED + 1);
   for (let one = 0; one < CASES; one++) {
     const { before, after, directory, changed, at } = neighbours(draw);
@@ -101,7 +101,7 @@ test("an unfinished write, cut at any byte, costs that write and is no damage (P
   }
 });
 
-test("an unfinished write of which any sectors arrived is there whole or not at all (P29)", () => {
+test("an unfinished write is atomic whichever of its sectors reached the disk (P29)", () => {
   const draw = seeded(SEED + 2);
   for (let one = 0; one < CASES; one++) {
     const { before, after, directory, changed, at } = neighbours(draw);
@@ -118,7 +118,7 @@ test("an unfinished write of which any sectors arrived is there whole or not at 
   }
 });
 
-test("a byte that rots before the last write is damage, although the mark is far behind (P30)", () => {
+test("a corrupt byte before the last write is damage, even if the mark is far behind (P30)", () => {
   const draw = seeded(SEED + 3);
   for (let one = 0; one < CASES; one++) {
     const { after, directory, changed } = neighbours(draw);

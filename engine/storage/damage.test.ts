@@ -29,7 +29,7 @@ import { readMark } from "./mark-file.ts";
 import { nodeFiles } from "./node-files.ts";
 import { digestOf, writeSnapshotFile } from "./snapshot-bytes.ts";
 
-/** What was lost is noticed, and a torn tail is no loss. */
+/** Data loss is detected, and a torn tail is not reported as loss. */
 
 let scratch: Scratch;
 let clock: HandClock;
@@ -71,7 +71,7 @@ function flip(path: string, at: number, mask = 0x10): void {
   writeFileSync(path, bytes);
 }
 
-/** One other byte in an entry, where a flip in a page of the file could also hit a free cell. */
+/** Changes one byte of an entry; flipping a byte of a page might only hit a free cell. */
 function rotEntry(directory: string, index: number): void {
   const db = new Database(files(directory).log);
   db.run("UPDATE entries SET data = CAST('f' || substr(data, 2) AS BLOB) WHERE idx = ?", [index]);
@@ -86,7 +86,7 @@ const files = (directory: string) => ({
 });
 
 describe("a crash alone", () => {
-  test("loses nothing that was acked and is no damage", () => {
+  test("loses nothing that was acked and is not damage", () => {
     const log = logIn(crashedLog({ isMarked: false }));
 
     expect(must(log.boot())).toMatchObject({
@@ -97,7 +97,7 @@ describe("a crash alone", () => {
     must(log.close());
   });
 
-  test("that tore the last transaction, which the mark does not know, cuts it off", () => {
+  test("that tears a last transaction not covered by the mark discards it", () => {
     const directory = crashedLog({ isMarked: false });
     const { wal } = files(directory);
 
@@ -109,7 +109,7 @@ describe("a crash alone", () => {
   });
 });
 
-describe("a byte that rots", () => {
+describe("a corrupt byte", () => {
   test("in the middle of the WAL is damage, even while the mark is far behind", () => {
     const directory = crashedLog({ isMarked: false });
     const { wal } = files(directory);
@@ -125,7 +125,7 @@ describe("a byte that rots", () => {
     must(log.close());
   });
 
-  test("in a WAL that is in the file already brings nothing old back", () => {
+  test("in an already checkpointed WAL restores no old data", () => {
     const log = openLogIn(scratch.directory, clock);
     const { wal } = files(scratch.directory);
     must(log.write([job({ entries: [entry(2, 1, "never committed")] })]));
@@ -143,7 +143,7 @@ describe("a byte that rots", () => {
     must(log.close());
   });
 
-  test("right after a snapshot does not bring back the name of the one before, which is gone", () => {
+  test("right after a snapshot does not restore the name of the deleted previous one", () => {
     const log = openLogIn(scratch.directory, clock);
     must(log.write([job({ entries: [entry(2, 1)], hardState: hardState(1, 1, 2) })]));
     must(log.recordSnapshot({ ...FOUNDING, index: 2 as Index, id: "made-here" }));
@@ -168,7 +168,7 @@ describe("a byte that rots", () => {
     must(log.close());
   });
 
-  test("in the last transaction is damage once the mark knows it", () => {
+  test("in the last transaction is damage once the mark covers it", () => {
     const directory = crashedLog({ isMarked: true });
     const { wal } = files(directory);
     flip(wal, statSync(wal).size - 100);
@@ -193,7 +193,7 @@ describe("a byte that rots", () => {
     must(log.close());
   });
 
-  test("around the entries, all of which are good, is no damage: the file is made anew", () => {
+  test("outside the entries is not damage: the file is rebuilt", () => {
     const directory = crashedLog({ isMarked: true, isClosed: true });
     const writeVersion = 18;
     flip(files(directory).log, writeVersion);
@@ -207,7 +207,7 @@ describe("a byte that rots", () => {
     expect(existsSync(files(directory).damaged)).toBe(false);
   });
 
-  test("in the name of the snapshot's record is no log without a snapshot: it is refused", () => {
+  test("in the name of the snapshot record is rejected, not read as having no snapshot", () => {
     const directory = crashedLog({ isMarked: true, isClosed: true });
     const { log: path } = files(directory);
     flip(path, readFileSync(path).lastIndexOf("snapshot{") + "snapsho".length, 1);
@@ -230,7 +230,7 @@ describe("a byte that rots", () => {
     must(log.close());
   });
 
-  test("a mark that is gone is damage too", () => {
+  test("a missing mark is also damage", () => {
     const directory = crashedLog({ isMarked: true });
     rmSync(files(directory).mark);
 
@@ -241,7 +241,7 @@ describe("a byte that rots", () => {
   });
 });
 
-test("a page written in another one's place is noticed, and nothing wrong is read", () => {
+test("a misdirected page write is detected, and no wrong data is read", () => {
   const whole = crashedLog({ isMarked: true, isClosed: true });
   const bytes = readFileSync(files(whole).log);
   const places = Array.from({ length: bytes.length / PAGE_BYTES }, (_, at) => at * PAGE_BYTES);
@@ -261,7 +261,7 @@ test("a page written in another one's place is noticed, and nothing wrong is rea
   expect([...verdicts].sort()).toEqual(["damaged", "refused"]);
 }, 60_000);
 
-/** Throws when what the log gives is not what was written, or is less and not called damaged. */
+/** Throws if the log returns wrong data, or has lost data without reporting damage. */
 function verdictOn(directory: string): "whole" | "damaged" | "refused" {
   const log = logIn(directory);
   const booted = log.boot();
@@ -277,7 +277,7 @@ function verdictOn(directory: string): "whole" | "damaged" | "refused" {
 }
 
 describe("a database put back from an old copy", () => {
-  test("is damage, and the newer vote of the mark counts", () => {
+  test("is damage, and the mark's newer vote wins", () => {
     const log = openLogIn(scratch.directory, clock);
     must(log.write([job({ entries: [entry(2, 1)] })]));
     const old = scratch.copy();
@@ -322,7 +322,7 @@ describe("damage", () => {
     must(second.close());
   });
 
-  test("ends when the core says so, also in the term in which it was found", () => {
+  test("ends when the core reports a repair, even in the term in which it was found", () => {
     const directory = damagedDirectory();
     const first = logIn(directory);
     const { lastIndex } = must(first.boot());
@@ -377,7 +377,7 @@ test.skipIf(isMissing("root"))("what root looks at or repairs stays its user's",
   expect(others).toEqual([]);
 });
 
-describe("a snapshot file that rots", () => {
+describe("a corrupt snapshot file", () => {
   const VOTERS = [1, 2, 3] as PeerId[];
 
   /** Acked entries after a snapshot of these voters, whose file is on the disk. */
@@ -400,7 +400,7 @@ describe("a snapshot file that rots", () => {
 
   const lookingAt = (directory: string) => logIn(directory, clock, "must-be-whole");
 
-  test("leaves nothing of the log but its vote, as damage, and the old log beside it", () => {
+  test("is damage that keeps only the vote and sets the old log aside", () => {
     const directory = logAfterSnapshot(VOTERS);
     flip(snapshotOf(directory), 3);
 
@@ -419,7 +419,7 @@ describe("a snapshot file that rots", () => {
     expect(existsSync(snapshotOf(directory))).toBe(true);
   });
 
-  test("that is gone altogether is the same damage", () => {
+  test("that is missing entirely is the same damage", () => {
     const directory = logAfterSnapshot(VOTERS);
     rmSync(snapshotOf(directory));
     const log = lookingAt(directory);
@@ -428,7 +428,7 @@ describe("a snapshot file that rots", () => {
     must(log.close());
   });
 
-  test("under the only voter changes nothing: there is nobody to get it from", () => {
+  test("on the only voter changes nothing, since no peer can resend it", () => {
     const directory = logAfterSnapshot([1 as PeerId]);
     flip(snapshotOf(directory), 3);
     const log = lookingAt(directory);
@@ -437,7 +437,7 @@ describe("a snapshot file that rots", () => {
     must(log.close());
   });
 
-  test("and one that is whole is no damage", () => {
+  test("is not reported for an intact snapshot", () => {
     const log = lookingAt(logAfterSnapshot(VOTERS));
 
     expect(must(log.boot())).toMatchObject({ lastIndex: LAST, damaged: false });

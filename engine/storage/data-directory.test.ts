@@ -36,7 +36,7 @@ const IDENTITY = {
 };
 
 describe("a node's directory", () => {
-  test("says whose it is, at rest, while its node runs, and without its mark", () => {
+  test("reports its identity when stopped, while running, and without its mark", () => {
     const atRest = readIdentity(scratch.directory);
     const log = openLogIn(scratch.directory);
     const running = readIdentity(scratch.directory);
@@ -55,14 +55,14 @@ describe("a node's directory", () => {
     expect(statSync(join(scratch.directory, "log.sqlite")).mode & 0o777).toBe(0o600);
   });
 
-  test("is not made over another node's data", () => {
+  test("is not created over another node's data", () => {
     const again = initDataDirectory({ ...newNode("n2"), directory: scratch.directory });
 
     expect(again).toMatchObject({ ok: false, error: { kind: "foreign" } });
     expect(must(readIdentity(scratch.directory)).nodeId).toBe("n1" as NodeId);
   });
 
-  test("that is empty or not there is nobody's", () => {
+  test("that is empty or missing has no identity", () => {
     expect(readIdentity(scratch.root)).toMatchObject({ error: { kind: "foreign" } });
     expect(readIdentity(join(scratch.root, "nowhere"))).toMatchObject({
       error: { kind: "foreign" },
@@ -71,7 +71,7 @@ describe("a node's directory", () => {
 });
 
 describe("the directory of a node that has joined", () => {
-  test("begins with an empty, whole log, and installs what it is sent", () => {
+  test("starts with an empty, intact log and installs the snapshot it receives", () => {
     const directory = join(scratch.root, "n4");
     must(initJoinedDirectory({ ...IDENTITY, nodeId: "n4" as NodeId, directory }));
     const { snapshot } = newNode("n1");
@@ -88,7 +88,7 @@ describe("the directory of a node that has joined", () => {
     expect(after).toMatchObject({ snapshot, lastIndex: 1, damaged: false });
   });
 
-  test("appears at once, and never over something else", () => {
+  test("appears atomically and never overwrites anything", () => {
     const staging = join(scratch.root, ".n4.joining");
     must(initJoinedDirectory({ ...IDENTITY, directory: staging }));
 
@@ -122,7 +122,7 @@ test.each([
 describe("the directories of a new cluster", () => {
   const nodes = [newNode("n1"), newNode("n2"), newNode("n3")];
 
-  test("appear at once, with what the caller adds", async () => {
+  test("appear atomically, with what the caller adds", async () => {
     const directory = join(scratch.root, "clusters", "blue");
     const seen: boolean[] = [];
 
@@ -144,7 +144,7 @@ describe("the directories of a new cluster", () => {
     must(openLogIn(join(directory, "n1")).close());
   });
 
-  test("take with them what was left by a process that was killed at the same work", async () => {
+  test("remove the staging directory of a process that was killed", async () => {
     const directory = join(scratch.root, "clusters", "blue");
     const pidOfNobody = 2 ** 30;
     for (const pid of [pidOfNobody, 1]) {
@@ -156,7 +156,7 @@ describe("the directories of a new cluster", () => {
     expect(readdirSync(join(scratch.root, "clusters")).sort()).toEqual([".blue.staging-1", "blue"]);
   });
 
-  test("may take the place of an empty directory, and of no other", async () => {
+  test("may replace an empty directory, but no other", async () => {
     const directory = join(scratch.root, "green");
     mkdirSync(directory);
 

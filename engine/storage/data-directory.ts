@@ -27,21 +27,21 @@ export type NewNode = {
   readonly clusterId: string;
   readonly nodeId: NodeId;
   readonly peerId: PeerId;
-  /** Random, made for this directory, never used again. */
+  /** Random, generated for this directory and never reused. */
   readonly storeId: string;
   /** The snapshot at index 1 that names the first voters; the same for all of them. */
   readonly snapshot: SnapshotMeta;
   readonly snapshotBytes: Uint8Array;
 };
 
-/** A node that joins a cluster: it begins with nothing but who it is. */
+/** A node that joins a cluster starts with only its identity. */
 export type JoinedNode = Omit<NewNode, "snapshot" | "snapshotBytes">;
 
 const ID_CHARACTERS_MAX = 64;
 
 /**
- * Writes a node's first data into `directory`, which is made if need be and must hold no node yet.
- * Every file in it is durable on return; the caller syncs the directory above.
+ * Writes a node's initial data into `directory`, which is created if needed and must not hold a
+ * node. Every file in it is durable on return; the caller syncs the parent directory.
  */
 export function initDataDirectory(
   options: NewNode & { readonly directory: string },
@@ -57,25 +57,25 @@ export function initDataDirectory(
   });
 }
 
-/** The same for a node that has joined: an empty log, and no configuration. */
+/** Writes the initial data of a joining node: an empty log and no configuration. */
 export const initJoinedDirectory = (
   options: JoinedNode & { readonly directory: string },
 ): Result<void, StorageError> =>
   attempt(`creating ${options.directory}`, () =>
     writeNode(options, () => {
-      // What it is sent first arrives there.
+      // The node's first snapshot is received into this directory.
       mkdirSync(nodeFiles(options.directory).snapshots, { mode: DIRECTORY_MODE });
       return null;
     }),
   );
 
-/** Whether a new directory may appear there: to be asked before others count on it. */
+/** Checks that the directory can be created. Call it before other nodes depend on this one. */
 export const checkPlace = (directory: string): Result<void, StorageError> =>
   attempt(`creating ${directory}`, () => checkIsFree(directory));
 
 /**
- * Renames `staging`, in which a node was prepared, to `directory`, which must not exist or be
- * empty: after a crash there is the whole node or none.
+ * Renames the prepared `staging` directory to `directory`, which must be missing or empty. A crash
+ * leaves either the complete node or nothing.
  */
 export const publishDirectory = (staging: string, directory: string): Result<void, StorageError> =>
   attempt(`creating ${directory}`, () => {
@@ -84,9 +84,9 @@ export const publishDirectory = (staging: string, directory: string): Result<voi
   });
 
 /**
- * Makes the directories of a whole new cluster, `directory/<node id>` each, and anything `populate`
- * adds, in a staging folder, and renames once: after a crash there is all of it or nothing. The
- * directory must not exist, or be empty.
+ * Creates `directory/<node id>` for each node of a new cluster, plus whatever `populate` adds, in a
+ * staging directory that is then renamed. A crash leaves everything or nothing. `directory` must be
+ * missing or empty.
  */
 export async function createClusterDirectories(options: {
   readonly directory: string;
@@ -116,11 +116,11 @@ export async function createClusterDirectories(options: {
 
 const STAGING = ".staging-";
 
-/** Where this process prepares what becomes `directory`: beside it, so that a rename is enough. */
+/** This process's staging path for `directory`: a sibling, so that a rename suffices. */
 export const stagingOf = (directory: string): string =>
   join(dirname(directory), `.${basename(directory)}${STAGING}${process.pid}`);
 
-/** What was prepared for the same place by processes that are gone: it holds keys, and jobs. */
+/** Removes staging directories left by dead processes, because they contain keys and jobs. */
 export function removeLeftStagings(directory: string): void {
   const start = `.${basename(directory)}${STAGING}`;
   for (const name of readdirSync(dirname(directory))) {
@@ -139,24 +139,24 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** Whose directory this is, also while its node runs (then from the mark alone). */
+/** The identity of the directory's node. While the node runs, it is read from the mark alone. */
 export function readIdentity(directory: string): Result<Identity, StorageError> {
   return attempt(`reading ${directory}`, () => {
     const marked = readMarkIfThere(nodeFiles(directory).mark);
-    // Of a recovery that was cut short only the log tells whether it took place.
+    // Only the log shows whether an interrupted recovery took effect.
     if (marked === null || marked.formerStoreId !== undefined) return readStoredIdentity(directory);
     return marked.identity;
   });
 }
 
 /**
- * It has joined, and does not know the members yet: who they are comes with its first snapshot,
- * which may be long under way after it has heard of a term. To be asked while the node is stopped.
+ * Whether the node has joined but does not know the members yet. They arrive with its first
+ * snapshot, possibly long after it first sees a term. Call it only while the node is stopped.
  */
 export function isUnreached(directory: string): boolean {
   const mark = readMarkIfThere(nodeFiles(directory).mark);
   if (mark === null || mark.last.index !== NO_INDEX) return false;
-  // The mark may be a moment behind the log. What cannot be read is said when the node is opened.
+  // The mark may lag slightly behind the log. Read errors are reported when the node is opened.
   const found = attempt(`reading ${directory}`, () => hasSnapshot(nodeFiles(directory).log));
   return found.ok && !found.value;
 }
@@ -170,7 +170,7 @@ function hasSnapshot(log: string): boolean {
   }
 }
 
-/** `writeSnapshot` writes what the log begins with, if it begins with something. */
+/** `writeSnapshot` writes the log's base snapshot, if it has one. */
 function writeNode(
   options: JoinedNode & { readonly directory: string },
   writeSnapshot: () => SnapshotMeta | null,
@@ -208,7 +208,7 @@ function writeLog(
     readonly hardState: HardState;
   },
 ): void {
-  // Made here and not by SQLite, whose files could be read by everybody.
+  // Create the file here, because SQLite would make it world-readable.
   closeSync(openSync(path, "wx", FILE_MODE));
   const tables = createTables(path);
   try {
@@ -225,7 +225,7 @@ function writeLog(
 }
 
 function checkIsFree(directory: string): void {
-  // With a slash at its end it would be the place that a link leads to.
+  // With a trailing slash, the path would resolve to a symlink's target.
   const path = resolve(directory);
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (found === undefined) return;
@@ -256,7 +256,7 @@ function publish(staging: string, directory: string): void {
   syncPath(dirname(directory));
 }
 
-/** `populate` need not sync what it writes: nothing counts before the rename. */
+/** `populate` need not sync its files: nothing takes effect before the rename. */
 function syncTree(directory: string): void {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     const path = join(directory, entry.name);

@@ -12,7 +12,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-test("a disk that refuses the ballast is asked for it once, not at every look", async () => {
+test("ballast creation that fails is not retried on every poll", async () => {
   const warnings: string[] = [];
   const warned = Promise.withResolvers<void>();
   let due = Promise.withResolvers<() => void>();
@@ -44,7 +44,7 @@ test("a disk that refuses the ballast is asked for it once, not at every look", 
   expect(warnings).toEqual([expect.stringContaining("setting the ballast aside failed")]);
 });
 
-test("a disk that hangs while the ballast is made is looked at as before, and asked for one", () => {
+test("polling continues, without a second ballast, while ballast creation hangs", () => {
   const script = `
     const { openSync, constants } = await import("node:fs");
     const { DiskWatch } = await import("${import.meta.dir}/disk-watch.ts");
@@ -62,7 +62,7 @@ test("a disk that hangs while the ballast is made is looked at as before, and as
       ...{ directory: "${directory}", minFreeBytes: () => 1, timers: { after } },
       logger: { log: (_level, message) => warnings.push(message) },
     }).start(() => {});`;
-  // Whoever opens it for writing waits until it is opened for reading.
+  // Opening it for writing blocks until it is opened for reading.
   Bun.spawnSync(["mkfifo", join(directory, "ballast.new")]);
 
   const watched = Bun.spawnSync([process.execPath, "-e", script], { timeout: 20_000 });

@@ -9,11 +9,11 @@ import { hasBallast, makeBallast, releaseBallast, removeUnfinishedBallast } from
 import { FULL_BYTES, judgeDisk } from "./judge-disk.ts";
 import { attempt, attemptAsync } from "./storage-fault.ts";
 
-/** At the speed of a fast disk this still leaves half of what is kept free. */
+/** Even at the write speed of a fast disk, half of the reserved space is left after this time. */
 const LOOK_MILLIS = 2_000;
 const MIB = 1024 * 1024;
 
-/** Looks at the disk of a data directory, says when it is low, and keeps the ballast. */
+/** Polls the disk of a data directory, reports when space is low, and maintains the ballast. */
 export class DiskWatch implements DiskRoom {
   readonly #directory: string;
   readonly #minFreeBytes: () => number;
@@ -21,8 +21,8 @@ export class DiskWatch implements DiskRoom {
   readonly #logger: Logger;
   #shortage: string | null = null;
   /**
-   * False while it is being made, and once that was refused: by a quota, say, of which the free bytes
-   * of the disk tell nothing.
+   * False while the ballast is being created, and after creation failed, for example on a quota
+   * that the disk's free space does not reflect.
    */
   #mayMakeBallast = true;
   #cancel: () => void = () => {};
@@ -44,12 +44,12 @@ export class DiskWatch implements DiskRoom {
     return this.#shortage;
   }
 
-  /** Looks at once: a node that does not know its disk yet must not offer itself as one with room. */
+  /** Checks immediately, so that a node does not advertise free space before it has measured it. */
   start(onChange: () => void): void {
     this.#lookAfter(0, onChange);
   }
 
-  /** Nothing is said any more of a ballast that is under way. */
+  /** A ballast that is still being created is no longer reported. */
   stop(): void {
     this.#isStopped = true;
     this.#cancel();
@@ -58,7 +58,7 @@ export class DiskWatch implements DiskRoom {
   async #look(onChange: () => void): Promise<void> {
     const freeBytes = await freeBytesOf(this.#directory);
     if (this.#isStopped) return;
-    // A disk that cannot even be asked is noticed by the next write to it.
+    // If the disk cannot be queried, the next write will detect the failure.
     if (freeBytes !== null) this.#judge(freeBytes, onChange);
     this.#lookAfter(LOOK_MILLIS, onChange);
   }
@@ -91,7 +91,7 @@ export class DiskWatch implements DiskRoom {
     );
   }
 
-  /** The looks go on meanwhile: a slow disk may run low before it is done. */
+  /** Polling continues meanwhile, because a slow disk may run low before this finishes. */
   async #makeBallast(): Promise<void> {
     this.#mayMakeBallast = false;
     const doing = "setting the ballast aside";
@@ -115,10 +115,10 @@ export class DiskWatch implements DiskRoom {
   }
 }
 
-/** Of a node that keeps everything in memory. */
+/** The disk watch of a node that keeps everything in memory. */
 export const AMPLE_DISK: DiskRoom = { shortage: () => null, start: () => {}, stop: () => {} };
 
-/** Before a log is opened on a full disk: what was set aside for this moment. */
+/** Releases the ballast before a log is opened on a full disk. */
 export function releaseBallastWhenFull(directory: string): void {
   attempt("giving the ballast back", () => {
     removeUnfinishedBallast(directory);

@@ -1,7 +1,7 @@
 import { crc32c } from "../lib/crc32c.ts";
 import type { Effects, Entry, Message } from "../raft/types.ts";
 
-/** Entries that were handed out, told apart without keeping them once more. */
+/** A summary that identifies a run of entries without storing a second copy. */
 type EntriesOutline = {
   readonly from: number;
   readonly count: number;

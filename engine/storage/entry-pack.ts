@@ -4,14 +4,14 @@ import type { Entry } from "../raft/types.ts";
 import { ENTRY_KINDS, kindCode } from "./chain.ts";
 
 /**
- * Entries as one buffer that can be handed to another thread. Cloning them one by one would copy
- * the whole buffer behind each `data`, which may be a view of a megabyte that came in at once.
+ * Packs entries into one buffer that can be transferred to another thread. Cloning them one by one
+ * would copy the whole buffer behind each `data`, which may be a view into a megabyte.
  */
 
 /** index (f64), term (f64), bytes of data (u32), kind (u8). */
 const HEAD_BYTES = 21;
 
-/** `before`: room that is left at the start, for the caller to fill. */
+/** `before`: bytes reserved at the start for the caller to fill. */
 export function packEntries(entries: readonly Entry[], before = 0): Uint8Array<ArrayBuffer> {
   let size = before;
   for (const entry of entries) size += HEAD_BYTES + entry.data.length;
@@ -29,7 +29,7 @@ export function packEntries(entries: readonly Entry[], before = 0): Uint8Array<A
   return packed;
 }
 
-/** The entries again; their data are views of `packed`. */
+/** Unpacks the entries; their data are views of `packed`. */
 export function unpackEntries(packed: Uint8Array): Entry[] {
   const view = new DataView(packed.buffer, packed.byteOffset, packed.byteLength);
   const entries: Entry[] = [];

@@ -4,7 +4,7 @@ import type { PersistJob } from "../raft/types.ts";
 import { packJobs, unpackJobs } from "./job-pack.ts";
 import { entry, FOUNDING, hardState, job } from "./log-fixture.ts";
 
-test("jobs come out of their bytes as they went in", () => {
+test("jobs survive a round trip through packing", () => {
   const jobs: readonly PersistJob[] = [
     job({ entries: [entry(2, 1, "a"), { ...entry(3, 2 ** 40, ""), kind: "conf" }], fsync: false }),
     job({ snapshot: { ...FOUNDING, index: 9 as Index }, hardState: hardState(2 ** 52, 1, 9) }),
@@ -16,7 +16,7 @@ test("jobs come out of their bytes as they went in", () => {
   for (const one of jobs) expect(unpackJobs(packJobs([one]))).toEqual([one]);
 });
 
-test("jobs that only append become one, which is synced if one of them was to be", () => {
+test("append-only jobs are merged, and synced if any of them required it", () => {
   const jobs = [
     job({ entries: [entry(2, 1, "a")], hardState: hardState(1, 1, 1) }),
     job({ hardState: hardState(1, 1, 2), isRepair: true }),

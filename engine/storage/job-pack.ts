@@ -3,11 +3,11 @@ import type { Entry, PersistJob, SnapshotMeta } from "../raft/types.ts";
 import { packEntries, unpackEntries } from "./entry-pack.ts";
 
 /**
- * Jobs for the log as one buffer. Handing an object to another thread costs twice as much as its
- * bytes: on a node with little to do that was a sixth of the main thread's time.
+ * Packs persist jobs into one buffer. Passing an object to another thread costs twice as much as
+ * passing its bytes, which was a sixth of the main thread's time on a lightly loaded node.
  */
 
-/** Bytes of all heads (u32), then the heads, then the entries of all jobs. */
+/** Layout: total size of the headers (u32), the headers, then the entries of all jobs. */
 const PREFIX_BYTES = 4;
 /** seq, term, vote, commit (f64 each), entries (u32), bytes of the snapshot's record (u32), flags. */
 const HEAD_BYTES = 41;
@@ -34,7 +34,7 @@ export function packJobs(jobs: readonly PersistJob[]): Uint8Array {
   return packed;
 }
 
-/** The jobs again; the data of their entries are views of `packed`. */
+/** Unpacks the jobs; the data of their entries are views of `packed`. */
 export function unpackJobs(packed: Uint8Array): PersistJob[] {
   const view = new DataView(packed.buffer, packed.byteOffset, packed.byteLength);
   const headBytes = view.getUint32(0);
@@ -94,7 +94,7 @@ const entriesOf = (job: PersistJob | undefined): PersistJob["entries"] => job?.e
 
 type OpenJob = { -readonly [Key in keyof PersistJob]: PersistJob[Key] } & { entries: Entry[] };
 
-/** Jobs that only append become one: they share a transaction anyway. */
+/** Merges append-only jobs, since they share a transaction anyway. */
 function mergeJobs(jobs: readonly PersistJob[]): readonly PersistJob[] {
   if (jobs.length === 1) return jobs;
   const merged: OpenJob[] = [];

@@ -16,13 +16,13 @@ describe("a disk", () => {
     expect([isLow(563, true), isLow(564, true)]).toEqual([true, false]);
   });
 
-  test("that is full gives its ballast back, and no sooner", () => {
+  test("releases its ballast when full, and no sooner", () => {
     expect(judge({ freeBytes: 17 * MIB }).ballast).toBe("leave");
     expect(judge({ freeBytes: 15 * MIB })).toEqual({ isLow: true, ballast: "release" });
     expect(judge({ freeBytes: 0, hasBallast: false }).ballast).toBe("leave");
   });
 
-  test("gets a ballast only where that leaves enough", () => {
+  test("gets a ballast only if enough space remains", () => {
     const withRoomFor = (bytes: number) =>
       judge({ freeBytes: MIN_FREE * 1.1 + bytes, hasBallast: false }).ballast;
 
@@ -31,7 +31,7 @@ describe("a disk", () => {
     expect(judge({ hasBallast: true }).ballast).toBe("leave");
   });
 
-  test("is never judged to make and to release its ballast in turns", () => {
+  test("never alternates between creating and releasing its ballast", () => {
     for (let freeBytes = 0; freeBytes < 2_000 * MIB; freeBytes += 5 * MIB) {
       for (const minFree of [0, 100 * MIB, MIN_FREE]) {
         const made = judgeDisk({ freeBytes, hasBallast: false, wasLow: false }, minFree);

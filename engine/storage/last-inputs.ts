@@ -4,27 +4,28 @@ import { FILE_MODE } from "./node-files.ts";
 import { RecordingWriter } from "./recording-codec.ts";
 
 /**
- * A few turns under load. What is kept for seconds outlives the collector's young generation, with all
- * it refers to: with 16,384 events that was most of what a busy leader had alive.
+ * Enough for a few turns under load. Events kept for seconds outlive the collector's young
+ * generation, with everything they reference: at 16,384 they were most of a busy leader's live
+ * heap.
  */
 const EVENTS_MAX = 512;
-/** Data of entries that are kept alive by being remembered here. */
+/** Limit on the entry data that the retained events keep alive. */
 const DATA_BYTES_MAX = 1024 * 1024;
 
 type Options = {
   readonly path: string;
   readonly version: string;
-  /** The file that replays the crash, or why there is none. */
+  /** The file that replays the crash, or the reason it could not be written. */
   readonly onBroken: (said: { readonly path: string } | { readonly reason: string }) => void;
 };
 
 /**
- * The last inputs of a node, in memory and always on: few, and references only. They are written
- * down when an invariant breaks (contract 14), and replay the crash.
+ * Always keeps a node's most recent inputs in memory, by reference. They are written to a file when
+ * an invariant is violated (contract 14), so that the crash can be replayed.
  */
 export class LastInputs implements RecordKeeper {
   readonly #options: Options;
-  /** What came before `#current`: together at least half of the bounds, once there was so much. */
+  /** The events before `#current`. Once filled, the two together hold at least half the limits. */
   #previous: readonly Recorded[] = [];
   #current: Recorded[] = [];
   #dataBytes = 0;

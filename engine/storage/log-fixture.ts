@@ -10,7 +10,7 @@ import type { SnapshotFileRule } from "./open-log.ts";
 import { digestOf } from "./snapshot-bytes.ts";
 import { SqliteLog } from "./sqlite-log.ts";
 
-/** What the tests of this folder write with, and on. */
+/** Shared fixtures for the storage tests. */
 
 export const FOUNDING_BYTES: Uint8Array = new TextEncoder().encode("founding");
 
@@ -38,7 +38,7 @@ export const newNode = (name = "n1"): NewNode => ({
   snapshotBytes: FOUNDING_BYTES,
 });
 
-/** A data directory in a folder of its own, both gone after `remove`. */
+/** A data directory inside a temporary directory; `remove` deletes both. */
 export class Scratch {
   readonly root: string;
   readonly directory: string;
@@ -63,7 +63,7 @@ export class Scratch {
   }
 }
 
-/** A clock that stands still until it is told. */
+/** A clock that advances only manually. */
 export type HandClock = { millis: number };
 
 /** A log that was not booted yet. Without a clock, time stands still. */
@@ -76,7 +76,7 @@ export function logIn(
   return new SqliteLog({ directory, expected: null, snapshotFile, monotonicMillis });
 }
 
-/** A booted log, which is refused to a test that expected to get one. */
+/** Boots a log, and fails the test if it cannot be opened. */
 export function openLogIn(directory: string, clock?: HandClock): SqliteLog {
   const log = logIn(directory, clock);
   must(log.boot());
@@ -103,7 +103,7 @@ export const entry = (index: number, term: number, text = `entry ${index}`): Ent
 
 let seq = 0;
 
-/** A job with the next number of this process. */
+/** A job with this process's next sequence number. */
 export function job(content: Partial<Omit<PersistJob, "seq">>): PersistJob {
   seq += 1;
   return {

@@ -8,7 +8,7 @@ import type { Identity } from "./mark-file.ts";
 import { StorageFault, toStorageError } from "./storage-fault.ts";
 import { PAGE_BYTES } from "./wal-evidence.ts";
 
-/** `nlog` in ASCII: tells our file from any other SQLite database. */
+/** `nlog` in ASCII, to distinguish this file from other SQLite databases. */
 const APPLICATION_ID = 0x6e6c6f67;
 const SCHEMA_VERSION = 1;
 
@@ -24,7 +24,7 @@ PRAGMA application_id = ${APPLICATION_ID};
 PRAGMA user_version = ${SCHEMA_VERSION};
 `;
 
-/** The small single things beside the entries. Each has its own checksum. */
+/** Singleton records stored alongside the entries. Each has its own checksum. */
 type Records = {
   readonly identity: Identity;
   readonly hard_state: HardState;
@@ -36,7 +36,7 @@ type Records = {
 type EntryRow = Readonly<Record<"idx" | "term" | "kind" | "data" | "chain", unknown>>;
 export type StoredEntry = { readonly entry: Entry; readonly chain: number };
 
-/** Makes the database file with its schema. The file must exist, be empty and be ours (0600). */
+/** Creates the schema. The file must exist, be empty and be private to this user (0600). */
 export function createTables(path: string): LogTables {
   const db = new Database(path, { readwrite: true, create: false });
   db.run(`PRAGMA page_size = ${PAGE_BYTES}`);
@@ -46,13 +46,13 @@ export function createTables(path: string): LogTables {
 }
 
 /**
- * Opens an existing database and locks it for this process until it is closed or the process dies.
- * Recovers the WAL on the way. Throws SQLite's errors and `StorageFault`.
+ * Opens an existing database, recovers its WAL, and locks it until it is closed or the process
+ * dies. Throws SQLite errors and `StorageFault`.
  */
 export function openTables(path: string): LogTables {
   const db = new Database(path, { readwrite: true, create: false });
   try {
-    // Before the first access, so that SQLite's own lock on the file is ours for good.
+    // Set before the first access, so that SQLite never releases its lock on the file.
     db.run("PRAGMA locking_mode = EXCLUSIVE");
     checkOwnership(db, path);
     configure(db);
@@ -67,7 +67,7 @@ function configure(db: Database): void {
   db.run("PRAGMA locking_mode = EXCLUSIVE");
   db.run("PRAGMA journal_mode = WAL");
   db.run("PRAGMA synchronous = FULL");
-  // macOS: an fsync that reaches the platter. No effect elsewhere.
+  // On macOS, makes fsync flush the drive's cache. No effect elsewhere.
   db.run("PRAGMA fullfsync = ON");
   db.run("PRAGMA wal_autocheckpoint = 0");
   db.run("PRAGMA trusted_schema = OFF");
@@ -75,7 +75,7 @@ function configure(db: Database): void {
   // A transaction reaches the WAL at its commit only: `countDurableFrames` relies on that.
   db.run("PRAGMA cache_spill = OFF");
   db.run("PRAGMA mmap_size = 0");
-  // A close keeps the WAL: after a failed start the next one needs to see what this one saw.
+  // Keep the WAL on close: after a failed start, the next one must see the same evidence.
   db.fileControl(constants.SQLITE_FCNTL_PERSIST_WAL, 1);
   assert(pragma(db, "journal_mode") === "wal", "the log is written ahead");
   assert(pragma(db, "synchronous") === 2, "every commit of the log is synced");
@@ -117,7 +117,7 @@ function pragma(db: Database, name: string): unknown {
   }
 }
 
-/** The statements of the log, prepared once. Knows rows, not Raft: `SqliteLog` does. */
+/** The log's prepared statements. This class handles rows; `SqliteLog` handles Raft. */
 export class LogTables {
   readonly #db: Database;
   readonly #statements: Statement[] = [];
@@ -155,7 +155,7 @@ export class LogTables {
     this.#getRecord = this.#prepare("SELECT json, crc FROM records WHERE name = ?");
   }
 
-  /** One atomic, durable transaction. After a throw the log is not to be written any more. */
+  /** One atomic, durable transaction. If it throws, the log must not be written again. */
   transact(work: () => void): void {
     this.#begin.run();
     work();
@@ -166,7 +166,7 @@ export class LogTables {
     this.#insert.run(entry.index, entry.term, kindCode(entry.kind), entry.data, chain);
   }
 
-  /** Without a condition SQLite frees whole pages, and writes none of them once more. */
+  /** Without a WHERE clause SQLite frees whole pages and does not rewrite them. */
   deleteAll(): void {
     this.#deleteAll.run();
   }
@@ -179,7 +179,10 @@ export class LogTables {
     this.#deleteUpTo.run(index);
   }
 
-  /** The last of at most `rows` rows after `index` that begin within `bytes` bytes of data; one at least. */
+  /**
+   * The last row of a chunk after `index`: at least one row, at most `rows`, all starting within
+   * `bytes` bytes of data.
+   */
   endOfPiece(index: Index, limit: { readonly rows: number; readonly bytes: number }): Index {
     let end = (index + 1) as Index;
     let bytes = 0;
@@ -216,18 +219,20 @@ export class LogTables {
     const row = this.#getRecord.get(name);
     if (row === null) return null;
     if (row.crc !== recordCrc(name, row.json)) return "unreadable";
-    // The checksum covers the name and says that it was written by `put`.
+    // The checksum covers the name and proves that `put` wrote the record.
     return JSON.parse(row.json) as Records[Name];
   }
 
   /**
-   * Whether the file can be written on. What only SQLite writes by (its header, free pages, the keys
-   * between pages) is no part of any entry: rotten, it lets every row be read, and a later write
-   * fails, or takes a page that is in use. Reads the whole file, in a quarter of a scan's time.
+   * Whether the file is safe to write. Entry checksums do not cover SQLite's own structures
+   * (header, free list, interior keys). If those are corrupt, every row still reads, but a later
+   * write fails or overwrites a page in use. Reads the whole file, in a quarter of the time of a
+   * scan.
    */
   isSound(): boolean {
     try {
-      // Deletes nothing; but a file whose header names a later format is only for reading.
+      // Deletes nothing, but fails if the header names a newer format, which makes the file
+      // read-only.
       this.deleteUpTo(0 as Index);
       return pragma(this.#db, "quick_check(1)") === "ok";
     } catch (thrown) {
@@ -236,12 +241,12 @@ export class LogTables {
     }
   }
 
-  /** Pages of the file that hold nothing, and are used before it grows. */
+  /** Free pages, which are reused before the file grows. */
   freePageCount(): number {
     return Number(pragma(this.#db, "freelist_count"));
   }
 
-  /** Moves what is in the WAL to the main file. Returns the number of frames the WAL holds. */
+  /** Checkpoints the WAL into the main file. Returns the number of frames in the WAL. */
   checkpoint(mode: "PASSIVE" | "TRUNCATE"): number {
     const statement = this.#db.prepare<{ busy: number; log: number }, []>(
       `PRAGMA wal_checkpoint(${mode})`,
@@ -269,8 +274,7 @@ const recordCrc = (name: string, json: string): number =>
   crc32c(0, new TextEncoder().encode(`${name} ${json}`));
 
 /**
- * A rotten row may hold anything: what is not of its type becomes something else of that type, and
- * the chain tells.
+ * A corrupt row may hold any type. Wrong types are coerced, and the checksum chain detects them.
  */
 function toStoredEntry(row: EntryRow): StoredEntry {
   const data = row.data instanceof Uint8Array ? row.data : new Uint8Array(0);

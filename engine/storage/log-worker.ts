@@ -17,13 +17,13 @@ let tending: ReturnType<typeof setTimeout> | null = null;
 self.onmessage = ({ data: request }) => {
   orBreak(() => {
     const reply = handle(request);
-    // First the answer, then what can wait.
+    // Reply first, then do background work.
     if (reply !== null) self.postMessage(reply, buffersOf(reply));
     tend();
   });
 };
 
-/** What is thrown here is a bug: the other thread stops the node with its sentence. */
+/** An exception here is a bug: the main thread stops the node with its message. */
 function orBreak(work: () => void): void {
   try {
     work();
@@ -73,7 +73,10 @@ function close(): ReturnType<SqliteLog["close"]> {
   return result;
 }
 
-/** An error in here is kept by the log and answers every request from now on; who asks nothing is told. */
+/**
+ * The log stores an error from here and returns it for every later request. It is also reported
+ * unprompted, in case no request follows.
+ */
 function tend(): void {
   if (tending !== null) clearTimeout(tending);
   tending = null;

@@ -4,7 +4,7 @@ import { crc32c } from "../lib/crc32c.ts";
 import type { NodeId, PeerId, Term } from "../lib/ids.ts";
 import type { Position } from "./chain.ts";
 
-/** Who a data directory belongs to. `storeId` is random, made with the directory or a recovery. */
+/** The identity of a data directory. `storeId` is random, set at creation or by a recovery. */
 export type Identity = {
   readonly clusterId: string;
   readonly nodeId: NodeId;
@@ -13,26 +13,26 @@ export type Identity = {
 };
 
 /**
- * What this node has promised, kept outside the log's own file: a log that does
- * not contain `last`, or knows less of a vote, lost something that was durable.
+ * What this node has promised, stored outside the log's file. A log that lacks `last`, or has an
+ * older vote, has lost durable data.
  */
 export type Mark = {
-  /** Grows with every write; the valid slot with the highest one counts. */
+  /** Increases with every write; the valid slot with the highest value wins. */
   readonly sequence: number;
   readonly identity: Identity;
-  /** The log is about to become the store of `identity`; after a crash it may still be this one. */
+  /** The log is changing to `identity`; after a crash it may still have this previous one. */
   readonly formerStoreId?: string;
   readonly term: Term;
   readonly votedFor: PeerId;
   readonly last: Position;
-  /** The term in which this log was found damaged; null = it is whole. */
+  /** The term in which this log was found damaged; null if it is intact. */
   readonly damagedTerm: Term | null;
 };
 
 const SLOT_COUNT = 2;
-/** One sector, so that a slot is written as a whole or not at all on most disks. */
+/** One sector, so that most disks write a slot atomically. */
 const SLOT_BYTES = 512;
-/** One page apart, so that a torn page takes one slot with it, not both. */
+/** One page apart, so that a torn page destroys only one slot. */
 const SLOT_STRIDE = 4096;
 const CRC_DIGITS = 8;
 
@@ -51,7 +51,7 @@ export class MarkFile {
     return this.#current;
   }
 
-  /** Durable on return. Throws what the disk throws. */
+  /** Durable on return. Throws I/O errors. */
   write(mark: Omit<Mark, "sequence">): void {
     const sequence = (this.#current?.sequence ?? 0) + 1;
     const next = { ...mark, sequence };
@@ -105,7 +105,7 @@ function parseSlot(bytes: Uint8Array): Mark | null {
   const text = new TextDecoder().decode(bytes.subarray(0, SLOT_BYTES));
   const body = bytes.subarray(CRC_DIGITS, SLOT_BYTES);
   if (text.slice(0, CRC_DIGITS) !== crcText(body)) return null;
-  // The checksum says that it was written by `writeSlot`.
+  // The checksum proves that `writeSlot` wrote it.
   return JSON.parse(text.slice(CRC_DIGITS)) as Mark;
 }
 

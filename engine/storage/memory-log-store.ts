@@ -79,7 +79,7 @@ export class MemoryLogStore implements LogStore {
     this.#firstIndex = limit;
   }
 
-  /** It does nothing unasked. */
+  /** This store does no background work, so it cannot fail while idle. */
   whenFailed(): void {}
 
   close(done: Done<void, StorageError>): void {

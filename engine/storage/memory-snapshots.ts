@@ -9,7 +9,7 @@ import { Digest, digestOf, findMismatch } from "./snapshot-bytes.ts";
 
 type Whole = { readonly data: Uint8Array; readonly sha256: string };
 
-/** What is in memory, by id. Two stores on the same one: a process and its successor. */
+/** Snapshot bytes by ID. Two stores that share them simulate a process and its successor. */
 export type SnapshotMemory = {
   readonly whole: Map<string, Whole>;
   readonly partial: Map<string, Pieces>;
@@ -24,7 +24,7 @@ export function snapshotMemory(
   return { whole, partial: new Map() };
 }
 
-/** Bytes that arrive one piece after the other. */
+/** Accumulates bytes that arrive in chunks. */
 class Pieces {
   readonly #pieces: Uint8Array[] = [];
   readonly #digest = new Digest();
@@ -53,7 +53,7 @@ class Pieces {
   }
 }
 
-/** Snapshots that last as long as their memory: `--ephemeral`, and simulated nodes. */
+/** In-memory snapshots, for `--ephemeral` and simulated nodes. */
 export class MemorySnapshots implements SnapshotStore {
   readonly #timers: Timers;
   readonly #memory: SnapshotMemory;

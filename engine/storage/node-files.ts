@@ -5,21 +5,23 @@ import { dirname, join } from "node:path";
 export const nodeFiles = (directory: string) => ({
   log: join(directory, "log.sqlite"),
   wal: join(directory, "log.sqlite-wal"),
-  /** While a broken log is rebuilt; and the broken one, until its node has been repaired. */
+  /**
+   * The new file while a damaged log is rebuilt, and the damaged one until the node is repaired.
+   */
   rebuilt: join(directory, "log.rebuilt.sqlite"),
   damaged: join(directory, "log.damaged.sqlite"),
-  /** Who holds the lock: only to name it, the lock itself is SQLite's. */
+  /** Identifies the lock's holder for error messages; the lock itself is SQLite's. */
   pid: join(directory, "log.pid"),
   mark: join(directory, "mark"),
   snapshots: join(directory, "snapshots"),
-  /** Room that is set aside for the day when the disk is full. */
+  /** Space reserved for when the disk is full. */
   ballast: join(directory, "ballast"),
 });
 
 export const FILE_MODE = 0o600;
 export const DIRECTORY_MODE = 0o700;
 
-/** For the owner of its directory alone, also when it is root who repairs that user's node. */
+/** Makes a file private to its directory's owner, even when root is repairing that user's node. */
 export function makePrivate(path: string): void {
   chmodSync(path, FILE_MODE);
   const { uid, gid } = statSync(dirname(path));

@@ -18,15 +18,15 @@ import { StorageFault, toStorageError } from "./storage-fault.ts";
 import { countDurableFrames } from "./wal-evidence.ts";
 
 /**
- * Whether the file of the log's snapshot is looked at. `must-be-whole`: without it the log is
- * worth nothing, and a node that is not the only voter begins again with none of it, as damaged.
+ * Whether to verify the file of the log's snapshot. With `must-be-whole` the log is unusable
+ * without it, and a node that is not the only voter restarts with an empty log, marked as damaged.
  */
 export type SnapshotFileRule = "must-be-whole" | "not-looked-at";
 
-/** Whom the caller takes the directory for; null = whoever it belongs to. */
+/** The identity that the caller expects; null accepts any. */
 export type ExpectedOwner = { readonly clusterId: string; readonly nodeId: string };
 
-/** Why a log is not what its node had made durable. */
+/** Why a log differs from what its node had made durable. */
 export type Damage =
   | "no-mark"
   | "not-yet-repaired"
@@ -49,7 +49,7 @@ export type OpenedLog = {
   readonly hardState: HardState | null;
   readonly damage: Damage | null;
   readonly damagedTerm: Term | null;
-  /** The file was rotten and was made anew. Without damage: every entry was still good. */
+  /** The file was corrupt and has been rebuilt. If there is no damage, every entry was intact. */
   readonly isRebuilt: boolean;
   readonly boot: Boot;
 };
@@ -58,8 +58,8 @@ export type OpenedLog = {
 const TAIL_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Locks, verifies and loads one node's log. Throws `StorageFault`s and what SQLite throws; then
- * nothing was changed that a later attempt needs (`LogTables` keeps the WAL when it closes).
+ * Locks, verifies and loads one node's log. Throws `StorageFault` or SQLite errors, in which case
+ * nothing that a later attempt needs has changed (`LogTables` keeps the WAL when it closes).
  */
 export function openLog(
   directory: string,
@@ -69,7 +69,7 @@ export function openLog(
   const files = nodeFiles(directory);
   checkPresence(directory);
   let tables = lockTables(directory);
-  // Not before: whoever had the lock until now may have emptied the WAL.
+  // Only after locking, because the previous lock holder may have emptied the WAL.
   const durableFrames = countDurableFrames(files.wal);
   let mark: MarkFile | null = null;
   try {
@@ -83,7 +83,7 @@ export function openLog(
     const survey = isLost ? withoutLog(found) : found;
     tables = settle({ directory, tables, mark, survey });
     const { snapshot, damage } = survey;
-    // A damaged log may name an old one: then nothing goes that may still be needed.
+    // A damaged log may refer to an old snapshot, so delete nothing that might still be needed.
     if (snapshot !== null && damage === null) removeUnnamedSnapshots(files.snapshots, snapshot.id);
     return toOpened({ tables, mark, survey });
   } catch (thrown) {
@@ -109,11 +109,11 @@ function checkPresence(directory: string): void {
   );
 }
 
-/** The directory is ours: its files become private, and say whose they are. */
+/** Claims the directory: makes its files private and records their owner. */
 function takeOver(directory: string): void {
   const files = nodeFiles(directory);
   chmodSync(directory, DIRECTORY_MODE);
-  // A mark that is gone is a mark without a valid slot: damaged, not refused.
+  // A missing mark is treated like one without a valid slot: the log is damaged, not rejected.
   closeSync(openSync(files.mark, "a", FILE_MODE));
   writeFileSync(files.pid, `${process.pid}\n`, { mode: FILE_MODE });
   for (const path of [files.log, files.wal, files.mark, files.pid]) {
@@ -140,7 +140,7 @@ function holder(pidPath: string): string {
     const pid = readFileSync(pidPath, "utf8").trim();
     return pid === "" ? "another process" : `process ${pid}`;
   } catch {
-    // It may be on its way out.
+    // The lock holder may be exiting.
     return "another process";
   }
 }
@@ -182,7 +182,7 @@ function checkOwner(directory: string, identity: Identity, expected: ExpectedOwn
   );
 }
 
-/** What the files say, and what of it is to be believed. */
+/** What the files contain, and which parts can be trusted. */
 type Survey = {
   readonly identity: Identity;
   readonly snapshot: SnapshotMeta | null;
@@ -190,7 +190,7 @@ type Survey = {
   readonly hardState: HardState | null;
   readonly damage: Damage | null;
   readonly damagedTerm: Term | null;
-  /** Its good part moves to a new file, be it all of it. */
+  /** The intact part, possibly everything, moves to a new file. */
   readonly isRotten: boolean;
 };
 
@@ -223,8 +223,8 @@ function surveyLog(options: {
 }
 
 /**
- * A log whose snapshot is not what was written cannot be used, but what it has promised can be
- * kept, if there is another voter to get everything from.
+ * A log with a corrupt snapshot is unusable. If another voter can resend the data, the node can
+ * still start and keep its promises.
  */
 function isSnapshotLost(folder: string, { snapshot, scan, hardState, identity }: Survey): boolean {
   if (snapshot === null) return false;
@@ -235,7 +235,7 @@ function isSnapshotLost(folder: string, { snapshot, scan, hardState, identity }:
   return findMismatch(snapshot, digestFileNow(snapshotPaths(folder, snapshot.id).whole)) !== null;
 }
 
-/** The vote stays; of the log nothing. */
+/** Keep the vote and discard the log. */
 const withoutLog = (survey: Survey): Survey => ({
   ...survey,
   snapshot: null,
@@ -249,7 +249,7 @@ const withoutLog = (survey: Survey): Survey => ({
 function readSnapshot(tables: LogTables): SnapshotMeta | null {
   const snapshot = tables.get("snapshot");
   const base = tables.get("base");
-  // Only a snapshot lets a log begin later: without one, the record's name is what rotted.
+  // Only a log with a snapshot can start later. If there is none, the record's name is corrupt.
   const isForgotten = snapshot === null && base !== "unreadable" && (base?.index ?? 0) > 0;
   if (snapshot !== "unreadable" && !isForgotten) return snapshot;
   throw new StorageFault(
@@ -259,7 +259,7 @@ function readSnapshot(tables: LogTables): SnapshotMeta | null {
   );
 }
 
-/** The higher of both votes: neither file alone is believed to have forgotten nothing. */
+/** The newer of the two votes, since either file may have lost data. */
 function higherVote(
   stored: HardState | null,
   mark: Mark | null,
@@ -290,7 +290,7 @@ function findDamage(found: {
   if (stored === "unreadable") return "hard-state-unreadable";
   if (scan.isBroken) return "chain-broken";
   if (!contains(tables, scan, mark.last)) return "mark-not-in-log";
-  // SQLite is committed first: a mark that knows more of a vote means that SQLite lost something.
+  // SQLite commits first, so a newer vote in the mark means that SQLite lost data.
   if (stored?.term !== hardState?.term || stored?.votedFor !== hardState?.votedFor) {
     return "vote-behind-mark";
   }
@@ -309,8 +309,8 @@ function contains(tables: LogTables, scan: LogScan, position: Position): boolean
 }
 
 /**
- * Makes durable what opening found out, before anything is written on top of it. Answers the tables
- * to go on with: those of a rotten file are made anew.
+ * Makes the findings of the open durable before anything else is written. Returns the tables to use
+ * from now on, which are new if the file was corrupt.
  */
 function settle(options: {
   readonly directory: string;
@@ -334,7 +334,7 @@ function settle(options: {
     tables.put("base", base);
     if (hardState !== null) tables.put("hard_state", hardState);
   });
-  // From here on, any frame in the WAL is of this process life (`countDurableFrames`).
+  // From here on, every frame in the WAL was written by this process (`countDurableFrames`).
   tables.checkpoint("TRUNCATE");
   return tables;
 }

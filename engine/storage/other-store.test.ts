@@ -16,7 +16,7 @@ afterEach(() => {
   scratch.remove();
 });
 
-test("a log that becomes another store is one of the two wherever a crash cuts it short", () => {
+test("a change of store ID leaves the old or the new ID, wherever a crash occurs", () => {
   const log = openLogIn(scratch.directory);
   must(log.write([job({ hardState: hardState(3, 2, 2), entries: [entry(2, 3)] })]));
   const images = imagesFromNow();
@@ -36,7 +36,7 @@ test("a log that becomes another store is one of the two wherever a crash cuts i
   expect(found).toEqual(found.map((_, at) => (at < firstRecovered ? former : recovered)));
 });
 
-/** The directory after everything that becomes durable. */
+/** Captures the directory after each durable write. */
 function imagesFromNow(): readonly string[] {
   const images: string[] = [];
   const { transact } = LogTables.prototype;
@@ -62,7 +62,7 @@ function imagesFromNow(): readonly string[] {
   return images;
 }
 
-/** Which store it is to whoever asks before its start and while it runs, and what it holds. */
+/** The store ID as reported before startup and while running, and the log's contents. */
 function bootedFrom(image: string) {
   const before = must(readIdentity(image)).storeId;
   const log = logIn(image);

@@ -23,7 +23,7 @@ export class PlainWriter {
   #bytes = new Uint8Array(FIRST_BYTES);
   #length = 0;
 
-  /** The bytes of one value. They are the caller's. */
+  /** Encodes one value. The caller owns the returned bytes. */
   write(value: unknown): Uint8Array {
     this.#length = 0;
     this.#value(value);
@@ -116,7 +116,7 @@ export class PlainWriter {
   }
 }
 
-/** Throws `RangeError` on bytes that no writer wrote: check them before. */
+/** Throws `RangeError` on malformed bytes, so verify them first. */
 export class PlainReader {
   readonly #known: string[] = [];
   #bytes: Uint8Array = new Uint8Array();

@@ -8,7 +8,7 @@ import { entry, FOUNDING, hardState, job, logIn, must, openLogIn, Scratch } from
 import { nodeFiles } from "./node-files.ts";
 import { WorkerLogStore } from "./worker-log-store.ts";
 
-/** What the death, the rivalry and the full disk of real processes do to a log. */
+/** The effects of crashes, lock contention and a full disk on a log, with real processes. */
 
 const WRITER = fileURLToPath(import.meta.resolve("./writer-fixture.ts"));
 const KILLS = 5;
@@ -69,7 +69,7 @@ test("kill -9 of a process that compacts its log costs nothing but the compactio
   expect(firsts.at(-1)).toBeLessThanOrEqual(covered - 10);
 }, 60_000);
 
-test("a second process is refused and told who the first is; the lock dies with it", async () => {
+test("a second process is rejected with the holder's pid; the lock ends with the holder", async () => {
   const writer = startWriter([process.execPath, WRITER, scratch.directory]);
   await writer.until((lines) => lines.length > 0);
 
@@ -86,7 +86,7 @@ test("a second process is refused and told who the first is; the lock dies with 
 }, 60_000);
 
 describe("a disk that is full", () => {
-  test("ends the log with an error, and keeps what was acked", async () => {
+  test("fails the log with an error and keeps what was acked", async () => {
     // A limit on the size of files does what a full disk does: a write fails (SQLITE_IOERR, FULL).
     const program = `"${process.execPath}" "${WRITER}" "${scratch.directory}" 2000`;
     const limited = `trap "" XFSZ; ulimit -f 400; exec ${program}`;
@@ -105,7 +105,7 @@ describe("a disk that is full", () => {
 });
 
 describe("the worker", () => {
-  test("refuses everything after it was closed", async () => {
+  test("rejects all requests after it is closed", async () => {
     const store = new WorkerLogStore({ directory: scratch.directory, expected: null });
     expect(await bootOf(store)).toBeNull();
     await new Promise<void>((resolve) => store.close(() => resolve()));
@@ -117,14 +117,14 @@ describe("the worker", () => {
     expect(refusal).toMatchObject({ ok: false, error: { kind: "io" } });
   });
 
-  test("begins to write while whoever asked goes on", async () => {
+  test("starts writing while the caller continues", async () => {
     const store = new WorkerLogStore({ directory: scratch.directory, expected: null });
     expect(await bootOf(store)).toBeNull();
     const walBytes = (): number => statSync(`${nodeFiles(scratch.directory).log}-wal`).size;
     const before = walBytes();
 
     store.write(job({ entries: [entry(2, 1)] }), () => {});
-    // This thread does not end its turn: only the other one can be at work.
+    // This thread never yields here, so only the worker can make progress.
     const deadline = performance.now() + 50_000;
     while (walBytes() === before && performance.now() < deadline);
 
@@ -132,7 +132,7 @@ describe("the worker", () => {
     await new Promise<void>((resolve) => store.close(() => resolve()));
   });
 
-  test("tells of a disk that fails while nothing is asked of it", async () => {
+  test("reports a disk failure while idle", async () => {
     const store = new WorkerLogStore({ directory: scratch.directory, expected: null });
     expect(await bootOf(store)).toBeNull();
     const failed = new Promise<StorageError>((resolve) => store.whenFailed(resolve));
@@ -142,7 +142,8 @@ describe("the worker", () => {
       hasFailed = true;
     });
 
-    // What an idle log moves to its main file is not there any more; a slow machine may have been idle already.
+    // Remove what an idle log checkpoints into its main file. On a slow machine the checkpoint may
+    // have happened already.
     for (let index = 2; !hasFailed; index++) {
       const write = job({ entries: [entry(index, 1)] });
       expect(await detailOf((done) => store.write(write, done))).toBeNull();
@@ -157,7 +158,7 @@ describe("the worker", () => {
     await new Promise<void>((resolve) => store.close(() => resolve()));
   });
 
-  test("turns a bug in its thread into an error for everybody who waits", async () => {
+  test("turns a bug in its thread into an error for all pending requests", async () => {
     const store = new WorkerLogStore({ directory: scratch.directory, expected: null });
     expect(await bootOf(store)).toBeNull();
 
@@ -174,7 +175,7 @@ describe("the worker", () => {
   });
 });
 
-/** The sentence of the error that something was answered with. */
+/** The error message of a failed result. */
 function detailOf<T>(ask: (done: Done<T, StorageError>) => void): Promise<string | null> {
   return new Promise((resolve) => {
     ask((result) => resolve(result.ok ? null : result.error.detail));
@@ -217,7 +218,7 @@ function startWriter(command: readonly string[]) {
   return {
     pid: child.pid,
     until,
-    /** Everything that was said until the end. */
+    /** All output up to the end. */
     rest: () => until(() => false),
     async kill(): Promise<void> {
       child.kill("SIGKILL");

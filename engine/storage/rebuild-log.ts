@@ -7,29 +7,29 @@ import { FILE_MODE, makePrivate, nodeFiles, syncPath } from "./node-files.ts";
 import { goodEntries } from "./scan-log.ts";
 import { StorageFault } from "./storage-fault.ts";
 
-/** What of a broken log is known to be good: its records, and its entries in (base, last]. */
+/** The intact part of a damaged log: its records, and its entries in (base, last]. */
 export type GoodPart = {
   readonly identity: Identity;
   readonly snapshot: SnapshotMeta | null;
   readonly hardState: HardState | null;
   readonly base: Position;
   readonly last: Position;
-  /** Nothing is left behind: only the file around the entries was rotten. */
+  /** No entry is lost; only the file structure was corrupt. */
   readonly isAll: boolean;
 };
 
-/** Rows a transaction. */
+/** Rows per transaction. */
 const CHUNK = 2_000;
 
 /**
- * A database with a rotten page answers one question well and the next one wrongly: the good part
- * moves to a new file, which takes the place of the old one at once. An old one that had more is kept
- * beside it until the node has been repaired. The mark must say already whether this log is damaged.
+ * A database with a corrupt page may answer one query correctly and the next wrongly, so the intact
+ * part is copied to a new file that atomically replaces the old one. If the old file held more, it
+ * is kept until the node is repaired. The mark must already record whether the log is damaged.
  */
 export function rebuildLog(directory: string, old: LogTables, good: GoodPart): LogTables {
   const files = nodeFiles(directory);
   writeNew(files.rebuilt, old, good);
-  // Its frames must not be played onto the new file.
+  // The old WAL must not be replayed onto the new file.
   old.checkpoint("TRUNCATE");
   rmSync(files.wal, { force: true });
   if (!good.isAll) {
@@ -64,7 +64,9 @@ function writeNew(path: string, old: LogTables, good: GoodPart): void {
   syncPath(path);
 }
 
-/** Reads as the scan did that found them good: another way through the pages may end elsewhere. */
+/**
+ * Uses the same query as the verifying scan; another path through the pages may give other rows.
+ */
 function copyEntries(old: LogTables, tables: LogTables, { base, last }: GoodPart): void {
   const reached = { last: base, isBroken: false };
   let chunk: StoredEntry[] = [];

@@ -4,7 +4,7 @@ import type { Recorded } from "../raft/recording.ts";
 import { type EffectsOutline, outlineOf } from "./effects-outline.ts";
 import { PlainReader, PlainWriter } from "./plain-codec.ts";
 
-/** As kept in a file: what was taken is outlined, everything else is there whole. */
+/** An event as stored in a file: `take` results are summarised, everything else is complete. */
 export type Kept =
   | Exclude<Recorded, { kind: "take" }>
   | { readonly kind: "take"; readonly effects: EffectsOutline | null };
@@ -13,7 +13,7 @@ export type Recording = {
   /** The version of nl that wrote it. */
   readonly version: string;
   readonly events: readonly Kept[];
-  /** Bytes after the last whole event: the process died while it wrote. */
+  /** Bytes after the last complete event, left by a process that died while writing. */
   readonly tornBytes: number;
 };
 
@@ -45,7 +45,7 @@ export class RecordingWriter {
   }
 }
 
-/** A file that ends in the middle of an event is cut there; one that was changed is refused. */
+/** A truncated last event is dropped; a modified file is rejected. */
 export function readRecording(file: Uint8Array): Result<Recording, string> {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.byteLength);
   if (!bytes.subarray(0, MAGIC.length).equals(MAGIC)) return err("this is not a recording of nl");

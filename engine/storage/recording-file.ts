@@ -5,10 +5,12 @@ import { RecordingWriter } from "./recording-codec.ts";
 
 type Options = {
   readonly path: string;
-  /** Of both files together; more only where a file would hold less than twice its start. */
+  /**
+   * Limit for both files together, exceeded only if a file would be under twice its initial image.
+   */
   readonly maxBytes: number;
   readonly version: string;
-  /** The disk refused: nothing is recorded any more, and the node goes on. */
+  /** A write failed. Recording stops, and the node keeps running. */
   readonly onFailed: (reason: string) => void;
 };
 
@@ -16,10 +18,10 @@ type Options = {
 export const previousOf = (path: string): string => `${path}.previous`;
 
 /**
- * The last `maxBytes` of what a node did, in two files: when one is half as long, it is renamed to
- * the previous one and another begins, with an image of the node. So the newest half at least is
- * always there. One write to the page cache a turn, nothing is synced: a death of the process loses
- * nothing, one of the machine may.
+ * Records the last `maxBytes` of a node's activity in two files. When the current file reaches half
+ * the limit, it becomes the previous file and a new one starts with an image of the node, so at
+ * least the newest half is always available. There is one unsynced write per turn: a process crash
+ * loses nothing, but a machine crash may.
  */
 export class RecordingFile implements RecordKeeper {
   readonly #options: Options;
@@ -27,7 +29,7 @@ export class RecordingFile implements RecordKeeper {
   #fd: number | null = null;
   #waiting: Uint8Array[] = [];
   #bytes = 0;
-  /** Of the start: an image holds the cached end of the log, up to 4 MiB under load. */
+  /** Size of the start event. An image includes the cached log tail, up to 4 MiB under load. */
   #startBytes = 0;
   #hasFailed = false;
 
@@ -41,7 +43,7 @@ export class RecordingFile implements RecordKeeper {
     this.#push(this.#writer.event(event));
     if (event.kind === "start") this.#startBytes = this.#bytes;
     if (isEndOfTurn(event)) this.#flush();
-    // A node whose disk failed, or that was removed, does not come to the end of its last turn.
+    // A node whose disk failed, or that was removed, never finishes its last turn.
     else if (this.#waiting.length === 1) queueMicrotask(() => this.#flush());
   }
 
@@ -87,7 +89,7 @@ export class RecordingFile implements RecordKeeper {
   }
 }
 
-/** The loop may give the thread back after it, so a file is whole whenever the process dies. */
+/** The loop may yield after this event, so the file is complete whenever the process dies. */
 const isEndOfTurn = (event: Recorded): boolean =>
   event.kind === "start" ||
   event.kind === "broken" ||

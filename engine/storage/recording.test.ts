@@ -12,7 +12,7 @@ import { Scratch } from "./log-fixture.ts";
 import { readRecording } from "./recording-codec.ts";
 import { previousOf, RecordingFile } from "./recording-file.ts";
 
-/** A machine with other things to do is slow. */
+/** Allows for a busy machine. */
 setDefaultTimeout(60_000);
 
 const MAX_BYTES = 600_000;
@@ -61,7 +61,7 @@ const fileAt = (onFailed: (reason: string) => void = () => {}): RecordingFile =>
   new RecordingFile({ path, maxBytes: MAX_BYTES, version: VERSION, onFailed });
 
 describe("a recording in files", () => {
-  test("is whole after every turn, and names the version that wrote it", () => {
+  test("is complete after every turn and records the version that wrote it", () => {
     propose(leaderKeptBy(fileAt()), 10);
 
     const { version, events, tornBytes } = recordingIn(path);
@@ -72,7 +72,7 @@ describe("a recording in files", () => {
     expect(events.at(-1)).toEqual({ kind: "take", effects: null });
   });
 
-  test("keeps to its bytes, and each of its two files begins with a start", () => {
+  test("stays within its size limit, and each of its two files begins with a start event", () => {
     propose(leaderKeptBy(fileAt()), 1_200);
 
     const [previous, current] = [previousOf(path), path].map((file) => recordingIn(file));
@@ -84,7 +84,7 @@ describe("a recording in files", () => {
     expect(current?.events[0]).toMatchObject({ kind: "start", from: { kind: "image" } });
   });
 
-  test("a disk that refuses ends the recording, not the node", () => {
+  test("a disk error ends the recording, not the node", () => {
     const reasons: string[] = [];
     path = join(scratch.directory, "missing", "n1.nlrec");
 
@@ -97,7 +97,7 @@ describe("a recording in files", () => {
   });
 });
 
-describe("the recording of a node that stops for good", () => {
+describe("the recording of a node that halts", () => {
   /** A follower of three, and what its core was given since it began. */
   function recordedFollower() {
     const given: Recorded[] = [];
@@ -116,7 +116,7 @@ describe("the recording of a node that stops for good", () => {
     return { cluster, follower, member, given };
   }
 
-  test("has the failure of its disk, and everything before", async () => {
+  test("includes the disk failure and everything before it", async () => {
     const { cluster, follower, given } = recordedFollower();
 
     follower.store.failure = { kind: "io", detail: "gone" };
@@ -131,7 +131,7 @@ describe("the recording of a node that stops for good", () => {
     expect(events).toHaveLength(given.length);
   });
 
-  test("has the turn in which it believed that it was removed", async () => {
+  test("includes the turn in which the node accepted its removal", async () => {
     const { cluster, follower, member, given } = recordedFollower();
 
     cluster.network.cut(follower.peerId);

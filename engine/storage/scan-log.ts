@@ -4,13 +4,13 @@ import { extend, ORIGIN, type Position, positionOf } from "./chain.ts";
 import type { LogTables, StoredEntry } from "./log-tables.ts";
 import { toStorageError } from "./storage-fault.ts";
 
-/** The good part of a log: the entries after `base` up to `last`. */
+/** The intact part of a log: the entries after `base` up to `last`. */
 export type LogScan = {
   readonly base: Position;
   readonly last: Position;
   readonly termRuns: Boot["termRuns"];
   readonly confEntries: readonly Entry[];
-  /** There is more, which does not continue it. */
+  /** More rows follow, but they do not continue the chain. */
   readonly isBroken: boolean;
 };
 
@@ -34,12 +34,12 @@ export function scanLog(tables: LogTables, snapshot: SnapshotMeta | null): LogSc
   if (snapshot === null || last.index >= snapshot.index) {
     return { base, last, termRuns, confEntries, isBroken };
   }
-  // What is left ends before the snapshot: of no use to anybody.
+  // The remaining entries end before the snapshot and are useless.
   const start = positionOf(snapshot);
   return { base: start, last: start, termRuns: [], confEntries: [], isBroken: true };
 }
 
-/** Entries in the order of the chain, while it holds. `good` says how far it held, and why not on. */
+/** Yields entries while the chain is valid. `good` records how far it held, and why it ended. */
 export function* goodEntries(
   tables: LogTables,
   base: Position,
@@ -54,7 +54,7 @@ export function* goodEntries(
   }
 }
 
-/** A page that SQLite itself finds rotten ends the log like an entry that breaks the chain. */
+/** A page that SQLite reports as corrupt ends the log, like an entry that breaks the chain. */
 function* readable(rows: Generator<StoredEntry>): Generator<StoredEntry | "unreadable"> {
   try {
     yield* rows;
@@ -70,7 +70,7 @@ export function continues(previous: Position, stored: StoredEntry): boolean {
   return extend(previous.chain, entry).chain === chain;
 }
 
-/** Without its record: what a log without compaction has. The chain tells whether it is so. */
+/** If the record is missing, assume an uncompacted log. The chain verifies the assumption. */
 function readBase(tables: LogTables, snapshot: SnapshotMeta | null): Position {
   const base = tables.get("base");
   if (base !== "unreadable" && base !== null) return base;

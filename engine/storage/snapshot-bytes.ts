@@ -18,10 +18,10 @@ import type { SnapshotMeta } from "../raft/types.ts";
 import { DIRECTORY_MODE, FILE_MODE, syncPath } from "./node-files.ts";
 import { isMissing, StorageFault } from "./storage-fault.ts";
 
-/** What is hashed, read or written at once: well under a millisecond of the event loop. */
+/** Bytes hashed, read or written at a time: well under a millisecond on the event loop. */
 const PIECE_BYTES = 256 * 1024;
 
-/** Length and SHA-256 of bytes that come one piece after the other. */
+/** Computes the length and SHA-256 of bytes that arrive in chunks. */
 export class Digest {
   readonly #hash = createHash("sha256");
   #bytes = 0;
@@ -35,13 +35,13 @@ export class Digest {
     this.#bytes += piece.length;
   }
 
-  /** Of everything so far; more may follow. */
+  /** The digest of the bytes so far; more may follow. */
   sha256(): string {
     return this.#hash.copy().digest("hex");
   }
 }
 
-/** What is in a file; nothing when it is not there. Never holds the event loop for long. */
+/** Hashes a file, treating a missing one as empty. Never blocks the event loop for long. */
 export async function digestFile(path: string): Promise<Digest> {
   const digest = new Digest();
   const file = await openIfThere(path);
@@ -58,7 +58,7 @@ export async function digestFile(path: string): Promise<Digest> {
   }
 }
 
-/** The same at once, for a thread that nobody waits for. */
+/** The synchronous version, for a thread that may block. */
 export function digestFileNow(path: string): Digest {
   const digest = new Digest();
   if (!existsSync(path)) return digest;
@@ -105,7 +105,7 @@ export async function writeAll(file: FileHandle, bytes: Uint8Array, offset: numb
   }
 }
 
-/** Null when the bytes are the ones that `snapshot` names, else what is wrong with them. */
+/** Null when the bytes match `snapshot`; otherwise a description of the mismatch. */
 export function findMismatch(
   snapshot: SnapshotMeta,
   digest: Pick<Digest, "bytes" | "sha256">,
@@ -130,7 +130,7 @@ export function digestOf(bytes: Uint8Array): Digest {
   return digest;
 }
 
-/** Durable on return: temporary file, fsync, rename, fsync of the folder. Throws what the disk throws. */
+/** Durable on return: temporary file, fsync, rename, directory fsync. Throws I/O errors. */
 export function writeSnapshotFile(directory: string, id: string, bytes: Uint8Array): void {
   mkdirSync(directory, { recursive: true, mode: DIRECTORY_MODE });
   const { whole, unfinished } = snapshotPaths(directory, id);
@@ -147,8 +147,8 @@ export function writeSnapshotFile(directory: string, id: string, bytes: Uint8Arr
 }
 
 /**
- * What a crash left: files that were being made, and whole ones that the log does not name. An
- * interrupted transfer stays: it may go on.
+ * Removes what a crash left behind: unfinished files, and complete ones that the log does not refer
+ * to. An interrupted transfer is kept, because it may resume.
  */
 export function removeUnnamedSnapshots(directory: string, named: string): void {
   if (!existsSync(directory)) return;
@@ -158,11 +158,13 @@ export function removeUnnamedSnapshots(directory: string, named: string): void {
   }
 }
 
-/** Of a snapshot that is being made here, and of one that is being received. */
+/** Suffixes of a snapshot that is being created locally, and of one that is being received. */
 const UNFINISHED = ".tmp";
 export const PARTIAL = ".part";
 
-/** Ids come from peers too: nothing that could leave the folder, be hidden, or be another's. */
+/**
+ * IDs also come from peers, so reject any that could escape the directory, be hidden or collide.
+ */
 const SAFE_ID = /^[A-Za-z0-9_-][A-Za-z0-9._-]{0,127}$/;
 
 type SnapshotPaths = {
@@ -182,7 +184,7 @@ export function snapshotPaths(directory: string, id: string): SnapshotPaths {
   return { whole, unfinished: `${whole}${UNFINISHED}`, partial: `${whole}${PARTIAL}` };
 }
 
-/** Which snapshot a file of the folder belongs to. */
+/** The snapshot that a file in the directory belongs to. */
 export function idOfFile(name: string): string {
   const suffix = [UNFINISHED, PARTIAL].find((ending) => name.endsWith(ending)) ?? "";
   return name.slice(0, name.length - suffix.length);

@@ -26,7 +26,9 @@ import { FOUNDING } from "./log-fixture.ts";
 import { digestOf, writeSnapshotFile } from "./snapshot-bytes.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
 
-/** What only files can do: rot, be cut, and lie where they should not. The rest: tests/contracts. */
+/**
+ * Failures specific to files: corruption, truncation and unsafe paths. See also tests/contracts.
+ */
 
 let root: string;
 let directory: string;
@@ -54,7 +56,7 @@ const readIn = (store: SnapshotFiles, snapshot = SNAPSHOT) =>
   asked<Uint8Array>((done) => store.readChunk(snapshot, 0, 1_000, done));
 
 describe("a snapshot's file", () => {
-  test("is refused by the next process when any one of its bytes has changed", async () => {
+  test("is rejected by the next process when any byte has changed", async () => {
     const path = join(directory, SNAPSHOT.id);
     for (let at = 0; at < BYTES.length; at++) {
       const rotten = readFileSync(path);
@@ -67,7 +69,7 @@ describe("a snapshot's file", () => {
     expect(await readIn(new SnapshotFiles(directory))).toEqual({ ok: true, value: BYTES });
   });
 
-  test("is refused when it is shorter, longer or gone, and the sentence says which", async () => {
+  test("is rejected with a specific message when it is shorter, longer or missing", async () => {
     const path = join(directory, SNAPSHOT.id);
     const saying = (text: string) => ({
       ok: false,
@@ -90,7 +92,7 @@ describe("a snapshot's file", () => {
     expect(await readIn(store)).toMatchObject(CORRUPT);
   });
 
-  test("that rots after it was read is found out when it is verified again", async () => {
+  test("that is corrupted after being read fails the next verification", async () => {
     const store = new SnapshotFiles(directory);
     await readIn(store);
     writeFileSync(join(directory, SNAPSHOT.id), BYTES.slice().reverse());
@@ -113,7 +115,7 @@ describe("a snapshot's file", () => {
     }
   });
 
-  test("replaces a damaged one of the same name once it is whole", async () => {
+  test("replaces a damaged file of the same name once it is complete", async () => {
     writeFileSync(join(directory, SNAPSHOT.id), "rotten");
     const store = new SnapshotFiles(directory);
     const received = () => asked<number>((done) => store.received(SNAPSHOT, done));
@@ -128,7 +130,7 @@ describe("a snapshot's file", () => {
 });
 
 describe("a transfer", () => {
-  test("whose bytes rot between two processes is found out at its end", async () => {
+  test("whose bytes are corrupted between two processes fails verification at its end", async () => {
     const sent = { ...SNAPSHOT, id: "sent" };
     await asked<void>((done) =>
       new SnapshotFiles(directory).receive(sent, 0, BYTES.subarray(0, 100), done),
@@ -145,13 +147,13 @@ describe("a transfer", () => {
     expect(readdirSync(directory)).toEqual(["one"]);
   });
 
-  test("begins anew after a sync that failed: what the disk has of it is not known", async () => {
+  test("restarts after a failed sync, because the contents on disk are unknown", async () => {
     const bytes = new Uint8Array(4 * 1024 * 1024).fill(7);
     const sha256 = digestOf(bytes).sha256();
     const sent = { ...SNAPSHOT, id: "sent", bytes: bytes.length, sha256 };
     const store = new SnapshotFiles(directory);
     const receive = () => asked<void>((done) => store.receive(sent, 0, bytes, done));
-    // It takes every byte, and cannot be synced.
+    // Accepts every write, but cannot be synced.
     symlinkSync("/dev/null", join(directory, "sent.part"));
 
     expect(await receive()).toMatchObject({ ok: false, error: { kind: "io" } });
@@ -159,7 +161,7 @@ describe("a transfer", () => {
     expect(await asked<void>((done) => store.verify(sent, done))).toMatchObject({ ok: true });
   });
 
-  test("begins anew after bytes that cannot be read: no later life would get past them", async () => {
+  test("restarts after unreadable bytes, which would otherwise block it permanently", async () => {
     const sent = { ...SNAPSHOT, id: "sent" };
     symlinkSync("/proc/self/mem", join(directory, "sent.part"));
     const begin = (store: SnapshotFiles) => asked<number>((done) => store.received(sent, done));
@@ -168,7 +170,7 @@ describe("a transfer", () => {
     expect(await begin(new SnapshotFiles(directory))).toEqual({ ok: true, value: 0 });
   });
 
-  test("never leaves its folder, whatever a peer names it", async () => {
+  test("never escapes its directory, whatever ID a peer sends", async () => {
     const store = new SnapshotFiles(directory);
     const names = ["../escaped", "..", ".", "a/b", "", ".hidden", "one.part", "one.tmp", "a\0b"];
     for (const id of [...names, "x".repeat(200)]) {
@@ -189,7 +191,7 @@ describe("a transfer", () => {
   });
 });
 
-test("a snapshot of which one piece found no room is never finished, and leaves nothing", async () => {
+test("a snapshot with a chunk that did not fit is never finished and leaves no file", async () => {
   const store = new SnapshotFiles(directory);
   const writer = store.create("new");
   const inTheWay = join(directory, "new.tmp");
@@ -223,7 +225,7 @@ test.skipIf(isMissing("root"))("a snapshot that is made leaves the log its room"
   }
 });
 
-test("a snapshot that does not fit on the disk is refused before it comes", async () => {
+test("a snapshot that does not fit on the disk is rejected before the transfer", async () => {
   const store = new SnapshotFiles(directory);
   const huge = { ...SNAPSHOT, id: "huge", bytes: 2 ** 52 };
 
@@ -232,8 +234,8 @@ test("a snapshot that does not fit on the disk is refused before it comes", asyn
   expect(answer).toMatchObject({ ok: false, error: { kind: "full" } });
 });
 
-describe("what nobody keeps", () => {
-  test("is removed, with what a crash left; what is being made stays", async () => {
+describe("an unreferenced snapshot", () => {
+  test("is removed along with crash leftovers; one being created is kept", async () => {
     for (const name of ["old", "old.part", "crashed.tmp"])
       writeFileSync(join(directory, name), "x");
     const store = new SnapshotFiles(directory);
@@ -248,7 +250,7 @@ describe("what nobody keeps", () => {
   });
 });
 
-test("what the disk throws is a value", async () => {
+test("I/O errors are returned as values", async () => {
   const store = new SnapshotFiles(join(root, "nowhere"));
 
   const answer = await asked<void>((done) => store.receive(SNAPSHOT, 0, BYTES, done));

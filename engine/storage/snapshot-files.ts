@@ -21,23 +21,23 @@ import {
 import { attemptAsync, StorageFault } from "./storage-fault.ts";
 
 /**
- * After so many bytes they are synced: an fsync of the log waits for whatever of them is on its way
- * to the disk. With 4 MiB it takes as long as without a snapshot, with 16 MiB half as long again.
+ * Sync after this many bytes, because an fsync of the log waits for pending snapshot writes. At 4
+ * MiB the log's fsync is no slower than usual; at 16 MiB it takes 50 % longer.
  */
 const SYNC_BYTES = 4 * 1024 * 1024;
 
 /**
- * Snapshots as files in the folder `snapshots` of a node's directory: `ID` is whole and durable,
- * `ID.part` what a transfer has brought, `ID.tmp` what is being made here. One thing is done after
- * the other, off the event loop. Whoever asks bounds itself: it waits for its answer.
+ * Stores snapshots in a node's `snapshots` directory: `ID` is complete and durable, `ID.part` is a
+ * partial transfer, and `ID.tmp` is being created locally. Operations run one at a time, off the
+ * event loop. Callers provide back-pressure by waiting for each result.
  */
 export class SnapshotFiles implements SnapshotStore {
   readonly #directory: string;
   #queue: Promise<void> = Promise.resolve();
   #writer: FileWriter | null = null;
-  /** What transfers have brought, so that no byte is hashed twice in one life of the process. */
+  /** Hash state of partial transfers, so that a process never hashes a byte twice. */
   readonly #partials = new Map<string, Digest>();
-  /** By id: what the whole files were when they were last hashed in this life of the process. */
+  /** By ID: the digest of each complete file when this process last hashed it. */
   readonly #verified = new Map<string, Written>();
 
   constructor(directory: string) {
@@ -146,7 +146,7 @@ export class SnapshotFiles implements SnapshotStore {
     this.#inOrder("removing old snapshots", work, () => {});
   }
 
-  /** Null when the whole file is here and is what `snapshot` says. */
+  /** Null when the file is complete and matches `snapshot`. */
   async #findMismatch(snapshot: SnapshotMeta): Promise<StorageError | null> {
     const { id, bytes, sha256 } = snapshot;
     const known = this.#verified.get(id);
@@ -165,15 +165,15 @@ export class SnapshotFiles implements SnapshotStore {
       this.#partials.set(id, digest);
       return digest;
     } catch (thrown) {
-      // It would fail again in the next life, and no transfer would ever get past it.
+      // Otherwise the read would fail again after a restart, and no transfer could get past it.
       await this.#discard(id);
       throw thrown;
     }
   }
 
   /**
-   * After a failed sync the kernel takes for written what is not on the disk, and reads it as if it
-   * were there: so everything is asked for again.
+   * After a failed sync the kernel marks unwritten pages as clean and serves them from its cache,
+   * so the whole file is requested again.
    */
   async #changePartial(id: string, work: (file: FileHandle) => Promise<void>): Promise<void> {
     try {
@@ -198,7 +198,9 @@ export class SnapshotFiles implements SnapshotStore {
     await rm(snapshotPaths(this.#directory, id).partial, { force: true });
   }
 
-  /** Answers on a turn of its own. What is not the disk's fault is a bug and stops the process. */
+  /**
+   * Answers on a separate turn. Any error other than an I/O error is a bug and stops the process.
+   */
   #inOrder<T>(doing: string, work: () => Promise<T>, done: Done<T, StorageError>): void {
     this.#queue = this.#queue.then(async () => {
       const result = await attemptAsync(doing, work);
@@ -210,20 +212,22 @@ export class SnapshotFiles implements SnapshotStore {
 type Written = { readonly bytes: number; readonly sha256: string };
 
 type WriterOwner = {
-  /** For the next `SYNC_BYTES`; throws a fault when there is none. */
+  /** Checks for space for the next `SYNC_BYTES`, and throws a fault if there is none. */
   readonly checkRoom: () => Promise<void>;
   readonly inOrder: <T>(work: () => Promise<T>, done: Done<T, StorageError>) => void;
-  /** The file is written and synced: gives it its name. */
+  /** Renames the file, which is written and synced, to its final name. */
   readonly publish: (written: Written) => Promise<void>;
 };
 
-/** Opens its file for each piece: a writer that is forgotten leaves no handle behind. */
+/** Opens its file for each chunk, so that an abandoned writer leaks no handle. */
 class FileWriter implements SnapshotWriter {
   readonly path: string;
   readonly #owner: WriterOwner;
   readonly #digest = new Digest();
   #state: "open" | "abandoned" | "finished" = "open";
-  /** The first error is the last word: later pieces would close the gap of the one that is missing. */
+  /**
+   * The first error is final, because later chunks would be written in place of the missing one.
+   */
   #failure: unknown = null;
 
   constructor(path: string, owner: WriterOwner) {
@@ -268,7 +272,7 @@ class FileWriter implements SnapshotWriter {
       if (this.#state !== "open") throw new StorageFault("io", "the snapshot was abandoned");
       if (this.#failure !== null) throw this.#failure;
       try {
-        // The first piece empties what a crash left under this name.
+        // The first chunk truncates any file that a crash left under this name.
         return await withFile(this.path, this.#digest.bytes === 0 ? "w" : "r+", work);
       } catch (thrown) {
         this.#failure = thrown;
@@ -278,7 +282,7 @@ class FileWriter implements SnapshotWriter {
   }
 }
 
-/** A snapshot must leave the log its room: a write that finds none ends the node. */
+/** A snapshot must leave space for the log, because a failed log write stops the node. */
 async function checkRoom(directory: string, id: string, bytes: number): Promise<void> {
   const { bavail, bsize } = await statfs(directory);
   const missingBytes = bytes + FULL_BYTES - bavail * bsize;
@@ -321,6 +325,6 @@ async function withFile<T>(
 const syncFolder = (directory: string): Promise<void> =>
   withFile(directory, "r", (folder) => folder.sync());
 
-/** Whether bytes at `offset` reach over a multiple of `step`. */
+/** Whether the bytes at `offset` cross a multiple of `step`. */
 const crosses = (step: number, offset: number, length: number): boolean =>
   Math.floor(offset / step) !== Math.floor((offset + length) / step);

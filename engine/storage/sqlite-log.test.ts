@@ -28,7 +28,7 @@ import {
 import { readMark } from "./mark-file.ts";
 import { SqliteLog } from "./sqlite-log.ts";
 
-/** A WAL that is full is synced to a disk that others use, too. */
+/** Allows for syncing a full WAL to a shared disk. */
 setDefaultTimeout(60_000);
 
 let scratch: Scratch;
@@ -43,7 +43,7 @@ afterEach(() => scratch.remove());
 const markOf = (directory: string) => readMark(join(directory, "mark"));
 
 describe("the mark", () => {
-  test("names a vote before the vote is reported done (P31)", () => {
+  test("records a vote before the vote is reported done (P31)", () => {
     const log = openLogIn(scratch.directory, clock);
 
     must(log.write([job({ hardState: hardState(7, 1, 1) })]));
@@ -52,7 +52,7 @@ describe("the mark", () => {
     must(log.close());
   });
 
-  test("follows entries within 100 ms, without holding them up", () => {
+  test("follows entries within 100 ms, without delaying them", () => {
     const log = openLogIn(scratch.directory, clock);
 
     must(log.write([job({ entries: [entry(2, 1)] })]));
@@ -65,7 +65,7 @@ describe("the mark", () => {
     must(log.close());
   });
 
-  test("holds up a write that finds it more than 200 ms behind", () => {
+  test("delays a write when it is more than 200 ms behind", () => {
     const log = openLogIn(scratch.directory, clock);
     must(log.write([job({ entries: [entry(2, 1)] })]));
 
@@ -88,7 +88,7 @@ describe("the mark", () => {
     expect(markOf(scratch.directory)?.last.index).toBe(2 as Index);
   });
 
-  test("is lowered before a suffix is replaced: a crash in between is no loss", () => {
+  test("is lowered before a suffix is replaced, so a crash in between is not data loss", () => {
     const log = openLogIn(scratch.directory, clock);
     must(log.write([job({ entries: [entry(2, 1), entry(3, 1), entry(4, 1)] })]));
     clock.millis = 150;
@@ -110,7 +110,7 @@ describe("the mark", () => {
     }
   });
 
-  test("covers nothing that is about to go while a snapshot is installed", () => {
+  test("covers no entry that is about to be deleted while a snapshot is installed", () => {
     const log = openLogIn(scratch.directory, clock);
     must(log.write([job({ entries: [entry(2, 1), entry(3, 1)] })]));
     const later = { ...FOUNDING, index: 50 as Index, term: 2 as Term, id: "later" };
@@ -128,8 +128,8 @@ describe("the mark", () => {
 describe("fsync", () => {
   test("a commit index is as durable as the entries it came with (P12)", () => {
     const log = openLogIn(scratch.directory, clock);
-    // Who has a change of the members in its log must know after any crash that the one before it
-    // is committed, or it counts votes of members that were.
+    // A node with a membership change in its log must know after any crash that the previous change
+    // is committed, or it would count the votes of former members.
     for (const index of [2, 3, 4]) {
       const committed = hardState(1, 1, index - 1);
       must(log.write([job({ entries: [entry(index, 1)], hardState: committed })]));
@@ -157,7 +157,7 @@ describe("fsync", () => {
     must(log.close());
   });
 
-  test("an idle log writes down what waited and empties its WAL into the file", () => {
+  test("an idle log writes pending state and checkpoints its WAL", () => {
     const log = openLogIn(scratch.directory, clock);
     must(log.write([job({ entries: [entry(2, 1)], hardState: hardState(1, 1, 1) })]));
     must(log.write([job({ hardState: hardState(1, 1, 2), fsync: false })]));
@@ -175,7 +175,7 @@ describe("fsync", () => {
 });
 
 describe("truncation", () => {
-  test("takes what a snapshot covers in chunks, and the rest stays readable", () => {
+  test("deletes what a snapshot covers in chunks, and the rest stays readable", () => {
     const log = openLogIn(scratch.directory, clock);
     const entries = Array.from({ length: 5_000 }, (_, at) => entry(at + 2, 1));
     must(log.write([job({ entries })]));
@@ -201,14 +201,14 @@ describe("truncation", () => {
   });
 });
 
-test("a truncation counts what it writes: the WAL is emptied in the middle of a long one", () => {
+test("counts its own writes, so the WAL is checkpointed during a long truncation", () => {
   const log = openLogIn(scratch.directory, clock);
   const small = Array.from({ length: 10_000 }, (_, at) => entry(at + 2, 1, "x".repeat(1_000)));
   must(log.write([job({ entries: small })]));
   clock.millis = 1_000;
   must(log.tend());
   must(log.recordSnapshot({ ...FOUNDING, index: 10_001 as Index, id: "made-here" }));
-  // Not enough by itself to empty the WAL for.
+  // Too small by itself to trigger a checkpoint.
   must(log.write([job({ entries: [entry(10_002, 1, "x".repeat(64_000_000))] })]));
   const fileBytes = (): number => statSync(join(scratch.directory, "log.sqlite")).size;
   expect(fileBytes()).toBeLessThan(64_000_000);
@@ -220,7 +220,7 @@ test("a truncation counts what it writes: the WAL is emptied in the middle of a 
   must(log.close());
 });
 
-test("a snapshot that replaces a long log needs no room for that log in the WAL", () => {
+test("a snapshot that replaces a long log needs no WAL space for that log", () => {
   const before = openLogIn(scratch.directory, clock);
   const entries = Array.from({ length: 20_000 }, (_, at) => entry(at + 2, 1, "x".repeat(300)));
   must(before.write([job({ entries })]));
@@ -233,8 +233,8 @@ test("a snapshot that replaces a long log needs no room for that log in the WAL"
   must(log.close());
 });
 
-describe("a directory that is not ours to open", () => {
-  test("of another node is refused with the sentence that says so", () => {
+describe("a foreign or unusable directory", () => {
+  test("of another node is rejected with a clear message", () => {
     const expected = { clusterId: "cluster-a", nodeId: "n2" };
     const log = new SqliteLog({
       directory: scratch.directory,
@@ -253,7 +253,7 @@ describe("a directory that is not ours to open", () => {
     must(openLogIn(scratch.directory).close());
   });
 
-  test("of another cluster is refused, although the node's name is the same (P50)", () => {
+  test("of another cluster is rejected, even with the same node name (P50)", () => {
     const expected = { clusterId: "cluster-b", nodeId: "n1" };
     const log = new SqliteLog({
       directory: scratch.directory,
@@ -269,7 +269,7 @@ describe("a directory that is not ours to open", () => {
     });
   });
 
-  test("is refused when it is another database, or another schema", () => {
+  test("is rejected when it has another database or schema", () => {
     const path = join(scratch.directory, "log.sqlite");
     const setPragma = (pragma: string): void => {
       const db = new Database(path);
@@ -292,7 +292,7 @@ describe("a directory that is not ours to open", () => {
     });
   });
 
-  test("is refused when it mixes the files of two nodes", () => {
+  test("is rejected when it mixes the files of two nodes", () => {
     const other = join(scratch.root, "n2");
     must(initDataDirectory({ ...newNode("n2"), directory: other }));
     Bun.spawnSync(["cp", join(other, "mark"), join(scratch.directory, "mark")]);
@@ -302,7 +302,7 @@ describe("a directory that is not ours to open", () => {
     });
   });
 
-  test("is refused when there is nothing, or only a mark", () => {
+  test("is rejected when it is empty or has only a mark", () => {
     expect(logIn(join(scratch.root, "nowhere")).boot()).toMatchObject({
       error: { kind: "foreign" },
     });
@@ -310,7 +310,7 @@ describe("a directory that is not ours to open", () => {
     expect(logIn(scratch.directory).boot()).toMatchObject({ error: { kind: "corrupt" } });
   });
 
-  test("is refused while another log of this process holds it, and names the holder", () => {
+  test("is rejected, naming the holder, while another log in this process has it open", () => {
     const holder = openLogIn(scratch.directory);
 
     expect(logIn(scratch.directory).boot()).toMatchObject({
@@ -339,7 +339,7 @@ describe("privacy and errors", () => {
     expect(existsSync(join(scratch.directory, "log.pid"))).toBe(false);
   });
 
-  test("refuses jobs out of their order as a bug (P52)", () => {
+  test("rejects out-of-order jobs as a bug (P52)", () => {
     const log = openLogIn(scratch.directory);
     const first = job({ entries: [entry(2, 1)] });
     must(log.write([job({ hardState: hardState(2, 0, 1) })]));

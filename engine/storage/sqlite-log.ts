@@ -20,25 +20,25 @@ import { FRAME_BYTES, PAGE_BYTES } from "./wal-evidence.ts";
 export type SqliteLogOptions = {
   readonly directory: string;
   readonly expected: ExpectedOwner | null;
-  /** Without: the snapshot is another's business. */
+  /** If omitted, the snapshot file is not verified here. */
   readonly snapshotFile?: SnapshotFileRule;
-  /** Milliseconds since an arbitrary start, never going back. */
+  /** Monotonic milliseconds since an arbitrary start. */
   readonly monotonicMillis: () => number;
 };
 
-/** The mark is written lazily after this, and by the writer itself after the second. */
+/** The mark is written lazily after the first delay, and by the writer itself after the second. */
 const MARK_LAZY_MILLIS = 100;
 const MARK_BEHIND_MILLIS_MAX = 200;
-/** Without a write for so long, the log is idle. */
+/** The log counts as idle after this long without a write. */
 const IDLE_MILLIS = 1_000;
 /** Writes wait for a checkpoint: ADR-0016. */
 const WAL_BYTES_MAX = 8 * 1024 * 1024;
-/** Of a transaction that deletes: 100 k rows at once, or 100 MB in few, would stop the log for 140 ms. */
+/** Limits per delete transaction. 100 k rows, or 100 MB, at once would block the log for 140 ms. */
 const TRUNCATE_CHUNK = { rows: 2_000, bytes: 4 * 1024 * 1024 };
 
 /**
- * One node's Raft log on bun:sqlite, with the mark beside it. Synchronous: the
- * worker and the simulator call it alike. After the first error every call returns that error.
+ * One node's Raft log on bun:sqlite, with its mark file. It is synchronous, so the worker thread
+ * and the simulator call it the same way. After the first error, every call returns that error.
  */
 export class SqliteLog {
   readonly #options: SqliteLogOptions;
@@ -52,13 +52,13 @@ export class SqliteLog {
   #hardState: HardState | null = null;
   #damagedTerm: Term | null = null;
 
-  /** Until the log is another store for good. */
+  /** Set until a change of store ID is durable. */
   #formerStoreId: string | null = null;
-  /** A commit index that no transaction was worth: it goes with the next one. */
+  /** A commit index that did not justify its own transaction; it is written with the next one. */
   #postponed: HardState | null = null;
   #lastSeq = 0;
   #truncateBefore = 0 as Index;
-  /** When the oldest commit became durable that the mark does not cover; null = it covers all. */
+  /** When the oldest commit not covered by the mark became durable; null if all are covered. */
   #uncoveredSince: number | null = null;
   #lastWriteAt = 0;
   #walBytes = 0;
@@ -68,12 +68,12 @@ export class SqliteLog {
     this.#files = nodeFiles(options.directory);
   }
 
-  /** Why the log was found damaged; null = it is whole. */
+  /** Why the log was found damaged; null if it is intact. */
   get damage(): Damage | null {
     return this.#opened?.damage ?? null;
   }
 
-  /** Whether its file was rotten, and was made anew when it was opened. */
+  /** Whether the file was corrupt and was rebuilt on opening. */
   get isRebuilt(): boolean {
     return this.#opened?.isRebuilt ?? false;
   }
@@ -106,9 +106,8 @@ export class SqliteLog {
   }
 
   /**
-   * A write with which this log becomes another store, for those who know the old one not to take
-   * it
-   * for that. Meanwhile the mark names both: after a crash, the log is one or the other.
+   * A write that also changes the store ID, so that peers do not mistake this log for the old one.
+   * Meanwhile the mark holds both IDs; after a crash, the log has one or the other.
    */
   writeAsStore(storeId: string, jobs: readonly PersistJob[]): Result<void, StorageError> {
     return this.#guard(`writing ${this.#files.log}`, () => {
@@ -135,14 +134,17 @@ export class SqliteLog {
     });
   }
 
-  /** Names a snapshot made of this log's own entries. The log stays, but may be truncated now. */
+  /**
+   * Records a snapshot of this log's own entries. The log is unchanged but may now be truncated.
+   */
   recordSnapshot(snapshot: SnapshotMeta): Result<void, StorageError> {
     return this.#guard(`recording a snapshot in ${this.#files.log}`, () => {
       assert(snapshot.index >= this.#snapshotIndex, "snapshots do not go back");
       assert(snapshot.index <= this.#last.index, "a snapshot covers entries of this log");
       const { tables } = this.#running();
       tables.transact(() => tables.put("snapshot", snapshot));
-      // The snapshot before this one is deleted now: no rotten WAL may bring back its name.
+      // The previous snapshot is deleted next, so a corrupt WAL must not be able to restore its
+      // name.
       this.#checkpoint();
       this.#snapshotIndex = snapshot.index;
     });
@@ -155,8 +157,8 @@ export class SqliteLog {
   }
 
   /**
-   * Does one piece of what can wait, when it is due. Returns the milliseconds until it should be
-   * called again (a write may make that sooner); null = nothing is left to do.
+   * Does one step of background work if any is due. Returns the milliseconds until the next call (a
+   * write may make it due sooner), or null when nothing is left to do.
    */
   tend(): Result<number | null, StorageError> {
     return this.#guard(`tending ${this.#files.log}`, () => {
@@ -174,7 +176,7 @@ export class SqliteLog {
     });
   }
 
-  /** Brings everything up to date and gives back the lock. What failed is not touched again. */
+  /** Flushes pending state and releases the lock. After a failure it writes nothing more. */
   close(): Result<void, StorageError> {
     const finished = this.#guard(`closing ${this.#files.log}`, () => this.#finish());
     const released = attempt(`closing ${this.#files.log}`, () => this.#release());
@@ -225,8 +227,7 @@ export class SqliteLog {
     if (isRewrite || isRepaired || isBehind || !isSameVote(before, this.#hardState)) {
       this.#syncMark();
     }
-    // Who was repaired by a leader has not voted for itself: a recovered node has nothing else
-    // left.
+    // A node repaired by a leader has not voted for itself; for a recovered node, no other is left.
     const isRecovered = this.#hardState?.votedFor === this.#running().identity.peerId;
     if (isRepaired && !isRecovered) rmSync(this.#files.damaged, { force: true });
   }
@@ -261,8 +262,8 @@ export class SqliteLog {
   }
 
   /**
-   * Before anything is deleted that the mark names, the mark names something that stays: a crash
-   * in between must not look like a loss. True when it was needed.
+   * Before the entry that the mark refers to is deleted, moves the mark to one that remains, so
+   * that a crash in between does not look like data loss. Returns true if the mark moved.
    */
   #lowerMark(jobs: readonly PersistJob[]): boolean {
     const marked = this.#running().mark.current?.last.index ?? (0 as Index);
@@ -313,7 +314,7 @@ export class SqliteLog {
       tables.put("base", base);
     });
     this.#base = base;
-    // A page is written once more when rows of it go, before it is free.
+    // Deleting rows rewrites their page once more before it is freed.
     const pages = WAL_PAGES_MIN + tables.freePageCount() - freeBefore;
     this.#walBytes += pages * FRAME_BYTES;
   }
@@ -324,8 +325,8 @@ export class SqliteLog {
   }
 
   /**
-   * A transaction that changes nothing begins the WAL anew. Until then SQLite would replay the old
-   * one at its next start, and up to a rotten frame only: old pages over newer ones.
+   * An empty transaction restarts the WAL. Otherwise SQLite would replay the old WAL at the next
+   * start, and if it stopped at a corrupt frame, old pages would overwrite newer ones.
    */
   #checkpoint(): void {
     const { tables, identity } = this.#running();

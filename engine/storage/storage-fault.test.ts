@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { toStorageError } from "./storage-fault.ts";
 
-test("too many open files are no failure of the disk: what can wait is tried again", () => {
+test("too many open files is not a disk failure, and background work is retried", () => {
   const thrown = { code: "EMFILE", syscall: "open" };
 
   const error = toStorageError("writing", Object.assign(new Error("too many"), thrown));

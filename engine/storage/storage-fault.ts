@@ -2,7 +2,7 @@ import { SQLiteError } from "bun:sqlite";
 import { err, ok, type Result } from "../lib/result.ts";
 import type { StorageError } from "../platform/log-store.ts";
 
-/** Carries a `StorageError` up to the `attempt` around it. Never leaves this folder. */
+/** Carries a `StorageError` to the enclosing `attempt`. Never escapes this directory. */
 export class StorageFault extends Error {
   readonly error: StorageError;
 
@@ -13,8 +13,8 @@ export class StorageFault extends Error {
 }
 
 /**
- * Runs `work` and turns what the disk and SQLite throw into a value. Anything else that is thrown
- * is a bug and passes through. `doing` begins the sentence the operator reads.
+ * Runs `work` and converts I/O and SQLite errors into a value. Any other exception is a bug and is
+ * rethrown. `doing` is the start of the error message.
  */
 export function attempt<T>(doing: string, work: () => T): Result<T, StorageError> {
   try {
@@ -24,7 +24,7 @@ export function attempt<T>(doing: string, work: () => T): Result<T, StorageError
   }
 }
 
-/** The same for work that is done beside the loop. */
+/** The asynchronous version of `attempt`. */
 export async function attemptAsync<T>(
   doing: string,
   work: () => Promise<T>,
@@ -36,7 +36,7 @@ export async function attemptAsync<T>(
   }
 }
 
-/** Says more exactly what failed than the `attempt` around it, which passes it on. */
+/** Describes the failure more precisely than the enclosing `attempt`, which passes it on. */
 export function naming<T>(doing: string, work: () => T): T {
   const result = attempt(doing, work);
   if (result.ok) return result.value;
@@ -58,7 +58,7 @@ export function toStorageError(doing: string, thrown: unknown): StorageError {
 }
 
 const FULL = ["ENOSPC", "EDQUOT"];
-/** By too many connections, most often: the disk is well, and may be written to when they are gone. */
+/** Usually caused by too many connections. The disk is healthy and usable once they close. */
 const NO_FILES = ["EMFILE", "ENFILE"];
 const FORBIDDEN = ["EACCES", "EPERM"];
 
@@ -71,7 +71,7 @@ function adviceOn(code: string): string | null {
   return NO_FILES.includes(code) ? "let it open more: ulimit -n" : null;
 }
 
-/** What is safe to do, for the end of the sentence. */
+/** Safe advice for the operator, appended to the message. */
 const ADVICE = {
   io: "look at the disk, its quota and the kernel's log, then start the node again; nothing acked is lost",
   full: "make room on its disk, then start the node again; nothing acked is lost",
@@ -84,7 +84,7 @@ export const isMissing = (thrown: unknown): boolean =>
   isSystemError(thrown) && thrown.code === "ENOENT";
 
 /**
- * SQLite reports a rotten schema page as SQLITE_ERROR ("no such table") and a doubled key as
+ * SQLite reports a corrupt schema page as SQLITE_ERROR ("no such table") and a duplicate key as
  * SQLITE_CONSTRAINT. Our statements are fixed, so both can only mean that the file changed.
  */
 const CORRUPT = ["SQLITE_CORRUPT", "SQLITE_NOTADB", "SQLITE_FORMAT", "SQLITE_ERROR"];
@@ -95,7 +95,7 @@ function kindOfSqlite(code: string): keyof typeof ADVICE {
   if (is(["SQLITE_FULL"])) return "full";
   if (is(["SQLITE_CANTOPEN", "SQLITE_PERM"])) return "foreign";
   if (is(["SQLITE_BUSY", "SQLITE_LOCKED"])) return "locked";
-  // Exactly: by its header, or opened so. With more to the code, somebody took the file away.
+  // The exact code means read-only by header or open mode; an extended code means it was removed.
   if (is(CORRUPT) || is(CORRUPT_OR_BUG) || code === "SQLITE_READONLY") return "corrupt";
   return "io";
 }

@@ -2,9 +2,9 @@ import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { isMissing } from "./storage-fault.ts";
 
 /**
- * SQLite takes the first bad frame of a WAL for its end, and says nothing. But every transaction is
- * synced before the next one begins, and each process life starts an empty WAL: so a commit that
- * has any frame of the same WAL after it was durable, and must still be there after recovery.
+ * SQLite silently treats the first bad frame of a WAL as its end. But every transaction is synced
+ * before the next begins, and each process starts with an empty WAL. A commit followed by any frame
+ * of the same WAL was therefore durable, and must survive recovery.
  */
 
 const WAL_HEADER_BYTES = 32;
@@ -41,7 +41,7 @@ function lastProvenFrame(fd: number, count: number): number {
   return proven;
 }
 
-/** Salts tell this WAL's frames from older ones behind them. A broken header leaves frame 1's. */
+/** Salts distinguish this WAL's frames from stale ones. If the header is corrupt, use frame 1's. */
 function saltsOfWal(fd: number): { readonly first: number; readonly second: number } {
   const header = readAt(fd, 0, WAL_HEADER_BYTES);
   if (isHeaderWhole(header)) return { first: header.getUint32(16), second: header.getUint32(20) };

@@ -14,7 +14,7 @@ export type WorkerLogStoreOptions = {
   readonly expected: ExpectedOwner | null;
 };
 
-/** What waits for its turn. Writes that wait together become one message and one commit. */
+/** A queued request. Writes that are queued together become one message and one commit. */
 type Task =
   | { readonly kind: "write"; readonly job: PersistJob; readonly done: Done<void, StorageError> }
   | { readonly kind: "request"; readonly request: Request; readonly answer: Answer | null };
@@ -22,15 +22,14 @@ type Task =
 /** Called once with the reply, or with the failure that ended the worker. */
 type Answer = (reply: Reply) => void;
 
-/** One is being written, one waits in the worker: it is never without work, and batches grow. */
+/** One is being written and one waits in the worker, so it is never idle and batches can grow. */
 const REQUESTS_IN_WORKER_MAX = 1;
 /** Bytes of entries in one transaction; a single larger job still goes alone. */
 const BATCH_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * The log of a node in a thread of its own. Strictly first-in first-out. The number of waiting
- * writes is bounded by the core, which has one job outstanding for each `take()` and limits its
- * uncommitted bytes.
+ * A node's log, run in its own thread. Requests are strictly first-in first-out. The core bounds
+ * the number of queued writes: it emits one job per `take()` and limits its uncommitted bytes.
  */
 export class WorkerLogStore implements LogStore {
   readonly #options: WorkerLogStoreOptions;
@@ -38,10 +37,10 @@ export class WorkerLogStore implements LogStore {
   #waiting: Task[] = [];
   #postponed: Task[] = [];
   readonly #answers: Answer[] = [];
-  /** Of the thread: nobody answers any more. */
+  /** The worker thread failed and will send no more replies. */
   #failure: StorageError | null = null;
   #onFailed: (error: StorageError) => void = () => {};
-  /** What `whenFailed` is told. */
+  /** The error reported to `whenFailed`. */
   #trouble: StorageError | null = null;
 
   constructor(options: WorkerLogStoreOptions) {
@@ -118,13 +117,13 @@ export class WorkerLogStore implements LogStore {
     this.#enqueue({ kind: "request", request, answer });
   }
 
-  /** Nothing rests on it: it is not worth waking a thread, and goes with what is sent next. */
+  /** Nothing depends on this write, so send it with the next one instead of waking the thread. */
   #postpone(job: PersistJob, done: Done<void, StorageError>): void {
     this.#postponed.push({ kind: "write", job, done: () => {} });
     queueMicrotask(() => done(ok(undefined)));
   }
 
-  /** An idle worker begins while the caller goes on; what is written meanwhile goes together. */
+  /** An idle worker starts while the caller continues; writes made meanwhile are batched. */
   #enqueue(task: Task): void {
     this.#waiting.push(...this.#postponed.splice(0), task);
     const failure = this.#failure;
@@ -176,7 +175,7 @@ export class WorkerLogStore implements LogStore {
     this.#pump();
   }
 
-  /** Nothing is answered well any more. After an error the node stops. */
+  /** No request succeeds from here on. After an error the node stops. */
   #end(error: StorageError): void {
     if (this.#failure !== null) return;
     this.#failure = error;
@@ -213,7 +212,7 @@ function workerSource(): string | URL {
     : new URL("./log-worker.ts", import.meta.url);
 }
 
-/** How many of the first tasks go in one message: a run of writes, or one other request. */
+/** How many leading tasks fit in one message: a run of writes, or one other request. */
 function countTogether(tasks: readonly Task[]): number {
   let count = 0;
   let bytes = 0;

@@ -5,7 +5,7 @@ import type { Boot, SnapshotMeta } from "../raft/types.ts";
 import { packEntries, unpackEntries } from "./entry-pack.ts";
 import type { ExpectedOwner } from "./open-log.ts";
 
-/** What the threads say to each other. Every request but "truncate" gets one reply, in order. */
+/** Messages between the threads. Every request except "truncate" gets one reply, in order. */
 export type Request =
   /** Jobs to write (`job-pack.ts`). */
   | Uint8Array
@@ -24,14 +24,14 @@ export type Request =
   | { readonly kind: "truncate"; readonly before: Index }
   | { readonly kind: "close" };
 
-/** `tail` is packed beside it. */
+/** `tail` is packed separately. */
 type PackedBoot = Omit<Boot, "tail">;
 
 export type Reply =
   | { readonly kind: "failed"; readonly error: StorageError }
-  /** In what it does unasked: answers no request. */
+  /** A failure in background work; not a reply to any request. */
   | { readonly kind: "failed-unasked"; readonly error: StorageError }
-  /** A bug in the worker. Answers no request: it is the last thing that is heard of it. */
+  /** A bug in the worker. Not a reply to any request, and the worker's last message. */
   | { readonly kind: "broken"; readonly reason: string }
   | {
       readonly kind: "booted";

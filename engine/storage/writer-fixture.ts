@@ -4,14 +4,14 @@ import type { Boot, PersistJob } from "../raft/types.ts";
 import { WorkerLogStore } from "./worker-log-store.ts";
 
 /**
- * A process that writes for ever, several jobs at a time, and says on stdout what was acked:
- * `booted <last index>`, `acked <index> <term>`, `failed <kind>`. Truncates while it writes
- * when it is told an index. Started by `process.test.ts`.
+ * A process that writes endlessly, several jobs at a time, and prints what was acked: `booted <last
+ * index>`, `acked <index> <term>`, `failed <kind>`. Given an index, it also truncates while
+ * writing. Started by `process.test.ts`.
  */
 
 const [directory = "", entryBytes = "100", truncateBefore = "0"] = process.argv.slice(2);
 const IN_FLIGHT = 8;
-/** A new term, with a vote, every so many entries. */
+/** Entries per term; each new term comes with a vote. */
 const ENTRIES_PER_TERM = 50;
 
 const store = new WorkerLogStore({ directory, expected: null });
@@ -60,7 +60,7 @@ function jobOf(index: Index, term: Term): PersistJob {
   };
 }
 
-/** Past every buffer of this process: what was said was acked, whenever the kill comes. */
+/** Unbuffered, so that whatever was printed was acked, whenever the process is killed. */
 function say(line: string): void {
   writeSync(1, `${line}\n`);
 }
