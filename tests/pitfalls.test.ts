@@ -362,7 +362,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   P45: [
     at(
       "engine/transport/message-codec.test.ts",
-      "refuses integers above 2^53-1 instead of rounding them (P45)",
+      "rejects integers above 2^53-1 instead of rounding them (P45)",
     ),
   ],
   P46: [

@@ -6,7 +6,7 @@ import { AcceptedStream } from "./accepted-stream.ts";
 import { encodeHello } from "./frame-codec.ts";
 import { answerTo, HandTimers, hello } from "./transport-fixture.ts";
 
-test("whatever arrives is answered once a second, also a part of a frame", async () => {
+test("any incoming data, even a partial frame, is answered once a second", async () => {
   const { socket, timers, taken } = greeted();
   taken[0]?.();
 
@@ -20,7 +20,7 @@ test("whatever arrives is answered once a second, also a part of a frame", async
   }
 });
 
-test("who asks without end whether we live, and reads no answer, gets no more of them", async () => {
+test("a peer that keeps pinging without reading stops getting pongs", async () => {
   const { socket, timers, taken } = greeted();
   const ask = async () => {
     await timers.ring(1_000);
@@ -34,7 +34,7 @@ test("who asks without end whether we live, and reads no answer, gets no more of
   expect(taken).toHaveLength(2);
 });
 
-/** A stream that has said hello, and what its connection has not taken yet. */
+/** A stream that has sent its hello, and its unflushed output. */
 function greeted() {
   const taken: (() => void)[] = [];
   const socket = Object.assign(new EventEmitter(), {

@@ -14,16 +14,16 @@ import {
 import { FrameSocket, PING } from "./frame-socket.ts";
 import type { HandshakeError } from "./handshake.ts";
 
-/** For the hello of a caller whose certificate is already known to be a node's. */
+/** Timeout for the hello of a caller whose certificate is already verified as a node's. */
 const HELLO_TIMEOUT_MILLIS = 5000;
-/** The dialler pings twice as often. It notices itself that it is cut off: this only tidies up. */
+/** The dialler pings twice as often and detects a partition itself; this timeout only cleans up. */
 const SILENT_SECONDS_MAX = 10;
 
 export type AcceptedStreamOwner = {
-  /** The peer may come in (and how we present ourselves), or why not. */
+  /** Admits the peer and returns our hello, or gives the reason for rejecting it. */
   readonly onHello: (hello: Hello) => Result<Hello, HandshakeError>;
   readonly onMessage: (message: Message, clockAt: UnixMillis) => void;
-  /** A frame or a message that is not ours to deliver; at most once per stream. */
+  /** Reports an invalid frame or message; at most once per stream. */
   readonly onRefused: (detail: string) => void;
   /** Exactly once, also after `close`. */
   readonly onEnd: () => void;
@@ -34,7 +34,7 @@ export class AcceptedStream {
   readonly #frames: FrameSocket;
   readonly #timers: Timers;
   readonly #owner: AcceptedStreamOwner;
-  /** For the hello, then for anything else. */
+  /** Times the hello first, and inactivity after that. */
   #cancelTimeout: () => void;
   #silentSeconds = 0;
   #hello: Hello | null = null;
@@ -95,8 +95,8 @@ export class AcceptedStream {
   }
 
   /**
-   * Once a second whatever comes is answered, not only a ping: over a slow link that one waits
-   * behind all that was sent before it. Whoever does not read is not answered without end.
+   * Answer any incoming data once a second, not only pings: on a slow link a ping queues behind
+   * everything sent before it. Stop answering a peer that does not read.
    */
   #onSign(): void {
     if (this.#hello === null || this.#silentSeconds === 0) return;
@@ -143,7 +143,7 @@ export class AcceptedStream {
   }
 }
 
-/** For a caller who may not even say hello. */
+/** Rejects a caller before reading its hello. */
 export function refuseStream(socket: TLSSocket, timers: Timers, refusal: Refusal): void {
   const ignore = (): void => {};
   const owner = { onFrame: ignore, onTooLong: ignore, onRoom: ignore, onEnd: ignore };

@@ -5,29 +5,29 @@ import type { LinkedNode } from "../platform/leader-link.ts";
 import { errorOfCall } from "./grpc-failure.ts";
 import { NodeChannels } from "./node-channels.ts";
 
-/** A server that cannot be reached in this time is passed over. */
+/** A server that cannot be reached in this time is skipped. */
 const CONNECT_MILLIS_MAX = 1_000;
 
-/** A task host speaks for its agent for a while, and then perhaps never again. */
+/** A task host calls only while its agent is down, and may never need the connection again. */
 const IDLE_MILLIS = 30_000;
 
 export type AnyServerOptions = {
   readonly credentials: ChannelCredentials;
-  /** As far as they are known just now. */
+  /** The currently known servers. */
   readonly servers: () => readonly LinkedNode[];
-  /** Of one server's answer: one may be frozen. */
+  /** Timeout per server, since one may be frozen. */
   readonly callMillis: number;
 };
 
 /**
- * Calls from a process that is no server, to whichever of them answers. Only for what may be
- * repeated: a call whose answer was lost goes to the next one. So does one that a server refuses: it
- * may be cut off, or of a version that does not know the method.
+ * Sends calls from a non-server process to any server that answers. Use it only for idempotent
+ * calls: if the response is lost, the next server is tried. The same happens when a server rejects
+ * the call, since it may be partitioned or too old to know the method.
  */
 export class AnyServer {
   readonly #options: AnyServerOptions;
   readonly #channels: NodeChannels;
-  /** Who answered last is asked first. */
+  /** The server that answered last is tried first. */
   #preferred = "";
 
   constructor(options: AnyServerOptions) {
@@ -56,7 +56,7 @@ export class AnyServer {
     return err(failure);
   }
 
-  /** Calls show other certificates from now on. */
+  /** Uses new certificates for subsequent calls. */
   renew(credentials: ChannelCredentials): void {
     this.#channels.renew(credentials);
   }

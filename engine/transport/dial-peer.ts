@@ -3,7 +3,7 @@ import type { PeerAddress } from "../platform/transport.ts";
 import { nodeServerName } from "../security/server-name.ts";
 import type { NodeProtocol } from "./frame-socket.ts";
 
-/** A TLS connection to a peer, on which both sides are to speak `protocol`. */
+/** Opens a TLS connection to a peer and negotiates `protocol`. */
 export function dialPeer(
   peer: PeerAddress,
   protocol: NodeProtocol,
@@ -12,14 +12,14 @@ export function dialPeer(
   return connect({
     ...hostAndPort(peer.address),
     secureContext,
-    // TLS has to show that this very node listens there, whatever the environment says.
+    // TLS must verify that the listener is this node, regardless of environment variables.
     servername: nodeServerName(peer.nodeId),
     rejectUnauthorized: true,
     ALPNProtocols: [protocol],
   });
 }
 
-/** `[::1]:7171` and `host:7171` alike. An address without a port fails as port 0 does. */
+/** Accepts `[::1]:7171` and `host:7171`. An address without a port fails like port 0. */
 function hostAndPort(address: string): { readonly host: string; readonly port: number } {
   const colon = address.lastIndexOf(":");
   const port = Number(address.slice(colon + 1));

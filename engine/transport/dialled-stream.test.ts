@@ -23,8 +23,8 @@ import {
 
 afterEach(cleanUp);
 
-describe("a peer that says nothing more", () => {
-  test("is asked whether it lives, and given up when it does not answer", async () => {
+describe("a peer that goes silent", () => {
+  test("is pinged, and disconnected when it does not answer", async () => {
     const timers = new HandTimers(5_000, 2_000);
     let pings = 0;
     const address = await speakFor2((_socket, frames, bytes) => {
@@ -49,7 +49,7 @@ describe("a peer that says nothing more", () => {
     expect(here.warnings).toMatchObject([{ detail: "the peer shows no sign of life" }]);
   });
 
-  test("is waited for while it says that something arrives, whatever keeps the question", async () => {
+  test("stays connected while it acknowledges data, even if the ping is delayed", async () => {
     const timers = new HandTimers(5_000, 2_000);
     const started = Promise.withResolvers<FrameSocket>();
     const closed = Promise.withResolvers<void>();
@@ -76,11 +76,11 @@ describe("a peer that says nothing more", () => {
     await timers.ring(2_000);
 
     await here.until(() => kinds(here.events).includes("peer-closed"));
-    // Also when it never reads again: nothing of the connection is left on either side.
+    // Even if it never reads again, both sides release the connection.
     await closed.promise;
   });
 
-  test("is forgotten after ten seconds by the one that it dialled", async () => {
+  test("is dropped after ten seconds by the node that it dialled", async () => {
     const timers = new HandTimers(1_000);
     const here = await startNode([peer2], { peerId: 1, membersAt: [], timers });
     const stream = open(here.node, await lab.node("blue", n2));
@@ -99,7 +99,7 @@ describe("a peer that says nothing more", () => {
   });
 });
 
-test("a peer's address where another node listens opens nothing", async () => {
+test("no stream opens when a different node listens at the peer's address", async () => {
   let accepted = 0;
   const server = new GrpcServer({ tls: await lab.node("blue", n3), timers: realTimers });
   server.serve(RAFT_PROTOCOL, () => {

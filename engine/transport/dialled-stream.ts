@@ -12,16 +12,16 @@ const PING_MILLIS = 5000;
 const PING_TIMEOUT_MILLIS = 2000;
 
 export type StreamEnd =
-  /** Nobody listens at the address: the process is gone. */
+  /** Nothing is listening at the address: the process is gone. */
   | { readonly kind: "refused" }
   | { readonly kind: "failed"; readonly detail: string }
-  /** The peer says that this node is no member any more. */
+  /** The peer reports that this node is no longer a member. */
   | { readonly kind: "removed"; readonly detail: string };
 
 /** Exactly one `onEnd` follows, unless `close` was called; `onHello` at most once before it. */
 export type StreamOwner = {
   readonly onHello: (hello: Hello) => void;
-  /** There is room again after there was none. */
+  /** The write buffer has space again. */
   readonly onRoom: () => void;
   readonly onEnd: (end: StreamEnd) => void;
 };
@@ -31,7 +31,7 @@ export class DialledStream {
   readonly #owner: StreamOwner;
   readonly #timers: Timers;
   readonly #frames: FrameSocket;
-  /** For the hello, then for the next ping, then for its answer. */
+  /** Times the hello, then the next ping, then its reply. */
   #cancelTimeout: () => void;
   #hasHello = false;
   #isOver = false;
@@ -63,7 +63,7 @@ export class DialledStream {
     });
   }
 
-  /** False: `write` no more until `onRoom`. */
+  /** When false, do not call `write` until `onRoom`. */
   get hasRoom(): boolean {
     return this.#frames.hasRoom;
   }
@@ -72,14 +72,14 @@ export class DialledStream {
     this.#frames.write(frame);
   }
 
-  /** Silent: no `onEnd` follows. */
+  /** Closes without calling `onEnd`. */
   close(): void {
     this.#isOver = true;
     this.#cancelTimeout();
     this.#frames.close();
   }
 
-  /** All that a peer says on a connection that we dialled: its hello or why not, then pongs. */
+  /** On a connection that we dialled, the peer sends only its hello or a rejection, then pongs. */
   #onFrame(bytes: Buffer): void {
     if (this.#hasHello && bytes.length === 0) {
       this.#pingLater();
@@ -105,7 +105,7 @@ export class DialledStream {
     this.#cancelTimeout = this.#timers.after(PING_MILLIS, () => this.#ping());
   }
 
-  /** Whatever arrives there is answered: what still waits to be sent asks as well. */
+  /** The peer answers any incoming data, so unsent frames also serve as a ping. */
   #ping(): void {
     if (this.#frames.isIdle) this.#frames.write(PING);
     this.#cancelTimeout = this.#timers.after(PING_TIMEOUT_MILLIS, () => {

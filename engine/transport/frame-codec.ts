@@ -5,33 +5,35 @@ import { toBytes } from "../lib/to-bytes.ts";
 import type { Message } from "../raft/types.ts";
 import { decodeMessage, encodeMessage } from "./message-codec.ts";
 
-/** What a Raft stream accepts in one piece. */
+/** The largest frame that a Raft stream accepts. */
 export const FRAME_BYTES_MAX = 1024 * 1024;
-/** What is encoded in one go: some milliseconds for small entries. One large message may be more. */
+/**
+ * Bytes encoded at a time: a few milliseconds for small entries. One large message may exceed it.
+ */
 export const FRAME_BYTES_WANTED = 256 * 1024;
 export const FRAME_MESSAGES_MAX = 4096;
 
-/** The first frame in each direction: who speaks, to whom, from which life. */
+/** The first frame in each direction: the sender, the intended receiver and the sender's `life`. */
 export type Hello = {
   readonly clusterId: string;
   readonly from: PeerId;
   readonly to: PeerId;
   readonly storeId: string;
-  /** The store that the speaker takes the other side for. */
+  /** The store ID that the sender expects the receiver to have. */
   readonly toStoreId: string;
   /** Random per process, never 0. */
   readonly life: number;
-  /** `host:port` of the speaker's own listener. */
+  /** `host:port` of the sender's own listener. */
   readonly address: string;
 };
 
-/** Why a peer's connection is of no use; the kind is a `HandshakeError`'s, or says what it broke. */
+/** Why a connection is rejected: a `HandshakeError` kind, or the protocol rule that it violated. */
 export type Refusal = { readonly kind: string; readonly detail: string };
 
 export type Frame =
   | { readonly kind: "hello"; readonly hello: Hello }
   | { readonly kind: "refusal"; readonly refusal: Refusal }
-  /** `refused` counts the messages left out because their shape was wrong. */
+  /** `refused` counts the messages that were dropped as malformed. */
   | {
       readonly kind: "batch";
       readonly messages: readonly Message[];
@@ -83,7 +85,7 @@ export function decodeFrame(bytes: Uint8Array): Result<Frame, FrameError> {
   return ok({ kind: "batch", messages, clockAt: kind.value.clockAt as UnixMillis, refused });
 }
 
-/** Shared by every stream whose first frame says who speaks. */
+/** Shared by every stream whose first frame identifies the sender. */
 export function decodeHello(hello: {
   readonly clusterId: string;
   readonly from: number;

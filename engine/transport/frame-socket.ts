@@ -2,33 +2,33 @@ import type { TLSSocket } from "node:tls";
 import type { Timers } from "../platform/timers.ts";
 import { FrameSplitter, LENGTH_BYTES } from "./frame-splitter.ts";
 
-/** What TLS tells apart from gRPC (`h2`) on a node's one port. */
+/** The ALPN protocol that distinguishes Raft from gRPC (`h2`) on a node's single port. */
 export const RAFT_PROTOCOL = "nl-raft/1";
 export const SNAPSHOT_PROTOCOL = "nl-snapshot/1";
 export type NodeProtocol = typeof RAFT_PROTOCOL | typeof SNAPSHOT_PROTOCOL;
 
-/** An empty frame: asks whether the other side lives, and is the answer. */
+/** An empty frame serves as both ping and pong. */
 export const PING = new Uint8Array(0);
 
-/** Written and not yet taken by the connection; more waits in the peer's own queue. */
+/** Limit on bytes buffered in the socket; the rest waits in the peer's send queue. */
 const UNSENT_BYTES_MAX = 2 * 1024 * 1024;
-/** What a small frame costs while it waits. */
+/** The memory overhead of a small buffered frame. */
 const FRAME_OVERHEAD_BYTES = 1024;
-/** Up to here a copy is cheaper than a TLS record for the length alone. */
+/** Up to this size, copying is cheaper than a separate TLS record for the length prefix. */
 const COPIED_BYTES_MAX = 16 * 1024;
-/** For the other side to read why it is refused, and to end the connection. */
+/** Time for the peer to read the rejection and close the connection. */
 const LAST_WORD_MILLIS = 1000;
 
 /** Exactly one `onEnd`, unless `close` or `closeWith` was called; nothing after it. */
 export type FrameSocketOwner = {
   readonly onFrame: (frame: Buffer) => void;
   readonly onTooLong: () => void;
-  /** There is room again after there was none. */
+  /** The write buffer has space again. */
   readonly onRoom: () => void;
   readonly onEnd: (error: NodeJS.ErrnoException | null) => void;
 };
 
-/** Frames both ways over one TLS connection, with a bounded number of bytes on their way out. */
+/** Sends and receives frames over one TLS connection, with a bounded write buffer. */
 export class FrameSocket {
   readonly #socket: TLSSocket;
   readonly #owner: FrameSocketOwner;
@@ -51,12 +51,12 @@ export class FrameSocket {
     socket.on("close", () => this.#end(null));
   }
 
-  /** False: `write` no more until `onRoom`. */
+  /** When false, do not call `write` until `onRoom`. */
   get hasRoom(): boolean {
     return !this.#isFull;
   }
 
-  /** The connection has taken everything that was written. */
+  /** True when the write buffer is empty. */
   get isIdle(): boolean {
     return this.#unsentBytes === 0;
   }
@@ -74,7 +74,7 @@ export class FrameSocket {
     this.#socket.write(isCopied ? head : frame, () => this.#onTaken(bytes));
   }
 
-  /** Silent: no `onEnd` follows. */
+  /** Closes without calling `onEnd`. */
   close(): void {
     this.#isOver = true;
     // A backlog would keep the connection open for as long as the other side does not read.
@@ -83,8 +83,8 @@ export class FrameSocket {
   }
 
   /**
-   * Silent as well, after a last frame. What still comes is read and dropped: a connection that is
-   * closed over unread bytes takes the last frame with it.
+   * Sends a last frame and closes without calling `onEnd`. Further input is read and discarded,
+   * because closing with unread bytes would reset the connection and lose the last frame.
    */
   closeWith(frame: Uint8Array, timers: Timers): void {
     this.write(frame);

@@ -29,7 +29,7 @@ describe("frames on a wire", () => {
     expect(frames).toEqual(["ok"]);
   });
 
-  test("are refused by their length alone, and taken up to the limit", () => {
+  test("are rejected by their length alone, and accepted up to the limit", () => {
     const frames: number[] = [];
     const splitter = new FrameSplitter((frame) => frames.push(frame.length));
 

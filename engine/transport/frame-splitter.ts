@@ -3,13 +3,13 @@ import { FRAME_BYTES_MAX } from "./frame-codec.ts";
 export const LENGTH_BYTES = 4;
 
 /**
- * Cuts what arrives into frames, wherever the network has cut it. Holds one frame at most, and makes
- * room for it only once its length is known to be allowed.
+ * Reassembles frames from arbitrary network chunks. Buffers at most one frame, and allocates it
+ * only after checking its length.
  */
 export class FrameSplitter {
   readonly #onFrame: (frame: Buffer) => void;
   readonly #length = Buffer.alloc(LENGTH_BYTES);
-  /** What is being filled: the next frame's length, or the frame. */
+  /** The buffer being filled: the next frame's length prefix, or the frame. */
   #part = this.#length;
   #filled = 0;
 
@@ -17,7 +17,7 @@ export class FrameSplitter {
     this.#onFrame = onFrame;
   }
 
-  /** False: a frame is too long, and nothing after its length can be understood. */
+  /** Returns false when a frame is too long; the rest of the stream cannot be parsed. */
   push(bytes: Buffer): boolean {
     for (let at = 0; at < bytes.length; ) {
       const taken = bytes.copy(this.#part, this.#filled, at);

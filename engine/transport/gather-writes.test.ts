@@ -13,8 +13,8 @@ afterEach(() => {
   for (const cleanup of cleanups.splice(0)) cleanup();
 });
 
-describe("a view that gathers writes", () => {
-  test("sends what one turn writes as one piece, in order", async () => {
+describe("a socket wrapper that batches writes", () => {
+  test("sends the writes of one turn as one chunk, in order", async () => {
     const { socket, written, received } = await pair();
     const view = gatherWrites(socket, realTimers);
 
@@ -25,7 +25,7 @@ describe("a view that gathers writes", () => {
     expect(written()).toEqual([3]);
   });
 
-  test("sends what is large without waiting, and says when it is enough", async () => {
+  test("sends large writes immediately and signals back-pressure", async () => {
     const { socket, written, received } = await pair();
     const view = gatherWrites(socket, realTimers);
     const piece = Buffer.alloc(16 * 1024, "x");
@@ -41,7 +41,7 @@ describe("a view that gathers writes", () => {
     await drained;
   });
 
-  test("keeps the order with writes that cannot wait, and before the end", async () => {
+  test("preserves order with immediate writes, and flushes before ending", async () => {
     const { socket, received } = await pair();
     const view = gatherWrites(socket, realTimers);
 
@@ -88,7 +88,7 @@ function sizesOf(socket: TLSSocket): () => readonly number[] {
   return () => write.mock.calls.map(([chunk]) => chunk.length);
 }
 
-/** Waits for so many bytes, and gives all there are. */
+/** Waits for at least the given number of bytes and returns all received. */
 function receiver(client: TLSSocket): (bytes: number) => Promise<string> {
   let text = "";
   let onMore = (): void => {};

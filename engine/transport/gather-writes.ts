@@ -1,16 +1,16 @@
 import type { TLSSocket } from "node:tls";
 import type { Timers } from "../platform/timers.ts";
 
-/** So much is sent without waiting for the end of the turn. */
+/** Flush at this size without waiting for the end of the turn. */
 const GATHERED_BYTES_MAX = 64 * 1024;
 
 /**
- * A view of `socket` in which what is written during one turn of the event loop leaves at its end,
- * together. HTTP/2 writes every answer by itself: a TLS record and a system call each, which was a
- * fifth of the time of a server under many small calls, and as much again for its clients.
+ * Wraps `socket` so that all writes of one event-loop turn are flushed together at its end. HTTP/2
+ * writes each response separately, costing a TLS record and a system call: a fifth of a server's
+ * time under many small calls, and as much for its clients.
  *
- * The view hides the handle by which the runtime's HTTP/2 goes past `write`. It stays an instance of
- * `TLSSocket`, as gRPC asks who is calling only of such.
+ * The wrapper hides the native handle that the runtime's HTTP/2 uses to bypass `write`. It remains
+ * a `TLSSocket` instance, because gRPC reads the peer certificate only from those.
  */
 export function gatherWrites(socket: TLSSocket, timers: Timers): TLSSocket {
   const gathered = new GatheredWrites(socket, timers);
@@ -43,7 +43,7 @@ class GatheredWrites {
     this.#timers = timers;
   }
 
-  /** False, like every stream's: no more until "drain". */
+  /** As for any stream, false means wait for "drain". */
   readonly write = (...[chunk, ...rest]: WriteArguments): boolean => {
     if (typeof chunk === "string" || rest.length > 0) {
       this.#flush();
@@ -56,7 +56,7 @@ class GatheredWrites {
     return !this.#socket.writableNeedDrain;
   };
 
-  /** The method of that name, once everything that was written is on its way. */
+  /** Wraps the named method so that it flushes pending writes first. */
   before(name: "end" | "destroy" | "destroySoon"): (...rest: readonly unknown[]) => unknown {
     return (...rest) => {
       this.#flush();

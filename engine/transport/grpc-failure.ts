@@ -4,7 +4,7 @@ import { fromFailure, type NlError, nlError } from "../lib/error-code.ts";
 
 const FAILURE_TRAILER = "nl-failure-bin";
 
-/** What a failed call from node to node means; `subject` names what was asked of whom. */
+/** Interprets a failed call between nodes; `subject` describes the request and its target. */
 export function errorOfCall(error: ServiceError, subject: string): NlError {
   const [trailer] = error.metadata?.get(FAILURE_TRAILER) ?? [];
   if (Buffer.isBuffer(trailer)) return decode(trailer) ?? broken(subject);
@@ -21,7 +21,7 @@ export function errorOfCall(error: ServiceError, subject: string): NlError {
   }
 }
 
-/** It may have been done before the connection broke. */
+/** The call may have taken effect before the connection broke. */
 const broken = (subject: string): NlError =>
   nlError(
     "indefinite",
@@ -34,7 +34,7 @@ function decode(trailer: Buffer): NlError | null {
   try {
     return fromFailure(Failure.decode(trailer));
   } catch {
-    // A trailer that is no Failure says nothing; the status alone decides.
+    // Ignore a trailer that is not a Failure, and use the status alone.
     return null;
   }
 }

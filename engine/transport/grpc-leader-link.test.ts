@@ -5,7 +5,7 @@ import { bunClock } from "../bun-platform.ts";
 import type { NodeId } from "../lib/ids.ts";
 import { GrpcLeaderLink } from "./grpc-leader-link.ts";
 
-test("a greeting ends also when nobody is there, or says a word", async () => {
+test("a warm-up call ends even when the leader is absent or silent", async () => {
   const silent = createServer();
   await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
   const { port } = silent.address() as AddressInfo;

@@ -11,7 +11,7 @@ import { formatPrincipal } from "../security/identity.ts";
 import { errorOfCall } from "./grpc-failure.ts";
 import { NodeChannels } from "./node-channels.ts";
 
-/** A leader that cannot be reached in this time is looked for elsewhere. */
+/** If the leader cannot be reached in this time, the caller looks for another. */
 const CONNECT_MILLIS_MAX = 1_000;
 
 const GREETING_MILLIS = 500;
@@ -19,8 +19,8 @@ const GREETING_MILLIS = 500;
 const asIs = (response: { readonly response: Uint8Array }): Uint8Array => response.response;
 
 /**
- * Sends calls to the leader over one channel of their own. A call that never left this node is
- * answered `no_leader`, as it had no effect; one whose answer was lost, `indefinite`.
+ * Forwards calls to the leader over a dedicated channel. A call that was never sent fails with
+ * `no_leader`, since it had no effect. One whose response was lost fails with `indefinite`.
  */
 export class GrpcLeaderLink implements LeaderLink {
   readonly #channels: NodeChannels;
@@ -47,7 +47,7 @@ export class GrpcLeaderLink implements LeaderLink {
     });
   }
 
-  /** A whole call, not a handshake alone: its code is compiled then, at both ends. */
+  /** Make a full call, not just a handshake, to warm up the JIT at both ends. */
   greet(node: LinkedNode, done: () => void): void {
     const { path, requestSerialize } = ClusterService.getStatus;
     const call = {

@@ -19,7 +19,7 @@ afterEach(async () => {
 });
 
 describe("a node's gRPC server", () => {
-  test("names the port when somebody else has it", async () => {
+  test("names the port when it is already in use", async () => {
     const { port } = await start();
     const second = new GrpcServer({ tls, timers: realTimers });
 
@@ -29,7 +29,7 @@ describe("a node's gRPC server", () => {
     await second.stop(0);
   });
 
-  test("says which address it cannot listen on, and why", async () => {
+  test("reports which address it cannot listen on, and why", async () => {
     const server = new GrpcServer({ tls, timers: realTimers });
 
     const result = await server.listen({ host: "192.0.2.1", port: 7 });
@@ -41,7 +41,7 @@ describe("a node's gRPC server", () => {
     await server.stop(0);
   });
 
-  test("takes no request above every method's limit, and answers that one at once", async () => {
+  test("immediately rejects a request larger than every method's limit", async () => {
     const { client, drained } = await start();
 
     expect(await drain(client, "n1")).toBe(status.OK);
@@ -49,7 +49,7 @@ describe("a node's gRPC server", () => {
     expect(drained).toEqual(["n1"]);
   });
 
-  test("takes 100 unfinished handshakes of one address, and still serves who is in", async () => {
+  test("allows 100 pending handshakes per address and still serves connected clients", async () => {
     const { client, port } = await start({ handshakeMillis: 60_000 });
     expect(await drain(client, "n1")).toBe(status.OK);
 
@@ -73,12 +73,12 @@ describe("a node's gRPC server", () => {
     expect(await drain(next, "n3")).toBe(status.OK);
   });
 
-  test("gives up a handshake that is not finished in time", async () => {
+  test("aborts a handshake that does not finish in time", async () => {
     const { port } = await start({ handshakeMillis: 50 });
 
     const { closed } = await silentSocket(port);
 
-    // Nobody else may come to this server: a busy machine needs longer than that for a true one.
+    // No real client may use this server: on a busy machine a real handshake takes longer.
     expect(await closed).toBeUndefined();
   });
 
@@ -99,7 +99,7 @@ describe("a node's gRPC server", () => {
     expect(ours.length).toBeLessThan(25);
   });
 
-  test("has another authority also while a connection ends", async () => {
+  test("changes its CA even while a connection is closing", async () => {
     const due: (() => void)[] = [];
     const after = (_millis: number, callback: () => void) => {
       due.push(callback);
@@ -122,7 +122,7 @@ describe("a node's gRPC server", () => {
     for (const callback of due) expect(callback).not.toThrow();
   });
 
-  test("refuses plain text and a client without a certificate", async () => {
+  test("rejects plain text and a client without a certificate", async () => {
     const { port, drained } = await start();
     const bare = new NodesClient(
       `127.0.0.1:${port}`,
@@ -140,7 +140,7 @@ describe("a node's gRPC server", () => {
     expect(drained).toEqual([]);
   });
 
-  test("lets a call under way finish when it stops, and cuts one that does not", async () => {
+  test("lets a call in progress finish when it stops, and aborts one that does not", async () => {
     const slow = await start({ delayMillis: 100 });
     const finished = drain(slow.client, "n1");
     await slow.called;
@@ -156,7 +156,7 @@ describe("a node's gRPC server", () => {
 });
 
 describe("handshake limits", () => {
-  test("count per address and in all, and forget what has ended", () => {
+  test("count per address and in total, and forget finished handshakes", () => {
     const limits = new HandshakeLimits();
     const begun = (address: string) => {
       let count = 0;
@@ -186,7 +186,7 @@ async function start(
   const server = new GrpcServer({ tls, timers: realTimers, handshakeMillis });
   const drained: string[] = [];
   const called = Promise.withResolvers<void>();
-  /** What waits to be answered in one turn with so many others. */
+  /** Holds calls so that the given number are answered in one turn. */
   const waiting: (() => void)[] = [];
   let together = 0;
   const handlers: NodesServer = {
@@ -235,7 +235,7 @@ const drain = (client: NodesClient, nodeId: string): Promise<status> =>
     });
   });
 
-/** Connects and says nothing. */
+/** Connects and sends nothing. */
 function silentSocket(port: number) {
   return new Promise<{ readonly socket: Socket; readonly closed: Promise<void> }>((resolve) => {
     const socket = connect(port, "127.0.0.1");

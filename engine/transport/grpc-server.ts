@@ -19,11 +19,11 @@ import { secureOptions } from "./secure-options.ts";
  * Each service measures its own, smaller or equal, before it decodes.
  */
 const RECEIVE_BYTES_MAX = (4 * 1024 + 64) * 1024;
-/** Callers look after their connections themselves: this only ends those of callers that vanished. */
+/** Clients manage their own connections; this only closes those of clients that vanished. */
 const KEEPALIVE_MILLIS = 15_000;
 const KEEPALIVE_TIMEOUT_MILLIS = 5000;
 
-/** One of them may have asked for the very change that shuts them out. */
+/** A grace period, because one of the callers may have requested the change that excludes it. */
 const LAST_ANSWER_MILLIS = 1_000;
 
 export type ListenError =
@@ -31,8 +31,8 @@ export type ListenError =
   | { readonly kind: "not-listening"; readonly address: string; readonly detail: string };
 
 /**
- * A node's one port. TLS ends in a listener of ours, so that only callers whose certificate the
- * cluster's CA has signed ever reach gRPC or Raft, and unfinished handshakes stay few and short.
+ * A node's single port. TLS terminates in our own listener, so that only callers with a certificate
+ * from the cluster's CA reach gRPC or Raft, and pending handshakes are limited in number and time.
  */
 export class GrpcServer {
   /** Services are added here, before `listen`. */
@@ -42,7 +42,7 @@ export class GrpcServer {
   readonly #listener: TlsServer;
   readonly #injector: ConnectionInjector;
   readonly #guard: HandshakeGuard;
-  /** What the nodes say to each other beside gRPC, by the name that TLS has agreed on. */
+  /** Handlers for node-to-node protocols other than gRPC, by ALPN name. */
   readonly #accept = new Map<string, (socket: TLSSocket) => void>();
   #onDrained: (() => void) | null = null;
 
@@ -76,21 +76,21 @@ export class GrpcServer {
   }
 
   /**
-   * This node's certificate or its authorities have changed. Connections last; but those of callers
-   * whom no authority vouches for any more end soon, once they have had the answer to what they asked.
+   * Applies a new certificate or CA list. Existing connections stay open, except that those of
+   * callers no longer trusted are closed soon, after their pending responses.
    */
   renew(): void {
     this.#listener.setSecureContext(secureOptions(this.#tls));
     const { caPem } = this.#tls;
     const isForgotten = (socket: TLSSocket): boolean => {
-      // Null, whatever its type says, of a connection that is just ending.
+      // Despite its type, this is null for a connection that is closing.
       const raw = (socket.getPeerCertificate() as PeerCertificate | null)?.raw;
       return raw !== undefined && !isTrusted(new X509Certificate(raw), caPem);
     };
     this.#timers.after(LAST_ANSWER_MILLIS, () => this.#guard.endAll(isForgotten));
   }
 
-  /** Whom to give the connections of other nodes for `protocol`; said before `listen`. */
+  /** Registers the handler for node connections that use `protocol`. Call it before `listen`. */
   serve(protocol: NodeProtocol, accept: (socket: TLSSocket) => void): void {
     this.#accept.set(protocol, accept);
   }
@@ -102,7 +102,7 @@ export class GrpcServer {
   }): Promise<Result<number, ListenError>> {
     const { host, port } = address;
     const { promise, resolve } = Promise.withResolvers<Result<number, ListenError>>();
-    // Stays: an error after this one, such as too many open files, must not end the process.
+    // Keep the handler: a later error, such as too many open files, must not end the process.
     this.#listener.on("error", (error: NodeJS.ErrnoException) => {
       const detail = { address: `${host}:${port}`, detail: error.message };
       const isTaken = error.code === "EADDRINUSE";
@@ -117,7 +117,7 @@ export class GrpcServer {
     return promise;
   }
 
-  /** Lets calls under way finish for at most `timeoutMillis`, then cuts them off. */
+  /** Lets calls in progress finish for at most `timeoutMillis`, then aborts them. */
   stop(timeoutMillis: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const finish = () => {
@@ -141,7 +141,7 @@ export class GrpcServer {
   }
 
   #onSecure(socket: TLSSocket): void {
-    // The listener refuses the others already; this must not depend on one option alone.
+    // The listener already rejects other callers, but do not depend on a single option for this.
     const accept = this.#accept.get(socket.alpnProtocol || "");
     if (!socket.authorized) socket.destroy();
     else if (accept !== undefined) accept(socket);
@@ -151,8 +151,8 @@ export class GrpcServer {
 }
 
 /**
- * A connection keeps its certificate, so that it is taken out of TLS once and not for each call
- * (it was an eighth of a busy leader's time). Neither TLS 1.3 nor HTTP/2 knows renegotiation.
+ * Caches the peer certificate per connection; extracting it on every call took an eighth of a busy
+ * leader's time. It cannot change, because neither TLS 1.3 nor HTTP/2 allows renegotiation.
  */
 function rememberCertificate(socket: TLSSocket): TLSSocket {
   const certificate = socket.getPeerCertificate();

@@ -5,12 +5,12 @@ import type { PeerAddress } from "../platform/transport.ts";
 import { identifyCaller, isWorkerCertificate, type Principal } from "../security/identity.ts";
 import type { Hello } from "./frame-codec.ts";
 
-/** Who this process is, and what it knows of the others, at the moment of a handshake. */
+/** This process's identity and its knowledge of its peers at the time of a handshake. */
 export type Membership = {
   readonly clusterId: string;
   readonly self: PeerAddress;
   readonly peers: ReadonlyMap<PeerId, PeerAddress>;
-  /** No id below it is given any more: one that is not in the table was removed. */
+  /** Lower IDs are never assigned again, so one that is missing from the table was removed. */
   readonly nextPeerId: PeerId;
 };
 
@@ -27,16 +27,16 @@ export type HandshakeError = {
   readonly detail: string;
 };
 
-/** How this process and another one present themselves, on every kind of stream between nodes. */
+/** The handshake between two node processes, shared by all kinds of stream. */
 export type Handshake = {
-  /** Where the peer listens, as far as it was heard of: it may have moved before the table knows. */
+  /** The peer's last known address, which may be newer than the one in the table. */
   addressOf(peer: PeerAddress): string;
   helloTo(to: Pick<PeerAddress, "peerId" | "storeId">): Hello;
-  /** Whether the speaker may come in, and what the table says of it. */
+  /** Whether to admit the sender, and its entry in the table. */
   admit(hello: Hello, principal: Principal): Result<PeerAddress, HandshakeError>;
 };
 
-/** The server whose certificate a connection has shown; null for everybody else. */
+/** The server identified by a connection's certificate; null for any other caller. */
 export function identifyNode(socket: TLSSocket, clusterId: string): Principal | null {
   const certificate = socket.authorized ? socket.getPeerCertificate() : undefined;
   const principal = identifyCaller({ sslPeerCertificate: certificate }, clusterId);
@@ -45,9 +45,9 @@ export function identifyNode(socket: TLSSocket, clusterId: string): Principal | 
 }
 
 /**
- * Whether the sender of a hello may speak Raft with us: its
- * certificate names a node; a known id shows its node and its store; an id that is not in the table
- * yet is let in and checked again when the table changes. And it must know whom it speaks to.
+ * Whether the sender of a hello may use the Raft protocol. Its certificate must identify a node,
+ * and a known peer ID must match its node and store. An ID not yet in the table is admitted and
+ * checked again when the table changes. The hello must also identify this receiver correctly.
  */
 export function checkHello(
   hello: Hello,
@@ -64,8 +64,7 @@ export function checkHello(
   if (hello.to !== self.peerId || hello.from === self.peerId) {
     return refuse("wrong-peer", `this node is peer ${self.peerId}, not ${hello.to}`);
   }
-  // Before anything is said of who is a member: this node may have been recovered without the
-  // speaker.
+  // Check this before revealing membership: this node may have been recovered without the sender.
   if (hello.toStoreId !== self.storeId) {
     return refuse("wrong-store", `${self.nodeId} has another data directory than you know`);
   }
@@ -73,7 +72,7 @@ export function checkHello(
   return checkAgainstTable({ peerId, nodeId: principal.nodeId, storeId, address }, membership);
 }
 
-/** The part of the check that a change of the table repeats. */
+/** The part of the check that is repeated when the table changes. */
 export function checkAgainstTable(
   claim: PeerAddress,
   membership: Membership,

@@ -29,7 +29,7 @@ const owner = {
 
 /** The connection of a sender, as the receiver sees it. */
 class FakeSocket extends EventEmitter {
-  /** What the sender is told: the receiver's frames. */
+  /** The frames that the receiver sent to the sender. */
   readonly told: Uint8Array[] = [];
 
   setNoDelay(): void {}
@@ -40,7 +40,7 @@ class FakeSocket extends EventEmitter {
     taken();
   }
 
-  /** A frame of the sender's arrives. */
+  /** Delivers a frame from the sender. */
   takes(frame: Uint8Array): void {
     const length = Buffer.alloc(LENGTH_BYTES);
     length.writeUInt32BE(frame.length);
@@ -52,7 +52,7 @@ class FakeSocket extends EventEmitter {
   }
 }
 
-/** A transfer to a node of which the store is `broken`, and what its sender is told. */
+/** A transfer to a node whose store is `broken`, and the replies to its sender. */
 function transferTo(broken: Partial<SnapshotStore>) {
   const world = new FakeWorld();
   const { timers } = world;
@@ -67,7 +67,7 @@ function transferTo(broken: Partial<SnapshotStore>) {
   return { world, socket, transfer, failures };
 }
 
-test("a node without room takes its time to say so, as it is asked again at once", () => {
+test("a node with a full disk delays its rejection, because the sender retries at once", () => {
   const full: StorageError = { kind: "full", detail: "no room" };
   const { world, socket } = transferTo({ received: (_snapshot, done) => done(err(full)) });
 
@@ -77,7 +77,7 @@ test("a node without room takes its time to say so, as it is asked again at once
   expect(socket.refusals).toEqual(["no room"]);
 });
 
-test("a node without room takes nothing more meanwhile", () => {
+test("a node with a full disk stores nothing more during that delay", () => {
   const full: StorageError = { kind: "full", detail: "no room" };
   let asked = 0;
   const { world, socket } = transferTo({
@@ -96,7 +96,7 @@ test("a node without room takes nothing more meanwhile", () => {
   expect(socket.refusals).toEqual(["no room"]);
 });
 
-test("a disk that fails is told of although the sender is gone by then", () => {
+test("a disk failure is reported even if the sender is gone", () => {
   const { world, socket, transfer, failures } = transferTo({
     receive: (_snapshot, _offset, _bytes, done) => {
       world.timers.after(100, () => done(err({ kind: "io", detail: "the disk fails" })));
@@ -111,7 +111,7 @@ test("a disk that fails is told of although the sender is gone by then", () => {
   expect(failures).toEqual(["the disk fails"]);
 });
 
-test("who is gone without a word is not waited for, who asks is answered", () => {
+test("a silent sender times out, and a sender that pings is answered", () => {
   const { world, socket } = transferTo({});
   world.advance(20_000);
   socket.takes(PING);

@@ -10,44 +10,44 @@ import type { HandshakeError } from "./handshake.ts";
 import { WINDOW_BYTES } from "./outgoing-snapshot.ts";
 import { decodeSnapshotFrame, encodeAck, type SnapshotFrame } from "./snapshot-frames.ts";
 
-/** For the first frame of a caller whose certificate is already known to be a node's. */
+/** Timeout for the first frame of a caller whose certificate is already verified as a node's. */
 const START_TIMEOUT_MILLIS = 5000;
-/** The sender asks more often whether this side lives: without a word for so long, it is gone. */
+/** The sender pings more often than this, so this much silence means that it is gone. */
 const SILENT_MILLIS_MAX = 30_000;
 /**
- * Before a disk refuses that is full: the sender tries again a second later, and what both
- * nodes log each time would fill the rest of it.
+ * Delay before reporting a full disk. The sender retries a second later, and the messages that both
+ * nodes log on each attempt would fill the remaining space.
  */
 const FULL_REFUSES_MILLIS = 10_000;
 
 type Chunk = Extract<SnapshotFrame, { kind: "chunk" }>;
 
 export type IncomingOwner = {
-  /** The peer may send (and how we present ourselves), or why not. */
+  /** Admits the peer and returns our hello, or gives the reason for rejecting it. */
   readonly onStart: (hello: Hello) => Result<Hello, HandshakeError>;
-  /** It is in the store, whole and verified. */
+  /** The snapshot is in the store, complete and verified. */
   readonly onArrived: (message: SnapshotMessage) => void;
   readonly onRefused: (detail: string) => void;
-  /** After a failed sync nobody knows what the disk has kept, of anything. */
+  /** After a failed sync, the state of everything on the disk is unknown. */
   readonly onDiskFailed: (error: StorageError) => void;
   /** Exactly once, also after `close`. */
   readonly onEnd: () => void;
 };
 
-/** A snapshot on its way to this node's store: piece by piece, each acknowledged once it is kept. */
+/** Receives a snapshot into this node's store, acknowledging each chunk once it is stored. */
 export class IncomingSnapshot {
   readonly #frames: FrameSocket;
   readonly #store: SnapshotStore;
   readonly #owner: IncomingOwner;
   readonly #timers: Timers;
-  /** For the start, then for anything else. */
+  /** Times the start frame first, and inactivity after that. */
   #cancelTimeout: () => void;
   #cancelRefusal: () => void = () => {};
   #message: SnapshotMessage | null = null;
-  /** What has come in and is not yet with the store. */
+  /** Data received but not yet passed to the store. */
   #waiting: Chunk[] = [];
   #isStoring = true;
-  /** Where the next chunk begins; and up to where the store has all. */
+  /** The offset of the next expected chunk, and the offset up to which the store is complete. */
   #expected = 0;
   #kept = 0;
   #isOver = false;
@@ -72,7 +72,7 @@ export class IncomingSnapshot {
     });
   }
 
-  /** What came so far stays in the store. */
+  /** The data received so far stays in the store. */
   close(why: string): void {
     if (this.#end()) this.#frames.closeWith(encodeAck({ refusal: why }), this.#timers);
   }
@@ -116,7 +116,7 @@ export class IncomingSnapshot {
     });
   }
 
-  /** The sender has been told where to begin, and how much may be under way: it knows better. */
+  /** The sender knows the start offset and the window, so this is a protocol violation. */
   #onChunk(chunk: Chunk): void {
     const end = chunk.offset + chunk.data.length;
     const isNext = chunk.offset === this.#expected && end <= (this.#message?.snapshot.bytes ?? 0);
@@ -163,7 +163,7 @@ export class IncomingSnapshot {
     });
   }
 
-  /** Nothing more is stored meanwhile. A failing disk matters also when the sender is gone. */
+  /** Nothing more is stored meanwhile. A disk failure is reported even if the sender is gone. */
   #refuseFor(error: StorageError): void {
     const { kind, detail } = error;
     if (kind === "full" && !this.#isOver) {

@@ -12,7 +12,7 @@ const batch = (message: Message): Uint8Array => encodeBatch([message], clockAt);
 const natural = () => fc.maxSafeNat();
 
 describe("message codec", () => {
-  test("gives back every append that it was given, within the announced bytes", () => {
+  test("round-trips every append within the estimated size", () => {
     fc.assert(
       fc.property(appends(), (message) => {
         const frame = batch(message);
@@ -23,7 +23,7 @@ describe("message codec", () => {
     );
   });
 
-  test("announces enough bytes for the largest numbers of every other kind", () => {
+  test("estimates enough bytes for the largest numbers in every other kind", () => {
     const most = Number.MAX_SAFE_INTEGER;
     const at = { from: most as PeerId, to: most as PeerId, term: most as Term };
     const [index, term] = [most as Index, most as Term];
@@ -64,7 +64,7 @@ describe("message codec", () => {
     expect(message?.kind === "append" && [...(message.entries[0]?.data ?? [])]).toEqual([1, 2, 3]);
   });
 
-  test("refuses what the core must never see", () => {
+  test("rejects what the core must never see", () => {
     const entry = { term: 5, kind: 0, data: Buffer.alloc(0) };
     const wireAppend = (change: object) => {
       const value = { session: 1, prevIndex: 3, prevTerm: 4, entries: [entry], commit: 0 };
@@ -90,7 +90,7 @@ describe("message codec", () => {
     }
   });
 
-  test("refuses a snapshot with a configuration, name or hash that cannot be", () => {
+  test("rejects a snapshot with an invalid configuration, name or hash", () => {
     const ids = (...list: number[]) => list as PeerId[];
     const conf: ConfState = {
       voters: ids(1),
@@ -131,7 +131,7 @@ describe("frame codec", () => {
     address: "127.0.0.1:7171",
   };
 
-  test("gives back a hello, and refuses an incomplete or an unprintable one", () => {
+  test("round-trips a hello, and rejects an incomplete or unprintable one", () => {
     expect(decodeFrame(encodeHello(hello))).toEqual({ ok: true, value: { kind: "hello", hello } });
     const nobody = 0 as PeerId;
     for (const change of [
@@ -151,7 +151,7 @@ describe("frame codec", () => {
     }
   });
 
-  test("refuses integers above 2^53-1 instead of rounding them (P45)", () => {
+  test("rejects integers above 2^53-1 instead of rounding them (P45)", () => {
     const frame = encodeHello({ ...hello, life: 2 ** 53 - 1 });
     // The life is the only field with tag 5: add one to its varint.
     const at = Buffer.from(frame).indexOf(Buffer.from([0x28, 0xff]));
@@ -161,7 +161,7 @@ describe("frame codec", () => {
     expect(decodeFrame(larger)).toMatchObject({ error: { kind: "malformed" } });
   });
 
-  test("refuses a frame above 1 MiB without decoding it, and one with too many messages", () => {
+  test("rejects a frame above 1 MiB without decoding it, and one with too many messages", () => {
     const many = { clockAt: 0, messages: new Array(4097).fill({ ...head, kind: undefined }) };
     const crowd = RaftFrame.encode({ kind: { $case: "batch", value: many } }).finish();
 

@@ -3,15 +3,15 @@ import { unreachable } from "../lib/assert.ts";
 import type { Index, PeerId, Term } from "../lib/ids.ts";
 import type { ConfState, Entry, EntryKind, Message, SnapshotMeta } from "../raft/types.ts";
 
-/** An entry of the log. */
+/** Size limit of one log entry. */
 export const ENTRY_BYTES_MAX = 512 * 1024;
-/** A quarter of what a frame could hold at the least possible size of an entry. */
+/** A quarter of the entries that would fit in a frame at their minimum size. */
 const ENTRIES_MAX = 128 * 1024;
 const MEMBERS_MAX = 1024;
 /** A plain file name: not a path, not hidden. */
 const SNAPSHOT_ID = /^[A-Za-z0-9_-][A-Za-z0-9._-]{0,127}$/;
 const SHA256 = /^[0-9a-f]{64}$/;
-/** Position = the number on the wire. */
+/** The array index is the value on the wire. */
 const ENTRY_KINDS: readonly EntryKind[] = ["normal", "noop", "conf"];
 
 /** Raft message → wire. Entry data is passed on as it is: opaque, never encoded again. */
@@ -23,9 +23,9 @@ export const encodeMessage = (message: Message): wire.RaftMessage => ({
 });
 
 /**
- * Wire → Raft message; null for anything the core must never see (contract 2): no kind, nobody as
- * sender, too much, entries whose terms go backwards. Integers above 2^53-1 do not get this far:
- * the decoder of the bytes refuses them.
+ * Wire → Raft message. Returns null for anything the core must never see (contract 2): a missing
+ * kind or sender, an exceeded limit, or entries with decreasing terms. The byte decoder has already
+ * rejected integers above 2^53-1.
  */
 export function decodeMessage(message: wire.RaftMessage): Message | null {
   const { from, to, term } = message;
@@ -48,7 +48,7 @@ export function messageBytes(message: Message): number {
   return MESSAGE_OVERHEAD_BYTES + 256 + 8 * members;
 }
 
-/** Tags and the longest varints of head and body. */
+/** Tags and the longest varints of header and body. */
 const MESSAGE_OVERHEAD_BYTES = 96;
 /** Tags, term, kind and lengths of one entry. */
 const ENTRY_OVERHEAD_BYTES = 20;
@@ -119,7 +119,7 @@ function decodeKind(kind: wire.RaftMessage["kind"], term: number): Body | null {
   }
 }
 
-/** The generated type says Buffer; writing needs no more than bytes, so no view of them is made. */
+/** The generated type is Buffer, but encoding needs only bytes, so no Buffer view is created. */
 const encodeEntry = (entry: Entry): wire.Entry => ({
   term: entry.term,
   kind: ENTRY_KINDS.indexOf(entry.kind),

@@ -8,14 +8,14 @@ import { DIRECT_CHANNEL } from "../lib/direct-channel.ts";
 import type { LinkedNode } from "../platform/leader-link.ts";
 import { nodeServerName } from "../security/server-name.ts";
 
-/** Channels kept open: the members of a cluster, and those it had a moment ago. */
+/** Limit on open channels: enough for a cluster's current and recent members. */
 const CHANNELS_MAX = 32;
 const KEEPALIVE_MILLIS = 2_000;
 const KEEPALIVE_TIMEOUT_MILLIS = 2_000;
 const RECEIVE_BYTES_MAX = 16 * 1024 * 1024;
 
 const OPTIONS: ClientOptions = {
-  // Resets of calls count against a connection: this one is not shared with anything else.
+  // Stream resets count against a connection, so do not share this one.
   "grpc.use_local_subchannel_pool": 1,
   "grpc.keepalive_time_ms": KEEPALIVE_MILLIS,
   "grpc.keepalive_timeout_ms": KEEPALIVE_TIMEOUT_MILLIS,
@@ -33,13 +33,13 @@ export class NodeChannels {
   /** By name and address, oldest first. */
   readonly #clients = new Map<string, Client>();
 
-  /** A connection that nobody uses for `idleMillis` is closed. */
+  /** A connection that is unused for `idleMillis` is closed. */
   constructor(credentials: ChannelCredentials, idleMillis: number | null = null) {
     this.#credentials = credentials;
     this.#idle = idleMillis === null ? {} : { "grpc.client_idle_timeout_ms": idleMillis };
   }
 
-  /** Calls under way go on; the next ones open channels that show the new certificate. */
+  /** Calls in progress continue; later ones open channels with the new certificate. */
   renew(credentials: ChannelCredentials): void {
     this.#credentials = credentials;
     this.close();
@@ -61,8 +61,8 @@ export class NodeChannels {
   }
 
   /**
-   * A channel that is connected; null when it cannot be until `deadline` (wall clock). Answers
-   * inside the call when it is connected already.
+   * Provides a connected channel, or null if none is ready by `deadline` (wall clock). Calls back
+   * synchronously if the channel is already connected.
    */
   connected(target: LinkedNode, deadline: number, done: (client: Client | null) => void): void {
     const client = this.to(target);

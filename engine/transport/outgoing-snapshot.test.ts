@@ -19,7 +19,7 @@ import {
 
 afterEach(cleanUp);
 
-test("a receiver is asked whether it lives, and given up when it does not answer", async () => {
+test("a receiver is pinged, and abandoned when it does not answer", async () => {
   const timers = new HandTimers(5_000, 10_000);
   let pings = 0;
   const started = Promise.withResolvers<void>();

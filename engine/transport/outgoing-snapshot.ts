@@ -10,11 +10,11 @@ import { FrameSocket, PING, SNAPSHOT_PROTOCOL } from "./frame-socket.ts";
 import type { Pace } from "./pace.ts";
 import { decodeAck, encodeChunk, encodeStart, type SnapshotAck } from "./snapshot-frames.ts";
 
-/** Sent and not yet acknowledged. Enough for 80 MB/s over a distance of 50 ms. */
+/** Limit on unacknowledged bytes. Enough for 80 MB/s with 50 ms of latency. */
 export const WINDOW_BYTES = 4 * 1024 * 1024;
-/** After so long a silence the receiver is asked whether it lives; it may have much to hash. */
+/** Ping the receiver after this much silence; it may be busy hashing. */
 const PING_MILLIS = 5_000;
-/** The question waits behind what was sent before it. */
+/** The ping queues behind the data sent before it. */
 const PING_TIMEOUT_MILLIS = 10_000;
 
 export type OutgoingOptions = {
@@ -27,17 +27,17 @@ export type OutgoingOptions = {
   readonly store: SnapshotStore;
   readonly chunkBytes: number;
   readonly pace: Pace;
-  /** Once, unless `close` was called. Null: delivered and verified; else why not. */
+  /** Called once, unless `close` was called: null if delivered and verified, else the reason. */
   readonly onEnd: (failure: string | null) => void;
 };
 
-/** One attempt to ship one snapshot to one peer, on a connection of its own. */
+/** One attempt to send a snapshot to a peer, on a dedicated connection. */
 export class OutgoingSnapshot {
   readonly #options: OutgoingOptions;
   readonly #frames: FrameSocket;
   #cancelTimeout: () => void = () => {};
   #hasStarted = false;
-  /** Null until the receiver has said where to begin. */
+  /** Null until the receiver has reported the start offset. */
   #next: number | null = null;
   #acked = 0;
   #isReading = false;
@@ -62,7 +62,7 @@ export class OutgoingSnapshot {
     this.#awaitSign();
   }
 
-  /** Silent: no `onEnd` follows. */
+  /** Closes without calling `onEnd`. */
   close(): void {
     if (this.#isOver) return;
     this.#isOver = true;
@@ -87,7 +87,7 @@ export class OutgoingSnapshot {
     else this.#pump();
   }
 
-  /** TLS has shown that the receiver is this node; the hello shows which cluster and store. */
+  /** TLS has verified the receiver's node name; the hello identifies its cluster and store. */
   #begin(ack: SnapshotAck): void {
     const { peer, hello } = this.#options;
     const there = ack.hello;
@@ -130,7 +130,7 @@ export class OutgoingSnapshot {
     this.#pump();
   }
 
-  /** Whoever answers lives, however long its disk takes. */
+  /** Any reply proves that the receiver is alive, however slow its disk is. */
   #awaitSign(): void {
     const { timers } = this.#options;
     this.#cancelTimeout();

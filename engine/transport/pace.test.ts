@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { Pace } from "./pace.ts";
 
-test("a pace lets the first bytes pass at once and spreads what follows", () => {
+test("the rate limiter passes the first bytes at once and spreads out the rest", () => {
   const pace = new Pace(1_000);
 
   const waits = [pace.take(100, 0), pace.take(100, 0), pace.take(50, 100), pace.take(50, 260)];
@@ -9,7 +9,7 @@ test("a pace lets the first bytes pass at once and spreads what follows", () => 
   expect(waits).toEqual([0, 100, 100, 0]);
 });
 
-test("a pace saves nothing up while nobody sends", () => {
+test("the rate limiter accumulates no credit while idle", () => {
   const pace = new Pace(1_000);
   pace.take(100, 0);
 

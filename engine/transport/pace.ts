@@ -1,4 +1,4 @@
-/** Spreads bytes evenly over time: no bursts, and what was not used is not saved up. */
+/** A rate limiter without bursts: unused capacity does not accumulate. */
 export class Pace {
   readonly #bytesPerMilli: number;
   #freeAt = 0;
@@ -7,7 +7,7 @@ export class Pace {
     this.#bytesPerMilli = bytesPerSecond / 1000;
   }
 
-  /** How many milliseconds to wait before so many bytes may leave; they count from now on. */
+  /** Reserves capacity for the bytes and returns the milliseconds to wait before sending them. */
   take(bytes: number, nowMillis: number): number {
     const at = Math.max(nowMillis, this.#freeAt);
     this.#freeAt = at + bytes / this.#bytesPerMilli;

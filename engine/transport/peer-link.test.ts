@@ -25,7 +25,7 @@ import {
 
 afterEach(cleanUp);
 
-test("a message is on its way when `send` returns: whatever the sender does next, nobody waits", async () => {
+test("a message is written before `send` returns, whatever the sender does next", async () => {
   const there = await startNode([peer1], { peerId: 2, membersAt: [] });
   const here = await startNode([there.node.address], { peerId: 1, membersAt: [] });
   await here.until(() => here.events.length > 0);
@@ -39,8 +39,8 @@ test("a message is on its way when `send` returns: whatever the sender does next
   expect(there.messages.map(readSeqOf)).toEqual([5]);
 });
 
-describe("news of a commit", () => {
-  test("waits for company, on one timer, and no longer than that", async () => {
+describe("a commit notification", () => {
+  test("waits for another message for at most one timer interval", async () => {
     const timers = new HandTimers(2);
     const there = await startNode([peer1], { peerId: 2, membersAt: [] });
     const here = await startNode([there.node.address], { peerId: 1, membersAt: [], timers });
@@ -89,7 +89,7 @@ test("a peer that is far behind is sent one frame a turn: others are served in b
 });
 
 describe("peers that have all moved while they were down", () => {
-  test("find each other where they are told to look", async () => {
+  test("find each other at the fallback addresses", async () => {
     const there = await startNode([peer1], { peerId: 2, membersAt: [] });
     const other = await startNode([], { peerId: 3, membersAt: [] });
     const here = await startNode([peer2], {
@@ -100,7 +100,7 @@ describe("peers that have all moved while they were down", () => {
     await here.until(() => kinds(here.events).includes("peer-opened"));
     await there.until(() => kinds(there.events).includes("peer-opened"));
 
-    // A snapshot would go there, too: the table learns of it only later.
+    // A snapshot would use this address too; the table is updated only later.
     const from = { ...peer1, address: "127.0.0.1:9" };
     expect(there.transport.addressOf(from)).toBe(here.node.address.address);
 
@@ -109,18 +109,18 @@ describe("peers that have all moved while they were down", () => {
     expect(there.messages.map(readSeqOf)).toEqual([5]);
   });
 
-  test("say once of each place that a peer is not there", async () => {
+  test("log each wrong address once", async () => {
     const others = [await startNode([], { peerId: 3, membersAt: [] }), await startNode([])];
     const membersAt = others.map(({ node }) => node.address.address);
     const here = await startNode([peer2], { peerId: 4, membersAt });
 
-    // Nobody listens where the table says: that refusal begins each round of the search.
+    // Nothing listens at the table's address, so each round of the search starts with a refusal.
     await here.until(() => here.refusals.length > 3);
 
     expect(here.warnings.map((fields) => fields?.["address"])).toEqual(membersAt);
   });
 
-  test("are dialled at once when they come by themselves, whoever is silent elsewhere", async () => {
+  test("are dialled as soon as they connect, even while another dial hangs", async () => {
     const silent = Promise.withResolvers<void>();
     const dialled = Promise.withResolvers<void>();
     const membersAt = [await listen(() => silent.resolve())];
@@ -135,7 +135,7 @@ describe("peers that have all moved while they were down", () => {
   });
 });
 
-test("a peer that is connected is looked for where it says, not where an old table does", async () => {
+test("a connected peer is dialled at its own address, not at a stale one from the table", async () => {
   const dialled = Promise.withResolvers<void>();
   const address = await freeAddress();
   const { node, transport } = await startNode();
@@ -150,13 +150,13 @@ test("a peer that is connected is looked for where it says, not where an old tab
   await dialled.promise;
 });
 
-/** No dial ends because nobody answers. */
+/** No dial times out. */
 const timers: Timers = {
   ...realTimers,
   after: (millis, run) => (millis < 3_000 ? realTimers.after(millis, run) : () => {}),
 };
 
-/** Accepts connections and says nothing: its address. */
+/** Starts a server that accepts connections and sends nothing; returns its address. */
 async function listen(onConnection: () => void, at = "127.0.0.1:0"): Promise<string> {
   const server = createServer(onConnection);
   atEnd(() => server.close());

@@ -11,10 +11,10 @@ import { encodeBatch, FRAME_BYTES_MAX, type Hello } from "./frame-codec.ts";
 import { redialDelayMillis } from "./redial.ts";
 import { SendQueue } from "./send-queue.ts";
 
-/** A stream that lasted so long was a good one: the next redial is immediate again. */
+/** A stream that lasted this long resets the redial backoff. */
 const SETTLED_MILLIS = 1000;
 const RETIRED_LIVES_MAX = 64;
-/** So long the news of a commit waits for the next message: a busy client's comes within it. */
+/** How long a commit notification waits for the next append, which a busy client sends in time. */
 const NEWS_WAIT_MILLIS = 2;
 
 /** What every link of one transport shares. */
@@ -29,36 +29,36 @@ export type LinkWorld = {
 };
 
 /**
- * Everything between this process and one peer: the stream that we dial and send on, the stream
- * that the peer dials and we receive on, and the queue. Queue and streams belong to one life of the
- * peer's process; when another life shows up, all of them are discarded.
+ * The connection state for one peer: the outgoing stream that we dial, the incoming stream that the
+ * peer dials, and the send queue. All three belong to one `life` (process incarnation) of the peer,
+ * and are discarded when a new one appears.
  */
 export class PeerLink {
   readonly peer: PeerAddress;
   readonly #hello: Hello;
   readonly #world: LinkWorld;
   readonly #queue = new SendQueue();
-  /** Where the peer was last known to listen: it may move before the table knows. */
+  /** The peer's last known address, which may be newer than the one in the table. */
   #address: string;
-  /** Dials that reached nobody, while it has not been met: each looks in the next place. */
+  /** Failed dials before first contact with the peer; each one tries the next address. */
   #searches = 0;
-  /** The attempt under way, or the open stream. */
+  /** The dial in progress, or the open stream. */
   #dialled: DialledStream | null = null;
   #canSend = false;
   #accepted: AcceptedStream | null = null;
-  /** Of the process met last, and of the one that was that when the last dial began. */
+  /** The `life` seen most recently, and its value when the last dial began. */
   #life: number | null = null;
   #lifeAtDial: number | null = null;
-  /** Lives that another one has followed: a late stream of theirs is refused (contract 4). */
+  /** Superseded `life` values, whose late streams are rejected (contract 4). */
   #retiredLives = new Set<number>();
   #redials = 0;
   #cancelRedial: (() => void) | null = null;
   #cancelSettled: () => void = () => {};
   #isNextTurnDue = false;
   #cancelNews: (() => void) | null = null;
-  /** Where the last dial went. */
+  /** The address of the last dial. */
   #place = "";
-  /** What was said last of each place, since the peer was reached. */
+  /** The last warning logged for each address since the peer was reached. */
   readonly #failures = new Map<string, string>();
   #isClosed = false;
 
@@ -79,22 +79,22 @@ export class PeerLink {
     return this.#canSend || this.#accepted !== null;
   }
 
-  /** Dropped while no stream is open or the queue is full. Leaves with the next `flush`. */
+  /** Queues a message for the next `flush`. Drops it if no stream is open or the queue is full. */
   queue(message: Message): void {
     if (this.isOpen && !this.#isClosed) this.#queue.push(message);
   }
 
-  /** Sends what is queued; news a little later, for the next message says it as well. */
+  /** Sends the queue. A commit notification is delayed, because the next append supersedes it. */
   flush(): void {
     if (this.#queue.isEmpty || this.#isNextTurnDue) return;
     if (this.#queue.isNewsOnly) this.#flushLater();
     else this.#flushFrame();
   }
 
-  /** The peer has dialled us; false: from a life that is over. Replaces an earlier stream. */
+  /** Accepts a stream from the peer, replacing any earlier one. False for a superseded `life`. */
   accept(stream: AcceptedStream, hello: Hello): boolean {
     const isMet = this.#meet(hello.life);
-    // Also who is refused: if nobody else is there, a dial will show that it has lived on.
+    // Applies to a rejected `life` too: if no other process is there, a dial proves it is current.
     if (isMet || !this.isOpen) this.#lookAt(hello.address);
     if (!isMet) return false;
     const previous = this.#accepted;
@@ -102,17 +102,19 @@ export class PeerLink {
       this.#accepted = stream;
     });
     previous?.close();
-    // It lives: whatever kept us from reaching it is probably over.
+    // The peer is alive, so whatever made it unreachable has probably ended.
     if (!this.#canSend) this.#redialNow();
     return true;
   }
 
-  /** Where the table has it now. A connected peer has said so itself, and the table may be behind. */
+  /**
+   * Sets the address from the table. A connected peer's own address wins: the table may be stale.
+   */
   follow(address: string): void {
     if (this.#accepted === null) this.#lookAt(address);
   }
 
-  /** This life is over: another one of the same peer has followed it. */
+  /** Whether this `life` was superseded by a newer process of the same peer. */
   isRetired(life: number): boolean {
     return this.#retiredLives.has(life);
   }
@@ -128,7 +130,7 @@ export class PeerLink {
     });
   }
 
-  /** Silent: no event follows. */
+  /** Closes without emitting an event. */
   close(): void {
     this.#isClosed = true;
     this.#cancelRedial?.();
@@ -143,7 +145,7 @@ export class PeerLink {
   #lookAt(address: string): void {
     this.#address = address;
     if (this.#canSend || address === this.#place) return;
-    // Nobody waits for an answer from a place where the peer is not.
+    // Do not wait for a dial to an address that the peer has left.
     this.#dialled?.close();
     this.#dialled = null;
     this.#redials = 0;
@@ -168,7 +170,7 @@ export class PeerLink {
     this.#dialled = stream;
   }
 
-  /** TLS tells whether it is the peer who listens there. */
+  /** TLS verifies that the listener is the peer. */
   #placeToDial(): string {
     if (this.#life !== null) return this.#address;
     const places = [this.#address, ...this.#world.membersAt];
@@ -177,7 +179,9 @@ export class PeerLink {
     return place;
   }
 
-  /** TLS has shown that the listener is this node; the hello shows which cluster, store and life. */
+  /**
+   * TLS has verified the listener's node name; the hello identifies its cluster, store and life.
+   */
   #onHello(stream: DialledStream, hello: Hello): void {
     if (stream !== this.#dialled || this.#canSend) return;
     const { peerId, storeId } = this.peer;
@@ -187,8 +191,8 @@ export class PeerLink {
       this.#onDialledEnd({ kind: "failed", detail: "another cluster, peer or data directory" });
       return;
     }
-    // Who answers has lived on after whoever was met before the dial, and is gone: a hello that came
-    // late, from a process that was dead by then, must not keep its successor out.
+    // The process that answers a dial has outlived any process seen before the dial. A late hello
+    // from a dead process must not lock out its successor.
     const isLatest = this.#lifeAtDial === this.#life && this.#accepted === null;
     if (isLatest) this.#retiredLives.delete(hello.life);
     if (!this.#meet(hello.life)) {
@@ -238,7 +242,7 @@ export class PeerLink {
     this.#dial();
   }
 
-  /** Contract 4: what was queued by or for another life of the peer is never delivered. */
+  /** Contract 4: messages queued by or for a previous process of the peer are never delivered. */
   #meet(life: number): boolean {
     if (this.#retiredLives.has(life)) return false;
     if (this.#life === life) return true;
@@ -257,7 +261,7 @@ export class PeerLink {
     this.#redialLater();
   }
 
-  /** An attempt under way goes on: its hello will show whom it reached. */
+  /** A dial in progress continues; its hello will identify the process that it reached. */
   #dropOpenStreams(): void {
     if (this.#canSend) {
       this.#dialled?.close();
@@ -270,7 +274,7 @@ export class PeerLink {
     accepted?.close();
   }
 
-  /** Applies a change of the streams, and tells when the first one opened or the last one closed. */
+  /** Applies a change to the streams, and reports when the first opens or the last closes. */
   #change(change: () => void): void {
     const before = this.isOpen;
     change();
@@ -285,7 +289,7 @@ export class PeerLink {
     this.#cancelNews = this.#world.timers.after(NEWS_WAIT_MILLIS, () => this.#flushFrame());
   }
 
-  /** One frame a turn: a peer that is far behind is sent megabytes, and everybody else would wait. */
+  /** One frame per turn, so that megabytes for a lagging peer do not delay other work. */
   #flushFrame(): void {
     this.#cancelNews?.();
     this.#cancelNews = null;
@@ -310,7 +314,7 @@ export class PeerLink {
     });
   }
 
-  /** Once per place and reason, not once per redial. */
+  /** Logs once per address and reason, not on every redial. */
   #noteFailure(detail: string): void {
     const address = this.#place;
     if (this.#failures.get(address) === detail) return;

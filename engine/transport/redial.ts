@@ -1,7 +1,7 @@
 import { backoffMillis } from "../lib/backoff.ts";
 import type { Random } from "../platform/random.ts";
 
-/** About one second of quick redials: so long a killed process may take to come back cheaply. */
+/** About one second of fast redials, so that a quickly restarted process is found without delay. */
 const QUICK_ATTEMPTS = 13;
 const QUICK_MIN_MILLIS = 50;
 const QUICK_SPREAD_MILLIS = 50;

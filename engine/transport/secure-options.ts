@@ -1,6 +1,6 @@
 import type { TlsIdentity } from "../security/certificate-files.ts";
 
-/** What TLS needs to know, on both ends of a connection between nodes. */
+/** TLS options for both ends of a connection between nodes. */
 export const secureOptions = ({ caPem, certificatePem, keyPem }: TlsIdentity) => ({
   ca: caPem,
   cert: certificatePem,

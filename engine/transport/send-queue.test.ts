@@ -24,7 +24,7 @@ describe("send queue", () => {
     expect(queue.takeBatch()).toEqual([]);
   });
 
-  test("drops the newest when bytes or messages run out, and takes more when there is room", () => {
+  test("drops the newest message at the byte or count limit, and accepts more once drained", () => {
     const queue = new SendQueue();
     let taken = 0;
     while (queue.push(append(taken, 512 * 1024))) taken += 1;
@@ -42,8 +42,8 @@ describe("send queue", () => {
   });
 });
 
-describe("news of a commit", () => {
-  test("gives its place to the next append, and keeps it before anything else", () => {
+describe("a commit notification", () => {
+  test("is replaced by the next append, but stays ahead of any other message", () => {
     const queue = new SendQueue();
     const vote = {
       from: 1 as PeerId,
@@ -61,7 +61,7 @@ describe("news of a commit", () => {
     expect(queue.isEmpty).toBe(true);
   });
 
-  test("leaves as much room as there was when it is replaced", () => {
+  test("frees its queue capacity when it is replaced", () => {
     const queue = new SendQueue();
 
     for (let commit = 0; commit < 100_000; commit++) queue.push(news(commit));

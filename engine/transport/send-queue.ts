@@ -6,7 +6,7 @@ import { messageBytes } from "./message-codec.ts";
 const QUEUE_MESSAGES_MAX = 4096;
 const QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 
-/** What waits for one peer. When it is full the newest message is dropped: Raft repairs. */
+/** The send queue for one peer. When full it drops the newest message, which Raft tolerates. */
 export class SendQueue {
   readonly #messages = new BoundedQueue<{ readonly message: Message; readonly bytes: number }>(
     QUEUE_MESSAGES_MAX,
@@ -18,13 +18,13 @@ export class SendQueue {
     return this.#carried === undefined && this.#messages.size === 0;
   }
 
-  /** Nothing waits but an append without entries, which may wait on for company. */
+  /** True when the queue holds only an empty append, which can wait for the next message. */
   get isNewsOnly(): boolean {
     const { size, last } = this.#messages;
     return this.#carried === undefined && size === 1 && last !== undefined && isNews(last.message);
   }
 
-  /** False: dropped. An append takes the place of news right before it: it tells at least as much. */
+  /** Returns false if dropped. An append supersedes an empty append directly before it. */
   push(message: Message): boolean {
     const bytes = messageBytes(message);
     const { last } = this.#messages;
@@ -67,6 +67,6 @@ export class SendQueue {
   }
 }
 
-/** Without entries an append only tells what is committed, or asks where the logs agree. */
+/** An append without entries only carries the commit index, or probes where the logs match. */
 const isNews = (message: Message): boolean =>
   message.kind === "append" && message.entries.length === 0;

@@ -43,7 +43,7 @@ const message: SnapshotMessage = {
 };
 
 describe("a snapshot's frames", () => {
-  test("come back as they were", () => {
+  test("survive a round trip", () => {
     const data = Uint8Array.of(1, 2, 3);
     const ack = { hello, offset: 5, verified: true, refusal: "full" };
 
@@ -58,13 +58,13 @@ describe("a snapshot's frames", () => {
     expect(decodeAck(encodeAck({ ...ack, hello: null }))).toEqual({ ...ack, hello: null });
   });
 
-  test("bring nothing into a log that is no sentence", () => {
+  test("cannot inject arbitrary text into a log", () => {
     const refusal = `a\n\u001b[31mé${"x".repeat(1000)}`;
 
     expect(decodeAck(encodeAck({ refusal }))?.refusal).toMatch(/^a\?\?\[31m\?x{1,500}$/);
   });
 
-  test("that speak for another peer, or are empty or too large, are refused", () => {
+  test("are rejected when they claim another peer, are empty or are too large", () => {
     const wrong = [
       encodeStart({ ...hello, from: 3 as PeerId }, message),
       encodeStart(hello, { ...message, snapshot: { ...message.snapshot, id: "../x" } }),

@@ -9,7 +9,7 @@ export const CHUNK_BYTES_MAX = 256 * 1024;
 /** A chunk, or a start that names a configuration of a thousand members. */
 const FRAME_BYTES_MAX = CHUNK_BYTES_MAX + 64 * 1024;
 
-/** It ends in a log. */
+/** Limited because the text is logged. */
 const REFUSAL_CHARACTERS_MAX = 500;
 const UNPRINTABLE = /[^\x20-\x7e]/g;
 
@@ -20,10 +20,10 @@ export type SnapshotFrame =
 export type SnapshotAck = {
   /** In the first ack only. */
   readonly hello: Hello | null;
-  /** Everything before it is with the receiver. */
+  /** The receiver has all bytes before this offset. */
   readonly offset: number;
   readonly verified: boolean;
-  /** Why the receiver takes no more; empty = it does. */
+  /** Why the receiver rejects further data; empty if it does not. */
   readonly refusal: string;
 };
 
@@ -44,7 +44,7 @@ export function encodeAck(ack: Partial<SnapshotAck>): Uint8Array {
   return toBytes(wire.SnapshotAck, value);
 }
 
-/** Total: every byte string gives a frame, or a sentence. */
+/** Total: every byte string gives a frame or an error message. */
 export function decodeSnapshotFrame(bytes: Uint8Array): Result<SnapshotFrame, string> {
   if (bytes.length > FRAME_BYTES_MAX) return err(`a frame of ${bytes.length} bytes`);
   const kind = decoded(() => wire.SnapshotFrame.decode(bytes))?.kind;
@@ -63,7 +63,7 @@ export function decodeSnapshotFrame(bytes: Uint8Array): Result<SnapshotFrame, st
   return ok({ kind: "start", hello: hello.value, message });
 }
 
-/** Null for bytes that are no ack. */
+/** Null for bytes that are not an ack. */
 export function decodeAck(bytes: Uint8Array): SnapshotAck | null {
   const ack = decoded(() => wire.SnapshotAck.decode(bytes));
   if (ack === null) return null;

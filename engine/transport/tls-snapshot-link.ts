@@ -22,21 +22,21 @@ import { Pace } from "./pace.ts";
 import { secureOptions } from "./secure-options.ts";
 import { CHUNK_BYTES_MAX, encodeAck } from "./snapshot-frames.ts";
 
-/** Sending costs about 3 ms of CPU a MiB: a tenth of the time of the thread that leads. */
+/** Sending costs about 3 ms of CPU per MiB, so this rate uses a tenth of the leader's thread. */
 const BYTES_PER_SECOND = 32 * 1024 * 1024;
-/** Incoming transfers at once: each peer has one, and it takes a node's certificate to be one. */
+/** Limit on concurrent incoming transfers. Each peer has one, and needs a node certificate. */
 const INCOMING_MAX = 32;
 
 export type TlsSnapshotLinkOptions = {
   readonly clusterId: string;
-  /** The transport's: whoever may speak Raft may send a snapshot. */
+  /** The transport's handshake: any peer admitted for Raft may send a snapshot. */
   readonly handshake: Handshake;
   readonly tls: TlsIdentity;
   readonly store: SnapshotStore;
   readonly timers: Timers;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** What leaves in all, to all peers. */
+  /** The total send rate across all peers. */
   readonly bytesPerSecond?: number;
   readonly chunkBytes?: number;
 };
@@ -48,7 +48,7 @@ type Receiving = {
   readonly principal: Principal;
 };
 
-/** Snapshots over TLS: each transfer has a connection of its own, beside the one for Raft. */
+/** Snapshots over TLS. Each transfer has its own connection, separate from the Raft stream. */
 export class TlsSnapshotLink implements SnapshotLink {
   readonly #options: TlsSnapshotLinkOptions;
   #secureContext: SecureContext;
@@ -67,7 +67,7 @@ export class TlsSnapshotLink implements SnapshotLink {
     this.#pace = new Pace(options.bytesPerSecond ?? BYTES_PER_SECOND);
   }
 
-  /** As that of the transport. */
+  /** Replaces the certificates, as in the transport. */
   renew(): void {
     this.#secureContext = createSecureContext(secureOptions(this.#options.tls));
   }
@@ -121,7 +121,7 @@ export class TlsSnapshotLink implements SnapshotLink {
     for (const transfer of [...incoming, ...this.#unheard]) transfer.close("this node stops");
   }
 
-  /** A connection on which TLS has agreed on `SNAPSHOT_PROTOCOL`: from the node's own server. */
+  /** Takes a connection that negotiated `SNAPSHOT_PROTOCOL` from the node's server. */
   accept(socket: TLSSocket): void {
     const { clusterId, timers } = this.#options;
     const principal = identifyNode(socket, clusterId);

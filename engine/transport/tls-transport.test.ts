@@ -26,7 +26,7 @@ import {
 afterEach(cleanUp);
 
 describe("a Raft stream", () => {
-  test("is never opened by a user, whatever its hello says", async () => {
+  test("is never opened by a user, whatever its hello claims", async () => {
     const { node, messages } = await startNode();
     const stream = open(node, await lab.user("blue"));
 
@@ -87,7 +87,7 @@ describe("a Raft stream", () => {
     expect(messages).toEqual([]);
   });
 
-  test("is warned of once, however often it is refused for the same reason", async () => {
+  test("logs one warning, however often it is rejected for the same reason", async () => {
     const { node, warnings } = await startNode([]);
     const tls = await lab.node("blue", n2);
 
@@ -100,7 +100,7 @@ describe("a Raft stream", () => {
     expect(warnings).toMatchObject([{ detail: expect.stringContaining("wrong-store") }]);
   });
 
-  test("delivers only what its own peer says to this node", async () => {
+  test("delivers only messages from its own peer to this node", async () => {
     const { node, messages, until } = await startNode();
     const stream = open(node, await lab.node("blue", n2));
 
@@ -135,7 +135,7 @@ describe("a Raft stream", () => {
     expect(kinds(events)).toEqual(["peer-opened", "message"]);
   });
 
-  test("of a life that another one has followed is refused for good", async () => {
+  test("from a superseded process is rejected permanently", async () => {
     const { node, events, messages, until } = await startNode();
     const tls = await lab.node("blue", n2);
     const old = open(node, tls);
@@ -156,7 +156,7 @@ describe("a Raft stream", () => {
     expect(kinds(events)).toEqual(["peer-opened", "peer-closed", "peer-opened", "message"]);
   });
 
-  test("of such a life is refused also after its node has moved", async () => {
+  test("from a superseded process is rejected even after its node has moved", async () => {
     const { node, transport, events, messages, until } = await startNode();
     const tls = await lab.node("blue", n2);
     const old = open(node, tls);
@@ -179,15 +179,15 @@ describe("a Raft stream", () => {
     expect(kinds(events)).toEqual(["peer-opened", "peer-closed", "peer-opened", "message"]);
   });
 
-  test("of a process that is gone, and comes late, does not keep its successor out", async () => {
+  test("that arrives late from a dead process does not lock out its successor", async () => {
     const there = await startNode([peer1], { peerId: 2, membersAt: [] });
     const here = await startNode([there.node.address]);
     there.transport.setPeers([here.node.address], NOBODY);
     const opened = () => kinds(here.events).filter((kind) => kind === "peer-opened").length;
     await here.until(() => opened() === 1);
 
-    // It was on its way, through a bad network, since before the process that runs now began, and
-    // names the place where its own was.
+    // A slow network delayed it since before the current process started, and it carries the old
+    // process's address.
     const late = open(here.node, await lab.node("blue", n2));
     late.write(encodeHello(hello));
     await late.answered;

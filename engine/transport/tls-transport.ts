@@ -22,16 +22,16 @@ import {
 import { type LinkWorld, PeerLink } from "./peer-link.ts";
 import { secureOptions } from "./secure-options.ts";
 
-/** Peers that are let in although the table does not name them yet. */
+/** Limit on admitted peers that are not in the table yet. */
 const STRANGERS_MAX = 16;
-/** Places and reasons of refusals that are remembered; then all of them are said again. */
+/** Limit on remembered rejections (address and reason); beyond it all are logged again. */
 const REFUSALS_MAX = 64;
 
 export type TlsTransportOptions = {
   readonly clusterId: string;
-  /** This process: what it shows to the others. */
+  /** The identity that this process presents to its peers. */
   readonly self: PeerAddress;
-  /** Where to look for peers that are not where the table says: they may all have moved. */
+  /** Fallback addresses for peers that are not at their listed address; all may have moved. */
   readonly membersAt: readonly string[];
   readonly tls: TlsIdentity;
   readonly clock: Clock;
@@ -71,7 +71,7 @@ export class TlsTransport implements Transport, Handshake {
     };
   }
 
-  /** This node's certificate or its authorities have changed: the next dials show and trust those. */
+  /** Applies a new certificate or CA list to subsequent dials. */
   renew(): void {
     this.#world.secureContext = createSecureContext(secureOptions(this.#options.tls));
   }
@@ -92,7 +92,7 @@ export class TlsTransport implements Transport, Handshake {
     if (this.#onEvent === null) return;
     for (const peer of others) {
       const link = this.#link(peer);
-      // The link stays: it knows which lives of the peer are over.
+      // Keep the link, because it remembers the peer's superseded processes.
       if (before.get(peer.peerId)?.address !== peer.address) link?.follow(peer.address);
     }
   }
@@ -110,7 +110,7 @@ export class TlsTransport implements Transport, Handshake {
     this.#unheard.clear();
   }
 
-  /** A connection on which TLS has agreed on `RAFT_PROTOCOL`: from the node's own server. */
+  /** Takes a connection that negotiated `RAFT_PROTOCOL` from the node's server. */
   accept(socket: TLSSocket): void {
     const { timers, clusterId } = this.#options;
     const principal = identifyNode(socket, clusterId);
@@ -171,7 +171,7 @@ export class TlsTransport implements Transport, Handshake {
     return err({ kind: "stale-life", detail: "another process has taken your place" });
   }
 
-  /** The link to a peer, made when there is none; null when there is no room for a stranger. */
+  /** Gets or creates the link to a peer; null when there are too many unknown peers. */
   #link(peer: PeerAddress): PeerLink | null {
     const existing = this.#links.get(peer.peerId);
     if (existing !== undefined) return existing;
@@ -185,7 +185,7 @@ export class TlsTransport implements Transport, Handshake {
   #unlink(link: PeerLink): void {
     const { peerId } = link.peer;
     this.#links.delete(peerId);
-    // Not now: no event arrives inside a call of the owner.
+    // Deferred, so that no event is delivered inside a call from the owner.
     if (link.isOpen) {
       this.#options.timers.soon(() => this.#world.emit({ kind: "peer-closed", peer: peerId }));
     }
@@ -197,7 +197,7 @@ export class TlsTransport implements Transport, Handshake {
     return { clusterId, self, peers: this.#peers, nextPeerId: this.#nextPeerId };
   }
 
-  /** Once per place and reason: members of before a recovery dial for ever. */
+  /** Logs once per address and reason, because members from before a recovery redial forever. */
   #noteRefused(from: string, detail: string): void {
     const refusal = `${from.slice(0, from.lastIndexOf(":"))} ${detail}`;
     if (this.#refusals.has(refusal)) return;

@@ -27,7 +27,7 @@ export const peer2: PeerAddress = {
   peerId: 2 as PeerId,
   nodeId: n2,
   storeId: "store-2",
-  // Nobody is there: these tests speak for the peer themselves.
+  // No peer runs here; the tests act as the peer.
   address: "127.0.0.1:1",
 };
 export const peer1: PeerAddress = {
@@ -79,7 +79,7 @@ export async function startNode(
   const transport = new TlsTransport({ clusterId: "blue", self, tls, ...ports });
   server.serve(RAFT_PROTOCOL, (socket) => transport.accept(socket));
   const events: TransportEvent[] = [];
-  /** Nobody listens at the peer's address here: that is not what most of these tests are about. */
+  /** Nothing listens at the peer's address, which is irrelevant to most of these tests. */
   const refusals: TransportEvent[] = [];
   const messages: Message[] = [];
   let waiting: (() => void) | null = null;
@@ -101,7 +101,7 @@ export async function startNode(
   return { node, transport, events, refusals, warnings, messages, until };
 }
 
-/** Listens as node n2 and hears frames: its address. */
+/** Listens as node n2, collects frames, and returns its address. */
 export async function speakFor2(
   onFrame: (socket: TLSSocket, frames: FrameSocket, bytes: Uint8Array) => void,
   protocol: NodeProtocol = RAFT_PROTOCOL,
@@ -119,7 +119,7 @@ export async function speakFor2(
   return `127.0.0.1:${port}`;
 }
 
-/** What node n2 says to whoever says hello. */
+/** Node n2's reply to any hello. */
 export const answerTo = ({ from, to, storeId, toStoreId, ...rest }: Hello): Hello => ({
   ...rest,
   ...{ from: to, to: from, storeId: toStoreId, toStoreId: storeId },
@@ -131,11 +131,11 @@ export type RawStream = {
   /** The peer's first frame. */
   readonly answered: Promise<void>;
   readonly ponged: Promise<void>;
-  /** Why the peer refused it; "closed" without a reason. */
+  /** Why the peer rejected the stream; "closed" if it gave no reason. */
   readonly ended: Promise<string>;
 };
 
-/** Dials a node as anybody might, and says what it is told to. */
+/** Dials a node as an arbitrary client and sends the given frames. */
 export function open(node: LabNode, tls: TlsIdentity): RawStream {
   const [host, port] = node.address.address.split(":");
   const socket = connect({
@@ -169,7 +169,7 @@ export const turn = () => new Promise<void>((done) => realTimers.soon(done));
 
 /** Timers of the given lengths wait for `ring`; the others are real. */
 export class HandTimers implements Timers {
-  /** So many were set by hand, also those that were cancelled. */
+  /** The number of manual timers that were set, including cancelled ones. */
   count = 0;
   readonly soon = realTimers.soon;
   readonly #byHand: readonly number[];
