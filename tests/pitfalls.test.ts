@@ -43,7 +43,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
     at("engine/raft/election.test.ts", "a leader that no quorum answers steps down (P5, P49)"),
     at(
       "engine/raft/read-index.test.ts",
-      "of a leader that is cut off are never answered, then refused (P5)",
+      "on a partitioned leader are never confirmed, and eventually rejected (P5)",
     ),
   ],
   P6: [
@@ -89,11 +89,11 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   P12: [
     at(
       "engine/raft/durability.test.ts",
-      "a job with entries carries the commit index of its moment (P12)",
+      "a job with entries carries the current commit index (P12)",
     ),
     at(
       "engine/raft/membership.test.ts",
-      "who restarts knows the configuration it had, by its log alone (P12)",
+      "a restarted node recovers its configuration from its log alone (P12)",
     ),
     at(
       "engine/storage/sqlite-log.test.ts",
@@ -113,23 +113,20 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   P14: [
     at(
       "engine/raft/membership.test.ts",
-      "a leader that removed itself tells the others, then leads no more (P14)",
+      "a leader that removed itself informs the others, then steps down (P14)",
     ),
     at(
       "engine/raft/membership.test.ts",
-      "a leader that is not a member any more counts for nothing (P14)",
+      "a leader that is no longer a member does not count towards a quorum (P14)",
     ),
   ],
   P15: [
-    at(
-      "engine/raft/membership.test.ts",
-      "a joint configuration is left by whoever leads then (P15)",
-    ),
+    at("engine/raft/membership.test.ts", "any later leader leaves a joint configuration (P15)"),
   ],
   P16: [
     at(
       "engine/raft/election.test.ts",
-      "hears its leader, so it takes part in no election (thesis §4.2.3, P16)",
+      "a follower that hears its leader ignores elections (thesis §4.2.3, P16)",
     ),
     at(
       "engine/raft/election.test.ts",
@@ -137,7 +134,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
     ),
     at(
       "engine/raft/membership.test.ts",
-      "who was removed deposes no leader by an answer of a newer term (P16)",
+      "a removed node cannot depose the leader with a reply of a newer term (P16)",
     ),
     at(
       "engine/replica/membership.test.ts",
@@ -147,11 +144,11 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   P17: [
     at(
       "engine/raft/election.test.ts",
-      "votes by the asker's view: it may not know yet that it votes (P17)",
+      "votes by the candidate's configuration, even if unaware that it is a voter (P17)",
     ),
   ],
   P18: [
-    at("engine/raft/membership.test.ts", "refuses to promote who is far behind (P18)"),
+    at("engine/raft/membership.test.ts", "refuses to promote a learner that is far behind (P18)"),
     at("engine/replica/membership.test.ts", "of a learner that is far behind is refused (P18)"),
   ],
   P19: [
@@ -159,18 +156,18 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
       "engine/raft/election.test.ts",
       "a node that was cut off does not raise the term of the others (P16, P19)",
     ),
-    at("engine/raft/election.test.ts", "tells a leader of the past the present term (P19)"),
+    at("engine/raft/election.test.ts", "sends a stale leader the current term (P19)"),
   ],
   P20: [
     at(
       "engine/raft/election.test.ts",
-      "a pre-vote touches neither term nor vote, of the asker or the asked (P20)",
+      "a pre-vote changes neither term nor vote on either side (P20)",
     ),
   ],
   P21: [
     at(
       "engine/raft/election.test.ts",
-      "answers its own leader's question: that one knows that it leads no more (P21)",
+      "answers a vote request from its own leader, which has stepped down (P21)",
     ),
   ],
   P22: [
@@ -207,16 +204,19 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
     ),
   ],
   P27: [
-    at("engine/raft/durability.test.ts", "a vote leaves only once it is on disk (P27, contract 5)"),
     at(
       "engine/raft/durability.test.ts",
-      "an acknowledgement leaves only once its entries are on disk (P27)",
+      "a vote is sent only once it is on disk (P27, contract 5)",
+    ),
+    at(
+      "engine/raft/durability.test.ts",
+      "an acknowledgement is sent only once its entries are on disk (P27)",
     ),
   ],
   P28: [
     at(
       "engine/raft/durability.test.ts",
-      "a storage error is the end: nothing leaves any more (P28, contract 13)",
+      "a storage error is final: no more messages are sent (P28, contract 13)",
     ),
   ],
   P29: [
@@ -264,10 +264,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
     ),
   ],
   P34: [
-    at(
-      "engine/raft/snapshot.test.ts",
-      "are sent once, not again and again while one is under way (P34)",
-    ),
+    at("engine/raft/snapshot.test.ts", "are not resent while one is in flight (P34)"),
     at(
       "tests/scenarios/own/snapshots.ts",
       "any snapshot will do that lets replication go on, even an older one than was sent (P34)",
@@ -276,15 +273,15 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   P35: [
     at(
       "engine/raft/snapshot.test.ts",
-      "under way keep the log that their receiver will need (P35)",
+      "in flight retain the log that their receiver will need (P35)",
     ),
     at(
       "engine/raft/snapshot.test.ts",
-      "leave the log of a member that is there and has not caught up yet (P35)",
+      "retain the log for a live member that has not caught up (P35)",
     ),
     at(
       "engine/raft/snapshot.test.ts",
-      "right after an election leave the log of members that nothing is known of (P35)",
+      "right after an election retain the log for members of unknown progress (P35)",
     ),
   ],
   P36: [
@@ -314,7 +311,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   P39: [
     at(
       "engine/raft/replication.test.ts",
-      "moves `next` back never below what was acknowledged, and once per refusal (P39, P42)",
+      "moves `next` back once per rejection, never below the match index (P39, P42)",
     ),
   ],
   P40: [
@@ -332,27 +329,27 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   P42: [
     at(
       "engine/raft/replication.test.ts",
-      "moves `next` back never below what was acknowledged, and once per refusal (P39, P42)",
+      "moves `next` back once per rejection, never below the match index (P39, P42)",
     ),
   ],
   P43: [
     at(
       "engine/raft/log.test.ts",
-      "is durable only up to what is still in it: truncated and rewritten is another entry (P43)",
+      "does not count a truncated and rewritten entry as durable (P43)",
     ),
     at(
       "engine/raft/log.test.ts",
-      "is not durable by an older job although the same entry came back (P43)",
+      "is not made durable by an older job, even if the same entry returned (P43)",
     ),
     at(
       "engine/raft/log.test.ts",
-      "is no longer durable where it is truncated, before any job says so (P43, contract 10)",
+      "lowers its durable index at truncation, before any job completes (P43, contract 10)",
     ),
   ],
   P44: [
     at(
       "engine/raft/durability.test.ts",
-      "appends leave in parallel with the leader's own disk; its match does not (P44)",
+      "appends are sent in parallel with the leader's write; its match index waits (P44)",
     ),
     at(
       "engine/raft/durability.test.ts",

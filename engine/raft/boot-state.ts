@@ -13,19 +13,19 @@ type BootConf = { readonly conf: ConfState; readonly pendingConfs: PendingConf[]
 const NO_TERM = 0 as Term;
 
 /**
- * What was committed when this node stopped, as far as it still knows: never below its snapshot or
- * what it had applied, and never beyond a damaged log.
+ * The commit index at shutdown, as far as it is known: never below the snapshot or the applied
+ * index, and never beyond the end of a damaged log.
  */
 export function bootCommit(boot: Boot, lastIndex: Index): Index {
-  // The entries of a damaged log may be older than the commit index beside them.
+  // The entries of a damaged log may be older than its stored commit index.
   const stored = boot.damaged ? ZERO : (boot.hardState?.commit ?? ZERO);
   const known = greater(stored, boot.snapshot?.index ?? ZERO);
   return lesser(greater(known, boot.applied), lastIndex);
 }
 
 /**
- * A founding snapshot comes without a hard state: of term 1 it boots at term 0, so that the first
- * leader is that of term 1; any other boots at its own term, since no entry may be of a later one.
+ * A bootstrap snapshot has no hard state. One of term 1 boots at term 0, so that the first leader
+ * has term 1. Any other boots at its own term, since no entry may have a later term than the node.
  */
 export function bootHardState(boot: Boot, lastTerm: Term): HardState {
   const least = lastTerm > 1 ? lastTerm : NO_TERM;

@@ -41,8 +41,8 @@ const IDS = [1, 2, 3, 4, 5];
 const IN_FLIGHT_MAX = 200;
 
 /**
- * Membership, snapshots and damage under random order: messages are reordered, doubled and lost,
- * disks lag, processes die. Every entry applied anywhere is compared with everybody else's.
+ * Tests membership, snapshots and damage in random order: messages are reordered, duplicated and
+ * lost, disks lag and processes die. Every applied entry is compared across all nodes.
  */
 export class Chaos {
   readonly rng: SeededRng;
@@ -52,13 +52,13 @@ export class Chaos {
   #inFlight: Message[] = [];
   #isolated: PeerId | null = null;
   #proposals = 0;
-  /** Who lost a part of its disk and has not recovered: at most one at a time. */
+  /** The node that lost data and has not recovered; at most one at a time. */
   damaged: PeerId | null = null;
   /** Costs a turn before and after every tick, so it is another run. */
   checksQuiet = false;
   readonly counts = { confChanges: 0, restores: 0, leaders: 0, damaged: 0, applied: 0, quiet: 0 };
 
-  /** In even seeds disks lose what was on them. */
+  /** With even seeds, disks lose data. */
   readonly #damages: boolean;
 
   constructor(seed: number, create?: Create) {
@@ -101,14 +101,14 @@ export class Chaos {
     else this.#disturb(node, dice - 960);
   }
 
-  /** What the core calls quiet must be: a driver does not even wake up for it. */
+  /** Quiet ticks must have no effect, because a driver does not wake up for them. */
   #tick(node: TestNode): void {
     if (!this.checksQuiet) {
       node.raft.tick();
       return;
     }
     for (let applied = -1; applied < node.applied.length; ) {
-      // What is due already is no effect of the tick.
+      // Effects that are already due are not caused by the tick.
       applied = node.applied.length;
       this.#turn(node);
     }
@@ -166,7 +166,7 @@ export class Chaos {
     for (const message of lost) this.#lose(message);
   }
 
-  /** The sender of a snapshot always hears how it went. */
+  /** The sender of a snapshot always learns the result. */
   #reportSnapshot(message: Message, ok: boolean): void {
     if (message.kind !== "snapshot") return;
     const { from, to, session } = message;
@@ -209,7 +209,7 @@ export class Chaos {
     }
   }
 
-  /** A connection dies with its process: what was under way on it is gone. */
+  /** A connection dies with its process, and messages in flight on it are lost. */
   #crash(node: TestNode): void {
     this.#loseWhere(({ from, to }) => from === node.id || to === node.id);
     const loses = this.#damages && this.damaged === null && this.rng.chance(25);

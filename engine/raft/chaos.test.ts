@@ -4,12 +4,12 @@ import type { Status } from "./types.ts";
 
 const SEEDS = 40;
 const STEPS = 15_000;
-/** Two seconds on a machine of its own; not a measure of anything. */
+/** Takes two seconds on an idle machine; the timeout is not a performance check. */
 const TEST_MILLIS_MAX = 120_000;
 /** Long enough for a last resort to be needed, taken, and followed by an ordinary election. */
 const CALM_TICKS = 300;
 
-/** Voters that can vote, in every configuration that somebody still believes in. */
+/** Voters that can vote, in every configuration that is still active on some node. */
 const canElect = (statuses: readonly Status[]): boolean =>
   statuses.every(({ conf }) =>
     [conf.voters, conf.votersOutgoing].every((half) => {

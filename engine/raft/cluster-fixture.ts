@@ -47,10 +47,10 @@ export function bootFrom(snapshot: SnapshotMeta | null): Boot {
   };
 }
 
-/** How a core comes to be: recorded, for instance. */
+/** Creates the core, for example with recording. */
 export type Create = (config: RaftConfig, boot: Boot) => Raft;
 
-/** One node with a disk that keeps what was written, and hands of its own: nothing is automatic. */
+/** One node with a simulated disk. The test drives every step manually. */
 export class TestNode {
   raft: Raft;
   readonly config: RaftConfig;
@@ -59,7 +59,7 @@ export class TestNode {
   readonly unwritten: PersistJob[] = [];
   disk: Entry[] = [];
   boot: Boot;
-  /** Of the state machine: what a snapshot of now would carry. */
+  /** The state machine's configuration, which a snapshot taken now would carry. */
   state: SnapshotMeta;
 
   readonly #create: Create;
@@ -177,7 +177,7 @@ export class TestCluster {
   readonly nodes = new Map<PeerId, TestNode>();
   readonly #cut = new Set<string>();
   readonly queue: Message[] = [];
-  /** While true, snapshots stay under way. */
+  /** While true, snapshots stay in flight. */
   holdsSnapshots = false;
 
   constructor(ids: readonly number[], options: Partial<RaftConfig> = {}) {

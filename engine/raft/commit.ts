@@ -17,7 +17,7 @@ export function advanceCommit(core: Core): void {
   }
 }
 
-/** Moves the commit index up. True if that activated another configuration. */
+/** Advances the commit index. Returns true if that activated a new configuration. */
 export function commitTo(core: Core, index: Index): boolean {
   if (index <= core.commit) return false;
   assert(index <= core.log.lastIndex, "only what is in the log is committed");

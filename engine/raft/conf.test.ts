@@ -38,7 +38,7 @@ describe("configuration changes", () => {
     expect(state && after(state, change(""))).toEqual(conf([2, 3, 4], [5]));
   });
 
-  test("an explicit change stays joint until it is told to leave", () => {
+  test("an explicit change stays joint until a leave is proposed", () => {
     const state = after(conf([1]), change("v2", "explicit"));
 
     expect(state?.autoLeave).toBe(false);
@@ -53,13 +53,13 @@ describe("configuration changes", () => {
     expect(state && after(state, change(""))).toEqual(conf([1, 3, 4], [2]));
   });
 
-  test("what cannot follow is refused", () => {
+  test("an invalid change is rejected", () => {
     expect(after(conf([1]), change("r1"))).toBeNull();
     expect(after(conf([1]), change(""))).toBeNull();
     expect(after(conf([1]), change("v2 v3"), change("v4"))).toBeNull();
   });
 
-  test("survives its bytes", () => {
+  test("survive encoding and decoding", () => {
     const op = fc.record({
       op: fc.constantFrom("voter" as const, "learner" as const, "remove" as const),
       id: fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }).map(peer),
@@ -77,7 +77,7 @@ describe("configuration changes", () => {
     );
   });
 
-  test("bytes that are no configuration change are not taken for one", () => {
+  test("invalid bytes are not decoded as a configuration change", () => {
     expect(decodeConfChange(new Uint8Array([9, 0, 0, 0]))).toBeNull();
     expect(decodeConfChange(new Uint8Array([1, 0, 2, 0]))).toBeNull();
     expect(decodeConfChange(new Uint8Array([1, 7, 0, 0]))).toBeNull();

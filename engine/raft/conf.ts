@@ -23,7 +23,7 @@ export const isMember = (conf: ConfState, id: PeerId): boolean =>
 export const allVoters = (conf: ConfState): readonly PeerId[] =>
   ascending(new Set([...conf.voters, ...conf.votersOutgoing]));
 
-/** Everyone who receives entries, once, in ascending order. */
+/** Every member that receives entries, once, in ascending order. */
 export const allMembers = (conf: ConfState): readonly PeerId[] =>
   ascending(new Set([...conf.voters, ...conf.votersOutgoing, ...conf.learners]));
 
@@ -32,8 +32,8 @@ export const isLeave = (change: ConfChange): boolean =>
   change.changes.length === 0 && change.transition === "auto";
 
 /**
- * The configuration after `change`, null when it cannot follow (thesis §4.3). More than one
- * operation, or an explicit wish, goes through a joint configuration.
+ * The configuration after `change`, or null if the change is invalid (thesis §4.3). A change with
+ * several operations, or one that requests it, goes through a joint configuration.
  */
 export function applyConfChange(conf: ConfState, change: ConfChange): ConfState | null {
   if (isLeave(change)) return isJoint(conf) ? leaveJoint(conf) : null;

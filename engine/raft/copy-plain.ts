@@ -1,7 +1,4 @@
-/**
- * A copy that shares nothing that can change. Bytes are shared: nobody in this folder or around it
- * changes them once they are given away.
- */
+/** A deep copy, except for byte arrays, which are never mutated once they have been passed on. */
 export function copyPlain<T>(value: T): T {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
   return copyObject(value) as T;

@@ -25,25 +25,25 @@ export type WaitingRead = { readonly from: PeerId; readonly ctx: number };
 
 export type ReadState = {
   /**
-   * The last round of heartbeats. Grows for the whole process life, across terms: an old answer can
-   * never confirm (P4).
+   * The latest heartbeat round. It increases across terms for the life of the process, so an old
+   * reply can never confirm a read (P4).
    */
   seq: number;
-  /** That of the last check of the quorum, and of the one before it. */
+  /** The rounds at the last quorum check and at the one before it. */
   checkedSeq: number;
   oldSeq: number;
-  /** Asked since the last `take`, or before this term's first commit. */
+  /** Reads requested since the last `take`, or before this term's first commit. */
   queued: WaitingRead[];
-  /** Sent around under `seq`, to be answered with `index`. */
+  /** Reads waiting for heartbeat round `seq`, to be answered with `index`. */
   rounds: { readonly seq: number; readonly index: Index; readonly reads: readonly WaitingRead[] }[];
-  /** On a follower: asked of the leader, with the tick of asking. */
+  /** On a follower: reads forwarded to the leader, with the tick at which they were sent. */
   forwarded: { readonly ctx: number; readonly tick: number }[];
 };
 
 export type TransferState = {
-  /** While set, proposals are refused. NOBODY = no transfer. */
+  /** While set, proposals are rejected. NOBODY = no transfer. */
   target: PeerId;
-  /** Still to be reported: who was to become leader, once this node no longer leads. */
+  /** A transfer target whose outcome is still to be reported after this node stepped down. */
   watched: PeerId;
   deadline: number;
 };
@@ -53,34 +53,34 @@ export type PersistState = {
   /** Last job that must be synced: what a gated message waits for. */
   syncSeq: Seq;
   persisted: Seq;
-  /** The next job says that the log is whole again. */
+  /** The next job records that the log is repaired. */
   isRepair: boolean;
   handedOut: HardState;
-  /** Jobs that are synced and under way, oldest first, with the tick they were issued at. */
+  /** Outstanding jobs with fsync, oldest first, with the tick at which they were issued. */
   underWay: { readonly seq: Seq; readonly tick: number }[];
   /** Held until the job they depend on is durable (contract 5). */
   gated: { readonly seq: Seq; readonly message: Message }[];
   /** As above, but the job is not built yet. */
   gatedByNext: Message[];
-  /** A received snapshot on its way into the log store. */
+  /** A received snapshot that is being written to the log store. */
   install: { readonly snapshot: SnapshotMeta; seq: Seq | null } | null;
 };
 
 export type ApplyState = {
   /** Last entry handed out. */
   handedOut: Index;
-  /** Not 0: nothing is handed out until the state machine was swapped to this index. */
+  /** If not 0, no entry is handed out until the state machine is restored to this index. */
   restoring: Index;
   fetchId: number;
   fetched: readonly Entry[] | null;
 };
 
-/** This boot's log is not what the node had made durable (contract 16). */
+/** Set when the log at boot lacked data that the node had made durable (contract 16). */
 export type DamageState = {
-  /** The first session seen of this leader's term; answers to it say `lost`. */
+  /** The first session seen in this leader's term; replies in it carry `lost`. */
   lostTerm: Term;
   lostSession: Session;
-  /** The commit index as told in a newer session: whole when durable up to it. */
+  /** The commit index reported in a newer session. The log is repaired once durable up to it. */
   wholeAt: Index;
 };
 
@@ -111,12 +111,12 @@ export type Core = {
   leader: PeerId;
   commit: Index;
   applied: Index;
-  /** Up to here an append of this term has shown the log to equal its leader's. */
+  /** An append in this term has shown that the log matches the leader's up to this index. */
   verified: Index;
 
   /** Active since the commit of its entry. */
   conf: ConfState;
-  /** That entry, as far as this node has seen it commit. */
+  /** The index of that entry, if this node saw it commit. */
   confIndex: Index;
   /** Configuration entries of the log that are not committed. */
   pendingConfs: PendingConf[];
@@ -125,10 +125,10 @@ export type Core = {
   tickCount: number;
   electionElapsed: number;
   heartbeatElapsed: number;
-  /** Drawn when it is first needed; null = not yet. */
+  /** Drawn lazily; null until first needed. */
   electionJitter: number | null;
 
-  /** Of a node that never campaigns: who asked for its vote, and cannot win without its log. */
+  /** On a node that never campaigns: a candidate that it rejected for having a shorter log. */
   standsFor: PeerId;
 
   votes: Map<PeerId, boolean>;
@@ -148,7 +148,7 @@ export type Core = {
   readonly persist: PersistState;
   readonly apply: ApplyState;
   damage: DamageState | null;
-  /** The newest snapshot this node can ship. */
+  /** The newest snapshot this node can send. */
   snapshot: SnapshotMeta | null;
   readonly out: Outbox;
 
@@ -200,7 +200,7 @@ export function createCore(options: Options, boot: Boot): Core {
   });
 }
 
-/** Everything a node is at one moment, but for its options: plain data that shares nothing. */
+/** A node's complete state except its options, as plain data that shares nothing with the node. */
 export type CoreImage = Omit<Core, "options" | "log" | "matchOf" | "readAckOf"> & {
   readonly log: LogImage;
 };
@@ -209,7 +209,7 @@ export function imageOf({ options, log, matchOf, readAckOf, ...fields }: Core): 
   return { ...copyPlain(fields), log: log.image() };
 }
 
-/** The same node again: given the same inputs it does the same. */
+/** Recreates a node that behaves identically given the same inputs. */
 export function coreFromImage(options: Options, image: CoreImage): Core {
   const { log, ...fields } = image;
   return withLookups({ ...copyPlain(fields), options, log: RaftLog.fromImage(log) });
@@ -254,11 +254,11 @@ export function send(core: Core, message: Message): void {
   core.out.messages.push(message);
 }
 
-/** Sends once everything this node's state rests on is durable (contract 5). */
+/** Sends once all state that the message depends on is durable (contract 5). */
 export function sendWhenDurable(core: Core, message: Message): void {
   const held = core.persist.gatedByNext;
   const last = held.at(-1);
-  // Of several acknowledgements under the same job the farthest says it all.
+  // Of several acknowledgements waiting for one job, only the highest is needed.
   if (
     last?.kind === "append-reply" &&
     message.kind === "append-reply" &&

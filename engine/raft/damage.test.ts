@@ -48,7 +48,7 @@ describe("a damaged node", () => {
     expect(node.raft.status()).toMatchObject({ role: "follower", damaged: true });
   });
 
-  test("believes no commit index of its log, which may be newer than the entries beside it", () => {
+  test("ignores its stored commit index, which may be newer than its entries", () => {
     const cluster = running();
     const [data, term] = [
       new TextEncoder().encode("never committed"),
@@ -72,7 +72,7 @@ describe("a damaged node", () => {
     expect(node.applied.at(-1)).toEqual(cluster.node(1).applied.at(-1));
   });
 
-  test("is given a new session, receives again what it lost, and is whole (contract 16)", () => {
+  test("gets a new session, receives what it lost again, and is repaired (contract 16)", () => {
     const cluster = running();
     damage(cluster, 3);
 
@@ -84,7 +84,7 @@ describe("a damaged node", () => {
     expect(progressOf(cluster, 3)).toMatchObject({ state: "replicate", match: 6 });
   });
 
-  test("has it written down that it is whole, once", () => {
+  test("persists its repair exactly once", () => {
     const node = new TestCluster([]).add(3, bootFrom(snapshotAt(1, conf([1, 2, 3]))));
     node.restart(true);
     const leader = { from: 1, to: 3, term: 7 };
@@ -102,7 +102,7 @@ describe("a damaged node", () => {
     expect(node.unwritten).toEqual([]);
   });
 
-  test("says so to its leader in the first session it sees, by any answer", () => {
+  test("reports the loss in every reply of the first session it sees", () => {
     const cluster = running();
     damage(cluster, 3);
     const node = cluster.node(3);
@@ -117,7 +117,7 @@ describe("a damaged node", () => {
     expect(ofKind(node.take(), "heartbeat-reply")).toMatchObject([{ readSeq: 0, lost: false }]);
   });
 
-  test("does not count for what it had acknowledged: the leader forgets that", () => {
+  test("makes the leader discard its earlier acknowledgements", () => {
     const cluster = running();
     damage(cluster, 3);
     cluster.raft(1).tick();
@@ -132,7 +132,7 @@ describe("a damaged node", () => {
     expect(progressOf(cluster, 3)).toMatchObject({ state: "probe", match: 0 });
   });
 
-  test("is whole only with an entry of the present leader's term (contract 16)", () => {
+  test("is repaired only by an entry of the current leader's term (contract 16)", () => {
     const node = new TestCluster([]).add(3, bootFrom(snapshotAt(1, conf([1, 2, 3]))));
     node.restart(true);
     node.raft.step(heartbeat({ from: 1, to: 3, term: 7, session: 1 }));
@@ -155,7 +155,7 @@ describe("a damaged node", () => {
     expect(node.raft.status().damaged).toBe(false);
   });
 
-  test("is whole also when only a heartbeat tells it what is committed since", () => {
+  test("is also repaired when only a heartbeat carries the newer commit index", () => {
     const node = new TestCluster([]).add(3, bootFrom(snapshotAt(1, conf([1, 2, 3]))));
     node.restart(true);
     const leader = { from: 1, to: 3, term: 7 };
@@ -171,7 +171,7 @@ describe("a damaged node", () => {
     expect(node.raft.status().damaged).toBe(false);
   });
 
-  test("that had lost everything is whole with the append after its snapshot", () => {
+  test("that lost everything is repaired by the append after its snapshot", () => {
     const cluster = running();
     const node = cluster.node(3);
     node.disk = [];
@@ -184,7 +184,7 @@ describe("a damaged node", () => {
     expect(cluster.raft(3).status()).toMatchObject({ damaged: false, lastIndex: 5 });
   });
 
-  test("asks for a new session when the append after its snapshot was lost", () => {
+  test("requests a new session when the append after its snapshot was lost", () => {
     const node = new TestCluster([]).add(3, bootFrom(null));
     node.restart(true);
     const leader = { from: 1, to: 3, term: 1 };
@@ -205,7 +205,7 @@ describe("a damaged node", () => {
   });
 });
 
-test("a member that refuses exactly what it had acknowledged starts from nothing", () => {
+test("a member that rejects exactly what it had acknowledged has its progress reset", () => {
   const cluster = running();
   cluster.isolate(2);
   cluster.raft(1).input({ kind: "unreachable", peer: peer(2) });

@@ -20,22 +20,22 @@ export function answersLost(core: Core, message: FromLeader): boolean {
 }
 
 /**
- * Remembers the commit index that this node must durably reach, and looks whether it has. A
- * heartbeat tells only what this node is known to have, so an append must have told all before.
+ * Records the commit index that this node must durably reach, and checks whether it has. A
+ * heartbeat's commit index is capped at this node's match index, so an append must come first.
  */
 export function noteWholeAt(core: Core, message: Message & { kind: "append" | "heartbeat" }): void {
   const { damage } = core;
   if (damage === null) return;
   if (message.kind === "append") damage.wholeAt = message.commit;
   else if (damage.wholeAt !== ZERO) damage.wholeAt = greater(damage.wholeAt, message.commit);
-  // All it has came by a snapshot, and the append after that is lost: a new session begins with one.
+  // The log came only from a snapshot and the next append was lost. A new session resends it.
   else if (message.commit !== ZERO) damage.lostSession = message.session;
   healWhenWhole(core);
 }
 
 /**
- * Whole again: durable up to the commit index of a leader of this term, in a newer session, and
- * the entry there is of its term. Everything this node can ever have acknowledged lies below.
+ * Ends the damage once, in a newer session, the log is durable up to the current leader's commit
+ * index and that entry has the leader's term. That covers all this node can ever have acknowledged.
  */
 export function healWhenWhole(core: Core): void {
   const { damage } = core;

@@ -10,7 +10,7 @@ function ofThree(options: Parameters<TestCluster["add"]>[2] = {}) {
 }
 
 describe("durability", () => {
-  test("a vote leaves only once it is on disk (P27, contract 5)", () => {
+  test("a vote is sent only once it is on disk (P27, contract 5)", () => {
     const node = ofThree();
     node.raft.step(vote({ from: 2, to: 1, term: 1, last: [1, 1] }));
 
@@ -21,7 +21,7 @@ describe("durability", () => {
     expect(ofKind(node.take(), "vote-reply")).toMatchObject([{ to: 2, granted: true }]);
   });
 
-  test("an acknowledgement leaves only once its entries are on disk (P27)", () => {
+  test("an acknowledgement is sent only once its entries are on disk (P27)", () => {
     const node = ofThree();
     const entries = [entry(2, 1, "a")];
     node.raft.step(append({ from: 2, to: 1, term: 1, prev: [1, 1], entries }));
@@ -32,7 +32,7 @@ describe("durability", () => {
     expect(ofKind(node.take(), "append-reply")).toMatchObject([{ index: 2, reject: false }]);
   });
 
-  test("of several acknowledgements under one job the farthest is sent", () => {
+  test("only the highest of several acknowledgements for one job is sent", () => {
     const node = ofThree();
     for (let index = 2; index < 6; index++) {
       const entries = [entry(index, 1)];
@@ -44,7 +44,7 @@ describe("durability", () => {
     expect(ofKind(node.take(), "append-reply")).toMatchObject([{ index: 5 }]);
   });
 
-  test("heartbeat and pre-vote answers, and refusals, do not wait for the disk (contract 6)", () => {
+  test("heartbeat replies, pre-vote replies and rejections skip the disk (contract 6)", () => {
     const node = ofThree();
     const entries = [entry(2, 1)];
     node.raft.step(append({ from: 2, to: 1, term: 1, prev: [1, 1], entries }));
@@ -54,7 +54,7 @@ describe("durability", () => {
     expect(node.take().map(({ kind }) => kind)).toEqual(["append-reply", "heartbeat-reply"]);
   });
 
-  test("a candidate leads only once its own vote is on disk, whatever the others say", () => {
+  test("a candidate leads only once its own vote is on disk, whatever other votes it has", () => {
     const node = ofThree({ preVote: false });
     node.raft.input({ kind: "campaign" });
     node.take();
@@ -80,7 +80,7 @@ describe("durability", () => {
     expect(node.raft.status().lastIndex).toBe(entries[1]?.index ?? entry(0, 0).index);
   });
 
-  test("appends leave in parallel with the leader's own disk; its match does not (P44)", () => {
+  test("appends are sent in parallel with the leader's write; its match index waits (P44)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     const leader = cluster.node(1);
@@ -110,7 +110,7 @@ describe("durability", () => {
     expect(node.raft.status()).toMatchObject({ commit: 2, durable: 2 });
   });
 
-  test("everything of one turn is one job, and nothing is two", () => {
+  test("all changes of one turn go into exactly one job", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     const leader = cluster.node(1);
@@ -123,7 +123,7 @@ describe("durability", () => {
     expect(leader.raft.take()).toBeNull();
   });
 
-  test("a job is not synced only when nothing but the commit index moved (contract 8)", () => {
+  test("a job skips fsync only when nothing but the commit index changed (contract 8)", () => {
     const node = ofThree();
     const entries = [entry(2, 1)];
     node.raft.step(append({ from: 2, to: 1, term: 1, prev: [1, 1], entries }));
@@ -148,7 +148,7 @@ describe("durability", () => {
     expect(ofKind(node.take(), "append-reply")).toMatchObject([{ index: 2 }]);
   });
 
-  test("a job with entries carries the commit index of its moment (P12)", () => {
+  test("a job with entries carries the current commit index (P12)", () => {
     const node = ofThree();
     const first = [entry(2, 1)];
     node.raft.step(append({ from: 2, to: 1, term: 1, prev: [1, 1], entries: first }));
@@ -194,7 +194,7 @@ describe("durability", () => {
     expect(() => node.raft.tick()).toThrow(InvariantError);
   });
 
-  test("a storage error is the end: nothing leaves any more (P28, contract 13)", () => {
+  test("a storage error is final: no more messages are sent (P28, contract 13)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     const leader = cluster.node(1);
@@ -213,7 +213,7 @@ describe("durability", () => {
     expect(leader.raft.take()).toBeNull();
   });
 
-  test("a leader whose disk stalls for an election timeout leads no more", () => {
+  test("a leader whose disk stalls for an election timeout steps down", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     const leader = cluster.node(1);

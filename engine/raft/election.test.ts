@@ -9,7 +9,9 @@ function follower(options: Parameters<TestCluster["add"]>[2] = {}) {
   return cluster.add(1, bootFrom(snapshotAt(1, conf([1, 2, 3]))), options);
 }
 
-/** 3 never campaigns, but was asked by 2, which lacks an entry: 3 has just won, and 2 is gone. */
+/**
+ * Node 3 never campaigns, but has just won on behalf of node 2, which lacked an entry and is gone.
+ */
 function standingIn(): TestCluster {
   const cluster = new TestCluster([]);
   for (const id of [1, 2, 3]) {
@@ -43,7 +45,7 @@ describe("election", () => {
     expect(node.raft.status().role).toBe("precandidate");
   });
 
-  test("a pre-vote touches neither term nor vote, of the asker or the asked (P20)", () => {
+  test("a pre-vote changes neither term nor vote on either side (P20)", () => {
     const node = follower();
     for (let i = 0; i < 5; i++) node.raft.tick();
 
@@ -101,11 +103,11 @@ describe("election", () => {
       true,
       true,
     ]);
-    // Whoever leadership is handed to needs the whole log as well (P23).
+    // A transfer target also needs the whole log (P23).
     expect([grants(2, 2, true), grants(3, 2, true)]).toEqual([false, true]);
   });
 
-  test("hears its leader, so it takes part in no election (thesis §4.2.3, P16)", () => {
+  test("a follower that hears its leader ignores elections (thesis §4.2.3, P16)", () => {
     const node = follower();
     node.raft.step(heartbeat({ from: 2, to: 1, term: 4 }));
 
@@ -116,7 +118,7 @@ describe("election", () => {
     expect(node.raft.status()).toMatchObject({ term: 9, votedFor: 3 });
   });
 
-  test("answers its own leader's question: that one knows that it leads no more (P21)", () => {
+  test("answers a vote request from its own leader, which has stepped down (P21)", () => {
     const node = follower();
     node.raft.step(heartbeat({ from: 2, to: 1, term: 4 }));
     node.take();
@@ -140,7 +142,7 @@ describe("election", () => {
     expect(cluster.raft(3).status()).toMatchObject({ role: "follower", term: 1, leader: 1 });
   });
 
-  test("tells a leader of the past the present term (P19)", () => {
+  test("sends a stale leader the current term (P19)", () => {
     const node = follower();
     node.raft.step(heartbeat({ from: 2, to: 1, term: 7 }));
     node.take();
@@ -215,7 +217,7 @@ describe("election", () => {
     expect(ofKind(node.take(), "vote-reply")).toMatchObject([{ to: 3, granted: false }]);
   });
 
-  test("votes by the asker's view: it may not know yet that it votes (P17)", () => {
+  test("votes by the candidate's configuration, even if unaware that it is a voter (P17)", () => {
     const cluster = new TestCluster([]);
     const learner = cluster.add(3, bootFrom(snapshotAt(1, conf([1, 2], [3]))));
 
@@ -226,7 +228,7 @@ describe("election", () => {
     expect(ofKind(learner.take(), "vote-reply")).toMatchObject([{ to: 1, granted: true }]);
   });
 
-  test("with campaigns off it never stands by itself, only when asked to", () => {
+  test("with campaigning off, a node campaigns only on request", () => {
     const node = follower({ campaigns: false });
     for (let i = 0; i < 100; i++) node.raft.tick();
     expect(node.raft.status().role).toBe("follower");
@@ -236,7 +238,7 @@ describe("election", () => {
     expect(node.raft.status().role).toBe("precandidate");
   });
 
-  test("with campaigns off it stands all the same where nobody else votes", () => {
+  test("with campaigning off, a node still campaigns as the only voter", () => {
     const cluster = new TestCluster([]);
     const alone = cluster.add(1, bootFrom(snapshotAt(1, conf([1]))), { campaigns: false });
 
@@ -245,7 +247,7 @@ describe("election", () => {
     expect(alone.raft.status().role).toBe("leader");
   });
 
-  test("who never stands forgets a silent leader as others do, and votes for the next", () => {
+  test("a non-campaigning node forgets a silent leader and votes for the next", () => {
     const node = follower({ campaigns: false, rng: { below: () => 0 } });
     node.raft.step(heartbeat({ from: 2, to: 1, term: 4 }));
     for (let i = 0; i < 15; i++) node.raft.tick();
@@ -256,7 +258,7 @@ describe("election", () => {
     expect(ofKind(node.take(), "vote-reply")).toMatchObject([{ to: 3, granted: true }]);
   });
 
-  test("who never stands does so for one whose log is too short, and hands over to it", () => {
+  test("a non-campaigning node runs for a candidate with a short log, then transfers to it", () => {
     const cluster = new TestCluster([]);
     for (const id of [1, 2, 3]) {
       cluster.add(id, bootFrom(snapshotAt(1, conf([1, 2, 3]))), { campaigns: id !== 3 });
@@ -276,7 +278,7 @@ describe("election", () => {
     expect(cluster.raft(3).status()).toMatchObject({ role: "follower", leader: 2 });
   });
 
-  test("and tries again when the word to take over was lost", () => {
+  test("a non-campaigning leader retries a transfer whose message was lost", () => {
     const cluster = standingIn();
     const deliver = cluster.deliver.bind(cluster);
     let isLost = false;
@@ -293,7 +295,7 @@ describe("election", () => {
     expect(cluster.raft(1).status()).toMatchObject({ role: "leader" });
   });
 
-  test("who has stood for one that is gone since hands over to another that can lead", () => {
+  test("a non-campaigning leader transfers to another voter if the candidate is gone", () => {
     const cluster = standingIn();
 
     cluster.tick(4);
@@ -301,7 +303,7 @@ describe("election", () => {
     expect(cluster.raft(1).status()).toMatchObject({ role: "leader" });
   });
 
-  test("and not before that one has loaded what it was sent, as it would not stand", () => {
+  test("a non-campaigning leader waits until its successor has loaded the snapshot", () => {
     const cluster = standingIn();
     const leader = cluster.raft(3);
     leader.step(heartbeatReply({ from: 1, to: 3, term: 2, readSeq: 0, lag: 9 }));
@@ -314,7 +316,7 @@ describe("election", () => {
     expect(cluster.raft(1).status()).toMatchObject({ role: "leader" });
   });
 
-  test("a leader's death that is seen costs no timeout (contract 17)", () => {
+  test("a detected leader crash costs no election timeout (contract 17)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.isolate(1);
@@ -326,7 +328,7 @@ describe("election", () => {
     expect(cluster.raft(2).status()).toMatchObject({ role: "leader", term: 2 });
   });
 
-  test("a broken single link disturbs nobody (contract 17)", () => {
+  test("a single broken link causes no election (contract 17)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.cut(1, 2);

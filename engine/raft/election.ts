@@ -26,10 +26,10 @@ export function campaign(core: Core): void {
 }
 
 /**
- * For a member that does not vote, when no voter wins. A voter that has a change of membership in
- * its log, but does not know that it is committed, still needs the votes of the old members, and
- * those must refuse a log shorter than theirs: then only the longest log can win, whoever has it.
- * It leads until one entry is committed, which tells everybody (contract 18).
+ * A last resort for a non-voter when no voter wins. A voter that holds a membership change but does
+ * not know it is committed still needs the old members' votes, and they must reject a shorter log.
+ * Only the longest log can then win, even a non-voter's. That node leads until one entry commits,
+ * which informs all members (contract 18).
  */
 export function campaignAsLastResort(core: Core): void {
   if (core.conf.voters.length > 0 && isFitToLead(core)) start(core);
@@ -40,7 +40,7 @@ function start(core: Core): void {
   else startElection(core, false);
 }
 
-/** The leader asks this node to take over: it knows best, so no pre-vote (thesis §3.10). */
+/** The leader has requested this node to take over, so the pre-vote is skipped (thesis §3.10). */
 export function onTimeoutNow(core: Core, message: Message & { kind: "timeout-now" }): void {
   const isFromLeader = core.leader === NOBODY || core.leader === message.from;
   const isMeant = isFromLeader && isVoter(core.conf, core.id);
@@ -49,7 +49,7 @@ export function onTimeoutNow(core: Core, message: Message & { kind: "timeout-now
 
 function isFitToLead(core: Core): boolean {
   if (core.role === "leader" || core.role === "halted") return false;
-  // While its state machine is swapped for a snapshot's, it could serve nobody.
+  // A node that is restoring a snapshot could not serve requests.
   const isWhole = core.damage === null && core.apply.restoring === ZERO;
   return isWhole && !isDiskStalled(core);
 }
@@ -63,7 +63,7 @@ function startPreVote(core: Core): void {
 function startElection(core: Core, transfer: boolean): void {
   becomeCandidate(core);
   askForVotes(core, { pre: false, transfer });
-  // The own vote counts like any other: once it is on disk (contract 4).
+  // The node's own vote counts only once it is on disk, like any other (contract 4).
   sendWhenDurable(core, voteReply(core, { to: core.id, pre: false, granted: true }));
 }
 
@@ -82,9 +82,9 @@ function askForVotes(
 }
 
 /**
- * Votes for at most one candidate a term, and only for one whose log is at least as up to date
- * (Raft §5.4.1). A pre-vote promises nothing and changes nothing here (P20). The asker's view of
- * the membership counts: this node may not know yet that it votes (P17).
+ * Votes for at most one candidate per term, and only if its log is at least as up to date (Raft
+ * §5.4.1). A pre-vote promises nothing and changes no state (P20). The candidate's view of the
+ * membership applies, because this node may not know yet that it is a voter (P17).
  */
 export function onVote(core: Core, vote: Vote): void {
   const isFree = core.votedFor === NOBODY && core.leader === NOBODY;

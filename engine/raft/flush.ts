@@ -13,8 +13,8 @@ import { startRound } from "./read-index.ts";
 import type { Entry } from "./types.ts";
 
 /**
- * Everything a leader owes its members since the last `take`: one heartbeat round, and appends
- * batched per member. Sent in parallel with this node's own disk (thesis §10.2.1).
+ * Sends what is due since the last `take`: one heartbeat round, and appends batched per member.
+ * They are sent in parallel with the leader's own disk write (thesis §10.2.1).
  */
 export function flushLeader(core: Core): void {
   const isRound = startRound(core);
@@ -42,7 +42,7 @@ export function flushMember(core: Core, progress: Progress): void {
   if (progress.state === "replicate") flushPipeline(core, progress);
 }
 
-/** One append at a time, empty if need be: the answer says where the logs agree. */
+/** One append at a time, empty if necessary; the reply shows where the logs match. */
 function flushProbe(core: Core, progress: Progress): void {
   if (progress.paused) return;
   const entries = entriesFor(core, progress);
@@ -66,7 +66,7 @@ function flushPipeline(core: Core, progress: Progress): void {
   progress.askAgain = false;
 }
 
-/** False: the log no longer reaches down to this member, so it needs a snapshot. */
+/** Returns false when the entries that the member needs are compacted, so it needs a snapshot. */
 function sendAppend(core: Core, progress: Progress, entries: readonly Entry[]): boolean {
   const prevIndex = probedPosition(progress);
   const prevTerm = core.log.termAt(prevIndex);
@@ -90,7 +90,7 @@ function sendAppend(core: Core, progress: Progress, entries: readonly Entry[]): 
   return true;
 }
 
-/** The next entries for a member: from the cache, or fetched before; null = not at hand yet. */
+/** The next entries for a member, cached or already fetched; null if not available yet. */
 function entriesFor(core: Core, progress: Progress): readonly Entry[] | null {
   const { next, fetched } = progress;
   if (next > core.log.lastIndex) return [];
@@ -118,7 +118,7 @@ function requestFetch(core: Core, progress: Progress): void {
   });
 }
 
-/** Asks the driver to ship the newest snapshot, to a member that is there to receive it. */
+/** Requests the driver to send the newest snapshot, if the member is reachable. */
 export function offerSnapshot(core: Core, progress: Progress): void {
   const { snapshot } = core;
   if (snapshot === null || !progress.active || snapshot.index < core.log.firstIndex - 1) return;
@@ -151,7 +151,9 @@ function totalBytes(entries: readonly Entry[]): number {
   return bytes;
 }
 
-/** The first index that some active member has not acknowledged: the cache keeps from here. */
+/**
+ * The first index that some active member has not acknowledged. The cache keeps it and later ones.
+ */
 export function firstWantedIndex(core: Core): Index {
   let wanted = following(core.log.lastIndex);
   for (const { active, match } of core.progress.values()) {

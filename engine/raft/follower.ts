@@ -15,7 +15,9 @@ type AppendReply = Message & { kind: "append-reply" };
 /** Entries committed here and not yet applied: the leader shows it as this member's lag. */
 export const applyLag = (core: Core): number => Math.max(0, core.commit - core.applied);
 
-/** Follows the leader of this term. Only the leader of a term sends what leads here. */
+/**
+ * Follows the sender as leader. Only a term's leader sends the messages that reach this function.
+ */
 export function followLeader(core: Core, leader: PeerId): void {
   if (core.role !== "follower") becomeFollower(core, core.term, leader);
   restartElectionTimer(core);
@@ -23,7 +25,7 @@ export function followLeader(core: Core, leader: PeerId): void {
   core.standsFor = NOBODY;
 }
 
-/** Raft §5.3. Acknowledges what this very message has shown to match, no more (P8). */
+/** Raft §5.3. Acknowledges only what this message has shown to match (P8). */
 export function onAppend(core: Core, append: Append): void {
   followLeader(core, append.from);
   if (!isWellFormed(append)) return;
@@ -104,8 +106,8 @@ export function appendReply(
 }
 
 /**
- * Appends what is new and truncates only where the logs differ: a late duplicate must not take
- * acknowledged entries away (P9). False: it contradicts what is committed, so it is no Raft.
+ * Appends new entries and truncates only where the logs differ, so that a late duplicate cannot
+ * remove acknowledged entries (P9). Returns false if the message conflicts with committed entries.
  */
 function adoptEntries(core: Core, entries: readonly Entry[]): boolean {
   const firstNew = entries.findIndex(({ index, term }) => core.log.termAt(index) !== term);
@@ -130,7 +132,7 @@ function truncateFrom(core: Core, index: Index): void {
   trace(core, "truncate");
 }
 
-/** Gapless, terms in order, configuration changes readable. Anything else is not from a leader. */
+/** A valid append has no gaps, non-decreasing terms and decodable configuration changes. */
 function isWellFormed(append: Append): boolean {
   let index = append.prevIndex;
   let term = append.prevTerm;

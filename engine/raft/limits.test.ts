@@ -11,7 +11,7 @@ const leader = (options: Partial<RaftConfig>) => {
 };
 
 describe("proposals", () => {
-  test("are refused where nobody leads, and say who does", () => {
+  test("are rejected by a non-leader, which returns the leader's ID", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
 
@@ -30,7 +30,7 @@ describe("proposals", () => {
     expect(node.raft.propose([bytes("a"), bytes("b")])).toMatchObject({ first: 3, last: 4 });
   });
 
-  test("are refused while too many bytes are uncommitted, and taken again once they are", () => {
+  test("are rejected while too many bytes are uncommitted, and accepted after they commit", () => {
     const node = leader({ maxUncommittedBytes: 1000 });
     const some = new Uint8Array(400);
     expect([1, 2, 3].map(() => node.raft.propose([some]).ok)).toEqual([true, true, false]);
@@ -43,7 +43,7 @@ describe("proposals", () => {
     expect(node.raft.propose([some]).ok).toBe(true);
   });
 
-  test("are refused while the state machine lags too far behind", () => {
+  test("are rejected while the state machine lags too far behind", () => {
     const cluster = new TestCluster([]);
     const boot = bootFrom(snapshotAt(1, conf([1])));
     const node = cluster.add(1, boot, { maxApplyLag: 2 });
@@ -57,7 +57,7 @@ describe("proposals", () => {
     expect(node.raft.propose([bytes("b")])).toMatchObject({ reason: "apply-lag" });
   });
 
-  test("are cut into messages by bytes", () => {
+  test("are split into messages by size", () => {
     const node = leader({ maxMsgBytes: 1000 });
     node.raft.propose(Array.from({ length: 10 }, () => new Uint8Array(300)));
 
@@ -69,7 +69,7 @@ describe("proposals", () => {
   });
 });
 
-test("a configuration that cannot work is refused before anything runs", () => {
+test("an invalid configuration is rejected before anything runs", () => {
   const boot = bootFrom(null);
   const config = { id: 1 as RaftConfig["id"], electionTicks: 10, heartbeatTicks: 1 };
   const rng = { below: () => 0 };

@@ -46,7 +46,7 @@ describe("log", () => {
     expect(log.conflictHint(at(99), inTerm(1))).toEqual({ index: at(99), term: inTerm(0) });
   });
 
-  test("is durable only up to what is still in it: truncated and rewritten is another entry (P43)", () => {
+  test("does not count a truncated and rewritten entry as durable (P43)", () => {
     const log = logOf();
     log.append(entry(2, 1, "old"));
     log.append(entry(3, 1, "old"));
@@ -62,7 +62,7 @@ describe("log", () => {
     expect(log.durable).toBe(at(2));
   });
 
-  test("is no longer durable where it is truncated, before any job says so (P43, contract 10)", () => {
+  test("lowers its durable index at truncation, before any job completes (P43, contract 10)", () => {
     const log = logOf();
     log.append(entry(2, 1, "old"));
     log.handOut(2);
@@ -75,7 +75,7 @@ describe("log", () => {
     expect(log.durable).toBe(at(1));
   });
 
-  test("is not durable by an older job although the same entry came back (P43)", () => {
+  test("is not made durable by an older job, even if the same entry returned (P43)", () => {
     const log = logOf();
     log.append(entry(2, 1, "a"));
     log.handOut(2);
@@ -105,7 +105,7 @@ describe("log", () => {
     expect(log.handOut(4).map(({ term }) => Number(term))).toEqual([2]);
   });
 
-  test("slices by bytes, but never to nothing", () => {
+  test("slices by bytes, but returns at least one entry", () => {
     const log = logOf();
     for (let index = 2; index < 6; index++) log.append(entry(index, 1, "x".repeat(100)));
 
@@ -114,7 +114,7 @@ describe("log", () => {
     expect(log.slice(at(3), at(4), NO_LIMIT).map(({ index }) => Number(index))).toEqual([3, 4]);
   });
 
-  test("lets go of entries that nobody is about to ask for, never of uncommitted ones", () => {
+  test("evicts entries that are not needed soon, but never uncommitted ones", () => {
     const log = durableLogOf(8, TAIL_SOFT_BYTES_MAX);
 
     log.trim(at(4), log.lastIndex);
@@ -127,7 +127,7 @@ describe("log", () => {
     expect(log.termAt(at(2))).toBe(inTerm(1));
   });
 
-  test("lets go of what a slow member is about to ask for, too, when it is too much", () => {
+  test("also evicts entries that a slow member needs when the cache is too large", () => {
     const log = durableLogOf(8, TAIL_HARD_BYTES_MAX / 4);
 
     log.trim(at(4), log.lastIndex);
@@ -156,7 +156,7 @@ describe("log", () => {
     expect(log.slice(at(4), at(9), NO_LIMIT).length).toBe(2);
   });
 
-  test("refuses a gap and a falling term", () => {
+  test("rejects a gap and a decreasing term", () => {
     expect(() => logOf(1).append(entry(4, 1))).toThrow(InvariantError);
     expect(() => logOf(3).append(entry(3, 2))).toThrow(InvariantError);
   });

@@ -5,19 +5,19 @@ import { greater, lesser, preceding, ZERO } from "./positions.ts";
 import { TermRuns, type TermRunsImage } from "./term-runs.ts";
 import type { Boot, Entry, Seq } from "./types.ts";
 
-/** What an entry costs besides its data, in messages and in the cache. */
+/** The overhead of an entry in addition to its data, in messages and in the cache. */
 const ENTRY_OVERHEAD_BYTES = 32;
 /**
- * Above this the cache lets go of entries that nobody is about to ask for. Little: what goes within
- * the second costs the collector nothing, what outlives its young generation is traced and kept.
+ * Above this size the cache evicts entries that no member needs soon. It is small because entries
+ * freed within a second cost the collector nothing, while older ones are traced and promoted.
  */
 export const TAIL_SOFT_BYTES_MAX = 16 * 1024;
-/** Above this it lets go of every entry that is durable and committed: they can be fetched. */
+/** Above this size it evicts every durable, committed entry, since those can be fetched. */
 export const TAIL_HARD_BYTES_MAX = 4 * 1024 * 1024;
 
 export const entryBytes = (entry: Entry): number => entry.data.length + ENTRY_OVERHEAD_BYTES;
 
-/** Everything a log knows. Entries never change, so they are shared. */
+/** The complete state of a log. Entries are immutable, so they are shared. */
 export type LogImage = {
   readonly terms: TermRunsImage;
   readonly cache: readonly Entry[];
@@ -97,7 +97,7 @@ export class RaftLog {
     return this.#terms.lastTerm;
   }
 
-  /** Up to here the log is on this node's disk. */
+  /** The last index that is durable on this node. */
   get durable(): Index {
     return this.#durable;
   }
@@ -106,12 +106,12 @@ export class RaftLog {
     return this.#unsaved <= this.lastIndex;
   }
 
-  /** From here on entries are at hand; older ones have to be fetched. */
+  /** The first cached index; older entries must be fetched. */
   get cacheFrom(): Index {
     return this.#cacheFrom;
   }
 
-  /** Null outside of what is kept; known for the entry just before the first kept one. */
+  /** Null outside the retained range, which includes the entry just before the first kept one. */
   termAt(index: Index): Term | null {
     return this.#terms.at(index);
   }
@@ -185,7 +185,7 @@ export class RaftLog {
     this.#evictBefore(index);
   }
 
-  /** Entries that no job carries yet, noted as carried by job `seq`. */
+  /** Returns the entries not yet in a persist job, and assigns them to job `seq`. */
   handOut(seq: Seq): readonly Entry[] {
     const entries = this.hasUnsaved
       ? this.slice(this.#unsaved, this.lastIndex, Number.POSITIVE_INFINITY)
@@ -207,7 +207,7 @@ export class RaftLog {
     assert(this.#durable <= this.lastIndex, "nothing is durable beyond the log");
   }
 
-  /** Keeps the cache within its bounds. `wanted`: the first index somebody is about to ask for. */
+  /** Keeps the cache within its bounds. `wanted` is the first index that will be needed soon. */
   trim(wanted: Index, commit: Index): void {
     if (this.#cacheBytes <= TAIL_SOFT_BYTES_MAX) return;
     const safe = following(lesser(this.#durable, commit));
@@ -237,7 +237,7 @@ export class RaftLog {
     if (entry !== undefined) this.#cacheBytes -= entryBytes(entry);
   }
 
-  /** Evicted places are given back in bulk, so that eviction costs O(1) on average. */
+  /** Evicted slots are reclaimed in bulk, so that eviction costs O(1) on average. */
   #closeGap(): void {
     if (this.#cacheHead * 2 <= this.#cache.length) return;
     this.#cache = this.#cache.slice(this.#cacheHead);

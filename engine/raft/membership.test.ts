@@ -16,7 +16,7 @@ function change(
   return cluster.raft(leader).proposeConf({ changes, transition, context: new Uint8Array(0) });
 }
 
-/** Founders run; the others have empty disks and wait to be added. */
+/** The initial members run; the others have empty disks and wait to be added. */
 function clusterOf(founders: readonly number[], others: readonly number[] = []): TestCluster {
   const cluster = new TestCluster(founders, ANY_LAG);
   for (const id of others) cluster.add(id, bootFrom(null), ANY_LAG);
@@ -42,7 +42,7 @@ function commitWithoutApplying(cluster: TestCluster, ops: Parameters<typeof chan
 }
 
 describe("membership", () => {
-  test("grows from one node to three and serves on", () => {
+  test("grows from one node to three and keeps serving", () => {
     const cluster = clusterOf([1], [2, 3]);
 
     expect(change(cluster, 1, [["learner", 2]]).ok).toBe(true);
@@ -78,7 +78,7 @@ describe("membership", () => {
     expect(cluster.raft(4).status().conf).toEqual(conf([1, 4, 5]));
   });
 
-  test("a joint configuration is left by whoever leads then (P15)", () => {
+  test("any later leader leaves a joint configuration (P15)", () => {
     const cluster = clusterOf([1, 2, 3], [4]);
     change(
       cluster,
@@ -89,7 +89,7 @@ describe("membership", () => {
       ],
       "implicit",
     );
-    // The change is committed, but what would end it reaches nobody: the leader is gone.
+    // The change is committed, but the leader dies before the leave entry reaches any node.
     while (cluster.raft(1).status().conf.votersOutgoing.length === 0) {
       for (const node of cluster.nodes.values()) {
         cluster.queue.push(...node.take());
@@ -139,7 +139,7 @@ describe("membership", () => {
     expect(change(cluster, 2, [["learner", 4]]).ok).toBe(true);
   });
 
-  test("refuses what cannot follow", () => {
+  test("rejects an invalid change", () => {
     const cluster = clusterOf([1, 2, 3]);
 
     expect(change(cluster, 1, [])).toMatchObject({ reason: "conf-invalid" });
@@ -150,7 +150,7 @@ describe("membership", () => {
     expect(change(cluster, 1, []).ok).toBe(true);
   });
 
-  test("refuses to promote who is far behind (P18)", () => {
+  test("refuses to promote a learner that is far behind (P18)", () => {
     const cluster = new TestCluster([1, 2, 3], { learnerPromoteLag: 10 });
     cluster.add(4, bootFrom(null));
     cluster.elect(1);
@@ -167,7 +167,7 @@ describe("membership", () => {
     expect(change(cluster, 1, [["voter", 4]]).ok).toBe(true);
   });
 
-  test("a leader that removed itself tells the others, then leads no more (P14)", () => {
+  test("a leader that removed itself informs the others, then steps down (P14)", () => {
     const cluster = clusterOf([1, 2, 3]);
 
     change(cluster, 1, [["remove", 1]]);
@@ -179,7 +179,7 @@ describe("membership", () => {
     expect([2, 3].map((id) => cluster.raft(id).status().role)).toContain("leader");
   });
 
-  test("a leader that is not a member any more counts for nothing (P14)", () => {
+  test("a leader that is no longer a member does not count towards a quorum (P14)", () => {
     const cluster = new TestCluster([1, 2, 3], { stepDownOnRemoval: false });
     cluster.elect(1);
     change(cluster, 1, [["remove", 1]]);
@@ -189,7 +189,7 @@ describe("membership", () => {
     expect(cluster.raft(1).propose([new Uint8Array(1)])).toMatchObject({ reason: "not-member" });
   });
 
-  test("who was removed hears of it, and campaigns no more while others do", () => {
+  test("a removed node learns of its removal and stops campaigning while others can", () => {
     const cluster = clusterOf([1, 2, 3]);
 
     change(cluster, 1, [["remove", 3]]);
@@ -202,7 +202,7 @@ describe("membership", () => {
     expect(cluster.raft(3).status()).toMatchObject({ role: "follower", term: 1 });
   });
 
-  test("who was removed is served until the leader has applied that", () => {
+  test("a removed node is served until the leader has applied its removal", () => {
     const cluster = clusterOf([1, 2, 3]);
     const { raft } = cluster.node(1);
     const served = () => {
@@ -229,7 +229,7 @@ describe("membership", () => {
     expect(raft.status().role).toBe("follower");
   });
 
-  test("who was removed deposes no leader by an answer of a newer term (P16)", () => {
+  test("a removed node cannot depose the leader with a reply of a newer term (P16)", () => {
     const cluster = clusterOf([1, 2, 3]);
     change(cluster, 1, [["remove", 3]]);
     cluster.settle();
@@ -261,7 +261,7 @@ describe("membership", () => {
     expect(match()).toBe(at(0));
   });
 
-  test("who restarts knows the configuration it had, by its log alone (P12)", () => {
+  test("a restarted node recovers its configuration from its log alone (P12)", () => {
     const cluster = clusterOf([1, 2, 3], [4]);
     change(cluster, 1, [["voter", 4]]);
     cluster.tick(2);
@@ -283,7 +283,7 @@ describe("membership", () => {
     expect(node.raft.take()?.conf).toBeNull();
   });
 
-  test("a vote deadlock after a change is broken by whoever has the longest log (contract 18)", () => {
+  test("the node with the longest log breaks a vote deadlock after a change (contract 18)", () => {
     // Node 1 demoted itself: the change is committed, but node 2, which must lead now, has missed
     // that, still needs node 1's vote, and has the shorter log.
     const cluster = new TestCluster([1, 2], ANY_LAG);

@@ -13,8 +13,8 @@ import type { ConfChange, ConfState, Entry } from "./types.ts";
 const LEAVE: ConfChange = { changes: [], transition: "auto", context: new Uint8Array(0) };
 
 /**
- * One change at a time, and only when everything before this leader's own first entry is
- * committed: then whoever holds a change in its log has the one before it active (P12, P13).
+ * One change at a time, and only after everything before this leader's first entry is committed.
+ * Any node with a change in its log then has the previous one active (P12, P13).
  */
 export const canChangeConf = (core: Core): boolean =>
   core.pendingConfs.length === 0 && core.commit >= core.electionIndex;
@@ -34,7 +34,7 @@ export function appendConf(core: Core, change: ConfChange): Entry {
   return entry;
 }
 
-/** Notes the configuration entry just appended to a follower's log; others are no news. */
+/** Records a configuration entry just appended to a follower's log, and ignores other entries. */
 export function notePendingConf(core: Core, entry: Entry): void {
   if (entry.kind !== "conf") return;
   const change = decodeConfChange(entry.data);
@@ -48,7 +48,7 @@ export function activateCommittedConfs(core: Core): boolean {
   while (core.pendingConfs[0] !== undefined && core.pendingConfs[0].index <= core.commit) {
     const { change, index } = core.pendingConfs[0];
     core.pendingConfs.shift();
-    // A change that cannot follow changes nothing, alike on every node.
+    // An invalid change is a no-op on every node.
     activate(core, applyConfChange(core.conf, change) ?? core.conf, index);
     changed = true;
   }
@@ -62,20 +62,20 @@ export function activate(core: Core, conf: ConfState, index: Index): void {
   trace(core, "conf");
   if (core.role !== "leader") return;
   enrolMembers(core);
-  // Who has not answered yet may be needed no more.
+  // The new quorum may no longer need the members that have not replied.
   confirmReads(core);
   const { target } = core.transfer;
   if (target !== NOBODY && !isVoter(conf, target)) endTransfer(core, "target-behind");
 }
 
-/** Gives every member a progress. Those who left keep theirs for a while (`dismiss`). */
+/** Creates a progress record for each member. Removed members keep theirs until `dismiss`. */
 function enrolMembers(core: Core): void {
   const members = allMembers(core.conf);
   for (const id of members) {
     if (id === core.id) continue;
     const progress = core.progress.get(id);
     if (progress === undefined) {
-      // A newcomer counts as heard from, or the next check of the quorum could fail for it.
+      // A new member counts as active, or it could make the next quorum check fail.
       enrol(core, id, { next: greater(core.log.lastIndex, following(ZERO)), active: true });
       continue;
     }
@@ -104,8 +104,8 @@ export function nextSession(core: Core): number {
 }
 
 /**
- * Forgets who left, once the change is applied here: until then they hear what is committed, or
- * they would go on as members and ask for votes.
+ * Drops removed members once the change is applied here. Until then they receive the commit index;
+ * otherwise they would keep acting as members and request votes.
  */
 export function dismiss(core: Core): void {
   for (const { id, leftAt } of core.progress.values()) {
@@ -114,8 +114,8 @@ export function dismiss(core: Core): void {
 }
 
 /**
- * Any leader ends a joint configuration that ends by itself, not only the one who began (P15). It
- * does so once it has applied the change; a tick tries again, after a transfer say.
+ * Any leader leaves an auto-leave joint configuration, not only the one that entered it (P15). It
+ * does so after applying the change, and retries on ticks, for example after a failed transfer.
  */
 export function leaveJointWhenDue(core: Core): void {
   if (core.role !== "leader" || !isJoint(core.conf) || !core.conf.autoLeave) return;
@@ -125,9 +125,9 @@ export function leaveJointWhenDue(core: Core): void {
 }
 
 /**
- * A leader that no longer votes leads no more, once it has applied that: by then it has told the
- * others (P14). If it was elected because nobody else could be, it first commits an entry that
- * makes another electable.
+ * A leader that is no longer a voter steps down once it has applied that change, by which time it
+ * has informed the others (P14). If it was elected as a last resort, it first commits an entry that
+ * makes another node electable.
  */
 export const isRemovedLeader = (core: Core): boolean =>
   core.role === "leader" &&

@@ -1,7 +1,7 @@
 import { err, ok, type Result } from "../lib/result.ts";
 import type { RaftConfig } from "./types.ts";
 
-/** Largest data of one entry. */
+/** Size limit of one entry's data. */
 export const ENTRY_DATA_BYTES_MAX = 512 * 1024;
 
 export type Options = Required<Omit<RaftConfig, "trace">> & Pick<RaftConfig, "trace">;
@@ -15,13 +15,13 @@ const POSITIVE = [
   "maxApplyEntries",
 ] as const;
 
-/** Fills in the defaults; the error says what cannot work. */
+/** Fills in the defaults, or returns an error for an invalid configuration. */
 export function checkedOptions(config: RaftConfig): Result<Options, string> {
   const options = {
     preVote: true,
     checkQuorum: true,
     campaigns: true,
-    // Some 800 small entries: a member that is far behind is served in small steps.
+    // About 800 small entries, so that a lagging member is served in small steps.
     maxMsgBytes: 128 * 1024,
     maxInflightMsgs: 64,
     maxInflightBytes: 8 * 1024 * 1024,

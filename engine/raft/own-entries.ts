@@ -33,7 +33,7 @@ export function settleOwnProposals(core: Core): void {
   core.ownProposals = core.ownProposals.filter(({ first, last }) => first <= last);
 }
 
-/** A term that is no longer known (below a snapshot) proves nothing: the waiter has to ask. */
+/** A term hidden by a snapshot proves nothing, so the caller must look up the outcome. */
 function reportDropped(core: Core, own: OwnProposals, last: Entry["index"]): void {
   for (let index = own.first; index <= last; index = following(index)) {
     const committed = core.log.termAt(index);

@@ -72,7 +72,7 @@ export function notePersisted(core: Core, seq: Seq): void {
   installPersisted(core);
 }
 
-/** A snapshot on disk: now the state machine may be swapped, and others may be sent it. */
+/** The snapshot is durable, so the state machine may be restored and peers may be sent it. */
 function installPersisted(core: Core): void {
   const { install, persisted } = core.persist;
   if (install === null || install.seq === null || install.seq > persisted) return;
@@ -82,8 +82,8 @@ function installPersisted(core: Core): void {
 }
 
 /**
- * A disk that has not finished a job within an election timeout: such a node must not lead, since
- * its heartbeats would keep a healthy one from doing so (hashicorp/raft #503).
+ * Whether a job has been outstanding for an election timeout. Such a node must not lead, because
+ * its heartbeats would prevent a healthy node from taking over (hashicorp/raft #503).
  */
 export function isDiskStalled(core: Core): boolean {
   const oldest = core.persist.underWay[0];

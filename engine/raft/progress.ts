@@ -18,11 +18,11 @@ export type Progress = {
   state: "probe" | "replicate" | "snapshot";
   match: Index;
   next: Index;
-  /** A probe is under way: wait for its answer or for a heartbeat's. */
+  /** A probe is in flight: wait for its reply or for a heartbeat reply. */
   paused: boolean;
-  /** Ask with an append, be it empty, because a heartbeat showed that something is missing. */
+  /** Send an append, even an empty one, because a heartbeat showed that entries are missing. */
   askAgain: boolean;
-  /** Index of the snapshot under way. */
+  /** Index of the snapshot in flight. */
   pendingSnapshot: Index;
   /** Heard from since the last check of the quorum. */
   active: boolean;
@@ -30,14 +30,16 @@ export type Progress = {
   wasActive: boolean;
   /** Largest commit index sent in an append of this session. */
   sentCommit: Index;
-  /** A heartbeat since then told less: the append may be lost, so the next answer brings it again. */
+  /**
+   * A later heartbeat carried a lower commit index. The append may be lost, so resend on a reply.
+   */
   commitInDoubt: boolean;
   /** Largest `readSeq` this member answered. */
   readAck: number;
   lag: number;
   inflight: { readonly last: Index; readonly bytes: number }[];
   inflightBytes: number;
-  /** Entries older than the cache: asked for under this id, 0 = nothing asked. */
+  /** The ID of the pending fetch for entries older than the cache; 0 = none. */
   fetchId: number;
   fetched: readonly Entry[] | null;
 };
@@ -69,7 +71,7 @@ export function createProgress(options: {
   };
 }
 
-/** Starts from nothing: what an earlier incarnation acknowledged does not count (P11). */
+/** Resets the progress: acknowledgements from an earlier incarnation do not count (P11). */
 export function openSession(progress: Progress, session: Session, next: Index): void {
   progress.session = session;
   progress.match = ZERO;
@@ -87,7 +89,7 @@ export function becomeProbe(progress: Progress): void {
 export function becomeReplicate(progress: Progress): void {
   const { sentCommit } = progress;
   resetState(progress, "replicate");
-  // What the probe carried has arrived.
+  // The probe's entries have arrived.
   progress.sentCommit = sentCommit;
   progress.next = following(progress.match);
 }
@@ -148,7 +150,7 @@ export function noteRejected(progress: Progress, rejected: Index, hint: Index): 
   return true;
 }
 
-/** As much is under way as may be: an answer must come before more is sent. */
+/** The in-flight window is full: a reply must arrive before more is sent. */
 export const isWindowFull = (
   { inflight, inflightBytes }: Progress,
   limits: Pick<Options, "maxInflightMsgs" | "maxInflightBytes">,

@@ -7,8 +7,8 @@ export type VoteResult = "won" | "lost" | "pending";
 let scratch = new Float64Array(16);
 
 /**
- * The largest value that a quorum has reached: of the voters, and while joint of both halves.
- * Recomputed from scratch each time: an incrementally sorted structure is a bug waiting (P47).
+ * The largest value that a quorum of voters has reached; while joint, a quorum of both halves. It
+ * is recomputed each time, because an incrementally sorted structure is error-prone (P47).
  */
 export function agreedValue(conf: ConfState, reachedBy: (id: PeerId) => number): number {
   const incoming = majorityValue(conf.voters, reachedBy);
@@ -37,7 +37,7 @@ function majorityValue(voters: readonly PeerId[], reachedBy: (id: PeerId) => num
     insertSorted(count, reachedBy(voter));
     count += 1;
   }
-  // Ascending order: exactly quorumSize voters stand at or above this place.
+  // In ascending order, exactly quorumSize voters are at or above this position.
   return scratch[size - quorumSize(size)] ?? 0;
 }
 

@@ -14,7 +14,7 @@ test("a proposal reaches every state machine", () => {
   }
 });
 
-test("leadership moves to the wanted member", () => {
+test("leadership moves to the requested member", () => {
   const cluster = new TestCluster([1, 2, 3]);
   cluster.elect(1);
 
@@ -26,7 +26,7 @@ test("leadership moves to the wanted member", () => {
   expect(outcomes).toEqual([{ to: peer(3), outcome: "done" }]);
 });
 
-test("is not entered while it is at work, and does nothing after such a bug (contract 1)", () => {
+test("rejects a re-entrant call, and every call after it (contract 1)", () => {
   const node = new TestCluster([]).add(1, bootFrom(snapshotAt(1, conf([1, 2, 3]))), {
     trace: ({ name }) => {
       if (name === "receive") node.raft.take();

@@ -32,22 +32,22 @@ import type {
   Status,
 } from "./types.ts";
 
-/** A configuration that cannot work: the caller's mistake, said before anything runs. */
+/** An invalid configuration: a caller error, thrown before anything runs. */
 export class RaftConfigError extends Error {
   override readonly name = "RaftConfigError";
 }
 
-/** A node that a recording can begin with in the middle of its life. */
+/** A node whose state can be captured, so that a recording can start at any point. */
 export type ImagedRaft = Raft & { image(): CoreImage };
 
-/** One Raft node, as loaded from disk. Throws `RaftConfigError` for a configuration that cannot work. */
+/** Creates a Raft node from its stored state. Throws `RaftConfigError` for an invalid config. */
 export function createRaft(config: RaftConfig, boot: Boot): ImagedRaft {
   const core = createCore(optionsOf(config), boot);
   trace(core, "init");
   return new RaftNode(core);
 }
 
-/** The node that `image` was taken of, to go on from there: for replay, never from disk. */
+/** Recreates a node from `image`. Only for replay, never for booting from disk. */
 export function restoreRaft(config: RaftConfig, image: CoreImage): ImagedRaft {
   return new RaftNode(coreFromImage(optionsOf(config), image));
 }
@@ -58,7 +58,7 @@ function optionsOf(config: RaftConfig): Options {
   return options.value;
 }
 
-/** The one door in. Nothing is re-entrant, and after a broken invariant nothing works any more. */
+/** The only entry point. It is not re-entrant, and every call fails after a broken invariant. */
 class RaftNode implements ImagedRaft {
   readonly #core: Core;
   #busy = false;
@@ -167,7 +167,7 @@ class RaftNode implements ImagedRaft {
 
   #run(action: (core: Core) => void): void {
     this.#enter();
-    // A halted node does nothing any more, whatever still comes back from disk or network.
+    // A halted node ignores all further input from disk and network.
     if (this.#core.role !== "halted") action(this.#core);
     this.#busy = false;
   }
@@ -229,7 +229,7 @@ function onFetched(core: Core, id: number, result: readonly Entry[] | "compacted
   }
 }
 
-/** Fail-stop (contract 13): nothing this node has said or will say may leave any more. */
+/** Fail-stop (contract 13): no message, queued or future, may be sent any more. */
 function halt(core: Core): void {
   leaveRole(core);
   core.role = "halted";

@@ -80,7 +80,7 @@ describe("reads", () => {
     expect(reads).toEqual([]);
   });
 
-  test("are not confirmed by answers to heartbeats that were sent before they were asked (P4)", () => {
+  test("are not confirmed by replies to heartbeats sent before the read (P4)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     const leader = cluster.node(1);
@@ -104,7 +104,7 @@ describe("reads", () => {
     expect(leader.lastRead()).toMatchObject({ ctx: 7 });
   });
 
-  test("of a leader that is cut off are never answered, then refused (P5)", () => {
+  test("on a partitioned leader are never confirmed, and eventually rejected (P5)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.isolate(1);
@@ -118,7 +118,7 @@ describe("reads", () => {
     expect(cluster.node(1).lastRead()).toEqual({ ctx: 7, index: null });
   });
 
-  test("without a leader are refused at once", () => {
+  test("without a leader are rejected at once", () => {
     const cluster = new TestCluster([1, 2, 3]);
 
     cluster.raft(1).read(7);
@@ -127,7 +127,7 @@ describe("reads", () => {
     expect(cluster.node(1).lastRead()).toEqual({ ctx: 7, index: null });
   });
 
-  test("whose question was lost are refused after an election timeout", () => {
+  test("whose request was lost are rejected after an election timeout", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.cut(2, 1);
@@ -139,7 +139,7 @@ describe("reads", () => {
     expect(cluster.node(2).lastRead()).toEqual({ ctx: 7, index: null });
   });
 
-  test("that a former leader is asked for are refused, so that the asker tries elsewhere", () => {
+  test("sent to a former leader are rejected, so that the follower tries elsewhere", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.raft(2).read(7);
@@ -151,7 +151,7 @@ describe("reads", () => {
     expect(cluster.node(2).lastRead()).toEqual({ ctx: 7, index: null });
   });
 
-  test("of a single node are answered without anybody else", () => {
+  test("on a single node are answered without messages", () => {
     const cluster = new TestCluster([]);
     const node = cluster.add(1, bootFrom(snapshotAt(1, conf([1]))));
     cluster.elect(1);
@@ -162,7 +162,7 @@ describe("reads", () => {
     expect(node.lastRead()).toEqual({ ctx: 7, index: at(2) });
   });
 
-  test("under way are answered when those who have not answered are needed no more", () => {
+  test("in progress are answered once the quorum no longer needs the silent members", () => {
     const cluster = new TestCluster([1, 2]);
     cluster.elect(1);
     cluster.tick(2);

@@ -22,7 +22,7 @@ export function onRead(core: Core, ctx: number): void {
   send(core, { kind: "read-index", from: core.id, to: core.leader, term: core.term, ctx });
 }
 
-/** A follower asks for its client. Safe in any term: the answer rests on a quorum of now. */
+/** A read forwarded by a follower. Safe in any term, because a current quorum confirms it. */
 export function onReadIndex(core: Core, message: Message & { kind: "read-index" }): void {
   const read = { from: message.from, ctx: message.ctx };
   if (core.role === "leader") queueRead(core, read);
@@ -41,8 +41,8 @@ export function onReadIndexReply(
 }
 
 /**
- * Begins a round of heartbeats when one is due, or wanted by reads asked since the last one. Each has
- * a number: an answer confirms what was asked before its round, and shows who was alive then.
+ * Starts a heartbeat round when one is due or new reads need one. Rounds are numbered: a reply
+ * confirms the reads requested before its round, and shows that its sender was alive then.
  */
 export function startRound(core: Core): boolean {
   const reads = readsToConfirm(core);
@@ -65,7 +65,7 @@ function readsToConfirm(core: Core): readonly WaitingRead[] {
   return core.reads.queued;
 }
 
-/** Answers every round that a quorum has answered since: this leader led when it was asked. */
+/** Answers the reads of every round that a quorum has acknowledged, which proves leadership. */
 export function confirmReads(core: Core): void {
   const { rounds } = core.reads;
   if (rounds.length === 0) return;
@@ -79,7 +79,7 @@ export function confirmReads(core: Core): void {
   rounds.splice(0, done);
 }
 
-/** Leadership or the leader is gone: nobody can confirm these any more. */
+/** Fails pending reads, which cannot be confirmed after a change of leader. */
 export function refuseAllReads(core: Core): void {
   const { reads } = core;
   for (const { ctx } of reads.forwarded) core.out.reads.push({ ctx, index: null });
@@ -92,7 +92,7 @@ export function refuseAllReads(core: Core): void {
   reads.queued = [];
 }
 
-/** The question or its answer may have been lost: after an election timeout, ask elsewhere. */
+/** The request or its reply may be lost, so fail the read after an election timeout. */
 export function expireForwardedReads(core: Core): void {
   const { forwarded } = core.reads;
   let done = 0;
@@ -109,7 +109,7 @@ function queueRead(core: Core, read: WaitingRead): void {
   else core.reads.queued.push(read);
 }
 
-/** Index 0 = refused: no entry stands there, so no confirmed read can name it. */
+/** Index 0 means rejected. No entry has that index, so a confirmed read never returns it. */
 function answer(core: Core, { from, ctx }: WaitingRead, index: typeof core.commit): void {
   if (from === core.id) {
     core.out.reads.push({ ctx, index: index === ZERO ? null : index });

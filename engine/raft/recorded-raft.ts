@@ -15,7 +15,7 @@ import type {
   Status,
 } from "./types.ts";
 
-/** A node whose every input is kept, so that what it did can be done again. */
+/** A node that records every input, so that its run can be replayed. */
 export function recordedRaft(
   config: RaftConfig,
   boot: Boot,
@@ -95,7 +95,7 @@ class RecordedRaft implements Raft {
   }
 
   input(input: Input): ProposeResult | null {
-    // Before it is done: what breaks the node must be in the recording.
+    // Record first, so that an input that crashes the node is in the recording.
     this.#add({ kind: "input", input });
     const result = this.#watch(() => this.#raft.input(input));
     if (result !== null) this.#add({ kind: "answer", result });

@@ -97,7 +97,7 @@ describe("a follower", () => {
     expect(node.raft.status().commit).toBe(at(4));
   });
 
-  test("refuses a gap, and says where the logs may agree (Raft §5.3)", () => {
+  test("rejects a gap, with a hint where the logs may match (Raft §5.3)", () => {
     const node = followerWith(1, 1, 3, 3);
 
     node.raft.step(append({ from: 3, to: 1, term: 9, prev: [7, 5] }));
@@ -109,7 +109,7 @@ describe("a follower", () => {
     ]);
   });
 
-  test("does not listen to who contradicts what is committed", () => {
+  test("ignores an append that conflicts with committed entries", () => {
     const node = followerWith(1, 1);
     node.raft.step(heartbeat({ from: 2, to: 1, term: 1, commit: 3 }));
 
@@ -252,7 +252,7 @@ describe("a leader", () => {
     expect(progress()).toMatchObject({ match: 4, next: 5, inflight: 0, inflightBytes: 0 });
   });
 
-  test("moves `next` back never below what was acknowledged, and once per refusal (P39, P42)", () => {
+  test("moves `next` back once per rejection, never below the match index (P39, P42)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.propose(1, "a", "b", "c");
@@ -284,7 +284,7 @@ describe("a leader", () => {
     expect(progressOf(cluster, 3)).toMatchObject({ inflight: 0, inflightBytes: 0, match: 7 });
   });
 
-  test("has no more bytes under way than the window allows (P40)", () => {
+  test("keeps the bytes in flight within the window (P40)", () => {
     const cluster = new TestCluster([1, 2, 3], { maxInflightBytes: 250, maxMsgBytes: 1 });
     cluster.elect(1);
     cluster.cut(1, 3);
@@ -315,7 +315,7 @@ describe("a leader", () => {
     expect(cluster.raft(3).status().applied).toBe(cluster.raft(1).status().commit);
   });
 
-  test("tells the commit index again with the next answer, when a heartbeat told less", () => {
+  test("resends the commit index on the next reply after a heartbeat carried a lower one", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     const index = cluster.propose(1, "a");
@@ -360,7 +360,7 @@ describe("a leader", () => {
     ]);
   });
 
-  test("refuses to hear another leader of its term", () => {
+  test("ignores another leader of its own term", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
 
@@ -396,7 +396,7 @@ describe("a leader", () => {
     expect(progressOf(cluster, 2)?.active).toBe(true);
   });
 
-  test("takes no late copy of an old answer for a sign of life", () => {
+  test("does not treat a late duplicate of an old reply as liveness", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.propose(1, "a");

@@ -18,7 +18,7 @@ import type { Message } from "./types.ts";
 type AppendReply = Message & { kind: "append-reply" };
 type HeartbeatReply = Message & { kind: "heartbeat-reply" };
 
-/** The member a reply speaks of; null for strangers and for replies of an older session (P11). */
+/** The progress of a reply's sender; null for unknown peers and for older sessions (P11). */
 function progressOf(core: Core, reply: AppendReply | HeartbeatReply): Progress | null {
   if (core.role !== "leader") return null;
   const progress = core.progress.get(reply.from);
@@ -44,7 +44,7 @@ export function onHeartbeatReply(core: Core, reply: HeartbeatReply): void {
     return;
   }
   progress.paused = false;
-  // An append or its answer may have been lost, or the window may be stuck: ask (P41).
+  // An append or its reply may have been lost, or the window may be stuck, so probe (P41).
   progress.askAgain = progress.match < core.log.lastIndex || progress.state === "probe";
   if (reply.readSeq > progress.readAck && reply.readSeq <= core.reads.seq) {
     progress.readAck = reply.readSeq;
@@ -53,8 +53,8 @@ export function onHeartbeatReply(core: Core, reply: HeartbeatReply): void {
 }
 
 /**
- * A copy that comes two checks of the quorum late says nothing of now: its sender may be dead. A
- * damaged member confirms no round, and names none.
+ * A reply that is two quorum checks late does not prove that its sender is still alive. A damaged
+ * member confirms no round and reports none.
  */
 const isLate = (core: Core, { readSeq }: HeartbeatReply): boolean =>
   readSeq !== 0 && readSeq <= core.reads.oldSeq;
@@ -73,14 +73,14 @@ function onAcknowledged(core: Core, progress: Progress, reply: AppendReply): voi
     if (progress.commitInDoubt) progress.sentCommit = ZERO;
     advanceCommit(core);
   }
-  // What it was told before contact was lost may be lost, too.
+  // The commit index sent before contact was lost may be lost too.
   if (isNews || isFound) sendTimeoutNowWhenCaughtUp(core, progress.id);
 }
 
 function onRejected(core: Core, progress: Progress, reply: AppendReply): void {
   const isProbing = progress.state === "probe" && progress.next - 1 === reply.index;
   if (isProbing && reply.index === progress.match && reply.index > 0) {
-    // It refuses exactly what it had acknowledged: its log is not what it was (contract 16).
+    // The member rejects exactly what it had acknowledged, so it has lost entries (contract 16).
     restartSession(core, progress);
     return;
   }

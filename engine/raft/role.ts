@@ -12,7 +12,7 @@ function enterTerm(core: Core, term: Term): void {
   core.term = term;
   core.votedFor = NOBODY;
   core.verified = core.commit;
-  // Acknowledgements of an older term are of no use to anybody: their leader is gone.
+  // Acknowledgements from an older term are useless, because their leader is gone.
   core.persist.gated = [];
   core.persist.gatedByNext = [];
 }

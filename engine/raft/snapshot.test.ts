@@ -36,7 +36,7 @@ function compacted(): TestCluster {
   cluster.elect(1);
   cluster.isolate(3);
   for (let i = 0; i < 10; i++) cluster.propose(1, `p${i}`);
-  // Until nobody waits for node 3 any more.
+  // Runs until the leader stops retaining log for node 3.
   cluster.tick(25);
   cluster.node(1).makeSnapshot();
   cluster.settle();
@@ -44,7 +44,7 @@ function compacted(): TestCluster {
 }
 
 describe("snapshots", () => {
-  test("bring back a member that the log no longer reaches", () => {
+  test("catch up a member whose entries were compacted", () => {
     const cluster = compacted();
     const { firstIndex, commit } = cluster.raft(1).status();
     expect(firstIndex).toBe(at(commit + 1));
@@ -59,7 +59,7 @@ describe("snapshots", () => {
     expect(cluster.node(3).applied.length).toBe(2);
   });
 
-  test("are not sent to who is not there", () => {
+  test("are not sent to an unreachable member", () => {
     const cluster = compacted();
     cluster.tick(25);
 
@@ -68,7 +68,7 @@ describe("snapshots", () => {
     expect(offers).toEqual([]);
   });
 
-  test("are sent once, not again and again while one is under way (P34)", () => {
+  test("are not resent while one is in flight (P34)", () => {
     const cluster = compacted();
     cluster.heal();
     cluster.holdsSnapshots = true;
@@ -85,7 +85,7 @@ describe("snapshots", () => {
     expect(progressOf(cluster, 3)?.state).toBe("replicate");
   });
 
-  test("under way keep the log that their receiver will need (P35)", () => {
+  test("in flight retain the log that their receiver will need (P35)", () => {
     const cluster = compacted();
     cluster.heal();
     cluster.holdsSnapshots = true;
@@ -100,7 +100,7 @@ describe("snapshots", () => {
     expect(cluster.raft(1).status().firstIndex).toBe(from);
   });
 
-  test("leave the log of a member that is there and has not caught up yet (P35)", () => {
+  test("retain the log for a live member that has not caught up (P35)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.settle();
@@ -123,7 +123,7 @@ describe("snapshots", () => {
     expect(firstIndex).toBe(at(commit + 1));
   });
 
-  test("right after an election leave the log of members that nothing is known of (P35)", () => {
+  test("right after an election retain the log for members of unknown progress (P35)", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     for (let i = 0; i < 10; i++) cluster.propose(1, `p${i}`);
@@ -198,7 +198,7 @@ describe("snapshots", () => {
     expect(node.raft.status().conf).toEqual(conf([1, 2, 3]));
   });
 
-  test("in the middle of an installation a node neither campaigns nor loses its place", () => {
+  test("being installed keep a node from campaigning or losing its log position", () => {
     const node = follower();
     node.raft.step(snapshotMessage({ ...snapshotAt(9, conf([1, 2])), term: inTerm(5) }));
     node.raft.input({ kind: "forget-leader" });

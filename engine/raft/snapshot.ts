@@ -32,7 +32,7 @@ function restore(core: Core, snapshot: SnapshotMeta): void {
   core.commit = snapshot.index;
   core.verified = snapshot.index;
   core.pendingConfs = [];
-  // Waiters of these entries are answered "unknown, ask by id".
+  // The outcome of these entries is unknown; their callers must look it up by ID.
   core.ownProposals = core.ownProposals.filter(({ last }) => last > snapshot.index);
   core.persist.install = { snapshot, seq: null };
   core.apply.restoring = snapshot.index;
@@ -43,7 +43,7 @@ function restore(core: Core, snapshot: SnapshotMeta): void {
   activate(core, snapshot.conf, snapshot.index);
 }
 
-/** Keeps no less of the log than what the members of a leader are about to ask for (P35). */
+/** On a leader, compaction keeps the entries that members will need next (P35). */
 export function onSnapshotCreated(core: Core, created: SnapshotCreated): void {
   const { snapshot, keepFrom, serveFrom } = created;
   assert(snapshot.index <= core.applied, "a snapshot holds applied entries only");
@@ -60,9 +60,9 @@ export function onSnapshotCreated(core: Core, created: SnapshotCreated): void {
 }
 
 /**
- * The first entry that a member needs next: what follows the snapshot it is receiving, or what it
- * has acknowledged. Null: nothing is kept for it, as it is not there, or so far behind that a
- * snapshot serves it sooner. Of whom nothing is known yet, after an election, all may be needed.
+ * The first entry that a member needs: the one after the snapshot it is receiving, or after its
+ * last acknowledgement. Null if the member is unreachable, or so far behind that a snapshot is
+ * faster. After an election, a member whose progress is unknown may need everything.
  */
 function firstNeeded(core: Core, progress: Progress, serveFrom: Index): Index | null {
   if (progress.state === "snapshot") return following(progress.pendingSnapshot);
@@ -72,7 +72,7 @@ function firstNeeded(core: Core, progress: Progress, serveFrom: Index): Index | 
   return needed < first ? null : needed;
 }
 
-/** The driver finished shipping, or gave up: probe, once the member is heard from again. */
+/** The snapshot transfer finished or failed. Probe once the member responds again. */
 export function onSnapshotSent(
   core: Core,
   sent: { readonly to: PeerId; readonly session: Session; readonly ok: boolean },

@@ -7,7 +7,7 @@ import { ZERO } from "./positions.ts";
 import type { Progress } from "./progress.ts";
 import type { ProgressView, Status } from "./types.ts";
 
-/** A picture for people and metrics; the leader lists every member, itself included. */
+/** The status for users and metrics. A leader lists every member, including itself. */
 export function statusOf(core: Core): Status {
   return {
     id: core.id,

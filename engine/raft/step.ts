@@ -17,37 +17,37 @@ type FromLeader = Message & { kind: "append" | "heartbeat" | "snapshot" };
 export function onMessage(core: Core, message: Message): void {
   if (message.to !== core.id || message.from === core.id) return;
   trace(core, "receive", message);
-  // Reads rest on a quorum of now, whatever the terms of the asker and the asked.
+  // A current quorum confirms reads, so the terms of sender and receiver do not matter.
   if (message.kind === "read-index-reply") onReadIndexReply(core, message);
   else if (message.term < core.term) onOlderTerm(core, message);
   else if (message.term === core.term || enterNewerTerm(core, message)) dispatch(core, message);
 }
 
-/** False: the message changes nothing here. */
+/** Returns false when the message is to be ignored. */
 function enterNewerTerm(core: Core, message: Message): boolean {
   if (message.kind === "vote") {
     if (!message.transfer && hearsAnotherLeader(core, message)) return false;
     if (message.pre) return true;
   }
   if (isAnswerOfStranger(core, message)) return false;
-  // A granted pre-vote names the term asked about, which nobody has entered yet.
+  // A granted pre-vote carries the proposed term, which no node has entered yet.
   if (message.kind === "vote-reply" && message.pre && message.granted) return true;
   becomeFollower(core, message.term, isFromLeader(message) ? message.from : NOBODY);
   return true;
 }
 
 /**
- * A removed node may answer what its leader sent before it applied that, in whatever term it has
- * campaigned since: that must not cost the others their leader (P16).
+ * A removed node may reply to earlier messages with a higher term from its own campaigns. That must
+ * not depose the leader (P16).
  */
 const isAnswerOfStranger = (core: Core, { kind, from }: Message): boolean =>
   (kind === "append-reply" || kind === "heartbeat-reply" || kind === "vote-reply") &&
   !isMember(core.conf, from);
 
 /**
- * Stickiness: within an election timeout of its leader a node takes part in no election, so a
- * member that was cut off or removed cannot disrupt (thesis §4.2.3). The leader itself may ask:
- * then it knows that it leads no more (P21).
+ * Leader stickiness: a node that heard its leader within an election timeout ignores elections, so
+ * a partitioned or removed member cannot disrupt the cluster (thesis §4.2.3). A request from the
+ * leader itself is exempt, since it has stepped down (P21).
  */
 const hearsAnotherLeader = (core: Core, vote: Message & { kind: "vote" }): boolean =>
   core.options.checkQuorum &&
@@ -60,14 +60,14 @@ const isFromLeader = (message: Message): message is FromLeader =>
 
 function onOlderTerm(core: Core, message: Message): void {
   if (isFromLeader(message)) informOldLeader(core, message);
-  // A candidate without pre-vote finds out by itself; one that only asks must be told the term.
+  // A real candidate learns the term by itself; a pre-vote candidate must be sent it.
   else if (message.kind === "vote" && message.pre) refusePreVote(core, message);
   else if (message.kind === "read-index") onReadIndex(core, message);
 }
 
 /**
- * A leader of the past learns the present term, or a node that was cut off while its term grew
- * could never be led again: stickiness keeps it from being elected (P19).
+ * Send a stale leader the current term. Otherwise a node whose term grew during a partition could
+ * never follow again, and stickiness prevents it from being elected (P19).
  */
 function informOldLeader(core: Core, message: FromLeader): void {
   if (!core.options.preVote && !core.options.checkQuorum) return;
@@ -80,7 +80,7 @@ function refusePreVote(core: Core, { from }: Message): void {
 }
 
 function dispatch(core: Core, message: Message): void {
-  // Another leader of this term cannot be; whoever says so is not listened to.
+  // A term has only one leader, so ignore any other node that claims to be it.
   if (core.role === "leader" && isFromLeader(message)) return;
   switch (message.kind) {
     case "vote":

@@ -35,7 +35,8 @@ export class TermRuns {
       return new TermRuns({ index: snapshot.index, term: snapshot.term }, snapshot.index, []);
     }
     assert(first.from <= snapshot.index + 1, "the kept log reaches down to its snapshot");
-    // Below a kept overlap the term is unknown, so the first kept entry serves as the anchor.
+    // When the log overlaps the snapshot, the term before it is unknown, so anchor at the first
+    // entry.
     const isAdjacent = first.from === snapshot.index + 1;
     const anchor = isAdjacent ? snapshot : { index: first.from, term: first.term };
     const runs = boot.termRuns.map(({ from, term }) => ({ from, term }));
@@ -114,11 +115,11 @@ export class TermRuns {
     if (first !== undefined && first.from < index) first.from = index;
   }
 
-  /** Place of the run that holds `index`; -1 when none does. */
+  /** Array index of the run that contains `index`; -1 if none does. */
   #runOf(index: Index): number {
     let low = 0;
     let high = this.#runs.length - 1;
-    // Nearly every question is about the newest term.
+    // Nearly every lookup is for the newest term.
     if ((this.#runs[high]?.from ?? ZERO) <= index) return high;
     while (low <= high) {
       const middle = (low + high) >> 1;

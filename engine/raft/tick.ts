@@ -22,8 +22,8 @@ export function onTick(core: Core): void {
 }
 
 /**
- * The ticks from now on that would only be counted. Whoever drives this node may deliver them late
- * and together, as long as nothing else happens to it meanwhile.
+ * The number of upcoming ticks that would only advance counters. The driver may deliver them late
+ * and together, provided that the node gets no other input meanwhile.
  */
 export function quietTicks(core: Core): number {
   const { electionTicks, heartbeatTicks } = core.options;
@@ -39,7 +39,7 @@ export function quietTicks(core: Core): number {
   return Math.max(0, Math.min(heartbeatTicks - core.heartbeatElapsed, toCheck) - 1);
 }
 
-/** At least; the random rest is drawn when it is needed. */
+/** The minimum; the random part is drawn when it is needed. */
 const ticksToElection = (core: Core): number =>
   Math.max(1, patienceOf(core) + (core.electionJitter ?? 0) - core.electionElapsed);
 
@@ -55,9 +55,9 @@ function tickElection(core: Core): void {
   core.electionJitter ??= rng.below(electionTicks);
   if (core.electionElapsed < patience + core.electionJitter) return;
   restartElectionTimer(core);
-  // Also who does not stand, or cannot now, must be free to vote for who does.
+  // Even a node that does not or cannot campaign must become free to vote for others.
   setLeader(core, NOBODY);
-  // Where the longest log, or the only vote, is with one that never stands, nobody else could win.
+  // If a non-campaigning node has the longest log or the only vote, no other node can win.
   if (!campaigns && core.standsFor === NOBODY && !isOnlyVoter(core)) return;
   if (isVoter(core.conf, core.id)) campaign(core);
   else campaignAsLastResort(core);
@@ -78,8 +78,8 @@ function tickLeader(core: Core): void {
 }
 
 /**
- * Who never stands has led only to make another electable: whoever has applied this leader's first
- * entry can take over. The one it stood for may be gone, or no voter.
+ * A non-campaigning node leads only to make another electable. Any voter that has applied this
+ * leader's first entry can take over; the original candidate may be gone or no longer a voter.
  */
 function handBack(core: Core): void {
   const { standsFor, electionIndex } = core;
@@ -94,7 +94,7 @@ function handBack(core: Core): void {
   if (heir !== undefined) onTransfer(core, heir);
 }
 
-/** A leader that no quorum answers leads nobody, and must let clients look elsewhere (P5, P49). */
+/** A leader without a responding quorum steps down, so that clients try elsewhere (P5, P49). */
 function checkQuorum(core: Core): void {
   core.electionElapsed = 0;
   core.reads.oldSeq = core.reads.checkedSeq;

@@ -12,7 +12,9 @@ import {
 } from "./messages-fixture.ts";
 import type { Message } from "./types.ts";
 
-/** Any message, of small numbers so that they often fit, from a member or a stranger. */
+/**
+ * An arbitrary message from a member or an unknown peer, with small numbers so that many are valid.
+ */
 function anyMessage(rng: SeededRng): Message {
   const [from, to, term] = [2 + rng.below(4), 1, rng.below(6)];
   const index = rng.below(8);

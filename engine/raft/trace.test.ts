@@ -7,7 +7,7 @@ import type { Message, TraceEvent, TraceName } from "./types.ts";
 const SEEDS = 6;
 const STEPS = 8_000;
 
-/** Everything that five nodes say about themselves, in the order in which it happened. */
+/** The trace events of five nodes, in order. */
 function traceOf(seed: number): readonly TraceEvent[] {
   const events: TraceEvent[] = [];
   const chaos = new Chaos(seed, (config, boot) =>
@@ -18,8 +18,8 @@ function traceOf(seed: number): readonly TraceEvent[] {
 }
 
 /**
- * A specification of Raft that knows nothing but the trace: what a TLA+ model would be asked about
- * each event. Gives the sentences that were broken.
+ * A Raft specification that sees only the trace and checks each event as a TLA+ model would.
+ * Returns the rules that were violated.
  */
 class Specification {
   readonly broken: string[] = [];
@@ -69,7 +69,7 @@ class Specification {
     const keepsIt = message.term !== term || votedFor === message.to;
     this.#claim(!isVote || keepsIt, "who grants a vote has given it");
     const isAck = message.kind === "append-reply" && !message.reject;
-    // Below a snapshot that is being installed, earlier jobs have made it so.
+    // Below a snapshot that is being installed, earlier jobs have made the entries durable.
     const safe = Math.max(durable, this.#restored.get(id) ?? 0);
     this.#claim(!isAck || message.index <= safe, "what is acknowledged is durable");
   }

@@ -37,7 +37,7 @@ describe("leadership transfer", () => {
     expect(cluster.raft(3).status().role).toBe("leader");
   });
 
-  test("asks a target at once whose entries were lost, without waiting for a heartbeat", () => {
+  test("probes a target whose entries were lost at once, without waiting for a heartbeat", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.isolate(3);
@@ -51,7 +51,7 @@ describe("leadership transfer", () => {
     expect(cluster.raft(3).status().role).toBe("leader");
   });
 
-  test("tells the target again when contact was lost and is back", () => {
+  test("notifies the target again after contact is lost and restored", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
     cluster.isolate(3);
@@ -143,7 +143,7 @@ describe("leadership transfer", () => {
     expect(outcomes(cluster, 2)).toEqual([{ to: peer(3), outcome: "lost-leadership" }]);
   });
 
-  test("tells everybody who asked in one turn how it ended", () => {
+  test("reports the result of every request made in one turn", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
 
@@ -157,7 +157,7 @@ describe("leadership transfer", () => {
     ]);
   });
 
-  test("to nobody who could lead leaves the one under way alone", () => {
+  test("to an ineligible target does not affect the one in progress", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
 
@@ -169,7 +169,7 @@ describe("leadership transfer", () => {
     expect(cluster.raft(3).status().role).toBe("leader");
   });
 
-  test("to a member that has just become a voter tells it so first", () => {
+  test("to a newly promoted voter sends it the commit index first", () => {
     const cluster = new TestCluster([1]);
     cluster.add(2, bootFrom(null));
     cluster.elect(1);
@@ -190,7 +190,7 @@ describe("leadership transfer", () => {
     expect(cluster.raft(2).status().role).toBe("leader");
   });
 
-  test("is asked for by the leader only", () => {
+  test("is started only by the leader", () => {
     const cluster = new TestCluster([1, 2, 3]);
     cluster.elect(1);
 

@@ -27,15 +27,15 @@ export function onTransfer(core: Core, to: PeerId): void {
   }
   core.transfer.target = to;
   core.transfer.deadline = core.tickCount + core.options.electionTicks;
-  // What it misses may have been lost on the way, and there is no time to wait for a heartbeat.
+  // The target's missing entries may have been lost, and there is no time to wait for a heartbeat.
   const isBehind = progress.match < core.log.lastIndex;
   if (isBehind && !isWindowFull(progress, core.options)) progress.askAgain = true;
   sendTimeoutNowWhenCaughtUp(core, to);
 }
 
 /**
- * Only a target that holds the whole log can win; anybody else would just disturb (P23). It hears
- * first what is committed: it may not know yet that it votes, and would not stand.
+ * Only a target with the whole log can win; any other would just disrupt (P23). Send it the commit
+ * index first, because it will not campaign until it knows that it is a voter.
  */
 export function sendTimeoutNowWhenCaughtUp(core: Core, from: PeerId): void {
   if (core.transfer.target !== from || core.role !== "leader") return;
@@ -63,7 +63,7 @@ export function endTransfer(core: Core, outcome: TransferOutcome): void {
   core.transfer.target = NOBODY;
 }
 
-/** Whether it worked is known only when the next leader is: until the deadline, watch. */
+/** The result is known only once there is a new leader, so keep checking until the deadline. */
 export function endTransferOnStepDown(core: Core): void {
   if (core.transfer.target === NOBODY) return;
   core.transfer.watched = core.transfer.target;

@@ -1,8 +1,8 @@
 import type { Index, PeerId, Term } from "../lib/ids.ts";
 
 /**
- * The surface of the Raft core: no I/O, no clock, no randomness of its own, no promise.
- * Many inputs, one coalesced `take()`; the contract stands in `README.md` beside this file.
+ * The interface of the Raft core, which uses no I/O, clock, randomness or promises. Many inputs are
+ * coalesced into one `take()`. See `CONTRACT.md` for the rules.
  */
 
 /** Number of a persist job, growing by one within a process life. */
@@ -110,12 +110,12 @@ export type Message =
   | (Head & { readonly kind: "read-index"; readonly ctx: number })
   | (Head & { readonly kind: "read-index-reply"; readonly ctx: number; readonly index: Index });
 
-/** This node can ship `snapshot` from now on, and the log may begin later. */
+/** This node can send `snapshot` from now on, and the log may be compacted. */
 export type SnapshotCreated = {
   readonly snapshot: SnapshotMeta;
-  /** What the log keeps at least. */
+  /** The log keeps at least the entries from this index. */
   readonly keepFrom: Index;
-  /** What it keeps at most, for members that need more: before this a snapshot serves them sooner. */
+  /** The oldest index kept for lagging members. Before it, a snapshot is faster. */
   readonly serveFrom: Index;
 };
 
@@ -150,8 +150,8 @@ export type Input =
   | { readonly kind: "storage-failed"; readonly reason: string };
 
 /**
- * One atomic transaction. Jobs are written in `seq` order and answered with `persisted`: those
- * without `fsync` need no answer, as the next one stands for them.
+ * One atomic transaction. Jobs are written in `seq` order and confirmed with `persisted`. Jobs
+ * without `fsync` need no confirmation, because the next one covers them.
  */
 export type PersistJob = {
   readonly seq: Seq;
@@ -163,7 +163,7 @@ export type PersistJob = {
   readonly snapshot: SnapshotMeta | null;
   /** False only when nothing but the commit index moved. */
   readonly fsync: boolean;
-  /** A log that was found damaged is whole again: the next life may vote from its start. */
+  /** A damaged log has been repaired, so the node may vote immediately after a restart. */
   readonly isRepair: boolean;
 };
 
@@ -183,14 +183,14 @@ export type Effects = {
   }[];
   readonly fetch: readonly {
     readonly id: number;
-    /** The member that needs them; nobody = this node's own state machine. */
+    /** The member that needs the entries; NOBODY = this node's own state machine. */
     readonly to: PeerId;
     /** Half-open range [lo, hi). */
     readonly lo: Index;
     readonly hi: Index;
     readonly maxBytes: number;
   }[];
-  /** `index` null: refused, retry elsewhere. */
+  /** `index` null: rejected, retry elsewhere. */
   readonly reads: readonly { readonly ctx: number; readonly index: Index | null }[];
   /** Own proposals now known to be overwritten. */
   readonly dropped: readonly { readonly index: Index; readonly term: Term }[];
@@ -235,8 +235,8 @@ export type RaftConfig = {
   readonly preVote?: boolean;
   readonly checkQuorum?: boolean;
   /**
-   * False: campaigns only as the last voter, or for one that cannot win without this log, and then
-   * hands over at once.
+   * If false, the node campaigns only as the last voter, or for a candidate that cannot win without
+   * its log, and then transfers leadership at once.
    */
   readonly campaigns?: boolean;
   readonly maxMsgBytes?: number;
@@ -245,9 +245,9 @@ export type RaftConfig = {
   readonly maxUncommittedBytes?: number;
   /** Entries handed out by `apply` and not yet reported `applied`. */
   readonly maxApplyEntries?: number;
-  /** Entries; above it the leader refuses proposals. */
+  /** In entries; above it the leader rejects proposals. */
   readonly maxApplyLag?: number;
-  /** Entries; "voter" for a learner further behind is refused. */
+  /** In entries; a learner that is further behind cannot be promoted. */
   readonly learnerPromoteLag?: number;
   readonly stepDownOnRemoval?: boolean;
   readonly trace?: (event: TraceEvent) => void;
@@ -271,7 +271,7 @@ export type TraceEvent = {
 };
 
 export type TraceName =
-  /** A life begins, with what was on disk. */
+  /** The node starts, with the state from disk. */
   | "init"
   | "become-follower"
   | "become-precandidate"
@@ -291,7 +291,7 @@ export type TraceName =
   | "compact"
   | "receive"
   | "send"
-  /** Why a leader is none any more; `become-follower` comes next. */
+  /** Why a leader stepped down; `become-follower` comes next. */
   | "quorum-lost"
   | "disk-stalled"
   | "removed"
@@ -301,7 +301,7 @@ export type TraceName =
 export type Boot = {
   readonly hardState: HardState | null;
   readonly snapshot: SnapshotMeta | null;
-  /** Of the state machine that was recovered. */
+  /** The applied index of the recovered state machine. */
   readonly applied: Index;
   /** Run-length terms of the whole kept log. */
   readonly termRuns: readonly { readonly from: Index; readonly term: Term }[];
@@ -310,7 +310,7 @@ export type Boot = {
   /** The last entries, as many as the cache should hold. */
   readonly tail: readonly Entry[];
   readonly lastIndex: Index;
-  /** The log is not what this node had made durable: no vote, no campaign (contract 16). */
+  /** The log lacks data that this node had made durable: no vote, no campaign (contract 16). */
   readonly damaged: boolean;
 };
 
@@ -338,20 +338,22 @@ export type Status = RoleChange &
     readonly durable: Index;
     readonly firstIndex: Index;
     readonly lastIndex: Index;
-    /** Of the newest snapshot that can be shipped; 0 = none. */
+    /** Index of the newest snapshot that can be sent; 0 = none. */
     readonly snapshotIndex: Index;
-    /** A job is under way for longer than an election timeout: this node does not lead. */
+    /**
+     * A job has been outstanding for longer than an election timeout, so this node does not lead.
+     */
     readonly diskStalled: boolean;
     readonly conf: ConfState;
     readonly transferee: PeerId;
-    /** Booted damaged and not whole again: neither votes nor campaigns (contract 16). */
+    /** Booted damaged and not repaired yet: neither votes nor campaigns (contract 16). */
     readonly damaged: boolean;
     readonly uncommittedBytes: number;
     readonly progress: readonly ProgressView[];
   };
 
 export interface Raft {
-  /** As in `status()`, for those who ask in every turn. */
+  /** As in `status()`, but cheap enough to read on every turn. */
   readonly commit: Index;
   readonly lastIndex: Index;
   tick(): void;
