@@ -1,8 +1,8 @@
 import type { AttemptId } from "../lib/ids.ts";
 
-/** A piece of a file that a task has left; each file has at least one, also an empty one. */
+/** A chunk of a task's artifact. Every file has at least one, even an empty file. */
 export type ArtifactPiece = {
-  /** Relative to the folder where the job started, or absolute. */
+  /** Relative to the job's working directory, or absolute. */
   readonly path: string;
   readonly sizeBytes: number;
   readonly executable: boolean;
@@ -12,15 +12,15 @@ export type ArtifactPiece = {
 
 export type ArtifactRequest = {
   readonly attemptId: AttemptId;
-  /** A file, or a folder with all that is in it; empty = everything. */
+  /** A file, or a directory with all its contents; empty = everything. */
   readonly path: string;
-  /** True: what they are, without their bytes. */
+  /** If true, lists the files without their contents. */
   readonly list: boolean;
 };
 
 /** Reads the artifacts of a task on this machine, once it has ended. */
 export interface ArtifactReader {
-  /** Throws when the attempt is not known here, or its files are gone. */
+  /** Throws when the attempt is unknown here, or its files were deleted. */
   readArtifacts(request: ArtifactRequest): AsyncIterable<ArtifactPiece>;
 }
 

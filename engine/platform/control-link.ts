@@ -10,9 +10,9 @@ export type Heartbeat = {
   readonly running: number;
   readonly memoryUsedBytes: number;
   readonly cpuUsedMillis: number;
-  /** Of this node's replica, for comparison with the others'. */
+  /** The digest of this node's replica, for comparison with the others. */
   readonly stateMark: StateMark;
-  /** Of nl in this process: the table of nodes may still name the one before. */
+  /** The version of this process; the node table may still show the previous one. */
   readonly version: string;
 };
 
@@ -20,7 +20,7 @@ export type HeartbeatAnswer = {
   readonly term: Term;
   readonly commitIndex: Index;
   readonly granted: boolean;
-  /** A majority of the servers has another state than this node: it must stop. */
+  /** This node's state differs from that of a majority of servers, so it must stop. */
   readonly outvoted: boolean;
 };
 

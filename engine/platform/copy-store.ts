@@ -2,22 +2,24 @@ import type { AttemptId } from "../lib/ids.ts";
 import type { ArtifactPiece } from "./artifact-reader.ts";
 import type { OutputChunk } from "./output-reader.ts";
 
-/** What an attempt on another node has left: the pieces as they were read there, from the first. */
+/** The artifacts of an attempt on another node: all chunks in the order they were read there. */
 export type AttemptCopy = {
   readonly output: () => AsyncIterable<OutputChunk>;
-  /** Null: they are too large for a copy. */
+  /** Null when the artifacts are too large to copy. */
   readonly artifacts: (() => AsyncIterable<ArtifactPiece>) | null;
 };
 
-/** Copies of what attempts on other nodes have left, on this machine. */
+/** Local copies of the artifacts of attempts that ran on other nodes. */
 export interface CopyStore {
-  /** Is there only once it is whole. Throws what its pieces throw, and when the disk refuses it. */
+  /**
+   * The copy becomes visible only when complete. Throws errors from its chunks and from the disk.
+   */
   keep(attemptId: AttemptId, copy: AttemptCopy): Promise<void>;
-  /** Null: there is no copy here. Reading throws what is wrong with it. */
+  /** Null when there is no local copy. Reading a damaged copy throws. */
   find(attemptId: AttemptId): Promise<AttemptCopy | null>;
   remove(attemptId: AttemptId): Promise<void>;
   list(): Promise<readonly AttemptId[]>;
 }
 
-/** Of one attempt; what has left more is not copied. */
+/** Size limit per attempt; larger artifacts are not copied. */
 export const COPY_BYTES_MAX = 64 * 1024 * 1024;

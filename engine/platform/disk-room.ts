@@ -1,8 +1,8 @@
-/** Room on the disk of this node's data, looked at now and then. */
+/** Free space on the disk of this node's data directory, polled periodically. */
 export interface DiskRoom {
-  /** Null while there is enough; else one sentence for people. */
+  /** Null while there is enough space; otherwise a message for users. */
   shortage(): string | null;
-  /** Begins to look. `onChange`: there is a shortage now, or none any more. */
+  /** Starts polling. `onChange` is called when space becomes low and when it recovers. */
   start(onChange: () => void): void;
   stop(): void;
 }

@@ -4,23 +4,23 @@ import type { Done } from "./completion.ts";
 import type { LinkedNode } from "./leader-link.ts";
 import type { Declined, TaskRequest, TaskSecret, TaskStatus, TaskStop } from "./task-host.ts";
 
-/** What a node that has no replicated state says to the leader. */
+/** What a node without replicated state reports to the leader. */
 export type HostBeat = {
   readonly nodeId: NodeId;
-  /** Those that live, and those whose end the cluster may not know yet. */
+  /** Running tasks, and finished ones whose result the cluster may not know yet. */
   readonly tasks: readonly TaskStatus[];
-  /** Null: a task host speaks whose agent is away. It gets no work. */
+  /** Null when the caller is a task host whose agent is down. It gets no new work. */
   readonly agent: WorkerBeat | null;
 };
 
-/** Of the agent of a node that only works. */
+/** Sent by the agent of a worker node. */
 export type WorkerBeat = {
   readonly memoryUsedBytes: number;
   readonly cpuUsedMillis: number;
   readonly version: string;
-  /** It takes no new work until there is more room on its disk. */
+  /** The node accepts no new work until it has more disk space. */
   readonly lowDisk: boolean;
-  /** While there is nothing to do, the answer may take so long. */
+  /** How long the leader may hold the call while there is nothing to do. */
   readonly waitMillis: number;
 };
 
@@ -28,19 +28,21 @@ export type TaskStart = { readonly request: TaskRequest; readonly secrets: reado
 
 /** What the node would do if it had a replica. */
 export type HostOrders = {
-  /** False: this leader does not answer for the node now, and the lease runs out. */
+  /** False when this leader does not renew the node's lease now, so it will expire. */
   readonly granted: boolean;
   readonly starts: readonly TaskStart[];
   readonly stops: readonly TaskStop[];
-  /** The host did not name them: to be written down as ended, unless it has them after all. */
+  /**
+   * Attempts that the host did not list. It records them as finished, unless it has them by now.
+   */
   readonly declines: readonly Declined[];
-  /** The cluster knows their ends. */
+  /** Attempts whose results the cluster has recorded. */
   readonly settled: readonly AttemptId[];
-  /** Where to ask next time. */
+  /** The servers to call next time. */
   readonly servers: readonly LinkedNode[];
 };
 
-/** How such a node reaches the leader: through any server. May be lost. */
+/** How such a node reaches the leader, through any server. Calls may be lost. */
 export interface HostLink {
   holdTasks(beat: HostBeat, done: Done<HostOrders, NlError>): void;
 }

@@ -1,25 +1,25 @@
 import type { AttemptId } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
 
-/** A part of what a task reads from its standard input. The same piece may come again. */
+/** A chunk of a task's standard input. The same chunk may be sent again. */
 export type InputPiece = {
   readonly attemptId: AttemptId;
   /** Position of the first byte of `data`. */
   readonly offset: number;
   readonly data: Uint8Array;
-  /** Nothing comes after it. */
+  /** True for the last chunk. */
   readonly end: boolean;
 };
 
 export type InputTaken = {
-  /** The next piece begins here. Not moved: the task is slow, and the piece is to come again. */
+  /** The offset of the next chunk. If unchanged, the task is slow and the chunk must be resent. */
   readonly offset: number;
-  /** The task reads no more, or has ended. */
+  /** The task has stopped reading, or has finished. */
   readonly closed: boolean;
 };
 
-/** Gives a task on this machine its input, at the pace at which it reads. */
+/** Writes standard input to a task on this machine, as fast as the task reads it. */
 export interface InputWriter {
-  /** The error is one sentence: the task host is away. */
+  /** Fails with a message when the task host is unavailable. */
   writeInput(piece: InputPiece): Promise<Result<InputTaken, string>>;
 }

@@ -6,7 +6,7 @@ import type { Done } from "./completion.ts";
 export type ForwardedCall = {
   /** `user/<name>:<role>` or `node/<id>`. */
   readonly principal: string;
-  /** What a user has shown: null for a node. */
+  /** The credential that a user presented; null for a node. */
   readonly shown: {
     readonly text: string;
     readonly until: UnixMillis;
@@ -24,8 +24,8 @@ export type LinkedNode = { readonly nodeId: NodeId; readonly address: string };
 export interface LeaderLink {
   call(leader: LinkedNode, call: ForwardedCall, done: Done<Uint8Array, NlError>): void;
   /**
-   * Speaks to a node that is about to lead: what will wait here for the new leader then finds the
-   * way open. Answers in any case, within half a second.
+   * Warms up the connection to a node that is about to lead, so that calls waiting for the new
+   * leader are forwarded without delay. Always completes within half a second.
    */
   greet(node: LinkedNode, done: () => void): void;
 }

@@ -3,8 +3,8 @@ import type { Boot, Entry, PersistJob, SnapshotMeta } from "../raft/types.ts";
 import type { Done } from "./completion.ts";
 
 /**
- * Every one of these is fatal to the node: a failed fsync is never retried. `later`:
- * nothing is wrong, but only a later version of nl can read it.
+ * All of these are fatal to the node; a failed fsync is never retried. `later` means that the data
+ * is intact but needs a newer version of nl.
  */
 export type StorageError = {
   readonly kind: "io" | "full" | "corrupt" | "stalled" | "foreign" | "locked" | "later";
@@ -26,7 +26,7 @@ export interface LogStore {
     maxBytes: number,
     done: Done<readonly Entry[] | "compacted", StorageError>,
   ): void;
-  /** Names a snapshot made of this log's own entries; then the log may be truncated up to it. */
+  /** Records a snapshot of this log's own entries; the log may then be truncated up to it. */
   recordSnapshot(snapshot: SnapshotMeta, done: Done<void, StorageError>): void;
   /**
    * Lazy: may happen later or, after a crash, not at all. Never beyond the snapshot that was
@@ -34,9 +34,9 @@ export interface LogStore {
    */
   truncateBefore(index: Index): void;
   /**
-   * Calls back when the store fails in what it does unasked, such as bringing its mark up to date:
-   * an idle node must stop as well. Also when that was before. May come after an error was
-   * answered.
+   * Calls back when background work fails, such as updating the mark, because an idle node must
+   * stop too. Also fires for an earlier failure, and may follow an error already returned by a
+   * call.
    */
   whenFailed(callback: (error: StorageError) => void): void;
   /** Finishes what was written, brings the mark up to date, releases the files. */

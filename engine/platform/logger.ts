@@ -1,4 +1,4 @@
-/** One line of what happened, for the node's own log. Fields are plain data, cleaned at the sink. */
+/** Writes one line to the node's own log. Fields are plain data, sanitised at the sink. */
 export interface Logger {
   log(level: LogLevel, message: string, fields?: Readonly<Record<string, LogValue>>): void;
 }

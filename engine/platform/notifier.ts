@@ -1,10 +1,10 @@
 import type { UnixMillis } from "../lib/ids.ts";
 
-/** What somebody is told in one message: the ends of some jobs. */
+/** One notification: the results of one or more finished jobs. */
 export type Message = {
-  /** A URL, or `command`: the node's own. */
+  /** A webhook URL, or `command` for the node's configured command. */
   readonly to: string;
-  /** What signs it, as the cluster keeps it; null = nothing. */
+  /** The signing secret, as the cluster stores it; null = unsigned. */
   readonly secret: SealedSecret | null;
   readonly cluster: string;
   readonly jobs: readonly EndedJob[];
@@ -22,7 +22,7 @@ export type EndedJob = {
   readonly name: string;
   readonly state: string;
   readonly reason: string;
-  /** Who submitted it. */
+  /** The user who submitted the job. */
   readonly by: string;
   readonly exitCode: number | null;
   readonly node: string | null;
@@ -31,7 +31,7 @@ export type EndedJob = {
   readonly finishedAt: UnixMillis | null;
 };
 
-/** Tells people and programs outside of the cluster. Null: it was taken; else why not, in a sentence. */
+/** Sends notifications outside the cluster. The result is null on success, or an error message. */
 export interface Notifier {
   send(message: Message, done: (problem: string | null) => void): void;
 }

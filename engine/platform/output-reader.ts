@@ -1,14 +1,14 @@
 import type { AttemptId } from "../lib/ids.ts";
 
 /**
- * Why bytes are missing: the limit of what is kept of a job, a full disk when they were written, the
- * node's room for the output of all jobs, a file that is not as it was written, or a node that was
- * cut off. Empty: none are, or nobody knows.
+ * Why output is missing: the per-job limit, a full disk at the time of writing, the node's limit
+ * for all jobs, a corrupt file, or a partitioned node. Empty if none is missing or the cause is
+ * unknown.
  */
 const SKIP_CAUSES = ["", "limit", "disk-full", "quota", "damaged", "cut-off"] as const;
 export type SkipCause = (typeof SKIP_CAUSES)[number];
 
-/** A word of another version says nothing. */
+/** A value from another version is treated as unknown. */
 export const skipCauseOf = (word: string): SkipCause =>
   SKIP_CAUSES.find((cause) => cause === word) ?? "";
 
@@ -25,18 +25,18 @@ export type OutputChunk = {
   readonly skippedCause: SkipCause;
   /** Everything there is has been sent. */
   readonly complete: boolean;
-  /** In order, each until the next one; absent where it was not kept. */
+  /** In order; each applies until the next. Absent if timestamps were not kept. */
   readonly written?: readonly WrittenAt[];
 };
 
-/** Reads what a task on this machine has written; follows it until its end when asked to. */
+/** Reads the output of a task on this machine, optionally following it until the task ends. */
 export interface OutputReader {
   read(request: {
     readonly attemptId: AttemptId;
     readonly offset: number;
     readonly tailBytes: number;
     readonly follow: boolean;
-    /** The `nl run` that submitted the job reads: the task is held back for it. */
+    /** The reader is the `nl run` that submitted the job, so the task is throttled to its pace. */
     readonly holds: boolean;
     readonly signal: AbortSignal;
   }): AsyncIterable<OutputChunk>;

@@ -1,13 +1,13 @@
 import type { NlError } from "../lib/error-code.ts";
 import type { Result } from "../lib/result.ts";
 
-/** Names of settings that somebody has changed. */
+/** Names of the settings that changed. */
 export type Reloaded = {
-  /** They hold from now on. */
+  /** Settings that take effect immediately. */
   readonly changed: readonly string[];
-  /** They hold when the node is started again. */
+  /** Settings that take effect after a restart. */
   readonly waiting: readonly string[];
 };
 
-/** Reads a running node's settings again. What cannot be understood changes nothing. */
+/** Reloads a running node's settings. Invalid settings change nothing. */
 export type ReloadSettings = () => Promise<Result<Reloaded, NlError>>;

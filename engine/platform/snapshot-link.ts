@@ -5,16 +5,16 @@ import type { PeerAddress } from "./transport.ts";
 export type SnapshotMessage = Extract<Message, { kind: "snapshot" }>;
 
 export type SnapshotLinkEvents = {
-  /** It is in this node's store, whole and verified: the core may be given the message. */
+  /** The snapshot is in this node's store, complete and verified; the core may get the message. */
   readonly onArrived: (message: SnapshotMessage) => void;
-  /** This node's disk fails under what comes in: the node must not go on. */
+  /** This node's disk failed while receiving, so the node must stop. */
   readonly onDiskFailed: (error: StorageError) => void;
 };
 
 /**
- * Ships snapshots between the `SnapshotStore`s of two nodes, outside of the Raft stream: in pieces,
- * at a bounded pace, going on where an earlier attempt was cut. Implementations pass
- * `tests/contracts/snapshot-link.ts`. All calls back come on a turn of their own; none after `stop`.
+ * Transfers snapshots between the `SnapshotStore`s of two nodes, outside the Raft stream: in
+ * chunks, rate-limited, and resuming interrupted attempts. Implementations pass
+ * `tests/contracts/snapshot-link.ts`. Callbacks run on their own turn, and never after `stop`.
  */
 export interface SnapshotLink {
   start(events: SnapshotLinkEvents): void;
@@ -23,7 +23,7 @@ export interface SnapshotLink {
    * `done(true)` once the receiver holds and has verified it. After `false` the driver decides.
    */
   send(message: SnapshotMessage, done: (delivered: boolean) => void): void;
-  /** Replaces the table of peers; transfers from and to others are cut. */
+  /** Replaces the table of peers, and aborts transfers with peers that are not in it. */
   setPeers(peers: readonly PeerAddress[]): void;
   stop(): void;
 }

@@ -3,16 +3,16 @@ import type { Done } from "./completion.ts";
 import type { StorageError } from "./log-store.ts";
 
 /**
- * The bytes behind each `SnapshotMeta`. An id is a plain file name and names one content for ever:
- * two nodes never choose the same. A call sees what the calls before it did. Implementations pass
- * `tests/contracts/snapshot-store.ts`.
+ * The bytes behind each `SnapshotMeta`. An ID is a plain file name and always identifies the same
+ * content; two nodes never choose the same ID. A call sees the effects of earlier calls.
+ * Implementations pass `tests/contracts/snapshot-store.ts`.
  */
 export interface SnapshotStore {
   /** Starts the file of a snapshot that this node makes. An unfinished earlier one is abandoned. */
   create(id: string): SnapshotWriter;
   /**
-   * Bytes from `offset`, at most `maxBytes`, of a snapshot that is here whole; empty at its end.
-   * Nothing is given of a file that is not what `snapshot` says: `corrupt`.
+   * Reads at most `maxBytes` from `offset` of a complete snapshot; empty at its end. Fails with
+   * `corrupt`, returning no data, if the file does not match `snapshot`.
    */
   readChunk(
     snapshot: SnapshotMeta,
@@ -21,12 +21,12 @@ export interface SnapshotStore {
     done: Done<Uint8Array, StorageError>,
   ): void;
   /**
-   * A transfer begins: how many bytes of this snapshot an interrupted one left here, to resume
-   * there. What was cut of others is deleted: a leader sends its newest snapshot only, and each that
-   * did not arrive would stay and take room from the next. `full` when the rest would not fit.
+   * Starts a transfer and returns the offset to resume from. Partial transfers of other snapshots
+   * are deleted, because a leader sends only its newest and they would use up the space for it.
+   * Fails with `full` when the rest would not fit.
    */
   received(snapshot: SnapshotMeta, done: Done<number, StorageError>): void;
-  /** Appends to a transfer; `offset` must be what is there already. */
+  /** Appends to a transfer; `offset` must equal the bytes already stored. */
   receive(
     snapshot: SnapshotMeta,
     offset: number,
@@ -34,8 +34,8 @@ export interface SnapshotStore {
     done: Done<void, StorageError>,
   ): void;
   /**
-   * Checks length and SHA-256 and makes the file durable under its name; on a mismatch what was
-   * received is deleted: `corrupt`. One that is here whole is read anew: it may have rotted since.
+   * Checks length and SHA-256 and makes the file durable under its name. On a mismatch it deletes
+   * the received data and fails with `corrupt`. An existing complete file is verified again.
    */
   verify(snapshot: SnapshotMeta, done: Done<void, StorageError>): void;
   /** Deletes every snapshot and unfinished transfer but these. */
@@ -43,10 +43,12 @@ export interface SnapshotStore {
 }
 
 export interface SnapshotWriter {
-  /** Queued: the caller bounds itself by `done`, and leaves `bytes` alone until then. */
+  /**
+   * Queues a write. The caller uses `done` for back-pressure and must not change `bytes` before.
+   */
   append(bytes: Uint8Array, done: Done<void, StorageError>): void;
   /** Durable when done. */
   finish(done: Done<{ readonly bytes: number; readonly sha256: string }, StorageError>): void;
-  /** What waits is answered with an error. */
+  /** Pending calls fail with an error. */
   abandon(): void;
 }

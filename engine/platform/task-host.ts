@@ -4,22 +4,22 @@ import type { RunFacts } from "../lib/run-facts.ts";
 import type { Done } from "./completion.ts";
 import type { LinkedNode } from "./leader-link.ts";
 
-/** What the task host of this machine is told to run. Starting is idempotent by attempt id. */
+/** A request to this machine's task host to run a task. Starting is idempotent by attempt ID. */
 export type TaskRequest = {
   readonly attemptId: AttemptId;
   readonly fence: number;
   readonly clusterId: string;
   readonly spec: JobSpec;
-  /** Who submitted the job: what it may have of this machine depends on that. */
+  /** The user who submitted the job, which determines what it may access on this machine. */
   readonly principal: string;
-  /** Why what it needs cannot be had, in a sentence: then it does not start. */
+  /** Why the task's requirements cannot be met. If set, the task does not start. */
   readonly missing?: string;
 };
 
-/** A secret of the job. It goes beside the request, as that one is written to disk. */
+/** A secret of the job. It is sent separately, because the request is written to disk. */
 export type TaskSecret =
   | { readonly kind: "open"; readonly name: string; readonly value: Uint8Array }
-  /** The job may not have it, and does not start. */
+  /** The job may not use this secret, and does not start. */
   | { readonly kind: "refused"; readonly name: string; readonly why: string };
 
 export type TaskPhase = "preparing" | "starting" | "running" | "stopping" | "exited";
@@ -37,7 +37,7 @@ export type DriverStatus = {
   readonly name: "docker" | "bubblewrap" | "unshare" | "plain";
   readonly usable: boolean;
   readonly detail: string;
-  /** Limits that hold on this machine: memory, cpu, pids … */
+  /** Limits that are enforced on this machine: memory, cpu, pids … */
   readonly limits: readonly string[];
 };
 
@@ -46,7 +46,7 @@ export type Lease = {
   readonly sentAtBootMillis: number;
   readonly termAfterMillis: number;
   readonly killAfterMillis: number;
-  /** Where the task host renews it itself while its agent is away: the other servers. */
+  /** The other servers, where the task host renews the lease while its agent is down. */
   readonly servers: readonly LinkedNode[];
 };
 
@@ -56,7 +56,7 @@ export type TaskStop = {
   readonly reason: StopReason;
 };
 
-/** `drained`: it has not begun. `agent-fault`: nobody there knows it any more. */
+/** `drained`: the task has not started. `agent-fault`: the task host no longer knows it. */
 export type Declined = {
   readonly attemptId: AttemptId;
   readonly fence: number;
@@ -68,10 +68,10 @@ export type TaskHostError = { readonly kind: "unavailable" | "refused"; readonly
 export type TaskHostEvent =
   /** Connected: the drivers of this machine. The tasks that are known follow as `task` events. */
   | { readonly kind: "connected"; readonly drivers: readonly DriverStatus[] }
-  /** They have changed meanwhile: a daemon was started, or has gone. */
+  /** The available drivers changed, because a daemon started or stopped. */
   | { readonly kind: "drivers"; readonly drivers: readonly DriverStatus[] }
   | { readonly kind: "task"; readonly task: TaskStatus }
-  /** Every task known at connection time has been told. */
+  /** Every task known at connection time has been reported. */
   | { readonly kind: "listed" }
   | { readonly kind: "disconnected"; readonly detail: string };
 
@@ -96,6 +96,6 @@ export interface TaskHost {
   /** Forgets a finished task and its files: only after its result is committed. */
   removeTask(attemptId: AttemptId, done: Done<void, TaskHostError>): void;
   renewLease(lease: Lease): void;
-  /** Disconnects; the tasks go on. */
+  /** Disconnects; the tasks keep running. */
   stop(): void;
 }

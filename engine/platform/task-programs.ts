@@ -2,12 +2,12 @@ import type { AttemptId } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
 import type { TaskHostError } from "./task-host.ts";
 
-/** What is said to a program beside that of a task, and asked of it. Every part may come again. */
+/** One request of an exec session in a task's sandbox. Every part is safe to repeat. */
 export type ProgramCall = {
   readonly attemptId: AttemptId;
-  /** Chosen by the caller; the same one begins once. */
+  /** Chosen by the caller; each ID starts at most one program. */
   readonly programId: string;
-  /** Empty: it has begun. */
+  /** Empty once the program has started. */
   readonly command: readonly string[];
   /** The size of its terminal; 0 = it has none. */
   readonly columns: number;
@@ -15,7 +15,7 @@ export type ProgramCall = {
   readonly inputOffset: number;
   readonly input: Uint8Array;
   readonly inputEnd: boolean;
-  /** What was written before it has arrived, and is forgotten. */
+  /** Acknowledges the output before this offset, which can then be discarded. */
   readonly outputOffset: number;
   readonly waitMillis: number;
   readonly stop: boolean;
@@ -25,11 +25,11 @@ export type ProgramNews = {
   readonly inputOffset: number;
   readonly inputClosed: boolean;
   readonly output: readonly { readonly stream: number; readonly data: Uint8Array }[];
-  /** Once it has ended, and nothing of its output is left. */
+  /** Set once the program has exited and all of its output has been read. */
   readonly exitCode?: number | undefined;
 };
 
-/** Runs programs in the place of a task on this machine, while that one runs. */
+/** Runs programs inside the sandbox of a running task on this machine. */
 export interface TaskPrograms {
   exchange(call: ProgramCall): Promise<Result<ProgramNews, TaskHostError>>;
 }

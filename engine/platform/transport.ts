@@ -1,7 +1,7 @@
 import type { NodeId, PeerId, UnixMillis } from "../lib/ids.ts";
 import type { Message } from "../raft/types.ts";
 
-/** Where a peer is, and what it must show in the handshake. */
+/** A peer's address, and the identity that it must present in the handshake. */
 export type PeerAddress = {
   readonly peerId: PeerId;
   readonly nodeId: NodeId;
@@ -11,14 +11,14 @@ export type PeerAddress = {
 };
 
 export type TransportEvent =
-  /** `clockAt`: what the sender's wall clock showed when it left; 0 = it did not say. */
+  /** `clockAt`: the sender's wall clock when it sent the message; 0 = not reported. */
   | { readonly kind: "message"; readonly message: Message; readonly clockAt: UnixMillis }
   /** The last stream to or from this peer closed. */
   | { readonly kind: "peer-closed"; readonly peer: PeerId }
-  /** A redial was refused: nobody listens there, the process is gone (contract 17). */
+  /** A redial was refused: nothing is listening, so the process is gone (contract 17). */
   | { readonly kind: "peer-refused"; readonly peer: PeerId }
   | { readonly kind: "peer-opened"; readonly peer: PeerId }
-  /** This member, in the store that is known of it, says that this node was removed for good. */
+  /** This member, verified by its store ID, reports that this node was permanently removed. */
   | { readonly kind: "removed-by"; readonly peer: PeerId; readonly detail: string };
 
 /**
@@ -30,12 +30,11 @@ export interface Transport {
   /** Events arrive on the receiver's own turn, never inside `send`. */
   start(onEvent: (event: TransportEvent) => void): void;
   /**
-   * Replaces the table of peers; links to peers no longer in it are closed. Ids below `nextPeerId`
-   * that are not in it were removed, and are told so; others are let in, as the table may be
-   * behind.
+   * Replaces the table of peers and closes links to peers no longer in it. A missing ID below
+   * `nextPeerId` is notified of its removal. Other IDs are admitted, as the table may be stale.
    */
   setPeers(peers: readonly PeerAddress[], nextPeerId: PeerId): void;
-  /** What leaves together: it is on its way when the call returns, but news may wait for company. */
+  /** Sends a batch before returning. Only a commit notification may wait for the next message. */
   send(messages: readonly Message[]): void;
   stop(): void;
 }

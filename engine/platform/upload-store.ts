@@ -2,20 +2,20 @@ import type { NlError } from "../lib/error-code.ts";
 import type { Result } from "../lib/result.ts";
 
 export type UploadPiece = {
-  /** SHA-256 of the whole, in hex: its name. */
+  /** The SHA-256 of the whole upload, in hex, which is also its name. */
   readonly hash: string;
   readonly totalBytes: number;
   readonly offset: number;
   readonly data: Uint8Array;
 };
 
-/** The next piece begins at `offset`; where that is somewhere else than expected, sending goes on there. */
+/** The offset of the next chunk. If it is not the expected one, the sender continues from there. */
 export type UploadTaken = { readonly offset: number; readonly complete: boolean };
 
 /** A user who sends an upload, and how much of their uploads this machine keeps. */
 export type Uploader = { readonly user: string; readonly limitBytes: number };
 
-/** Folders that go along with jobs, each one tar by the name of its hash, on this machine. */
+/** Local storage for directories uploaded with jobs, each a tar file named by its hash. */
 export interface UploadStore {
   /**
    * Without data: asks how much this uploader has sent. What others have sent does not count.
@@ -24,13 +24,13 @@ export interface UploadStore {
   put(piece: UploadPiece, uploader?: Uploader): Promise<Result<UploadTaken, NlError>>;
   /** Whether it is here, and this user has sent all of it. */
   has(hash: string, user: string): Promise<boolean>;
-  /** Null: it is not here, or not whole. */
+  /** Null when the upload is missing or incomplete. */
   read(
     hash: string,
     offset: number,
   ): Promise<{ readonly data: Uint8Array; readonly totalBytes: number } | null>;
 }
 
-/** Of one upload. */
+/** Size limit of one upload. */
 export const UPLOAD_BYTES_MAX = 1024 ** 3;
 export const UPLOAD_PIECE_BYTES = 1024 * 1024;
