@@ -3,7 +3,7 @@ import { isJobOver } from "../state/attempt-lifecycle.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { specOf } from "../state/spec-of.ts";
 
-/** What a blocked job waits for: those before it, and then for whoever has its key. */
+/** What a blocked job waits for: first its dependencies, then the job that holds its key. */
 export function blockedBy(view: ClusterView, job: Job): string {
   const { after, concurrency } = specOf(job.spec);
   const open = after.flatMap(({ job: id }) => {

@@ -4,7 +4,7 @@ import type { NodeRecord } from "../state/cluster-state.ts";
 import type { Asks, Demand } from "../state/demand.ts";
 import type { Room } from "./room.ts";
 
-/** Why a job cannot start on a node now. The first three groups end by an event, not by waiting. */
+/** Why a job cannot start on a node now. The first three groups need a change, not just time. */
 export type Obstacle =
   | {
       readonly kind: "unregistered" | "lost" | "suspect" | "draining" | "not-a-worker" | "low-disk";
@@ -16,13 +16,13 @@ export type Obstacle =
   | { readonly kind: "full"; readonly missing: Missing }
   | { readonly kind: "reserved" };
 
-/** What lacks, in its own unit. */
+/** The missing amount, in the resource's unit. */
 export type Missing =
   | { readonly what: "slots"; readonly count: number }
   | { readonly what: "cpu"; readonly cpuMillis: number }
   | { readonly what: "memory"; readonly memoryBytes: number };
 
-/** The first thing in the way, or null when the job fits here now. */
+/** The first obstacle, or null when the job fits on this node now. */
 export function obstacleFor(room: Room, demand: Demand): Obstacle | null {
   const lasting = lastingObstacle(room, demand);
   if (lasting !== null) return lasting;
@@ -38,7 +38,7 @@ const missingNow = (room: Room, demand: Demand): Missing | null =>
     memoryBytes: room.freeMemoryBytes,
   });
 
-/** What stays in the way however much of the node's work ends. */
+/** An obstacle that would remain even if the node were idle. */
 export function lastingObstacle(room: Room, demand: Demand): Obstacle | null {
   const unsuited = unsuitedFor(room, demand.asks);
   if (unsuited !== null) return unsuited;
@@ -46,7 +46,7 @@ export function lastingObstacle(room: Room, demand: Demand): Obstacle | null {
   return missing === null ? null : { kind: "too-small", missing };
 }
 
-/** What stays in the way of every job that asks this, however small it is. */
+/** An obstacle for every job with these requirements, however small. */
 export function unsuitedFor(room: Room, asks: Asks): Obstacle | null {
   const closed = closedTo(room);
   if (closed !== null) return closed;
@@ -57,7 +57,7 @@ export function unsuitedFor(room: Room, asks: Asks): Obstacle | null {
   return label === undefined ? null : { kind: "unlabelled", label };
 }
 
-/** `KEY=VALUE`, or `KEY` with whatever value. */
+/** `KEY=VALUE`, or `KEY` with any value. */
 export function hasLabel(node: NodeRecord, label: string): boolean {
   const equals = label.indexOf("=");
   const name = equals === -1 ? label : label.slice(0, equals);
@@ -68,7 +68,7 @@ export function hasLabel(node: NodeRecord, label: string): boolean {
 /** The label that every node has. */
 export const NAME_LABEL = "node";
 
-/** What keeps every new job from a node. */
+/** An obstacle that keeps all new jobs off a node. */
 export function closedTo({ node, isSuspect, isLowOnDisk }: Room): Obstacle | null {
   if (!node.registered) return { kind: "unregistered" };
   if (!node.roles.includes("worker")) return { kind: "not-a-worker" };

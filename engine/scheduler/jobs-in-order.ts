@@ -4,7 +4,7 @@ import type { Demand } from "../state/demand.ts";
 import { isBefore, type ReadyKinds } from "../state/pending-queue.ts";
 import type { KindRow, Least, WaitingKind } from "../state/waiting-kinds.ts";
 
-/** The next job of its kind, and those behind it. */
+/** The next job with a given demand, and those queued behind it. */
 export type Head = {
   readonly demand: Demand;
   readonly job: QueuedJob;
@@ -12,8 +12,8 @@ export type Head = {
 };
 
 /**
- * The queue in its order, without the kinds of demand that are closed: these cost one question, not
- * one for each job. What is closed stays so, and so does whatever asks for more.
+ * Iterates the queue in order, skipping closed kinds of demand with one check per kind instead of
+ * one per job. A closed kind stays closed, and so does every kind that needs more.
  */
 export class JobsInOrder {
   readonly #rows: Iterator<KindRow<QueuedJob>>;
@@ -29,7 +29,7 @@ export class JobsInOrder {
     may: {
       readonly isOpen: (demand: Least) => boolean;
       readonly mayHaveMore: (job: QueuedJob) => boolean;
-      /** False when no node would take any of them, were it empty. */
+      /** False when no node would accept any of them even if it were idle. */
       readonly suit: (row: readonly Least[]) => boolean;
     },
   ) {
@@ -48,13 +48,13 @@ export class JobsInOrder {
     }
   }
 
-  /** Others like this one are looked at too, in their turn. */
+  /** Other jobs with the same demand are also visited, in queue order. */
   goOn({ demand, others }: Head): void {
     const { done, value: job } = others.next();
     if (done !== true) this.#heads.push({ demand, job, others });
   }
 
-  /** Up to the one whose first job comes after those that are known. */
+  /** Reads kinds until one's first job comes after those already known. */
   #openKinds(): void {
     for (let kind = this.#coming(); kind !== undefined; kind = this.#coming()) {
       const { first } = this.#heads;

@@ -5,12 +5,12 @@ import { specOf } from "../state/spec-of.ts";
 import { lastNode, runsOf } from "./lost-work.ts";
 import { whyNotAgain } from "./why-not-again.ts";
 
-/** Of an array so many are looked at: one that is in the way is soon among them. */
+/** How many elements of an array are checked; a blocking one is likely to be among them. */
 const ELEMENTS_MAX = 1_000;
 
 /**
- * Why an assigned job does not start: what one before it has left is on a node that is silent. Where
- * another node has a copy this holds for a moment only. Null: that is not what keeps it.
+ * Why an assigned job does not start: a dependency's artifacts are on an unreachable node. This is
+ * brief if another node has a copy. Null when that is not the reason.
  */
 export function keptByNode(
   view: ClusterView,
@@ -42,7 +42,7 @@ function wordsFor(view: ClusterView, job: Job, nodeId: NodeId): string {
   return refusal === null ? waits : `${waits}: it cannot run again, as ${refusal}`;
 }
 
-/** Of each part its newest run counts. */
+/** The newest run of each element counts. */
 function ranOn(view: ClusterView, job: Job): readonly NodeId[] {
   const runs = runsOf(view, job);
   const { array } = specOf(job.spec);

@@ -9,7 +9,7 @@ import { lostWork } from "./lost-work.ts";
 
 const FOR_EVER = Number.MAX_SAFE_INTEGER as UnixMillis;
 
-/** Job 1 has left a file on n1; job 2 comes after it, and was given n2. */
+/** Job 1 left an artifact on n1; job 2 depends on it and was assigned to n2. */
 function waiting(change: Partial<JobSpec> = {}): TestCluster {
   const cluster = new TestCluster({ nodes: 2, featureLevel: 3 });
   cluster.start(1, { name: "build", artifacts: ["*"], ...change }, 1);
@@ -25,7 +25,7 @@ const lostIn = (
   assignedBefore = FOR_EVER,
 ) => lostWork(state, { silent: new Set(silent), assignedBefore });
 
-test("what a job left on a silent node is made again, once", () => {
+test("a job whose artifacts are on an unreachable node is rerun once", () => {
   const cluster = waiting();
 
   const [lost, ...others] = lostIn(cluster);
@@ -78,7 +78,7 @@ test.each<Overlap>(["queue", "replace", "refuse"])(
   },
 );
 
-test("what was made again is lost with its own node alone, and then once more", () => {
+test("a rerun's artifacts are lost only with its own node, which triggers another rerun", () => {
   const cluster = new TestCluster({ nodes: 3, featureLevel: 3 });
   cluster.start(1, { name: "build", artifacts: ["*"] }, 1);
   cluster.finish(1, 0);
@@ -107,7 +107,7 @@ test("what was made again is lost with its own node alone, and then once more", 
   );
 });
 
-test("what would be refused is not asked for, and the job that waits says why", () => {
+test("a rerun that would be rejected is not proposed, and the waiting job reports why", () => {
   const cluster = waiting({ secrets: [{ name: "token", variable: "" }] });
   const limitTo = (jobs: number) =>
     cluster.run({ kind: "set-quota", user: "alice", running: 0, jobs, share: 0 });
@@ -129,7 +129,7 @@ test("what would be refused is not asked for, and the job that waits says why", 
   expect(found()).toEqual([1, waits]);
 });
 
-test("not while its node answers, nor before a copy could be found, nor against its spec", () => {
+test("no rerun while the node responds, a copy may be found, or the spec forbids it", () => {
   expect(lostIn(waiting(), [node(2)])).toEqual([]);
   expect(lostIn(waiting(), [node(1)], 0 as UnixMillis)).toEqual([]);
   expect(lostIn(waiting({ once: true }))).toEqual([]);
@@ -137,7 +137,7 @@ test("not while its node answers, nor before a copy could be found, nor against 
   expect(lostIn(waiting({ artifacts: [] }))).toEqual([]);
 });
 
-test("of an array only the elements that ran there, and one look for all that wait", () => {
+test("only the array elements that ran there are rerun, with one scan for all dependents", () => {
   const cluster = new TestCluster({ nodes: 2, featureLevel: 3 });
   const array = { count: 3, maxParallel: 0, items: [], only: [] };
   cluster.submit(1, { name: "shards", artifacts: ["*"], array });

@@ -7,7 +7,7 @@ import { refuseJobIds } from "../state/id-owners.ts";
 import { specOf } from "../state/spec-of.ts";
 import { whyNotAgain } from "./why-not-again.ts";
 
-/** A job to submit in the name of whose work was lost. */
+/** A job to submit on behalf of the user whose artifacts were lost. */
 export type LostWork = {
   readonly jobId: JobId;
   readonly rerunOf: JobId;
@@ -16,19 +16,19 @@ export type LostWork = {
 };
 
 type Silence = {
-  /** Nodes that nothing can be read from now. */
+  /** Nodes that are currently unreachable. */
   readonly silent: ReadonlySet<NodeId>;
-  /** Who was assigned later may still find a copy. */
+  /** A job assigned after this time may still find a copy. */
   readonly assignedBefore: UnixMillis;
 };
 
 /**
- * What has to run again because others wait for what it left on a node that is silent, and no other node
- * has. Of an array only that part. Its ids follow from job and node: whoever asks again means the same. What
- * would be refused is left out for as long as it would.
+ * The jobs to run again because others need their artifacts, which exist only on an unreachable
+ * node. For an array, only the affected elements. New IDs are derived from job and node, so
+ * repeating the request is idempotent. Reruns that would be rejected are omitted for now.
  */
 export function lostWork(view: ClusterView, silence: Silence): readonly LostWork[] {
-  // Each once, however many wait for it: a look at a large array takes the leader 0.1 s.
+  // Check each job once, however many wait for it: scanning a large array takes the leader 0.1 s.
   const awaited = new Map<JobId, Job>();
   for (const nodeId of silence.silent.size === 0 ? [] : view.nodes.keys()) {
     for (const attempt of view.liveAttempts(nodeId)) {
@@ -48,7 +48,7 @@ function awaitedBy(
   if (job === undefined || !waits) return [];
   return specOf(job.spec).after.flatMap(({ job: id }) => {
     const before = view.jobs.get(id as JobId);
-    // What somebody else's job has left is not brought to it.
+    // A job does not receive the artifacts of another user's job.
     return before !== undefined && mayAccess(job, before) ? [before] : [];
   });
 }
@@ -69,7 +69,7 @@ function lostOf(view: ClusterView, job: Job, silent: ReadonlySet<NodeId>): reado
       only: indexesOf(spec.array).filter((index) => isLost((run) => view.element(run, index))),
     };
     if (array === null ? !isLost((run) => view.jobs.get(run)) : array.only.length === 0) return [];
-    // What it waited for is over, and who is told of its end was told.
+    // Its dependencies have finished, and its notifications were already sent.
     const after = spec.after.map((dependency) => ({ ...dependency, when: "any" as const }));
     const others = { after, array, concurrency: keyFor(view, job.id, spec) };
     return {
@@ -87,7 +87,7 @@ function ownId(view: ClusterView, { principal }: Job, seed: string): JobId {
   }
 }
 
-/** What was made again takes the place of what was there before (`bring-goods.ts`). Newest first. */
+/** Artifacts of a rerun replace the earlier ones (`bring-goods.ts`). Newest first. */
 export const runsOf = (view: ClusterView, { id, principal }: Job): readonly JobId[] => [
   ...view
     .rerunsOf(id)
@@ -97,11 +97,13 @@ export const runsOf = (view: ClusterView, { id, principal }: Job): readonly JobI
   id,
 ];
 
-/** Of the first of them that is there. */
+/** Uses the first of these jobs that exists. */
 export const lastNode = (runs: readonly (Job | undefined)[]): NodeId | null =>
   runs.find((job) => job !== undefined)?.run?.nodeId ?? null;
 
-/** It runs for the job that waits for it: beside that one when it has the key, and in nobody's place. */
+/**
+ * The rerun serves the waiting job: it may run while that job holds the key, and replaces no job.
+ */
 function keyFor(view: ClusterView, id: JobId, { concurrency }: JobSpec): Concurrency | null {
   if (concurrency === null) return null;
   const { key } = concurrency;

@@ -6,10 +6,10 @@ import { Openings } from "./openings.ts";
 import { type Room, take } from "./room.ts";
 import { UnsuitedRows } from "./unsuited-rows.ts";
 
-/** What one plan has to give: it takes from it as it goes. */
+/** The capacity available to one plan, reduced as the plan assigns jobs. */
 export class OpenRooms {
   readonly #rooms: readonly Room[];
-  /** Read when the first job asks for some. */
+  /** Read when the first job needs it. */
   #labels: ReadonlySet<string> | null = null;
   readonly #openings = new Map<Asks, Openings>();
   readonly #none = new Openings([]);
@@ -26,7 +26,7 @@ export class OpenRooms {
     this.#openCount = rooms.filter((room) => closedTo(room) === null && room.freeSlots > 0).length;
   }
 
-  /** False when no node would take any of these, were it empty. */
+  /** False when no node would accept any of these even if it were idle. */
   suit(row: readonly Least[]): boolean {
     if (this.#unsuited.has(row)) return false;
     if (row.some(({ asks }) => !this.for(asks).isNone)) return true;
@@ -34,14 +34,14 @@ export class OpenRooms {
     return false;
   }
 
-  /** A hundred thousand pending jobs cost nothing while every node is full or kept for someone. */
+  /** A hundred thousand pending jobs cost nothing while every node is full or reserved. */
   get isNone(): boolean {
     return this.#openCount === 0;
   }
 
-  /** The nodes for jobs that ask this. */
+  /** The candidate nodes for jobs with these requirements. */
   for(asks: Asks): Openings {
-    // Kinds that ask the same mostly come together.
+    // Kinds with the same requirements are usually adjacent.
     if (this.#last?.asks === asks) return this.#last.openings;
     if (!this.#isOffered(asks)) return this.#none;
     const openings = this.#openings.get(asks) ?? this.#find(asks);
@@ -57,7 +57,7 @@ export class OpenRooms {
     this.#onLess(room);
   }
 
-  /** For a job that fits nowhere yet. */
+  /** Reserves a node for a job that fits nowhere yet. */
   keep(room: Room): void {
     room.isReserved = true;
     if (room.freeSlots > 0) this.#openCount -= 1;
@@ -68,7 +68,7 @@ export class OpenRooms {
     for (const openings of this.#openings.values()) openings.onLess(room);
   }
 
-  /** Says no without a look at the nodes, for the many jobs that ask for what nobody has. */
+  /** Rejects, without scanning the nodes, the many jobs that need something that no node has. */
   #isOffered({ needs, principal, requires }: Asks): boolean {
     if (requires.length === 0 && needs.length === 0) return true;
     this.#labels ??= new Set(this.#rooms.flatMap(({ node }) => labelsOf(node)));
@@ -88,15 +88,15 @@ export class OpenRooms {
   }
 
   /**
-   * When no node at all has the wanted driver, the job is placed as if it did not matter: the node
-   * refuses it with the reason (`no-docker`), where waiting for ever would say nothing.
+   * When no node has the requested driver, the job is placed regardless. The node then fails it
+   * with a reason (`no-docker`), which is more useful than waiting forever.
    */
   #attemptable(asks: Asks): Asks {
     return this.#rooms.some((room) => hasDriver(room, asks)) ? asks : { ...asks, drivers: [] };
   }
 }
 
-/** In every way in which a job may ask for them. */
+/** Includes every form in which a job may request them. */
 const labelsOf = ({ id, labels }: NodeRecord): readonly string[] =>
   Object.entries({ ...labels, [NAME_LABEL]: id }).flatMap(([name, value]) => [
     name,

@@ -5,17 +5,17 @@ import type { Room } from "./room.ts";
 type Size = { readonly cpuMillis: number; readonly memoryBytes: number };
 
 /**
- * The nodes that one plan still has for jobs that ask the same. Says of most demands without a look
- * at the nodes that there is nothing for them, by the most that any node has: so a plan passes over
- * hundreds of thousands of different ones. Within a plan nodes only fill and close.
+ * The candidate nodes that one plan still has for jobs with the same requirements. Tracking the
+ * maximum free capacity lets it reject most demands without scanning nodes, so a plan can skip
+ * hundreds of thousands of distinct ones. Within a plan, nodes only fill up and close.
  */
 export class Openings {
-  /** Those that are not kept for a job ahead, and perhaps some that are. */
+  /** All nodes not reserved for an earlier job, and possibly some that are. */
   #rooms: readonly Room[];
   #mostFree: Size;
   #mostInAll: Size;
   #isExact = true;
-  /** Where each of them stood when the plan began. */
+  /** The position of each node when the plan began. */
   readonly #places: ReadonlyMap<Room, number>;
   readonly #all: readonly Room[];
   readonly #ranked = new Map<Demand, RankedRooms>();
@@ -28,7 +28,7 @@ export class Openings {
     this.#mostInAll = mostInAll(rooms);
   }
 
-  /** No node has what they ask for, however much room there is. */
+  /** No node meets the requirements, regardless of free capacity. */
   get isNone(): boolean {
     return this.#all.length === 0;
   }
@@ -37,19 +37,19 @@ export class Openings {
 
   mayHold = (demand: Size): boolean => isWithin(demand, this.#mostInAll);
 
-  /** Where there is room for it now. */
+  /** The nodes with enough free capacity now. */
   fitting(demand: Demand): readonly Room[] {
     return this.#look((room) => hasRoom(room, demand));
   }
 
-  /** Where there would be room for it if all work there ended. */
+  /** The nodes that would have enough capacity if they were idle. */
   holding(demand: Demand): readonly Room[] {
     return this.#look(({ node }) => isWithin(demand, node));
   }
 
   /**
-   * The best of those where there is room now. For scores that are the same for all jobs with this
-   * demand, during the whole plan.
+   * The best node with enough free capacity. Only for scores that are the same for all jobs with
+   * this demand throughout the plan.
    */
   best(demand: Demand, score: (room: Room) => number): Room | undefined {
     let ranked = this.#ranked.get(demand);
@@ -64,7 +64,7 @@ export class Openings {
     return lowest;
   }
 
-  /** This node, if it is one of them, has less than before. */
+  /** Reports that a node's free capacity decreased. Ignored if it is not a candidate. */
   onLess(room: Room): void {
     this.#isExact = false;
     const at = this.#places.get(room);
@@ -78,7 +78,7 @@ export class Openings {
     return rooms;
   }
 
-  /** After a look for nothing, so that the next one is spared. */
+  /** Called after a scan that found nothing, to avoid the next one. */
   #measure(): void {
     this.#rooms = this.#rooms.filter(({ isReserved }) => !isReserved);
     this.#mostFree = mostFree(this.#rooms);

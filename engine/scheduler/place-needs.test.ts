@@ -30,7 +30,7 @@ const mounting = (source: string, readOnly = false): Partial<JobSpec> => ({
   volumes: [{ source, target: "/x", readOnly }],
 });
 
-test("jobs go to nodes that offer what they name", () => {
+test("jobs are placed on nodes that offer what they require", () => {
   const cluster = clusterOf(
     { hostNetwork: true, devices: ["/dev/fuse"] },
     { volumes: { cache: "/srv/cache" }, folders: [{ path: "/srv/data/", readOnly: true }] },
@@ -46,7 +46,7 @@ test("jobs go to nodes that offer what they name", () => {
   expect(placesOf(cluster)).toEqual(["n1", "n1", "n2", "n3", "n3", "n2"]);
 });
 
-test("a job that no node can have is told what is missing, and how a node gets it", () => {
+test("a job that no node can run reports what is missing and how to provide it", () => {
   const cluster = clusterOf({}, { gpus: true });
   cluster.submit(1, mounting("cache"));
 
@@ -61,7 +61,7 @@ test("a job that no node can have is told what is missing, and how a node gets i
   });
 });
 
-test("the owner of a machine mounts any folder there; others who ask the same delay nobody", () => {
+test("a node's owner can mount any directory; others who request it delay no job", () => {
   const cluster = clusterOf({ owner: { principal: "user/alice", uid: 1000, gid: 1000 } });
   const spec = encodeSpec(specWith(mounting("/home/alice")));
   for (const [number, principal] of [

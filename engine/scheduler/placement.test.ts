@@ -20,7 +20,7 @@ const inputOf = (cluster: TestCluster, policy: Placement = "least-loaded"): Plan
   ...{ suspects: new Set(), unanswering: new Set(), lowOnDisk: new Set(), inFlight: [] },
 });
 
-/** Submits as many, and carries out the plan: the node of each, in order. */
+/** Submits jobs, applies the plan, and returns each job's node in order. */
 function placesOf(cluster: TestCluster, policy: Placement, specs: readonly Partial<JobSpec>[]) {
   const first = cluster.state.jobs.size + 1;
   specs.forEach((spec, i) => {
@@ -46,7 +46,7 @@ describe("placement", () => {
     expect(placesOf(clusterOf(...sizes), policy, times(5))).toBe(places);
   });
 
-  test("round-robin goes on where the plan before ended", () => {
+  test("round-robin continues where the previous plan ended", () => {
     const cluster = clusterOf({}, {}, {});
 
     const places = [1, 1, 2, 1].map((count) => placesOf(cluster, "round-robin", times(count)));
@@ -64,7 +64,7 @@ describe("placement", () => {
     expect(places.slice(3).toSorted()).toEqual(["n1", "n2", "n3"]);
   });
 
-  test("random uses every node about as often, and the same one whoever plans", () => {
+  test("random uses all nodes about equally and is deterministic", () => {
     const nodes = times(4).map(() => ({
       slots: 1_000,
       cpuMillis: 1_000_000,
@@ -79,14 +79,14 @@ describe("placement", () => {
     for (const count of counts.values()) expect(Math.abs(count - 50)).toBeLessThan(25);
   });
 
-  test("a job's own word counts more than the cluster's", () => {
+  test("a job's own policy overrides the cluster's", () => {
     const cluster = clusterOf({}, {});
 
     expect(placesOf(cluster, "least-loaded", times(3, { placement: "binpack" }))).toBe("n1 n1 n1");
   });
 });
 
-describe("labels of nodes", () => {
+describe("node labels", () => {
   const labelled = () =>
     clusterOf({}, { labels: { gpu: "a100", disk: "ssd" } }, { labels: { gpu: "t4" } });
 
@@ -101,13 +101,13 @@ describe("labels of nodes", () => {
     expect(placesOf(labelled(), "least-loaded", times(2, spec))).toBe(places);
   });
 
-  test("what is only preferred is not waited for", () => {
+  test("a job does not wait for a label that it only prefers", () => {
     const cluster = clusterOf({}, { labels: { gpu: "" }, slots: 1 });
 
     expect(placesOf(cluster, "least-loaded", times(2, { prefer: ["gpu"] }))).toBe("n2 n1");
   });
 
-  test("a job that waits for a label says for which, and delays nobody", () => {
+  test("a job that waits for a label reports it, and delays no other job", () => {
     const cluster = labelled();
 
     expect(placesOf(cluster, "least-loaded", [{ require: ["gpu=h100"] }, {}])).toBe("n1");

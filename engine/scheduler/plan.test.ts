@@ -47,7 +47,7 @@ function carryOut(cluster: TestCluster): Plan {
   return made;
 }
 
-describe("plan: where", () => {
+describe("plan: node choice", () => {
   test("jobs spread over the least loaded nodes, ties to the smaller id", () => {
     const cluster = clusterOf({}, {}, {});
     for (let number = 1; number <= 4; number++) cluster.submit(number);
@@ -55,7 +55,7 @@ describe("plan: where", () => {
     expect(placed(planFor(cluster))).toEqual(["1.1 n1", "2.1 n2", "3.1 n3", "4.1 n1"]);
   });
 
-  test("a node that does not answer the leader gets what no other can take", () => {
+  test("an unresponsive node gets only jobs that fit nowhere else", () => {
     const cluster = clusterOf({}, { slots: 1 });
     for (let number = 1; number <= 2; number++) cluster.submit(number);
     const unanswering = new Set([node(1)]);
@@ -76,7 +76,7 @@ describe("plan: where", () => {
     expect(placed(planFor(cluster))).toEqual(["2.1 n1"]);
   });
 
-  test("slots, cpu and memory are reserved, also by what is only assigned", () => {
+  test("slots, cpu and memory are reserved from the moment of assignment", () => {
     const cluster = clusterOf({ slots: 2, cpuMillis: 1_000, memoryBytes: 256 * MIB });
     const light = { resources: { cpuMillis: 1, memoryBytes: MIB, pids: 1 } };
     for (let number = 1; number <= 3; number++) cluster.submit(number, light);
@@ -124,14 +124,14 @@ describe("plan: where", () => {
     expect(placed(planFor(cluster))).toEqual(["1.1 n2"]);
   });
 
-  test("a driver that no node has is not waited for: the node will refuse and say why", () => {
+  test("a job whose driver no node has is placed, so that it fails with a reason", () => {
     const cluster = clusterOf({ drivers: ["bubblewrap"] });
     cluster.submit(1, { image: "alpine:3.20" });
 
     expect(placed(planFor(cluster))).toEqual(["1.1 n1"]);
   });
 
-  test("a driver is waited for while a node that has it is away", () => {
+  test("a job waits for a driver while a node that has it is unavailable", () => {
     const cluster = clusterOf({ drivers: ["bubblewrap"] }, { drivers: ["docker"] });
     cluster.mark(2, "lost");
     cluster.submit(1, { image: "alpine:3.20" });
@@ -150,7 +150,7 @@ describe("plan: where", () => {
     expect(placed(planFor(cluster, { suspects: new Set([node(2)]) }))).toEqual(["1.2 n1"]);
   });
 
-  test("assignments on their way hold their room and are not made twice", () => {
+  test("pending assignments hold their capacity and are not repeated", () => {
     const cluster = clusterOf({ slots: 2 });
     for (let number = 1; number <= 3; number++) cluster.submit(number);
     const inFlight = planFor(cluster, {
@@ -173,7 +173,7 @@ describe("plan: in which order", () => {
     expect(placed(planFor(cluster))).toEqual(["3.1 n1", "2.1 n1", "4.1 n1"]);
   });
 
-  test("a job that fits nowhere keeps a node, so later small jobs fill only the others", () => {
+  test("a job that fits nowhere reserves a node, so later small jobs use only the others", () => {
     const cluster = clusterOf({ cpuMillis: 4_000 }, { cpuMillis: 2_000 });
     cluster.start(1, needs(1_000), 1);
     cluster.submit(2, needs(4_000));
@@ -201,7 +201,7 @@ describe("plan: in which order", () => {
     expect(cluster.job(100).state).toBe("assigned");
   });
 
-  test("a job that is too large for every node delays nobody", () => {
+  test("a job that is too large for every node delays no other job", () => {
     const cluster = clusterOf({});
     cluster.submit(1, needs(64_000));
     cluster.submit(2);
@@ -209,7 +209,7 @@ describe("plan: in which order", () => {
     expect(placed(planFor(cluster))).toEqual(["2.1 n1"]);
   });
 
-  test("backoff is skipped until its time, and then keeps the job's place", () => {
+  test("a job in backoff is skipped until it expires, and keeps its queue position", () => {
     const cluster = clusterOf({});
     const retries = {
       count: 1,
@@ -243,11 +243,11 @@ describe("plan: limits", () => {
     expect(made.assignments).toHaveLength(5);
   });
 
-  test("a small job is placed at once, behind however many that no node can take", () => {
+  test("a small job is placed at once behind any number of unplaceable jobs", () => {
     const cluster = clusterOf({ cpuMillis: 4_000 }, { cpuMillis: 2_000, labels: { gpu: "" } });
     cluster.start(1, needs(4_000), 1);
-    // Each for a reason and with a spec of its own: too large, kept for the first of them, or asking
-    // for what is nowhere.
+    // Each has its own spec and reason: it is too large, the node is reserved for the first of
+    // them, or it needs something that no node has.
     for (let number = 2; number <= 900; number += 3) {
       cluster.submit(number, needs(4_000 + number));
       cluster.submit(number + 1, needs(2_001 + number));
@@ -260,7 +260,7 @@ describe("plan: limits", () => {
     expect(placed(planFor(cluster))).toEqual(["9999.1 n2"]);
   });
 
-  test("so many jobs as may keep a node do; those behind take room that is there", () => {
+  test("only a limited number of jobs reserve nodes; later ones use free capacity", () => {
     const cluster = clusterOf({}, {}, {});
     for (let number = 1; number <= 3; number++) cluster.start(number, needs(1_000), number);
     for (let number = 4; number <= 9; number++) cluster.submit(number, needs(4_000));
@@ -272,7 +272,7 @@ describe("plan: limits", () => {
     expect(keeping(2)).toEqual(["10.1 n3"]);
   });
 
-  test("without room the queue is not read at all", () => {
+  test("the queue is not read when there is no capacity", () => {
     const cluster = clusterOf({ slots: 1 });
     cluster.start(1);
     for (let number = 2; number <= 50; number++) cluster.submit(number);
@@ -316,7 +316,7 @@ describe("plan: every cluster", () => {
     image: fc.constantFrom("", "alpine"),
   });
 
-  test("no node is ever promised more than it has, and every assignment holds at apply", () => {
+  test("no node is overcommitted, and every assignment is valid when applied", () => {
     fc.assert(
       fc.property(
         fc.array(size, { minLength: 1, maxLength: 4 }),
@@ -349,7 +349,7 @@ describe("plan: every cluster", () => {
     );
   });
 
-  test("gives the same as looking at every job in turn", () => {
+  test("matches a naive scan of every job", () => {
     fc.assert(
       fc.property(
         fc.array(size, { minLength: 1, maxLength: 4 }),
@@ -370,7 +370,7 @@ describe("plan: every cluster", () => {
     );
   });
 
-  /** The rule of `plan`, without all that makes it fast. */
+  /** A reference implementation of `plan`, without optimisations. */
   function oneByOne(cluster: TestCluster, keptMax: number): readonly string[] {
     const { state, now } = cluster;
     const rooms = roomsOf({

@@ -12,15 +12,17 @@ import { Shares } from "./shares.ts";
 
 export type PlanInput = {
   readonly view: ClusterView;
-  /** The cluster's time; it decides which backoffs are over. */
+  /** The cluster's time, which determines which backoffs have expired. */
   readonly now: UnixMillis;
   /** Nodes silent for so long that they get no new work. */
   readonly suspects: ReadonlySet<NodeId>;
-  /** Nodes that do not answer the leader just now: they get what no other node can take. */
+  /** Nodes not responding to the leader right now. They get only jobs that fit nowhere else. */
   readonly unanswering: ReadonlySet<NodeId>;
-  /** Nodes with so little room on their disk that they get no new work. */
+  /** Nodes so low on disk space that they get no new work. */
   readonly lowOnDisk: ReadonlySet<NodeId>;
-  /** Proposed and not applied yet: their room is taken, their jobs are left alone. */
+  /**
+   * Assignments proposed but not yet applied. Their capacity is taken and their jobs are skipped.
+   */
   readonly inFlight: readonly Assignment[];
   readonly policy: Placement;
   readonly limits: PlanLimits;
@@ -28,7 +30,7 @@ export type PlanInput = {
 
 export type PlanLimits = {
   readonly assignmentsMax: number;
-  /** Jobs at the front of the queue that keep a node each until there is room for them. */
+  /** How many jobs at the front of the queue may each reserve a node until they fit on it. */
   readonly keptMax: number;
 };
 
@@ -51,9 +53,9 @@ type Draft = {
 };
 
 /**
- * Decides which pending jobs start where. Strict order: priority, then submit order. A job that
- * fits nowhere now keeps the node that comes closest to itself, so that later, smaller jobs fill
- * only the others and do not starve it.
+ * Decides which pending jobs start where, in strict order: priority, then submission. A job that
+ * fits nowhere now reserves the node that is closest to fitting it, so that later, smaller jobs use
+ * only the other nodes and cannot starve it.
  */
 export function plan(input: PlanInput): Plan {
   const rooms = roomsOf(input);
@@ -71,7 +73,7 @@ export function plan(input: PlanInput): Plan {
   return { assignments: draft.assignments, nextDueAt: input.view.nextDueAt(input.now) };
 }
 
-/** Of jobs that ask the same, no other one is looked at once there is nothing left for one. */
+/** Once nothing is left for one job, other jobs with the same demand are skipped. */
 function fill(draft: Draft): void {
   if (isFull(draft)) return;
   const kinds = draft.input.view.readyKinds(draft.input.now);
@@ -89,7 +91,7 @@ function fill(draft: Draft): void {
 const isFull = ({ rooms, assignments, input }: Draft): boolean =>
   rooms.isNone || assignments.length >= input.limits.assignmentsMax;
 
-/** False when no job with this demand can be placed, or have a node kept for it. */
+/** False when no job with this demand can be placed or reserve a node. */
 function isOpen(draft: Draft, demand: Least): boolean {
   const openings = draft.rooms.for(demand.asks);
   return openings.mayFit(demand) || (mayKeep(draft) && openings.mayHold(demand));
@@ -97,7 +99,7 @@ function isOpen(draft: Draft, demand: Least): boolean {
 
 const mayKeep = ({ keptCount, input }: Draft): boolean => keptCount < input.limits.keptMax;
 
-/** Places the job, or keeps a node for it. False: there is none, and so none for others like it. */
+/** Places the job or reserves a node. False if there is no node for it or for similar jobs. */
 function settle(draft: Draft, { job, demand }: Head): boolean {
   if (draft.inFlight.has(job.id) || draft.placed.has(job.id)) return true;
   return place(draft, job, demand) || keep(draft, demand);
@@ -129,7 +131,7 @@ function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Room | undefined
   return bestOf(wanted, { job, demand }, policy);
 }
 
-/** Those that answer the leader, if any of them fits. */
+/** Prefers nodes that respond to the leader, if any of them fits. */
 function answering({ input }: Draft, fitting: readonly Room[]): readonly Room[] {
   if (input.unanswering.size === 0) return fitting;
   const heard = fitting.filter((room) => !input.unanswering.has(room.node.id));
@@ -143,7 +145,7 @@ function awayFromLast(fitting: readonly Room[], job: QueuedJob): readonly Room[]
   return others.length > 0 ? others : fitting;
 }
 
-/** The node that comes closest to having room stays free for the job. */
+/** Reserves the node that is closest to having enough capacity for the job. */
 function keep(draft: Draft, demand: Demand): boolean {
   if (!mayKeep(draft)) return false;
   const room = closestTo(draft.rooms.for(demand.asks).holding(demand), demand);

@@ -1,15 +1,15 @@
 import type { Room } from "./room.ts";
 
 /**
- * Rooms by a score, while they change. Each is scored once and again when it has changed: to look
- * for the lowest number among thousands is nothing beside making them.
+ * Ranks nodes by score as their capacity changes. Each is scored once, and again only after a
+ * change, because finding the minimum of thousands of scores is far cheaper than computing them.
  */
 export class RankedRooms {
   readonly #rooms: readonly Room[];
   readonly #score: (room: Room) => number;
   readonly #scores: Float64Array;
 
-  /** Infinity = not this one. Where scores are equal, the first one counts. */
+  /** Infinity excludes a node. On a tie, the first node wins. */
   constructor(rooms: readonly Room[], score: (room: Room) => number) {
     this.#rooms = rooms;
     this.#score = score;

@@ -4,10 +4,10 @@ import type { Demand } from "../state/demand.ts";
 import { hasLabel } from "./feasibility.ts";
 import type { Room } from "./room.ts";
 
-/** A job and what it asks. */
+/** A job and its demand. */
 type Candidate = { readonly job: QueuedJob; readonly demand: Demand };
 
-/** Those that decide by chance, or by it where nodes are equal: for each job anew. */
+/** Policies that use randomness, if only to break ties, and so are evaluated for each job. */
 type ByChance = "random" | "spread";
 
 /** Lower is better; ties go to the smaller node id. */
@@ -22,11 +22,11 @@ const SCORES: Readonly<
 
 const DRAWN_SCORES: Readonly<Record<ByChance, (room: Room, job: QueuedJob) => number>> = {
   random: (room, job) => drawn(job, room),
-  // Less than one: it only decides between nodes with as many jobs.
+  // Less than one, so it only breaks ties between nodes with equal job counts.
   spread: (room, job) => room.node.slots - room.freeSlots + drawn(job, room),
 };
 
-/** What is the same for all jobs that ask this; null: it has to be asked for each of them. */
+/** A score shared by all jobs with this demand; null if it must be computed per job. */
 export function commonScore(demand: Demand, policy: Placement): ((room: Room) => number) | null {
   const { prefers, placement } = demand.asks;
   const chosen = placement === "" ? policy : placement;
@@ -49,11 +49,11 @@ export function bestOf(
   return lowest(preferred(rooms, prefers), score);
 }
 
-/** The node that comes closest to having room for the job: worth keeping free for it. */
+/** The node closest to having enough capacity for the job, and so the best one to reserve. */
 export const closestTo = (rooms: readonly Room[], demand: Demand): Room | undefined =>
   lowest(rooms, (room) => loadWith(room, demand));
 
-/** Those that have most of the labels. */
+/** The nodes with the most preferred labels. */
 function preferred(rooms: readonly Room[], labels: readonly string[]): readonly Room[] {
   if (labels.length === 0) return rooms;
   const counts = rooms.map(({ node }) => labels.filter((label) => hasLabel(node, label)).length);
@@ -61,7 +61,7 @@ function preferred(rooms: readonly Room[], labels: readonly string[]): readonly 
   return rooms.filter((_, i) => counts[i] === most);
 }
 
-/** The fullest of the node's resources, 0 to 1, if the job ran there; above 1 = it lacks room. */
+/** Utilisation of the node's fullest resource if the job ran there; above 1 it does not fit. */
 function loadWith(room: Room, demand: Demand): number {
   const { node } = room;
   return Math.max(
@@ -71,7 +71,7 @@ function loadWith(room: Room, demand: Demand): number {
   );
 }
 
-/** How many jobs like this one the node has room for. */
+/** How many jobs like this one fit on the node. */
 const timesLeft = (room: Room, { cpuMillis, memoryBytes }: Demand): number =>
   Math.min(
     room.freeSlots,
@@ -82,7 +82,7 @@ const timesLeft = (room: Room, { cpuMillis, memoryBytes }: Demand): number =>
 const HASH_START = 0x811c9dc5;
 const HASH_PRIME = 0x01000193;
 
-/** From 0 to 1, by chance as far as anybody can tell, and the same whoever plans (FNV-1a). */
+/** A pseudo-random number from 0 to 1 that is the same on every leader (FNV-1a). */
 function drawn({ id, run }: QueuedJob, { node }: Room): number {
   let hash = HASH_START;
   const text = `${node.id} ${id}.${run?.attempt ?? 0}`;

@@ -3,7 +3,7 @@ import type { ClusterView, Job, NodeRecord } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
 import type { Demand } from "../state/demand.ts";
 
-/** What a node has left. Mutable: one plan takes from it as it goes, nothing else sees it. */
+/** A node's free capacity. Mutable and private to one plan, which reduces it as it assigns jobs. */
 export type Room = {
   readonly node: NodeRecord;
   readonly isSuspect: boolean;
@@ -11,15 +11,15 @@ export type Room = {
   freeSlots: number;
   freeCpuMillis: number;
   freeMemoryBytes: number;
-  /** Higher than that of every node whose last job came before. */
+  /** Higher than the value of every node whose last job was assigned earlier. */
   turn: number;
-  /** Kept for a job further ahead that fits nowhere yet. */
+  /** Reserved for a job further ahead in the queue that fits nowhere yet. */
   isReserved: boolean;
 };
 
 export const demandOf = ({ spec, principal }: Job): Demand => spec.demandOf(principal);
 
-/** Every node with what live and promised attempts leave of it, by node id. */
+/** Every node's capacity after live attempts and pending assignments, ordered by node ID. */
 export function roomsOf(input: {
   readonly view: ClusterView;
   readonly suspects: ReadonlySet<NodeId>;
@@ -44,7 +44,7 @@ export function roomsOf(input: {
   for (const { jobId, nodeId } of inFlight) {
     const room = rooms.find(({ node }) => node.id === nodeId);
     const job = view.jobs.get(jobId);
-    // Applied since: it is among the live attempts, or was refused.
+    // Already applied: it is among the live attempts, or was rejected.
     if (room !== undefined && job?.state === "pending") take(room, demandOf(job));
   }
   return rooms;

@@ -6,7 +6,7 @@ import { WhyWaiting } from "./why-waiting.ts";
 
 const NOBODY: ReadonlySet<never> = new Set();
 
-/** Two nodes with four slots each; who owns how many of the jobs that a plan starts. */
+/** Two nodes with four slots each, for counting the jobs that a plan starts per owner. */
 class Shared extends TestCluster {
   #count = 0;
 
@@ -51,7 +51,7 @@ class Shared extends TestCluster {
 }
 
 describe("quotas", () => {
-  test("keep a user's other jobs waiting, and nobody else's", () => {
+  test("hold back only that user's excess jobs", () => {
     const cluster = new Shared();
     cluster.quota("alice", { running: 3 });
     cluster.submitAs("alice", 10);
@@ -77,7 +77,7 @@ test("a project has one quota, whoever submits its jobs", () => {
 });
 
 describe("shares", () => {
-  test("leave room for who comes after ten thousand jobs of one user", () => {
+  test("leave capacity for a user queued behind another's ten thousand jobs", () => {
     const cluster = new Shared();
     cluster.quota("*", { share: 1 });
     cluster.submitAs("alice", 10_000);
@@ -86,7 +86,7 @@ describe("shares", () => {
     expect(cluster.startJobs()).toEqual({ alice: 4, bob: 4 });
   });
 
-  test("leave it also where cpu is short, and not slots", () => {
+  test("also apply when cpu, not slots, is scarce", () => {
     const cluster = new Shared();
     cluster.quota("*", { share: 1 });
     cluster.submitAs("alice", 100, {}, 2_000);
@@ -99,7 +99,7 @@ describe("shares", () => {
     expect([before, cluster.startJobs()]).toEqual([{ alice: 4 }, { bob: 2 }]);
   });
 
-  test("are as big as it is said, and what nobody else wants is for everybody", () => {
+  test("have the configured size, and unused capacity is available to all", () => {
     const cluster = new Shared();
     cluster.quota("*", { share: 1 });
     cluster.quota("bob", { share: 3 });
@@ -109,7 +109,7 @@ describe("shares", () => {
     expect(cluster.startJobs()).toEqual({ alice: 3, bob: 5 });
   });
 
-  test("without them the order of submission holds", () => {
+  test("are off by default, so submission order applies", () => {
     const cluster = new Shared();
     cluster.submitAs("alice", 100);
     cluster.submitAs("bob", 5);

@@ -5,15 +5,15 @@ import { closedTo } from "./feasibility.ts";
 import type { Room } from "./room.ts";
 
 /**
- * Whose jobs may have a node more in this plan, by user and project. Nobody runs more than their quota. Where users have
- * shares, those above theirs come after all others: they get what is left, and lose nothing they have.
+ * Decides which users and projects may start another job in this plan. Quotas are hard limits. With
+ * fair shares, those above their share come last: they get what is left, without preemption.
  */
 export class Shares {
   readonly #view: ClusterView;
   readonly #quotas: ReadonlyMap<string, Quota>;
-  /** Jobs that this plan, and the one under way, give a node. */
+  /** Jobs assigned by this plan and by the one still being committed. */
   readonly #given = new Map<string, number>();
-  /** Jobs for each share; null: nobody has one, or it is the turn of those above theirs. */
+  /** Jobs per share; null if no shares are set, or in the pass for those above their share. */
   #jobsPerShare: number | null;
 
   constructor(view: ClusterView, rooms: readonly Room[], inFlight: readonly Assignment[]) {
@@ -40,14 +40,14 @@ export class Shares {
     const quota = quotaOf(this.#quotas, payer);
     const running = this.#view.owners.of(payer).running + (this.#given.get(payer) ?? 0);
     if (quota !== undefined && quota.running > 0 && running >= quota.running) return false;
-    // Of projects only those have a share that were given one.
+    // A project has a share only if one was configured.
     const isShared = payer.startsWith("user/") || (quota?.share ?? 0) > 0;
     return (
       this.#jobsPerShare === null || !isShared || running < this.#jobsPerShare * shareOf(quota)
     );
   }
 
-  /** Everybody has had their share. False: nobody was kept to one. */
+  /** Ends the fair-share pass. Returns false if shares held no job back. */
   giveTheRest(): boolean {
     const wasShared = this.#jobsPerShare !== null;
     this.#jobsPerShare = null;
@@ -67,7 +67,7 @@ export class Shares {
   }
 }
 
-/** As many as it has slots; fewer where the jobs that it has take more of its cpu or memory. */
+/** The node's slot count, or fewer if its current jobs use up CPU or memory sooner. */
 function jobsWhenFull(room: Room): number {
   const { slots, cpuMillis, memoryBytes } = room.node;
   const held = slots - room.freeSlots;

@@ -2,9 +2,9 @@ import type { Least } from "../state/waiting-kinds.ts";
 import type { Room } from "./room.ts";
 
 /**
- * Rows of the queue that ask for what no node has, however much room there is: a hundred thousand jobs
- * that each ask for something else are asked once, and not in each plan. A memo of a pure function: it
- * holds as long as the nodes are as they were.
+ * Queue rows whose requirements no node meets, regardless of capacity. Caching them means that a
+ * hundred thousand distinct jobs are checked once instead of in every plan. This memoises a pure
+ * function, and is valid until the nodes change.
  */
 const unsuited = new WeakMap<readonly Least[], readonly Room[]>();
 let lastRooms: readonly Room[] = [];

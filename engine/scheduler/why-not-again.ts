@@ -6,8 +6,8 @@ import { mayStillUse, ownerRights } from "../state/owner-rights.ts";
 import { specOf } from "../state/spec-of.ts";
 
 /**
- * Why another run of a job, for its own user, would not come in now. Null: it would. Asked of the state, so
- * that nothing is proposed in vain, and every node says the same.
+ * Why a rerun of a job for its own user would be rejected now; null if it would be accepted. It
+ * reads only the state, so nothing is proposed in vain and every node gives the same answer.
  */
 export function whyNotAgain(view: ClusterView, job: Job): string | null {
   if (!ownerRights(view, job.principal).maySubmit) {

@@ -28,7 +28,7 @@ describe("why a job waits", () => {
   const ask = (cluster: TestCluster, number: number, change: Partial<PlanInput> = {}) =>
     whyOf(cluster, change).of(job(number));
 
-  test("every node says what is in the way there", () => {
+  test("reports the obstacle on every node", () => {
     const cluster = clusterOf(
       ...[{ slots: 1 }, {}, {}, {}, { cpuMillis: 100 }, { drivers: ["plain"] }, {}],
     );
@@ -55,14 +55,14 @@ describe("why a job waits", () => {
     });
   });
 
-  test("a job no node is large enough for is told so", () => {
+  test("reports that no node is large enough", () => {
     const cluster = clusterOf({});
     cluster.submit(1, needs(64_000));
 
     expect(ask(cluster, 1)).toMatchObject({ words: "too large for every node", position: 0 });
   });
 
-  test("of the labels that it asks for it names what no node has, or the node that has them", () => {
+  test("names the required labels that no node has, or the node that has them", () => {
     const gpu = { labels: { gpu: "a100", disk: "hdd" } };
     const cluster = clusterOf({ labels: { disk: "ssd" } }, gpu, { labels: { disk: "nvme" } });
     cluster.run({ kind: "drain-node", nodeId: node(3), deadlineMillis: 1_000, message: "" });
@@ -77,7 +77,7 @@ describe("why a job waits", () => {
     ]);
   });
 
-  test("one that was placed waits for a silent node with what the job before it has left", () => {
+  test("an assigned job waits for an unreachable node with its dependency's artifacts", () => {
     const cluster = clusterOf({}, {});
     cluster.start(1, { name: "build", artifacts: ["*"] }, 1);
     cluster.finish(1, 0);
@@ -90,7 +90,7 @@ describe("why a job waits", () => {
     );
   });
 
-  test("one that was placed says how far its start is", () => {
+  test("an assigned job reports its startup progress", () => {
     const cluster = clusterOf({});
     cluster.submit(1);
     cluster.assign(1);
@@ -100,7 +100,7 @@ describe("why a job waits", () => {
     expect([atFirst, ask(cluster, 1)?.words]).toEqual([null, "pulling tool:1 40 %"]);
   });
 
-  test("one that waits for others names the first of them that is not over", () => {
+  test("a job with dependencies names the first unfinished one", () => {
     const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
     const after = [1, 2, 3].map((number) => ({ job: job(number), when: "any" as const }));
     cluster.start(1, { name: "build" });
@@ -112,7 +112,7 @@ describe("why a job waits", () => {
     expect(ask(cluster, 4)?.words).toBe(`waits for shards (${job(2)}) and 1 more`);
   });
 
-  test("one that waits for a key names who has it", () => {
+  test("a job that waits for a key names its holder", () => {
     const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
     const keyed: Partial<JobSpec> = { concurrency: { key: "deploy", overlap: "queue" } };
     cluster.submit(1, { ...keyed, name: "release" });
@@ -121,7 +121,7 @@ describe("why a job waits", () => {
     expect(ask(cluster, 2)?.words).toBe(`waits for release (${job(1)}), which has the key deploy`);
   });
 
-  test("its place says enough of a job that waits for room", () => {
+  test("a job that waits for capacity reports only its queue position", () => {
     const cluster = clusterOf({ slots: 1 });
     cluster.start(30);
     for (let number = 1; number <= 23; number++) cluster.submit(number);
@@ -136,7 +136,7 @@ describe("why a job waits", () => {
     );
   });
 
-  test("a job in backoff says when it is tried again", () => {
+  test("a job in backoff reports when it will be retried", () => {
     const cluster = clusterOf({});
     const retries = {
       count: 1,
@@ -151,7 +151,7 @@ describe("why a job waits", () => {
     expect(ask(cluster, 1)?.words).toMatch(/^its last attempt failed: it is tried again in \d+ s$/);
   });
 
-  test("one that runs and one unknown do not wait", () => {
+  test("running and unknown jobs have no reason", () => {
     const cluster = clusterOf({});
     cluster.start(2);
 

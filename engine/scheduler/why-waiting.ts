@@ -8,10 +8,10 @@ import { closedTo, hasLabel, type Missing, type Obstacle, obstacleFor } from "./
 import { keptByNode } from "./kept-by-node.ts";
 import { demandOf, type Room, roomsOf } from "./room.ts";
 
-/** Why a job waits: a few words, and per node what is in the way there. */
+/** Why a job is waiting: a summary, and the obstacle on each node. */
 export type Waiting = {
   readonly words: string;
-  /** Its place among those that may start, from 1 on; 0: more than a lack of room keeps it. */
+  /** Its 1-based position among runnable jobs; 0 if it is waiting for more than capacity. */
   readonly position: number;
   readonly nodes: readonly { readonly nodeId: NodeId; readonly reason: string }[];
 };
@@ -25,7 +25,7 @@ type WhyInput = {
 
 type Reasons = Omit<Waiting, "position"> & { readonly isForRoom: boolean };
 
-/** Answers for many jobs of one moment: jobs that ask the same have the same reasons. */
+/** Explains many jobs at one point in time. Jobs with the same demand share their reasons. */
 export class WhyWaiting {
   readonly #input: WhyInput;
   readonly #reasons = new Map<string, Reasons>();
@@ -49,7 +49,7 @@ export class WhyWaiting {
     return { words, position: isForRoom ? view.countAhead(jobId, now) + 1 : 0, nodes };
   }
 
-  /** The same in the fewest words; empty when it does not wait. */
+  /** The short form of the reason; empty when the job is not waiting. */
   inWords(jobId: JobId): string {
     const waiting = this.of(jobId);
     return waiting === null ? "" : wordsOf(waiting);
@@ -65,7 +65,7 @@ export class WhyWaiting {
   }
 }
 
-/** In the fewest words: the place in the queue says enough to who waits for room. */
+/** In the short form, the queue position is enough for a job that only waits for capacity. */
 const wordsOf = ({ words, position }: Waiting): string =>
   position === 0 ? words : `${ordinal(position)} in the queue`;
 
@@ -75,11 +75,11 @@ const ORDINALS = new Intl.PluralRules("en", { type: "ordinal" });
 const ordinal = (position: number): string =>
   position === 1 ? "first" : `${position}${ENDINGS[ORDINALS.select(position)]}`;
 
-/** What its node does so that it can start: it pulls an image. Null: nothing that takes long. */
+/** A slow step that the node is performing to start the job, such as an image pull; else null. */
 export const howFar = (view: ClusterView, { id, state }: Job): string | null =>
   (state === "assigned" && view.attemptsOf(id).at(-1)?.detail) || null;
 
-/** What keeps a job from starting wherever there is room; null: nothing. */
+/** What prevents a job from starting regardless of capacity; null if nothing does. */
 function keptBy(view: ClusterView, job: Job, now: UnixMillis): string | null {
   if (job.reason === "held") return "held until somebody releases it";
   if (job.reason === "blocked") return blockedBy(view, job);
@@ -96,7 +96,7 @@ function keptByQuota(view: ClusterView, job: Job): string | null {
   return null;
 }
 
-/** What stands between a demand and each of the nodes. */
+/** The obstacle to a demand on each node. */
 function reasonsFor(rooms: readonly Room[], demand: Demand): Reasons {
   const obstacles = rooms.map((room) => ({ room, obstacle: obstacleFor(room, demand) }));
   const nodes = obstacles.map(({ room, obstacle }) => ({
@@ -130,7 +130,7 @@ function plainAwaited(
     : null;
 }
 
-/** The nearest miss: a node that is only too small has all that was asked for. */
+/** The closest match: a node that is merely too small meets all other requirements. */
 function wordsFor(
   obstacles: readonly (Obstacle | null)[],
   every: string,
@@ -146,7 +146,7 @@ function wordsFor(
   return "waits for a node with the driver it needs";
 }
 
-/** A node that takes no work just now may have them; else those that no node has, or none together. */
+/** An unavailable node may have the labels. Otherwise list those no node has, alone or together. */
 function labelsAwaited(rooms: readonly Room[], labels: readonly string[]): string {
   const isOn = (label: string) => (room: Room) => hasLabel(room.node, label);
   for (const room of rooms.filter((one) => labels.every((label) => isOn(label)(one)))) {
