@@ -11,7 +11,7 @@ import type { Damage } from "../storage/open-log.ts";
 import { SqliteLog } from "../storage/sqlite-log.ts";
 import { openStoppedNode, type StoppedNode } from "./stopped-node.ts";
 
-/** What was found out about one file: one word, one sentence. */
+/** The finding for one file: a status and a message. */
 export type FileFinding = {
   readonly file: string;
   readonly state: "whole" | "damaged" | "missing";
@@ -24,7 +24,7 @@ export type Verdict = "starts-whole" | "starts-damaged" | "needs-later-nl" | "re
 export type Examination = {
   readonly files: readonly FileFinding[];
   readonly verdict: Verdict;
-  /** Null when there is no telling what state the data make. */
+  /** Null when the state cannot be reconstructed from the data. */
   readonly node: ExaminedNode | null;
 };
 
@@ -33,7 +33,7 @@ export type ExaminedNode = {
   readonly lastIndex: Index;
   readonly commitIndex: Index;
   readonly term: Term;
-  /** Of the log's last entry. */
+  /** The position of the log's last entry. */
   readonly lastTerm: Term;
   readonly jobCount: number;
   /** Every other member of the Raft group, with its address as this node knows it. */
@@ -48,8 +48,8 @@ export type OtherMember = {
 };
 
 /**
- * Looks at a copy: nothing in the directory changes, but that a full disk gets its ballast back, as at
- * every start. It must be that of a node that is stopped.
+ * Examines a copy of a stopped node's data. The directory is not changed, except that the ballast
+ * is released on a full disk, as at every start.
  */
 export function examineNode(directory: string): Examination {
   releaseBallastWhenFull(directory);
@@ -89,7 +89,7 @@ const withoutNode = (files: readonly FileFinding[], verdict: Verdict): Examinati
   node: null,
 });
 
-/** Of data that make no state: others may send this node one, as to every node that is new. */
+/** The data yields no state, but peers may send this node one, as they do for a new node. */
 function verdictWithoutState(copy: string, { kind }: StorageError): Verdict {
   if (kind === "later") return "needs-later-nl";
   const monotonicMillis = (): number => performance.now();
@@ -123,7 +123,7 @@ function logFinding(directory: string, detail: string): FileFinding {
   return { file: "log.sqlite", state, detail: withoutCopy(detail, directory) };
 }
 
-/** What is said of the copy is true of the directory. */
+/** Findings about the copy apply to the original directory. */
 const withoutCopy = (detail: string, directory: string): string =>
   detail.replaceAll(new RegExp(`${tmpdir()}/nl-examine-\\w+`, "g"), directory);
 
@@ -173,7 +173,7 @@ function describe({ boot, state, conf, self, snapshot }: StoppedNode): ExaminedN
 const ROTTEN_FILE =
   "its entries are what was written, the file around them is not: a start makes it anew";
 
-/** The damage as people say it. */
+/** A description of the damage for users. */
 function what(damage: Damage | null): string {
   switch (damage) {
     case null:

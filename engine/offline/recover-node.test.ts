@@ -28,7 +28,7 @@ import { examineNode } from "./examine-node.ts";
 import { recoverNode } from "./recover-node.ts";
 import { openStoppedNode } from "./stopped-node.ts";
 
-/** Every examination syncs a copy to a disk that others use, too. */
+/** Every examination syncs a copy to a shared disk. */
 setDefaultTimeout(60_000);
 
 const NOW = 1_800_000_000_000 as UnixMillis;
@@ -63,7 +63,7 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 describe("examining a node that is stopped", () => {
-  test("finds nothing wrong with whole data, and changes nothing", () => {
+  test("finds nothing wrong with intact data, and changes nothing", () => {
     const before = contents();
 
     const { files, verdict, node } = examineNode(directory);
@@ -82,7 +82,7 @@ describe("examining a node that is stopped", () => {
     expect(contents()).toEqual(before);
   });
 
-  test("says what a missing mark and a missing log mean", () => {
+  test("explains a missing mark and a missing log", () => {
     rmSync(join(directory, "mark"));
     const withoutMark = examineNode(directory);
     rmSync(join(directory, "log.sqlite"));
@@ -95,12 +95,12 @@ describe("examining a node that is stopped", () => {
     expect(withoutBoth.files[0]?.detail).toContain(directory);
   });
 
-  test("knows that an empty log starts: the leader sends everything", () => {
+  test("reports that a node with an empty log can start, since the leader sends everything", () => {
     const joined = join(root, "n4");
     const identity = { clusterId: "dev-1", nodeId: "n4" as NodeId, peerId: 4 as PeerId };
     value(initJoinedDirectory({ directory: joined, storeId: "store-4", ...identity }));
     const fresh = examineNode(joined);
-    // One that has lost its snapshot, and was started since, begins again in the same way.
+    // A node that lost its snapshot and was started since then restarts in the same way.
     rmSync(join(directory, "snapshots", "founding"));
     const monotonicMillis = () => 0;
     const rule = { snapshotFile: "must-be-whole", monotonicMillis } as const;
@@ -113,7 +113,7 @@ describe("examining a node that is stopped", () => {
     expect(waiting).toMatchObject({ verdict: "starts-damaged", files: [{ state: "damaged" }, {}] });
   });
 
-  test("says of a file that is rotten around good entries that a start makes it anew", () => {
+  test("reports that startup rebuilds a corrupt file whose entries are intact", () => {
     const path = join(directory, "log.sqlite");
     const bytes = readFileSync(path);
     const freePageCount = 39;
@@ -127,7 +127,7 @@ describe("examining a node that is stopped", () => {
     expect(readFileSync(path)).toEqual(bytes);
   });
 
-  test("does not call damaged what a later nl has written", () => {
+  test("does not report data from a newer version as damaged", () => {
     const { log } = reopened();
     const entry = { ...drain(LAST + 1), data: drainAt(99, LAST + 1) };
     value(
@@ -143,7 +143,7 @@ describe("examining a node that is stopped", () => {
     expect(files[0]).toMatchObject({ state: "whole", detail: expect.stringContaining("upgrade") });
   });
 
-  test("tells a rotten log from a rotten snapshot, and changes nothing", () => {
+  test("distinguishes a corrupt log from a corrupt snapshot, and changes nothing", () => {
     const draw = seeded(7);
     const outcomes = new Set<string>();
     for (const file of ["log.sqlite", "snapshots/founding"]) {
@@ -195,7 +195,7 @@ describe("a node that is recovered", () => {
     log.close();
   });
 
-  test("has the others on record as leaving, and says in its log what was done", () => {
+  test("records the other members as leaving, and the recovery in its log", () => {
     const { firstIndex } = recover();
     const node = value(openStoppedNode(directory, SELF));
     const read = value(node.log.entries(firstIndex, (firstIndex + 1) as Index, 1e6));
@@ -207,7 +207,7 @@ describe("a node that is recovered", () => {
     expect(new TextDecoder().decode(first?.data)).toContain("nl cluster recover at 2027-01-15");
   });
 
-  test("is another store than the one that the others know, also to whoever joins", () => {
+  test("has a new store ID, which joining nodes also see", () => {
     recover("another");
     const { log, boot } = reopened();
     const old = value(log.entries(LAST as Index, (LAST + 1) as Index, 1e6));
@@ -216,13 +216,13 @@ describe("a node that is recovered", () => {
     const { nodes } = value(decodeState(readFileSync(path)));
 
     expect(value(readIdentity(directory)).storeId).toBe("another");
-    // Nobody is led through the entries in which it is still the old one.
+    // No node replays the entries that still have the old store ID.
     expect(old).toBe("compacted");
     expect(nodes.get(SELF.nodeId)?.storeId).toBe("another");
     expect(nodes.get("n3" as NodeId)?.drain?.deadlineAt).toBe((NOW + LAST) as UnixMillis);
   });
 
-  test("is whole although its log was damaged, and a second time nothing is added but an entry", () => {
+  test("is no longer damaged, and a second recovery adds only one entry", () => {
     rmSync(join(directory, "mark"));
     expect(examineNode(directory).verdict).toBe("starts-damaged");
 
@@ -234,7 +234,7 @@ describe("a node that is recovered", () => {
     expect(lastIndex).toBe(firstIndex);
   });
 
-  test("keeps the broken log: no leader brings back what was cut off", () => {
+  test("keeps the damaged log, because no leader can resend the truncated entries", () => {
     const path = join(directory, "log.sqlite");
     const bytes = readFileSync(path);
     const at = bytes.lastIndexOf("user/alice");
@@ -260,7 +260,7 @@ test.skipIf(isMissing("root"))(
       await makeBallast(disk);
       Bun.spawnSync(["dd", "if=/dev/zero", `of=${join(disk, "rest")}`, "bs=64k"]);
 
-      // As where everything lies on one disk.
+      // As when everything is on one disk.
       process.env["TMPDIR"] = disk;
       const { verdict } = examineNode(disk);
       const opened = openStoppedNode(disk, SELF);

@@ -30,7 +30,7 @@ import type { StoppedNode } from "./stopped-node.ts";
 
 export type Recovered = {
   readonly term: Term;
-  /** Of the entries that this added to the log. */
+  /** The number of entries that the recovery added to the log. */
   readonly firstIndex: Index;
   readonly lastIndex: Index;
 };
@@ -38,12 +38,12 @@ export type Recovered = {
 const LEAVE: ConfChange = { changes: [], transition: "auto", context: new Uint8Array(0) };
 
 /**
- * Makes this node's log the truth: everything in it is committed, and this node is the only voter,
- * in a term of its own. What was done stays in the log: the change of members names it, and the
- * others are recorded as leaving. In one transaction; it ends the log's damage, too.
+ * Makes this node's log authoritative: all of it is committed, and this node becomes the only
+ * voter, in a new term. The log records the recovery in a membership change and marks the other
+ * members as leaving. This is one transaction, which also clears any damage flag.
  *
- * The data becomes the store `storeId`: should the others be alive after all, neither side takes the
- * other one for a member of its own. Its log goes on far beyond theirs, and so do the fences.
+ * The data gets the store ID `storeId`, so if the other members are still alive, neither side
+ * accepts the other. The log index jumps far beyond theirs, and so do the fencing tokens.
  */
 export function recoverNode(
   node: StoppedNode,
@@ -71,9 +71,8 @@ export function recoverNode(
 }
 
 /**
- * The state at the end of the log, in which this node has its new store already. Whoever joins begins
- * with it: led through the old log, it would take the leader for an impostor before it came to the
- * entry that says otherwise.
+ * A snapshot of the final state, which already has the new store ID. Joining nodes start from it. A
+ * node that replayed the old log would reject the leader before reaching the change of ID.
  */
 function writeSnapshot(
   { directory, boot, state, conf, self, snapshot: last }: StoppedNode,
@@ -120,7 +119,7 @@ function entriesOf(node: StoppedNode, term: Term, now: UnixMillis): readonly Ent
   return entries;
 }
 
-/** Null when nobody else is a member. Through a joint configuration, as for any such change. */
+/** Null when there are no other members. Uses a joint configuration, like any such change. */
 function onlySelf(conf: ConfState, self: PeerId, now: UnixMillis): ConfChange | null {
   const others = [...conf.voters, ...conf.learners].filter((id) => id !== self);
   if (others.length === 0) return null;

@@ -10,12 +10,12 @@ import { FakeCluster } from "../replica/testing/fake-cluster.ts";
 import { type Kept, RecordingWriter, readRecording } from "../storage/recording-codec.ts";
 import { type Makers, replay } from "./replay.ts";
 
-/** A machine with other things to do is slow. */
+/** Allows for a busy machine. */
 setDefaultTimeout(60_000);
 
 const STEPS = 6_000;
 
-/** Begins anew after so many events. */
+/** Restarts the recording after this many events. */
 class Tape implements RecordKeeper {
   readonly files: Recorded[][] = [];
   readonly #length: number;
@@ -45,7 +45,10 @@ function eventsIn(file: Uint8Array): readonly Kept[] {
   return recording.value.events;
 }
 
-/** Every life of five nodes under membership changes, snapshots, crashes and damage. */
+/**
+ * Recordings of every process of five nodes under membership changes, snapshots, crashes and
+ * damage.
+ */
 function chaosTapes(seed: number): readonly (readonly Recorded[])[] {
   const tapes: Tape[] = [];
   const chaos = new Chaos(seed, (config, boot) => {
@@ -60,7 +63,7 @@ function chaosTapes(seed: number): readonly (readonly Recorded[])[] {
 const longestOf = (tapes: readonly (readonly Recorded[])[]): readonly Recorded[] =>
   tapes.reduce((longest, tape) => (tape.length > longest.length ? tape : longest), []);
 
-/** The code of another day: it waits a tick longer before it campaigns. */
+/** Simulates a different version of the code, which waits one tick longer before campaigning. */
 const patient = (config: RaftConfig): RaftConfig => ({
   ...config,
   electionTicks: config.electionTicks + 1,
@@ -71,7 +74,7 @@ const otherCode: Makers = {
 };
 
 describe("a recorded run", () => {
-  test("is replayed bit for bit, from the beginning of a life and from the middle of one", () => {
+  test("is replayed bit for bit, from process start and from a later image", () => {
     const starts = { boot: 0, image: 0 };
     for (let seed = 0; seed < 6; seed++) {
       for (const events of chaosTapes(seed)) {
@@ -104,7 +107,7 @@ describe("a recorded run", () => {
     expect(outcome).toEqual({ count: life.length, end: { kind: "equal" } });
   });
 
-  test("is told apart from what other code does", () => {
+  test("diverges when replayed by different code", () => {
     const tapes = chaosTapes(1);
 
     const different = tapes.filter(
@@ -114,7 +117,7 @@ describe("a recorded run", () => {
     expect(different.length).toBeGreaterThan(0);
   });
 
-  test("stops before the event it was asked to", () => {
+  test("stops before the requested event", () => {
     const events = longestOf(chaosTapes(2));
     const seen: number[] = [];
 
@@ -176,7 +179,7 @@ describe("the file", () => {
       const flipped = new Uint8Array(file);
       flipped[at] = (flipped[at] ?? 0) ^ 0x10;
       const read = readRecording(flipped);
-      // A wrong length can only reach beyond the end: then what is left out is said.
+      // A corrupt length can only point past the end, and then the omitted bytes are reported.
       const isNoticed = !read.ok || read.value.tornBytes > 0;
       expect(isNoticed, `byte ${at}`).toBe(true);
     }

@@ -5,7 +5,7 @@ import { outlineOf } from "../storage/effects-outline.ts";
 import { PlainWriter } from "../storage/plain-codec.ts";
 import type { Kept } from "../storage/recording-codec.ts";
 
-/** How a core comes to be; a test passes one that misbehaves. */
+/** Creates the core; tests pass one that misbehaves. */
 export type Makers = {
   readonly create: typeof createRaft;
   readonly restore: typeof restoreRaft;
@@ -20,17 +20,17 @@ export type ReplayOptions = {
 };
 
 export type ReplayEnd = {
-  /** Events that were replayed and gave what is recorded. */
+  /** The number of events whose replay matched the recording. */
   readonly count: number;
   readonly end:
     | { readonly kind: "equal" }
     /** The recording ends with a broken invariant, and so did the replay. */
     | { readonly kind: "broke-again"; readonly invariant: string }
-    /** Event `count` is not what this core does. */
+    /** Event `count` differs from what this core does. */
     | { readonly kind: "different"; readonly recorded: unknown; readonly replayed: unknown };
 };
 
-/** Gives a core what a recorded one was given, and compares what it answers. */
+/** Feeds recorded inputs to a core and compares its results with the recording. */
 export function replay(events: readonly Kept[], options: ReplayOptions = {}): ReplayEnd {
   const replaying = new Replaying(events, options);
   const until = Math.min(options.until ?? events.length, events.length);
@@ -48,7 +48,7 @@ export function replay(events: readonly Kept[], options: ReplayOptions = {}): Re
 }
 
 type Difference = { readonly recorded: unknown; readonly replayed: unknown };
-/** What the core just did that the recording must say next. */
+/** Results from the core that must appear next in the recording. */
 type Owed =
   | { readonly kind: "answer"; readonly result: ProposeResult }
   | { readonly kind: "broken"; readonly invariant: string };
@@ -100,7 +100,7 @@ class Replaying {
       case "take":
         return this.#take(raft, event);
       case "broken":
-        // No input owes it, so it was a take that broke.
+        // No input is waiting for this event, so a take broke the invariant.
         return compare(event, takeOf(raft).broken);
       case "answer":
         return { recorded: event, replayed: "no answer" };
@@ -118,7 +118,7 @@ class Replaying {
     return compare(event.effects, effects === null ? null : outlineOf(effects));
   }
 
-  /** What was drawn stands behind what drew it. */
+  /** Random numbers follow the event that drew them. */
   #collectDraws(at: number): void {
     for (let next = at + 1; ; next++) {
       const event = this.#events[next];
@@ -152,7 +152,7 @@ function outcomeOf(action: () => ProposeResult | null): Owed | null {
   }
 }
 
-/** Both as bytes: what cannot be told apart there is equal. */
+/** Compares the two values by their encoded bytes. */
 function compare(recorded: unknown, replayed: unknown): Difference | null {
   const [left, right] = [recorded, replayed].map((value) => new PlainWriter().write(value));
   const isEqual = left !== undefined && right !== undefined && Buffer.from(left).equals(right);

@@ -79,7 +79,7 @@ describe("a saved snapshot", () => {
     expect(readdirSync(root)).toEqual(["monday.snap"]);
   });
 
-  test("is refused with a sentence whichever of its bytes has changed", async () => {
+  test("is rejected with a message when any byte has changed", async () => {
     await save({});
     const bytes = readFileSync(path);
     for (let at = 0; at < bytes.length; at++) {
@@ -93,7 +93,7 @@ describe("a saved snapshot", () => {
     }
   });
 
-  test("is refused wherever it is cut off, and when something follows it", async () => {
+  test("is rejected when truncated at any point, or followed by extra data", async () => {
     await save({});
     const bytes = readFileSync(path);
     for (let length = 0; length < bytes.length; length++) {
@@ -104,14 +104,14 @@ describe("a saved snapshot", () => {
     expect(await refusalOf()).toContain("instead of");
   });
 
-  test("of another kind is named as such", async () => {
+  test("of another file type is reported as such", async () => {
     writeFileSync(path, "");
     expect(await refusalOf()).toEndWith("it is empty");
     writeFileSync(path, "SQLite format 3\0");
     expect(await refusalOf()).toContain("not a snapshot that nl saved");
   });
 
-  test("of a later format says that nl is too old, not that the file is damaged", async () => {
+  test("of a newer format reports that nl is too old, not that the file is damaged", async () => {
     writeFileSync(path, "nl-snapshot 2 whatever comes then");
 
     expect(await refusalOf()).toContain("it has another format than this nl reads");
@@ -138,7 +138,7 @@ describe("saving", () => {
     expect(readdirSync(root)).toEqual(["monday.snap"]);
   });
 
-  test("takes the place of a file only when it may", async () => {
+  test("overwrites a file only when allowed to", async () => {
     writeFileSync(path, "mine");
 
     await expect(save({})).rejects.toMatchObject({ code: "EEXIST" });

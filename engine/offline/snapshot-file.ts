@@ -25,11 +25,13 @@ const NEWLINE = 0x0a;
 export type SavedSnapshot = {
   readonly snapshot: SnapshotMeta;
   readonly state: ClusterState;
-  /** Names of those that it has, sealed. */
+  /** Names of the encrypted secrets in the snapshot. */
   readonly secrets: readonly string[];
 };
 
-/** Reads and checks all of it. Throws what the file system throws; damage is one sentence. */
+/**
+ * Reads and verifies the whole file. Throws file system errors; damage is returned as a message.
+ */
 export async function readSnapshotFile(path: string): Promise<Result<SavedSnapshot, NlError>> {
   const file = await open(path, "r");
   try {
@@ -45,8 +47,8 @@ export async function readSnapshotFile(path: string): Promise<Result<SavedSnapsh
 }
 
 /**
- * Writes a snapshot as its pieces arrive: the file appears once it is whole, checked and durable,
- * and what stood there before goes only then. Throws what the file system throws.
+ * Writes a snapshot as its chunks arrive. The file appears, replacing any previous one, only once
+ * it is complete, verified and durable. Throws file system errors.
  */
 export async function writeSnapshotFile(
   path: string,
@@ -71,16 +73,16 @@ export async function writeSnapshotFile(
   }
 }
 
-/** FAT, and many a network share. */
+/** Hard links are unsupported on FAT and on many network shares. */
 const HAS_NO_LINKS = ["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"];
 
-/** A link, unlike a rename, never takes the place of a file that has appeared meanwhile. */
+/** Unlike a rename, a link never overwrites a file that appeared meanwhile. */
 async function appear(unfinished: string, path: string): Promise<void> {
   try {
     await link(unfinished, path);
   } catch (error) {
     if (!HAS_NO_LINKS.includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
-    // Then an empty file takes the name first.
+    // Without hard links, claim the name with an empty file first.
     await (await open(path, "wx", FILE_MODE)).close();
     await rename(unfinished, path);
   }
@@ -103,7 +105,7 @@ async function readHead(file: FileHandle): Promise<Result<Head, string>> {
   const crc = new TextDecoder().decode(start.subarray(SNAPSHOT_MAGIC.length, JSON_FROM));
   const json = start.subarray(JSON_FROM, end);
   if (crc !== `${crcText(json)} `) return err(DAMAGED_HEAD);
-  // The checksum says that it was written by `encodeSnapshotHead`.
+  // The checksum proves that `encodeSnapshotHead` wrote it.
   const snapshot = JSON.parse(new TextDecoder().decode(json)) as SnapshotMeta;
   return ok({ snapshot, bytes: end + 1 });
 }

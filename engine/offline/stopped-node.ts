@@ -11,7 +11,7 @@ import { decodeState } from "../state/state-loader.ts";
 import { digestOf, findMismatch } from "../storage/snapshot-bytes.ts";
 import { SqliteLog } from "../storage/sqlite-log.ts";
 
-/** A node's data while it does not run, opened as the node would open it. */
+/** A stopped node's data, opened as the node would open it. */
 export type StoppedNode = {
   readonly directory: string;
   readonly log: SqliteLog;
@@ -27,8 +27,8 @@ const CHUNK_ENTRIES = 4_096;
 const CHUNK_BYTES = 4 * 1024 * 1024;
 
 /**
- * Opens, locks and loads. As at every start of the node, what is damaged is cut off and the damage
- * is remembered. The caller closes the log.
+ * Opens, locks and loads the data. As at every start, a damaged log is truncated and the damage is
+ * recorded. The caller closes the log.
  */
 export function openStoppedNode(
   directory: string,
@@ -100,5 +100,5 @@ function readSnapshot(
 
 const corrupt = (detail: string): Result<never, StorageError> => err({ kind: "corrupt", detail });
 
-/** Its checksums say that it is what was written. */
+/** The checksums prove that the data is intact. */
 const later = (detail: string): Result<never, StorageError> => err({ kind: "later", detail });
