@@ -34,7 +34,7 @@ export class CallMeters {
     });
   }
 
-  /** `path`: of a method that exists; `code`: `ok`, or that of the refusal. */
+  /** `path` must be that of an existing method; `code` is `ok` or the error code. */
   onCall(path: string, code: string, millis: number): void {
     const method = path.slice(path.lastIndexOf(".") + 1);
     this.#requests.inc({ method, code });

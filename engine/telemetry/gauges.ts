@@ -3,7 +3,7 @@ import type { UnixMillis } from "../lib/ids.ts";
 import type { LatencySummary } from "../lib/latency-window.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 
-/** What a node knows of itself at the moment of a scrape. */
+/** A node's status at the time of a scrape. */
 export type Figures = {
   readonly isLeader: boolean;
   readonly isReady: boolean;
@@ -12,7 +12,7 @@ export type Figures = {
   readonly lastIndex: number;
   readonly snapshotIndex: number;
   readonly uncommittedBytes: number;
-  /** False: the disk lacks room, or a write to it hangs. */
+  /** False when the disk is low on space or a write is hanging. */
   readonly isDiskWell: boolean;
   readonly certificateEnds: Readonly<Record<"node" | "authority", UnixMillis>>;
   readonly latencies: Readonly<
@@ -20,7 +20,7 @@ export type Figures = {
   >;
 };
 
-/** Raft and the disk: each node for itself. */
+/** Raft and disk gauges, specific to each node. */
 export function nodeGauges(register: Registry, figures: () => Figures): void {
   const gauge = (name: string, help: string, value: (now: Figures) => number): void => {
     new Gauge({
@@ -85,7 +85,7 @@ function stateOf({ liveness, drain }: NodeRecord): "ready" | "draining" | "lost"
   return drain === null ? "ready" : "draining";
 }
 
-/** The machines that work: the same on every node. */
+/** Gauges for the nodes that run jobs, identical on every node. */
 export function workerGauges(register: Registry, view: () => ClusterView): void {
   new Gauge({
     ...{ name: "nl_workers", help: "Nodes that run jobs", registers: [register] },

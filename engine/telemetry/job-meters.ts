@@ -13,7 +13,7 @@ const TYPES_MAX = 50;
 
 type JobChanged = Extract<Fact, { kind: "job-changed" }>;
 
-/** What becomes of jobs, as the log tells it. */
+/** Job lifecycle metrics, derived from the log. */
 export class JobMeters {
   readonly #submitted: Counter;
   readonly #ended: Counter<"type" | "state" | "reason">;
@@ -59,11 +59,11 @@ export class JobMeters {
     });
   }
 
-  /** The leader has looked for nodes for the jobs that wait. */
+  /** Records a scheduling pass by the leader. */
   readonly onPlanned = (placed: number): void =>
     this.#plans.inc({ result: placed > 0 ? "placed" : "none" });
 
-  /** The view is that after all of the facts: what happened at each of them, it says itself. */
+  /** The view shows the state after the whole batch, so each fact must describe its own event. */
   hear(facts: readonly Fact[], view: ClusterView): void {
     for (const fact of facts) {
       if (fact.kind === "job-changed") this.#onJob(fact, view);
@@ -88,7 +88,7 @@ export class JobMeters {
     }
   }
 
-  /** Each one has series of its own, so they are bounded. */
+  /** Each value creates its own series, so their number is limited. */
   #typeOf({ spec }: Job): string {
     const type = specOf(spec).labels[TYPE_LABEL] ?? "";
     if (this.#types.size < TYPES_MAX) this.#types.add(type);
@@ -109,7 +109,7 @@ export class JobMeters {
   }
 }
 
-/** How many there are in each state: the same on every node. */
+/** The number of jobs in each state, identical on every node. */
 export function jobGauges(register: Registry, view: () => ClusterView): void {
   const registers = [register];
   new Gauge({

@@ -2,7 +2,7 @@ import type { JobSpec } from "../lib/job-spec.ts";
 import { parseTraceParent, spanIdOf, TRACE_VARIABLE, traceIdOf } from "../lib/trace-ids.ts";
 import type { Attempt, Job } from "../state/cluster-state.ts";
 
-/** One span, with the node on which its time passed. */
+/** A span, and the node on which it ran. */
 export type Span = {
   readonly traceId: string;
   readonly spanId: string;
@@ -24,8 +24,8 @@ type Ended = {
 };
 
 /**
- * The trace of a job that is over, from its submission to its exit, out of what the cluster knows of
- * it: how long it waited for a node, and for each attempt how long it took to start and to run.
+ * Builds the trace of a finished job from the replicated state, from submission to exit: the wait
+ * for a node, and each attempt's startup and run time.
  */
 export function spansOf({ job, attempts, spec, leaderId }: Ended): readonly Span[] {
   const traceId = traceIdOf(job.id, spec.env);
@@ -56,7 +56,7 @@ const child = (parent: Span, { name, from, to }: Stretch): Span => ({
   ...{ startMillis: from, endMillis: Math.max(from, to), isError: false, attributes: {} },
 });
 
-/** The span of an attempt is the one that its program finds in its environment. */
+/** An attempt's span ID is the one passed to its program in the environment. */
 function attemptSpans(whole: Span, attempt: Attempt): readonly Span[] {
   const { id, number, nodeId, cause, end, assignedAt, startedAt } = attempt;
   const endedAt = attempt.finishedAt ?? whole.endMillis;

@@ -48,7 +48,7 @@ describe("metrics", () => {
       ...{ view: () => cluster.state, figures: () => figures },
     });
 
-  /** A job from its submission to its end, heard as one batch, as after a busy moment. */
+  /** A job's facts from submission to finish, delivered as one batch as under load. */
   function runOne(number: number, exitCode: number): void {
     const labels = exitCode === 0 ? {} : { "nl.template": "greet" };
     const spec = encodeSpec(specWith({ labels }));
@@ -67,7 +67,7 @@ describe("metrics", () => {
     );
   }
 
-  test("count what becomes of a job once, however many facts come together", async () => {
+  test("count each job event once, however many facts are in a batch", async () => {
     runOne(1, 0);
     runOne(2, 3);
 
@@ -82,7 +82,7 @@ describe("metrics", () => {
     expect(text).toContain('nl_jobs{state="completed"} 1\n');
   });
 
-  test("are counted by the node that leads, so that a sum over all is right", async () => {
+  test("are counted by the leader, so that a sum over all nodes is correct", async () => {
     figures = { ...FIGURES, isLeader: false };
 
     runOne(1, 0);
@@ -90,7 +90,7 @@ describe("metrics", () => {
     expect(await metrics.text()).toContain("nl_jobs_submitted_total 0\n");
   });
 
-  test("do not count again what a start reads from the log", async () => {
+  test("do not count entries that are replayed at startup", async () => {
     metrics = startedAt(cluster.now + 3_600_000);
 
     runOne(1, 0);
@@ -101,7 +101,7 @@ describe("metrics", () => {
     expect(text).not.toContain("nl_raft_applies_total{");
   });
 
-  test("count the jobs that a lost node has cost an attempt, by how they ended", async () => {
+  test("count jobs that lost an attempt to a lost node, by outcome", async () => {
     cluster.submit(1);
     cluster.assign(1);
     cluster.mark(1, "lost");
@@ -115,7 +115,7 @@ describe("metrics", () => {
     expect(await metrics.text()).toContain('nl_recoveries_total{state="completed"} 1\n');
   });
 
-  test("count what the log does, and each time that another node leads", async () => {
+  test("count log activity and leader changes", async () => {
     metrics.onApplied([
       { command: entry("cancel-job"), outcomes: [{ kind: "refused", refusal: REFUSAL }] },
       { command: null, outcomes: [] },
@@ -128,7 +128,7 @@ describe("metrics", () => {
     expect(text).toContain("nl_raft_leader_changes_total 1\n");
   });
 
-  test("tell of the node at the moment of the scrape", async () => {
+  test("report the node's status at the time of the scrape", async () => {
     cluster.submit(1);
     cluster.assign(1);
 
@@ -156,7 +156,7 @@ describe("metrics", () => {
     expect(text).toMatch(/nl_process_cpu_seconds \d/);
   });
 
-  test("count calls by method and outcome, and who came in", async () => {
+  test("count calls by method and outcome, and authentications", async () => {
     metrics.calls.onCall("/nl.v1.Jobs/SubmitJob", "ok", 20);
     metrics.calls.onCall("/nl.v1.Jobs/SubmitJob", "overloaded", 1);
     metrics.calls.onIdentified(false);

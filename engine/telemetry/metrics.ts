@@ -8,14 +8,14 @@ import { JobMeters, jobGauges } from "./job-meters.ts";
 import { type AppliedEntry, RaftMeters } from "./raft-meters.ts";
 
 type Sources = {
-  /** When this process began: what is older was counted by the one before it. */
+  /** When this process started. Older events were counted by the previous process. */
   readonly startedAt: UnixMillis;
   readonly isLeader: () => boolean;
   readonly view: () => ClusterView;
   readonly figures: () => Figures;
 };
 
-/** Everything that one node counts. */
+/** All metrics of one node. */
 export class Metrics {
   readonly calls: CallMeters;
   readonly raft: RaftMeters;
@@ -36,7 +36,7 @@ export class Metrics {
     nodeGauges(this.#registry, figures);
   }
 
-  /** After a start the log is read again, by who leads as well. */
+  /** The log is replayed after a restart, on the leader too. */
   onFacts(facts: readonly Fact[], view: ClusterView): void {
     const isNews = facts.length > 0 && view.appliedAt >= this.#startedAt;
     if (isNews && this.#isLeader()) this.jobs.hear(facts, view);

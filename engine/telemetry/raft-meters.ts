@@ -7,7 +7,7 @@ export type AppliedEntry = {
   readonly outcomes: readonly Outcome[];
 };
 
-/** What the log has done on this node, and who has led. */
+/** Metrics for this node's log and for leader changes. */
 export class RaftMeters {
   readonly #applied: Counter<"command" | "result">;
   readonly #leaders: Counter;
@@ -31,7 +31,7 @@ export class RaftMeters {
     this.#applied.inc({ command: command.body.kind, result: isRefused ? "refused" : "ok" });
   }
 
-  /** Nobody leads for a moment between two leaders, or before the same one is heard again. */
+  /** There is briefly no leader between two leaders, or before the same one is heard again. */
   onLeader(leader: PeerId): void {
     if (leader === NOBODY || leader === this.#leader) return;
     if (this.#leader !== NOBODY) this.#leaders.inc();

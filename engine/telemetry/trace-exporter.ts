@@ -2,22 +2,22 @@ import type { Logger } from "../platform/logger.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Span } from "./job-spans.ts";
 
-/** More than this wait for a collector that is slow or gone: the newest are let go, and counted. */
+/** Queue limit for a slow or unreachable collector. Newer spans are dropped and counted. */
 const WAITING_MAX = 10_000;
 const BATCH = 512;
 const PAUSE_MILLIS = 1_000;
 
 type Options = {
-  /** Where a collector takes OTLP over HTTP: `http://host:4318`. */
+  /** The collector's OTLP/HTTP endpoint: `http://host:4318`. */
   readonly endpoint: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** File of the authority that its certificate is from; empty: a public one. */
+  /** The CA file for the collector's certificate; empty for a public CA. */
   readonly authority: string;
   readonly timers: Timers;
   readonly logger: Logger;
 };
 
-/** Hands spans to a collector, in OTLP's JSON. Jobs never wait for it. */
+/** Exports spans to a collector as OTLP JSON. Jobs never wait for it. */
 export class TraceExporter {
   readonly #options: Options;
   #waiting: Span[] = [];
@@ -52,7 +52,7 @@ export class TraceExporter {
     this.#sendSoon();
   }
 
-  /** The status of the answer; 0: there was none. */
+  /** The HTTP status of the response; 0 if there was none. */
   async #post(spans: readonly Span[]): Promise<number> {
     const { endpoint, headers, authority } = this.#options;
     try {
@@ -70,7 +70,7 @@ export class TraceExporter {
     }
   }
 
-  /** Once when it changes. Without the whole address, which may hold a password. */
+  /** Logs only when the status changes, and omits the full URL, which may contain a password. */
   #tell(answer: Answer, status: number): void {
     if (answer === this.#last) return;
     this.#last = answer;
@@ -90,7 +90,7 @@ type Answer = "taken" | "refused" | "none";
 
 function answerOf(status: number): Answer {
   if (status === 0 || status === 429 || status >= 500) return "none";
-  // What is refused for itself would be refused again.
+  // Do not retry a request that was rejected for its content.
   return status < 300 ? "taken" : "refused";
 }
 
@@ -113,7 +113,7 @@ const spanOf = (span: Span): object => ({
   spanId: span.spanId,
   ...(span.parentSpanId === "" ? {} : { parentSpanId: span.parentSpanId }),
   ...{ name: span.name, kind: KIND_INTERNAL, attributes: pairs(span.attributes) },
-  // Nanoseconds are beyond what a number holds.
+  // Nanosecond timestamps exceed the precision of a number.
   startTimeUnixNano: `${Math.round(span.startMillis)}000000`,
   endTimeUnixNano: `${Math.round(span.endMillis)}000000`,
   status: span.isError ? { code: STATUS_ERROR } : {},
@@ -125,7 +125,7 @@ const pairs = (attributes: Readonly<Record<string, string | number>>): readonly 
     value: typeof value === "number" ? { intValue: String(value) } : { stringValue: value },
   }));
 
-/** The environment names that every OpenTelemetry exporter reads. Null: nobody asked for traces. */
+/** Reads the standard OpenTelemetry environment variables. Null when tracing is not configured. */
 export function collectorOf(env: Readonly<Record<string, string | undefined>>) {
   const base = env["OTEL_EXPORTER_OTLP_ENDPOINT"] ?? "";
   const exact = env["OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"] ?? "";
@@ -142,7 +142,7 @@ export function collectorOf(env: Readonly<Record<string, string | undefined>>) {
   return { endpoint, headers: Object.fromEntries(headers), authority };
 }
 
-/** Blanks and commas are written as in a URL. */
+/** Spaces and commas are URL-encoded. */
 function decoded(text: string): string {
   try {
     return decodeURIComponent(text.trim());

@@ -18,7 +18,7 @@ type Sent = {
   readonly startTimeUnixNano: string;
 };
 
-/** A collector of our own: the first call finds it in trouble. */
+/** A mock collector that fails the first request. */
 const bodies: Body[] = [];
 let calls = 0;
 const collector = Bun.serve({
@@ -50,7 +50,7 @@ function endedJob(env: Readonly<Record<string, string>>) {
   return spansOf({ job: cluster.job(1), attempts, spec: { name: "x", env }, leaderId: "n2" });
 }
 
-test("a trace follows a job over the nodes that took part, and its program goes on in it", () => {
+test("a trace follows a job across nodes and propagates to its program", () => {
   const spans = endedJob({});
   const attempt = spans.find(({ name }) => name === "attempt");
 
@@ -63,13 +63,13 @@ test("a trace follows a job over the nodes that took part, and its program goes 
   );
 });
 
-test("a submitter that is traced itself finds the job below its own span", () => {
+test("a job from a traced submitter is a child of the submitter's span", () => {
   const [whole] = endedJob({ TRACEPARENT: PARENT });
 
   expect(whole).toMatchObject({ traceId: "ab".repeat(16), parentSpanId: "cd".repeat(8) });
 });
 
-test("a collector gets every span, also when it was in trouble at first", async () => {
+test("a collector gets every span, even after failing at first", async () => {
   const found = collectorOf({ OTEL_EXPORTER_OTLP_ENDPOINT: collector.url.href });
   const said: string[] = [];
   const exporter = new TraceExporter({
@@ -86,7 +86,7 @@ test("a collector gets every span, also when it was in trouble at first", async 
   expect(said).toEqual(["traces are not taken: they wait", "traces are taken again"]);
 });
 
-test("a collector that refuses is told of once, without what its address keeps secret", async () => {
+test("a collector's rejection is logged once, without the credentials in its URL", async () => {
   const address = new URL(collector.url);
   address.password = "do-not-tell";
   const found = collectorOf({
