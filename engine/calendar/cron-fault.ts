@@ -1,14 +1,14 @@
 import { Cron } from "croner";
 import { nearest } from "../lib/nearest.ts";
 
-/** What is wrong, and what was meant, as a rule; empty: who knows. */
+/** The error and a suggested correction, which is empty if there is none. */
 export type Fault = { readonly message: string; readonly suggestion: string };
 
 const NICKNAMES = ["@hourly", "@daily", "@midnight", "@weekly", "@monthly", "@yearly", "@annually"];
 const WEEKDAYS = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 const MONTHS = ["JAN", "FEB", "MAR", "APR", "MAY", "JUN", "JUL", "AUG", "SEP", "OCT", "NOV", "DEC"];
 
-/** As they are written, with the largest value of each. */
+/** The cron fields in order, with the largest value of each. */
 const FIELDS = [
   { name: "minute", first: 0, last: 59, names: [] },
   { name: "hour", first: 0, last: 23, names: [] },
@@ -20,7 +20,7 @@ type CronField = (typeof FIELDS)[number];
 
 const FIVE = "five: minute hour day month weekday";
 
-/** Null: it can be read. */
+/** Null when the expression is valid. */
 export function cronFault(cron: string): Fault | null {
   if (isRight(cron)) return null;
   const own = ownField(cron.trim());
@@ -53,24 +53,24 @@ export function cronFault(cron: string): Fault | null {
   );
 }
 
-/** What other programs write into the expression has a field here; null: it is nothing of the kind. */
+/** Detects extras that other schedulers allow in the expression but nl takes as separate fields. */
 function ownField(cron: string): string | null {
   const [, zone, rest] = /^(?:CRON_)?TZ=(\S+)\s+(.+)$/.exec(cron) ?? [];
   if (zone !== undefined) return `timezone: ${zone}, and cron: "${rest}"`;
-  // Minutes begin anew with each hour, so that a step over it is none.
+  // Minutes restart every hour, so a step longer than an hour does not work.
   const [, minutes] = /^\*\/([1-9]\d*)(?:\s+\*){4}$/.exec(cron) ?? [];
   if (minutes !== undefined) return `every: ${minutes}m, and no cron`;
   const [, pause] = /^@every\s+(\S+)$/.exec(cron) ?? [];
   return pause === undefined ? null : `every: ${pause}, and no cron`;
 }
 
-/** A time of day, such as 2:15, as cron says it; null: it is none. */
+/** Converts a time of day, such as 2:15, to a cron expression; null for other text. */
 export function dailyAt(text: string): string | null {
   const [, hour, minute] = /^(\d{1,2}):(\d{2})$/.exec(text.trim()) ?? [];
   return hour === undefined ? null : `${Number(minute)} ${Number(hour)} * * *`;
 }
 
-/** To croner a text with a colon is a date. */
+/** croner parses any text with a colon as a date. */
 const isRight = (cron: string): boolean =>
   !cron.includes(":") && Cron.validate(cron, { mode: "5-part" }).valid;
 
@@ -79,14 +79,14 @@ const fault = (message: string, meant: string): Fault => ({
   suggestion: isRight(meant) ? `did you mean "${meant}"?` : 'for example "15 2 * * *"',
 });
 
-/** One field among others that are right. */
+/** Checks one field by combining it with fields that are known to be valid. */
 const only = (fields: readonly string[], at: number): string =>
   fields.map((field, i) => (i === at ? field : "*")).join(" ");
 
-/** What may have been meant, the likeliest first. */
+/** Possible corrections, most likely first. */
 function repaired(written: string, field: CronField): readonly string[] {
   const { first, last, names } = field;
-  // 24 o'clock and minute 60 are those of the next one.
+  // Hour 24 and minute 60 mean 0 of the next day or hour.
   const within = (value: number): number =>
     value === last + 1 && first === 0 ? 0 : Math.min(Math.max(value, first), last);
   return [

@@ -1,27 +1,27 @@
 import { Cron } from "croner";
 import type { UnixMillis } from "../lib/ids.ts";
 
-/** Expressions are read once: reading costs as much as finding a time. */
+/** Caches parsed expressions, because parsing costs as much as finding a time. */
 const READ_MAX = 1_024;
 const read = new Map<string, Cron>();
 
 const MINUTES = 60;
 const HOURS = 24;
 
-/** The next time after `after`; null: it never comes. */
+/** The next time after `after`; null if there is none. */
 export function nextCronTime(cron: string, timezone: string, after: UnixMillis): UnixMillis | null {
   const next = cronOf(cron, timezone).nextRun(new Date(after));
   return next === null ? null : (next.getTime() as UnixMillis);
 }
 
-/** The last times up to and with `until`, newest first. */
+/** The last times up to and including `until`, newest first. */
 export const lastCronTimes = (
   { cron, timezone }: { readonly cron: string; readonly timezone: string },
   until: UnixMillis,
   count: number,
 ): readonly UnixMillis[] =>
   cronOf(cron, timezone)
-    // Before the given second: a second later `until` itself is among them, and perhaps one too many.
+    // croner excludes the given second, so start one later. That may return one time too many.
     .previousRuns(count + 1, new Date(until + 1_000))
     .map((date) => date.getTime() as UnixMillis)
     .filter((at) => at <= until)
@@ -41,8 +41,8 @@ function cronOf(cron: string, timezone: string): Cron {
 }
 
 /**
- * To croner a step makes times that go on through a repeated hour, as does `*`. Who names hours wants
- * each of them once: steps are spelt out there, and only an hour of `*` is left as it is.
+ * croner fires steps, like `*`, in both passes of a repeated hour. A user who names hours expects
+ * each to fire once, so steps are expanded into lists unless the hour is `*`.
  */
 function withFixedHours(cron: string): string {
   const [minute = "", hour = "", ...days] = cron.trim().split(/\s+/);

@@ -16,13 +16,13 @@ const timing = (when: When, timezone = "UTC", startsAt = 0): Timing => ({
 const cron = (expression: string, timezone?: string): Timing =>
   timing({ kind: "cron", cron: expression }, timezone);
 
-/** Of whole hours, of half ones, at midnight, none at all, and one that goes back in spring. */
+/** Zones that shift by an hour, by half an hour, at midnight, never, and backwards in spring. */
 const ZONES = [
   ...["Europe/Paris", "Europe/London", "America/New_York", "America/Havana", "America/Santiago"],
   ...["Africa/Casablanca", "Asia/Beirut", "Asia/Kolkata", "Australia/Lord_Howe", "Pacific/Chatham"],
 ];
 
-/** What the clocks of a zone show, by Intl: the day, and its minutes. */
+/** The local day and minute in a zone, according to Intl. */
 function clockOf(timeZone: string): (at: number) => Reading {
   const format = new Intl.DateTimeFormat("sv", {
     ...{ timeZone, year: "numeric", month: "2-digit", day: "2-digit" },
@@ -36,7 +36,7 @@ function clockOf(timeZone: string): (at: number) => Reading {
 }
 type Reading = { readonly at: number; readonly day: string; readonly minutes: number };
 
-/** The days of 2027 on which the clocks of a zone change, each from its midnight there on. */
+/** The days of 2027 on which a zone's clocks change, each starting at local midnight. */
 function changingDays(clock: (at: number) => Reading): readonly number[] {
   const days: number[] = [];
   const end = timeOf("2028-01-01T00:00Z");
@@ -47,13 +47,13 @@ function changingDays(clock: (at: number) => Reading): readonly number[] {
       .find((one) => {
         return (clock(one + HOUR).minutes - clock(one).minutes + DAY / MINUTE) % (24 * 60) !== 60;
       });
-    // From the noon before: the midnight itself may be missing.
+    // Start from the previous noon, because midnight itself may be skipped.
     days.push((changed ?? at) - 18 * HOUR);
   }
   return days.length === 0 ? [timeOf("2027-03-28T00:00Z")] : days;
 }
 
-/** Who watches the clock on the wall, minute by minute, for so long. */
+/** A reference implementation that reads the local time minute by minute. */
 const WATCH_MINUTES = 36 * 60;
 
 const within = (one: Timing, readings: readonly Reading[]): readonly string[] => {
@@ -76,7 +76,7 @@ function onceADay(readings: readonly Reading[], minutes: number): readonly strin
   });
 }
 
-describe("where clocks change", () => {
+describe("when clocks change", () => {
   test.each(ZONES)("%s: schedules do as the clock on the wall says", (zone) => {
     const clock = clockOf(zone);
     for (const day of changingDays(clock)) {
@@ -102,7 +102,7 @@ describe("where clocks change", () => {
       "2026-10-25T00:30",
       "2026-10-26T01:00",
     ]);
-    // Both of its times are missing: they are one instant, when the gap ends.
+    // Both times are skipped, so they become one instant at the end of the gap.
     expect(nextInstants(times, timeOf("2026-03-28T12:00Z"), 2).map(shown)).toEqual([
       "2026-03-29T01:00",
       "2026-03-30T00:00",
@@ -125,7 +125,7 @@ describe("instants", () => {
     expect(lastInstants(one, ((next[4] ?? 0) - 1) as UnixMillis, 1)).toEqual(next.slice(3, 4));
   });
 
-  test("of every begin a pause after the schedule did", () => {
+  test("of `every` start one interval after the schedule was created", () => {
     const start = timeOf("2026-12-24T04:00:07Z");
     const one = timing({ kind: "every", everyMillis: MINUTE }, "UTC", start);
 
@@ -133,7 +133,7 @@ describe("instants", () => {
     expect(lastInstants(one, start, 3)).toEqual([]);
   });
 
-  test("of at come once, and those of no date never", () => {
+  test("of `at` occur once, and never for an impossible date", () => {
     const at = timeOf("2026-12-24T18:00Z");
     const once = timing({ kind: "at", at });
 

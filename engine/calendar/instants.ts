@@ -2,7 +2,7 @@ import type { UnixMillis } from "../lib/ids.ts";
 import type { Timing } from "../lib/schedule.ts";
 import { lastCronTimes, nextCronTime } from "./cron-times.ts";
 
-/** The first instant after `after`; null: there is none any more. */
+/** The first instant after `after`; null if there are no more. */
 export function nextInstant(
   { when, timezone, startsAt }: Timing,
   after: UnixMillis,
@@ -21,7 +21,7 @@ export function nextInstant(
   }
 }
 
-/** The last `count` instants up to and with `until`, newest first; fewer when there were no more. */
+/** Up to `count` of the last instants up to and including `until`, newest first. */
 export function lastInstants(
   { when, timezone, startsAt }: Timing,
   until: UnixMillis,

@@ -3,7 +3,7 @@ import { nearest } from "../lib/nearest.ts";
 import type { Fault } from "./cron-fault.ts";
 import { nextCronTime } from "./cron-times.ts";
 
-/** Null: it is a zone with rules of its own, as the machines of the cluster know them. */
+/** Null for a valid named time zone, as known to the cluster's machines. */
 export function timezoneFault(name: string): Fault | null {
   if (/^[A-Za-z]/.test(name) && isKnown(name)) return null;
   const meant = nearestZone(name);
@@ -18,12 +18,12 @@ function isKnown(timeZone: string): boolean {
     new Intl.DateTimeFormat("en", { timeZone });
     return true;
   } catch {
-    // The only way to ask.
+    // Constructing a formatter is the only way to validate a zone.
     return false;
   }
 }
 
-/** As a rule the name is nearly right, or lacks its continent. */
+/** Usually the name is slightly misspelled or lacks its continent. */
 function nearestZone(name: string): string | null {
   const zones = Intl.supportedValuesOf("timeZone");
   const wanted = name.trim().replaceAll(" ", "_").toLowerCase();
@@ -37,19 +37,19 @@ const cityOf = (zone: string): string => zone.slice(zone.lastIndexOf("/") + 1);
 
 const WALL_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(:\d\d)?(Z|[+-]\d\d:\d\d)?$/;
 
-/** No zone is further from UTC. */
+/** The largest offset of any zone from UTC. */
 const OFFSET_MILLIS_MAX = 15 * 3_600_000;
 
 /**
- * `2026-12-24 18:00` as an instant, or null. In the zone, unless it says its own; a time that is
- * missing there is the end of the gap, one that comes twice the first.
+ * Parses `2026-12-24 18:00` as an instant, or returns null. Uses the zone unless the text has an
+ * offset. A skipped time maps to the end of the gap, and a repeated time to its first occurrence.
  */
 export function instantOf(text: string, timezone: string): UnixMillis | null {
   const [, day, time, seconds = ":00", zone] = WALL_TIME.exec(text.trim()) ?? [];
   if (day === undefined) return null;
   const wall = `${day}T${time}${seconds}`;
   const asUtc = Date.parse(`${wall}Z`);
-  // What is no date, such as the 30th of February, comes back as another one.
+  // An invalid date, such as 30 February, round-trips to a different one.
   if (Number.isNaN(asUtc) || !new Date(asUtc).toISOString().startsWith(wall)) return null;
   if (zone !== undefined) return Date.parse(wall + zone) as UnixMillis;
   const date = new Date(asUtc);
