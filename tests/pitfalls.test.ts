@@ -343,7 +343,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
     ),
     at(
       "engine/raft/log.test.ts",
-      "lowers its durable index at truncation, before any job completes (P43, contract 10)",
+      "lowers its durable index at truncation, before a job completes (P43, contract 10)",
     ),
   ],
   P44: [

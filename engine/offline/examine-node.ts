@@ -33,7 +33,7 @@ export type ExaminedNode = {
   readonly lastIndex: Index;
   readonly commitIndex: Index;
   readonly term: Term;
-  /** The position of the log's last entry. */
+  /** The term of the log's last entry. */
   readonly lastTerm: Term;
   readonly jobCount: number;
   /** Every other member of the Raft group, with its address as this node knows it. */

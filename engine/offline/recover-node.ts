@@ -30,7 +30,7 @@ import type { StoppedNode } from "./stopped-node.ts";
 
 export type Recovered = {
   readonly term: Term;
-  /** The number of entries that the recovery added to the log. */
+  /** The range of entries that the recovery added to the log. */
   readonly firstIndex: Index;
   readonly lastIndex: Index;
 };

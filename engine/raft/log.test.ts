@@ -62,7 +62,7 @@ describe("log", () => {
     expect(log.durable).toBe(at(2));
   });
 
-  test("lowers its durable index at truncation, before any job completes (P43, contract 10)", () => {
+  test("lowers its durable index at truncation, before a job completes (P43, contract 10)", () => {
     const log = logOf();
     log.append(entry(2, 1, "old"));
     log.handOut(2);

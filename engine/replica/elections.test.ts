@@ -22,7 +22,7 @@ function deathsOf(seed: number): readonly number[] {
 }
 
 describe("the death of a leader", () => {
-  test("never costs an election timeout in 300 runs: fast candidates do not depose each other", () => {
+  test("never costs a timeout in 300 runs: fast candidates do not depose each other", () => {
     const times = Array.from({ length: 60 }, (_, seed) => deathsOf(seed)).flat();
 
     expect(times).toHaveLength(300);

@@ -3,7 +3,7 @@ import type { SnapshotCreated } from "../raft/types.ts";
 import { LogTail } from "./log-tail.ts";
 
 const MIB = 1024 ** 2;
-/** The largest default snapshot threshold of any member. */
+/** Limit on the retained log. Equals the largest default snapshot threshold of a member. */
 const KEEP_BYTES_MAX = 128 * MIB;
 /** A member that is slow must not fill the disks of the others. */
 const SERVE_ENTRIES_MAX = 1_000_000;

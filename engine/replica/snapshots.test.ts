@@ -91,7 +91,7 @@ function rotSnapshots({ store }: FakeNode): void {
 }
 
 describe("snapshot creation", () => {
-  test("starts at the entry threshold, then deletes the log before the tail and older files", () => {
+  test("starts at the entry threshold, then compacts the log and deletes older files", () => {
     const lab = new Lab(1);
 
     const leader = lab.grow(100);

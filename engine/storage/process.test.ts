@@ -69,7 +69,7 @@ test("kill -9 of a process that compacts its log costs nothing but the compactio
   expect(firsts.at(-1)).toBeLessThanOrEqual(covered - 10);
 }, 60_000);
 
-test("a second process is rejected with the holder's pid; the lock ends with the holder", async () => {
+test("a second process is rejected with the pid of the holder, until that dies", async () => {
   const writer = startWriter([process.execPath, WRITER, scratch.directory]);
   await writer.until((lines) => lines.length > 0);
 

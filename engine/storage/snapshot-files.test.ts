@@ -130,7 +130,7 @@ describe("a snapshot's file", () => {
 });
 
 describe("a transfer", () => {
-  test("whose bytes are corrupted between two processes fails verification at its end", async () => {
+  test("that is corrupted between two processes fails verification at its end", async () => {
     const sent = { ...SNAPSHOT, id: "sent" };
     await asked<void>((done) =>
       new SnapshotFiles(directory).receive(sent, 0, BYTES.subarray(0, 100), done),

@@ -227,7 +227,8 @@ export class SqliteLog {
     if (isRewrite || isRepaired || isBehind || !isSameVote(before, this.#hardState)) {
       this.#syncMark();
     }
-    // A node repaired by a leader has not voted for itself; for a recovered node, no other is left.
+    // Keep the damaged file after a recovery, because no leader can resend its entries. Only a
+    // recovered node has voted for itself at this point.
     const isRecovered = this.#hardState?.votedFor === this.#running().identity.peerId;
     if (isRepaired && !isRecovered) rmSync(this.#files.damaged, { force: true });
   }

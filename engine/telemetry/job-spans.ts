@@ -19,7 +19,7 @@ type Ended = {
   readonly job: Job;
   readonly attempts: readonly Attempt[];
   readonly spec: Pick<JobSpec, "name" | "env">;
-  /** Where it was committed. */
+  /** The leader that committed the job's result. */
   readonly leaderId: string;
 };
 

@@ -108,7 +108,7 @@ test("a collector's rejection is logged once, without the credentials in its URL
   ]);
 });
 
-test("an address without a scheme is one for HTTP, unless that is said to be unsafe", () => {
+test("an address without a scheme uses HTTP, unless INSECURE is false", () => {
   const address = { OTEL_EXPORTER_OTLP_ENDPOINT: "localhost:4318" };
   const safe = { ...address, OTEL_EXPORTER_OTLP_INSECURE: "false" };
 

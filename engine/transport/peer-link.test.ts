@@ -135,7 +135,7 @@ describe("peers that have all moved while they were down", () => {
   });
 });
 
-test("a connected peer is dialled at its own address, not at a stale one from the table", async () => {
+test("a connected peer's own address overrides a stale one from the table", async () => {
   const dialled = Promise.withResolvers<void>();
   const address = await freeAddress();
   const { node, transport } = await startNode();

@@ -29,7 +29,7 @@ const INCOMING_MAX = 32;
 
 export type TlsSnapshotLinkOptions = {
   readonly clusterId: string;
-  /** The transport's handshake: any peer admitted for Raft may send a snapshot. */
+  /** The transport's handshake. Every peer admitted for Raft may send a snapshot. */
   readonly handshake: Handshake;
   readonly tls: TlsIdentity;
   readonly store: SnapshotStore;
