@@ -7,7 +7,7 @@ export const ISSUER_ARGS = {
   "oidc-issuer": {
     type: "string",
     valueHint: "URL",
-    description: "Accept tokens from this OpenID Connect issuer (nl help web)",
+    description: "Accept tokens from this OpenID Connect issuer (nl help rest-api)",
   },
   "oidc-audience": {
     type: "string",

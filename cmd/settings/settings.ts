@@ -70,12 +70,12 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
   },
   web: {
     ...{ type: "string", valueHint: "PORT|off", read: webPortOf },
-    description: "Plain HTTP address for this machine only (default: the --http port + 10)",
+    description: "Plain HTTP port, on loopback only (default: the --http port + 10)",
   },
   "https-cert": {
     reloads: "ownCertificate",
     ...{ type: "string", valueHint: "FILE", read: ownCertificateOf, beside: { "https-key": "/" } },
-    description: "Browser-trusted HTTPS certificate, with its chain (nl help web)",
+    description: "Browser-trusted HTTPS certificate, with its chain (nl help rest-api)",
   },
   "https-key": {
     reloads: "ownCertificate",

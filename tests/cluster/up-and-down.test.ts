@@ -51,7 +51,8 @@ describe("nl up and nl down", () => {
     const another = await cluster.up("--driver", "auto");
     const back = await cluster.up("--driver", "plain");
 
-    const sentence = "! the next start of n1 n2 n3 changes --driver: nl down, then nl up\n";
+    const sentence =
+      "! changes to --driver apply at the next start of n1 n2 n3: nl down, then nl up\n";
     expect([another.stderr, back.stderr]).toEqual([
       expect.stringContaining(sentence),
       expect.stringContaining(sentence),
