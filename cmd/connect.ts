@@ -91,7 +91,7 @@ export function localAddresses(root: string, now: number): readonly string[] {
   const remote = cluster === null ? readRemote(root, now) : null;
   if (remote !== null) return remote;
   if (cluster === null) {
-    const hint = "start one: nl up; to use one elsewhere: nl help machines";
+    const hint = "start one: nl up; to use one elsewhere: nl help authentication";
     throw new NlFailure(nlError("no_cluster", "no cluster is running here", hint));
   }
   const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);

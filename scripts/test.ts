@@ -39,6 +39,7 @@ const SUITES: readonly Suite[] = [
       "tui",
       "tests/tidy.test.ts",
       "tests/pitfalls.test.ts",
+      "tests/documents.test.ts",
       "tests/mutants",
       "tests/golden",
       "tests/surface",

@@ -2,6 +2,8 @@ import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { defaultNodeConfig } from "../../engine/config/node-config.ts";
 import { LEADER_DEFAULTS } from "../../engine/leader/settings.ts";
+import { ARRAY_COUNT_MAX } from "../../engine/lib/job-spec.ts";
+import { USER_LIMITS } from "../../engine/lib/user-limits.ts";
 import { COPY_BYTES_MAX } from "../../engine/platform/copy-store.ts";
 import { COPIES_BYTES_MAX } from "../../engine/storage/copy-files.ts";
 import { OUTPUTS_BYTES_MAX } from "../../engine/task-host/output-room.ts";
@@ -12,14 +14,18 @@ const { suspectMillis, leaseMillis, leaseKillMillis, lostMillis } = defaultNodeC
 });
 
 test.each([
-  ["guarantees.md", /no new work after (\d+) s;/, suspectMillis / SECOND],
-  ["guarantees.md", /its tasks end there after (\d+) to/, leaseMillis / SECOND],
-  ["guarantees.md", /its tasks end there after \d+ to (\d+) s;/, leaseKillMillis / SECOND],
-  ["guarantees.md", /after (\d+) s they run elsewhere/, lostMillis / SECOND],
-  ["files.md", /the newest ([\d,]+) of them/, LEADER_DEFAULTS.finishedMax],
-  ["files.md", /Above (\d+) GiB on a/, (OUTPUTS_BYTES_MAX + COPIES_BYTES_MAX) / 2 ** 30],
-  ["files.md", /copies it with its files, up to (\d+) MiB/, COPY_BYTES_MAX / 2 ** 20],
-])("%s says the number that holds: %p", async (page, words, holds) => {
+  ["guarantees.md", /(\d+) s \| The node gets no new jobs/, suspectMillis / SECOND],
+  ["guarantees.md", /(\d+) to \d+ s \| The node stops its tasks/, leaseMillis / SECOND],
+  ["guarantees.md", /(\d+) s \| The node stops its tasks/, leaseKillMillis / SECOND],
+  ["guarantees.md", /(\d+) s \| Its jobs start again/, lostMillis / SECOND],
+  ["retention.md", /a maximum of ([\d,]+) jobs/, LEADER_DEFAULTS.finishedMax],
+  ["retention.md", /more than (\d+) GiB on a/, (OUTPUTS_BYTES_MAX + COPIES_BYTES_MAX) / 2 ** 30],
+  ["retention.md", /output and artifacts, up to (\d+) MiB/, COPY_BYTES_MAX / 2 ** 20],
+  ["arrays.md", /up to ([\d,]+) elements/, ARRAY_COUNT_MAX],
+  ["quotas.md", /Secrets \| (\d+)/, USER_LIMITS.secrets],
+  ["quotas.md", /Schedules \| (\d+)/, USER_LIMITS.schedules],
+  ["quotas.md", /Templates \| (\d+)/, USER_LIMITS.templates],
+])("%s has the number that the code uses: %p", async (page, words, holds) => {
   const text = await Bun.file(join(import.meta.dir, page)).text();
 
   const [, said = ""] = words.exec(text.replace(/\s+/g, " ")) ?? [];

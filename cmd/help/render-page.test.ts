@@ -11,7 +11,7 @@ test("commands of a page can be pasted where nl has another name", () => {
   );
 });
 
-test("the last column of a table wraps to the terminal", () => {
+test("the widest column of a table wraps to the terminal", () => {
   const page = `| Field | Description |\n|---|---|\n| a | ${"word ".repeat(8)}|\n`;
 
   expect(renderPage(page, { columns: 40, asTyped: (line) => line }).split("\n")).toEqual([

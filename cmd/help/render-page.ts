@@ -4,8 +4,9 @@ type Terminal = {
   readonly asTyped: (line: string) => string;
 };
 
-/** The last column of a table is wrapped to the terminal, but never narrower than this. */
-const LAST_COLUMN_MIN = 30;
+/** Table columns are wrapped to fit the terminal, but never made narrower than this. */
+const COLUMN_WIDTH_MIN = 20;
+const GAP = "  ";
 
 /** Renders a page of the manual as plain text, with aligned tables and indented code. */
 export function renderPage(markdown: string, { columns, asTyped }: Terminal): string {
@@ -36,14 +37,33 @@ const cellsOf = (line: string): string[] =>
 
 function tableLines(table: readonly (readonly string[])[], columns: number): readonly string[] {
   const rows = table.filter((cells) => !cells.every((cell) => /^:?-+:?$/.test(cell)));
-  const widths = (rows[0] ?? [])
-    .slice(0, -1)
-    .map((_, at) => Math.max(...rows.map((cells) => cells[at]?.length ?? 0)));
+  const widths = columnWidths(rows, columns);
   return rows.flatMap((cells) => {
-    const left = `  ${widths.map((width, at) => `${(cells[at] ?? "").padEnd(width)}  `).join("")}`;
-    const width = Math.max(LAST_COLUMN_MIN, columns - left.length);
-    return Bun.wrapAnsi(cells.at(-1) ?? "", width)
-      .split("\n")
-      .map((part, at) => `${at === 0 ? left : " ".repeat(left.length)}${part}`.trimEnd());
+    const wrapped = widths.map((width, at) => Bun.wrapAnsi(cells[at] ?? "", width).split("\n"));
+    const height = Math.max(...wrapped.map((parts) => parts.length));
+    return Array.from({ length: height }, (_, line) =>
+      widths
+        .map((width, at) => GAP + (wrapped[at]?.[line] ?? "").padEnd(width))
+        .join("")
+        .trimEnd(),
+    );
   });
+}
+
+/** Narrows the widest column until the table fits, but not below its longest word. */
+function columnWidths(rows: readonly (readonly string[])[], columns: number): readonly number[] {
+  const cells = (rows[0] ?? []).map((_, at) => rows.map((row) => row[at] ?? ""));
+  const longest = (texts: readonly string[]) => Math.max(...texts.map((text) => text.length));
+  const widths = cells.map(longest);
+  const floors = cells.map((column) =>
+    Math.max(COLUMN_WIDTH_MIN, longest(column.join(" ").split(" "))),
+  );
+  const total = widths.reduce((sum, width) => sum + GAP.length + width, 0);
+  for (let excess = total - columns; excess > 0; excess--) {
+    const narrowable = widths.map((width, at) => (width > (floors[at] ?? 0) ? width : 0));
+    const widest = Math.max(0, ...narrowable);
+    if (widest === 0) break;
+    widths[narrowable.lastIndexOf(widest)] = widest - 1;
+  }
+  return widths;
 }

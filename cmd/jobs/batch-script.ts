@@ -57,7 +57,7 @@ export function readBatchScript(
   const wrong = DECISIVE.find((option) => options.has(option));
   if (wrong !== undefined) {
     const sentence = `--${wrong}=${options.get(wrong)} says nothing that nl can do`;
-    return err(specError("", sentence, "nl help order has what it can"));
+    return err(specError("", sentence, "see: nl help arrays, nl help flows"));
   }
   const left = [...options].map(([option, value]) => leftOut(option, value));
   return ok({ fields, left: /^\s*srun\s/m.test(text) ? [...left, SRUN] : left });

@@ -8,7 +8,7 @@ export function requireLinux(): void {
     nlError(
       "refused",
       "a node of nl runs on Linux only",
-      "here nl is a client: name a cluster with --addr, --ca-cert, --cert and --key (nl help env)",
+      "here nl is a client: name a cluster with --addr, --ca-cert, --cert and --key (nl help environment)",
     ),
   );
 }

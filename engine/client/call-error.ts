@@ -30,7 +30,11 @@ function bareError(failure: ServiceError, address: string): NlError {
       return nlError("invalid_argument", `${address} cannot read the request`, "nl version");
     case status.UNAUTHENTICATED:
     case status.PERMISSION_DENIED:
-      return nlError("forbidden", `${address} refused: ${failure.details}`, "nl help env");
+      return nlError(
+        "forbidden",
+        `${address} refused: ${failure.details}`,
+        "nl help authentication",
+      );
     case status.UNIMPLEMENTED:
       return nlError(
         "refused",

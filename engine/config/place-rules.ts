@@ -113,7 +113,7 @@ function checkUpload({ upload }: JobSpec): SpecError | null {
     : specError(
         "upload",
         "must be the hash of an uploaded folder here",
-        "send its tar to /v1/uploads/HASH (nl help web)",
+        "send its tar to /v1/uploads/HASH (nl help rest-api)",
       );
 }
 

@@ -27,3 +27,10 @@ test("the manual uses only supported Markdown", () => {
 
   expect(left).toEqual([]);
 });
+
+test("third-level headings and numbered lists become blocks", () => {
+  expect(blocksOf("### T\n\n1. a\n   b\n2. c\n")).toEqual([
+    { kind: "heading", level: 3, text: "T" },
+    { kind: "steps", items: ["a b", "c"] },
+  ]);
+});

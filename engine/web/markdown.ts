@@ -1,8 +1,8 @@
 /** The subset of Markdown that the manual uses, as blocks of plain text. */
 export type Block =
-  | { readonly kind: "heading"; readonly level: 1 | 2; readonly text: string }
+  | { readonly kind: "heading"; readonly level: number; readonly text: string }
   | { readonly kind: "paragraph"; readonly text: string }
-  | { readonly kind: "list"; readonly items: readonly string[] }
+  | { readonly kind: "list" | "steps"; readonly items: readonly string[] }
   | { readonly kind: "code"; readonly text: string }
   | { readonly kind: "table"; readonly rows: readonly (readonly string[])[] };
 
@@ -20,11 +20,22 @@ export function blocksOf(markdown: string): readonly Block[] {
 function blockOf(text: string): readonly Block[] {
   const block = text.replace(/^\n+|\s+$/g, "");
   if (block === "") return [];
-  const [, marks = "", title = ""] = /^(##?) (.*)$/.exec(block) ?? [];
-  if (marks !== "") return [{ kind: "heading", level: marks === "#" ? 1 : 2, text: title }];
+  const [, marks = "", title = ""] = /^(#{1,3}) (.*)$/.exec(block) ?? [];
+  if (marks !== "") return [{ kind: "heading", level: marks.length, text: title }];
   if (block.startsWith("|")) return [{ kind: "table", rows: rowsOf(block) }];
   if (block.startsWith("- ")) {
     return [{ kind: "list", items: block.slice(2).split(/\n- /).map(joined) }];
+  }
+  if (block.startsWith("1. ")) {
+    return [
+      {
+        kind: "steps",
+        items: block
+          .slice(3)
+          .split(/\n\d+\. /)
+          .map(joined),
+      },
+    ];
   }
   if (block.startsWith("    ")) return [{ kind: "code", text: block.replace(/^ {4}/gm, "") }];
   return [{ kind: "paragraph", text: joined(block) }];

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 
-/** Every command of the manual is run as it stands there, by a shell, on a cluster that is up. */
+/** Runs the examples of each manual page in a shell, against a real cluster. See cmd/help/README.md. */
 
 const lab = new Lab();
 const cluster = await LocalCluster.place(lab, "dev");
@@ -13,17 +13,28 @@ afterAll(() => lab.close());
 const MANUAL = join(import.meta.dir, "../../cmd/help");
 const pages = readdirSync(MANUAL).filter((name) => name.endsWith(".md") && name !== "README.md");
 
-/** The lines behind `$` in blocks of the kind `console`. */
-function commandsOf(page: string): readonly string[] {
+type Step = { readonly command: string; readonly expected: readonly string[] };
+
+/** The commands of `console` blocks, and a command that writes each "Save this as `FILE`:" block. */
+function stepsOf(page: string): readonly Step[] {
   const text = readFileSync(join(MANUAL, page), "utf8");
-  const blocks = [...text.matchAll(/```console\n(.*?)```/gs)].map(([, block = ""]) => block);
-  return blocks.flatMap((block) =>
-    block
-      .split("\n")
-      .filter((line) => line.startsWith("$ "))
-      .map((line) => line.slice(2)),
-  );
+  const blocks = text.matchAll(/(?:as\s`([^`]+)`:\n\n)?```(\w+)\n(.*?)```/gs);
+  return [...blocks].flatMap(([, file, language, body = ""]): readonly Step[] => {
+    if (file !== undefined)
+      return [{ command: `printf %s ${quoted(body)} >${file}`, expected: [] }];
+    if (language !== "console") return [];
+    return body
+      .split(/^\$ /m)
+      .slice(1)
+      .map((part) => {
+        const [command = "", ...expected] = part.trimEnd().split("\n");
+        return { command, expected };
+      });
+  });
 }
+
+/** Printed before each command, to split the output of a page by command. */
+const MARK = "--- next command:";
 
 describe("the manual", () => {
   beforeAll(async () => {
@@ -34,34 +45,31 @@ describe("the manual", () => {
   });
 
   test.each(pages)(
-    "%s: every command works",
+    "%s: every command succeeds and prints what the page shows",
     async (page) => {
-      const commands = commandsOf(page);
-      const folder = lab.path(`page-${page}`);
-      mkdirSync(folder);
-      // What is marked comes before the command that fails: the last mark names it.
-      const script = commands.map((line) => `printf '$ %s\\n' ${quoted(line)} >&2\n${line}`);
+      const steps = stepsOf(page);
+      const directory = lab.path(`page-${page}`);
+      mkdirSync(directory);
+      const script = steps.map(
+        ({ command }) => `printf '%s\\n' ${quoted(`${MARK} ${command}`)}\n${command}`,
+      );
 
-      const shell = Bun.spawn(["sh", "-e", "-c", script.join("\n")], {
-        cwd: folder,
+      const shell = Bun.spawn(["sh", "-e", "-c", ["exec 2>&1", ...script].join("\n")], {
+        cwd: directory,
         env: { ...cluster.env, PATH: `${lab.path("bin")}:${cluster.env["PATH"]}` },
-        ...{ stdin: "ignore", stdout: "ignore", stderr: "pipe" },
+        stdin: "ignore",
       });
-      const said = await shell.stderr.text();
+      const output = await shell.stdout.text();
 
-      expect(await shell.exited, said.slice(-1_500)).toBe(0);
-      // A page is many commands, one after the other.
+      expect(await shell.exited, output.slice(-1_500)).toBe(0);
+      const outputs = output.split(MARK).slice(1);
+      for (const [at, { expected }] of steps.entries()) {
+        const lines = (outputs[at] ?? "").split("\n");
+        for (const line of expected) expect(lines, outputs[at]).toContain(line);
+      }
     },
     240_000,
   );
-
-  test("every link and every page that the README names is there", () => {
-    const readme = readFileSync(join(MANUAL, "../../README.md"), "utf8");
-    const named = [...readme.matchAll(/\]\(cmd\/help\/([\w-]+\.md)\)/g)].map(([, name]) => name);
-
-    expect(pages.filter((page) => !named.includes(page))).toEqual([]);
-    expect(named.filter((name) => !pages.includes(name ?? ""))).toEqual([]);
-  });
 });
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;

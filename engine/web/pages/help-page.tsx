@@ -33,8 +33,10 @@ export function HelpPage({ topic }: { readonly topic: string }) {
 
 function BlockView({ block }: { readonly block: Block }) {
   switch (block.kind) {
-    case "heading":
-      return block.level === 1 ? <h1>{block.text}</h1> : <h2>{block.text}</h2>;
+    case "heading": {
+      const Heading = (["h1", "h2"] as const)[block.level - 1] ?? "h3";
+      return <Heading>{block.text}</Heading>;
+    }
     case "paragraph":
       return (
         <p>
@@ -42,15 +44,18 @@ function BlockView({ block }: { readonly block: Block }) {
         </p>
       );
     case "list":
+    case "steps": {
+      const List = block.kind === "list" ? "ul" : "ol";
       return (
-        <ul>
+        <List>
           {block.items.map((item) => (
             <li key={item}>
               <Words text={item} />
             </li>
           ))}
-        </ul>
+        </List>
       );
+    }
     case "code":
       return <pre>{block.text}</pre>;
     case "table":

@@ -1,0 +1,194 @@
+import { describe, expect, test } from "bun:test";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { ArgsDef } from "citty";
+import { spellingsOf } from "../cmd/check-flags.ts";
+import { GLOBAL_ARGS, isLeaf, wordsOf } from "../cmd/command.ts";
+import { TOPICS } from "../cmd/help/topics.ts";
+import packageJson from "../package.json";
+import { listCommands } from "./surface/command-tree.ts";
+
+/** Checks the Markdown documents of the repository against the program. */
+
+const root = join(import.meta.dir, "..");
+const read = (path: string): string => readFileSync(join(root, path), "utf8");
+const commands = new Map((await listCommands()).map((entry) => [entry.path, entry]));
+
+const manual = await Promise.all(
+  [...TOPICS].map(async ([name, load]) => ({ path: `cmd/help/${name}.md`, text: await load() })),
+);
+
+/** Manual pages are checked with their generated tables. */
+const documents = [
+  ...manual,
+  ...markdownFiles(".")
+    .filter((path) => !manual.some((page) => page.path === path))
+    .map((path) => ({ path, text: read(path) })),
+];
+
+describe("documents", () => {
+  test("name only commands, flags and manual pages that exist", () => {
+    const errors = documents.flatMap(({ path, text }) =>
+      commandErrors(text).map((error) => `${path}: ${error}`),
+    );
+
+    expect(errors).toEqual([]);
+  });
+
+  test("name only package scripts that exist", () => {
+    // scripts/bun implements `run build` itself, so that npm does not build on install.
+    const scripts = [...Object.keys(packageJson.scripts), "build"];
+
+    const errors = documents.flatMap(({ path, text }) =>
+      [...text.matchAll(/\bbun\srun\s([a-z][\w:./-]*[a-z])/g)]
+        .filter(([, name = ""]) => !scripts.includes(name) && !existsSync(join(root, name)))
+        .map(([found]) => `${path}: ${found}`),
+    );
+
+    expect(errors).toEqual([]);
+  });
+
+  test.each([
+    ["`nl frobnicate`", ["nl frobnicate is not a command"]],
+    ["`nl flow\nstart`", ["nl flow start is not a command"]],
+    ["`nl flow ls|wait`", ["nl flow wait is not a command"]],
+    ["`nl help order`", ["nl help order is not a manual page"]],
+    ["```text\none$ nl agent \\\n  --dri x\n```", ["nl agent has no flag --dri"]],
+    ["```console\n$ nl wait $(scripts/nl submit -Z)\n```", ["nl submit has no flag -Z"]],
+    ["text\n\n    nl --context prod ps --al\n", ["nl ps has no flag --al"]],
+    ["`nl run --no-color -- ls -Z | sort --unique`, `nl help cluster log`, nl is fine", []],
+  ])("the check of %p reports %p", (markdown, errors) => {
+    expect(commandErrors(markdown)).toEqual(errors);
+  });
+});
+
+/** Retired words, with the standard term to use instead. */
+const RETIRED_WORDS: Readonly<Record<string, string>> = {
+  "folders?": "directory",
+  "refus(e[sd]?|ing|als?)": "reject",
+  "faults?": "error",
+  "whom|somebody": "the user, caller or client",
+  "tells?|told": "notify, report",
+  "says?|said": "print, specify, report",
+  room: "capacity, free space",
+  "pieces?": "chunk",
+  "(is|are) over": "finished",
+  beside: "next to",
+  "notices?": "notification",
+  patience: "timeout",
+  "stand-ins?": "proxy",
+  "only works": "is a worker node",
+  "wish(es)?": "desired resource",
+  "seats?": "Raft role",
+  "payers?": "quota subject",
+  "judge[sd]?": "validate, authorize",
+  lasting: "long-running",
+  upkeep: "maintenance",
+  manners: "capabilities",
+  "(re)?founding|refound": "bootstrap, restore",
+  goods: "inputs",
+  "doors?": "listener",
+  hurry: "fast election",
+  "mends?": "fix",
+};
+
+describe("the manual", () => {
+  test("uses no retired word", () => {
+    const errors = manual.flatMap(({ path, text }) => {
+      // Flags and field values, such as --folder and `refuse`, are part of the public interface.
+      const prose = text.replace(/^```\w*$|`[^`]+`|--[\w-]+/gm, "").replace(/\s+/g, " ");
+      return Object.entries(RETIRED_WORDS).flatMap(([pattern, term]) =>
+        [...prose.matchAll(new RegExp(`\\b(${pattern})\\b`, "gi"))].map(
+          ([word]) => `${path}: replace "${word}" with: ${term}`,
+        ),
+      );
+    });
+
+    expect(errors).toEqual([]);
+  });
+
+  test("has every page that a hint in the source names", () => {
+    const sources = [...new Bun.Glob("{cmd,engine,tui}/**/*.{ts,tsx}").scanSync(root)];
+
+    const errors = sources
+      .filter((path) => !path.includes(".test."))
+      .flatMap((path) =>
+        (read(path).match(/(?<=nl help )[a-z][a-z-]*/g) ?? [])
+          .flatMap((name) => checkHelp([name]))
+          .map((error) => `${path}: ${error}`),
+      );
+
+    expect(errors).toEqual([]);
+  });
+
+  test("has the same pages in cmd/help, in nl help and in the README", () => {
+    const files = markdownFiles("cmd/help").filter((path) => !path.endsWith("/README.md"));
+    const linked = read("README.md").match(/(?<=\]\()cmd\/help\/[\w-]+\.md/g) ?? [];
+
+    expect(new Set(manual.map(({ path }) => path))).toEqual(new Set(files));
+    expect(new Set(linked)).toEqual(new Set(files));
+  });
+});
+
+function markdownFiles(directory: string): readonly string[] {
+  return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {
+    const path = join(directory, entry.name);
+    if (!entry.isDirectory()) return path.endsWith(".md") ? [path] : [];
+    return /^(\.|node_modules$|dist$)/.test(entry.name) ? [] : markdownFiles(path);
+  });
+}
+
+function commandErrors(markdown: string): readonly string[] {
+  return codeOf(markdown).flatMap((code) => {
+    // A command starts a line, or follows a prompt, an operator or variable assignments.
+    const starts = code.matchAll(/(?:^|\$ |[(|;&])\s*(?:\w+=\S* )*(?:[\w.]+\/)?nl (?=(.*))/g);
+    return [...starts].flatMap(([, rest = ""]) => {
+      const unquoted = rest.replace(/'[^']*'|"[^"]*"|\$\([^)]*\)/g, "VALUE");
+      // Two spaces separate a command from its explanation.
+      const [line = ""] = unquoted.split(/ -- | \| | {2}|[;&)#]/);
+      return checkWords("nl", line.replace(/[[\]]/g, "").split(" ").filter(Boolean));
+    });
+  });
+}
+
+/** The lines of fenced and indented code blocks, and inline code spans. */
+function codeOf(markdown: string): readonly string[] {
+  return markdown.split(/^```\w*\n(.*?)^```$/gms).flatMap((part, at) => {
+    // A screen capture of nl top starts with "nl" and the name of the cluster.
+    if (at % 2 === 1 && part.includes("────")) return [];
+    if (at % 2 === 1) return part.replace(/\s*\\\n\s*/g, " ").split("\n");
+    const indented = part.match(/(?<=^ {4})[^`\n]*$/gm) ?? [];
+    const spans = [...part.matchAll(/`([^`]+)`/g)].map(([, span = ""]) => span);
+    return [...indented, ...spans.map((span) => span.replace(/\s+/g, " ").replaceAll("\\|", "|"))];
+  });
+}
+
+/** Checks the words that follow the command or group `path`. Placeholders end the check. */
+function checkWords(path: string, [word, ...rest]: readonly string[]): readonly string[] {
+  const definition = commands.get(path)?.definition;
+  if (definition === undefined) return [`${path} is not a command`];
+  if (word === undefined || word === "--") return [];
+  if (/^--?[a-zA-Z]/.test(word)) {
+    return checkFlag(path, isLeaf(definition) ? definition.args : GLOBAL_ARGS, [word, ...rest]);
+  }
+  if (isLeaf(definition)) return checkWords(path, rest);
+  if (path === "nl" && word === "help") return checkHelp(rest);
+  if (!/^[a-z][a-z|-]*$/.test(word)) return [];
+  const { aliases = {} } = wordsOf(definition);
+  return word.split("|").flatMap((name) => checkWords(`${path} ${aliases[name] ?? name}`, rest));
+}
+
+function checkFlag(path: string, args: ArgsDef, words: readonly string[]): readonly string[] {
+  const [word = ""] = words;
+  const [spelling = ""] = word.split(/[=|]/);
+  const flag = spellingsOf(args).get(spelling);
+  if (flag === undefined && spelling !== "--version") return [`${path} has no flag ${spelling}`];
+  const hasSeparateValue = flag?.sets === null && spelling === word;
+  return checkWords(path, words.slice(hasSeparateValue ? 2 : 1));
+}
+
+function checkHelp([name = "", ...rest]: readonly string[]): readonly string[] {
+  if (TOPICS.has(name) || name === "--search" || /^([A-Z]+)?$/.test(name)) return [];
+  if (commands.has(`nl ${name}`)) return checkWords(`nl ${name}`, rest);
+  return [`nl help ${name} is not a manual page`];
+}
