@@ -1,15 +1,15 @@
-import { handOverToCoreutils } from "./coreutils-nl.ts";
-import { firstLook } from "./first-look.ts";
-import { type Dispatch, dispatch } from "./front.ts";
+import { type Dispatch, dispatch } from "./cli/dispatch.ts";
+import { requireUtf8Arguments } from "./cli/input/invalid-utf8.ts";
+import { prescanArgs } from "./cli/prescan-args.ts";
+import { handOverToCoreutils } from "./cli/process/coreutils-nl.ts";
+import { asTyped } from "./cli/program-name.ts";
+import { report } from "./cli/report-error.ts";
+import { VERSION } from "./cli/version.ts";
+import type { World } from "./cli/world.ts";
+import { inContext } from "./connection/contexts.ts";
 import { TOPICS } from "./help/topics.ts";
-import { requireUtf8Arguments } from "./invalid-utf8.ts";
-import { inContext } from "./local/contexts.ts";
-import { formatOf } from "./print.ts";
-import { asTyped } from "./program-name.ts";
-import { report } from "./report-error.ts";
+import { formatOf } from "./print/print.ts";
 import { tree } from "./tree.ts";
-import { VERSION } from "./version.ts";
-import type { World } from "./world.ts";
 
 const commandLine = process.argv.slice(2);
 await handOverToCoreutils(commandLine);
@@ -26,7 +26,7 @@ function printVersion(): void {
 }
 
 async function start(words: readonly string[]): Promise<never> {
-  const { leave, realWorld } = await import("./real-world.ts");
+  const { leave, realWorld } = await import("./cli/real-world.ts");
   return leave(await main(words, realWorld()));
 }
 
@@ -47,7 +47,7 @@ async function main(words: readonly string[], world: World): Promise<number> {
     );
     return 0;
   } catch (error) {
-    return report(error, world, firstLook(words));
+    return report(error, world, prescanArgs(words));
   }
 }
 
@@ -61,7 +61,7 @@ async function helpText(
   { command, path }: Extract<Dispatch, { kind: "help" }>,
   world: World,
 ): Promise<string> {
-  const { renderHelp } = await import("./render-help.ts");
+  const { renderHelp } = await import("./cli/render-help.ts");
   const typed = (line: string) => asTyped(line, world.env);
   return renderHelp(command, { path, columns: world.columns, asTyped: typed });
 }

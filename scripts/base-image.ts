@@ -20,10 +20,10 @@ const PROGRAMS = ["sh", "env", "setpriv", "unshare", "mount", "bwrap", "cat", "m
 const context = mkdtempSync(join(tmpdir(), "nl-base-"));
 try {
   const root = join(context, "root");
-  for (const folder of ["etc", "tmp"]) mkdirSync(join(root, folder), { recursive: true });
-  for (const folder of ["bin", "sbin", "lib", "lib64"]) {
-    mkdirSync(join(root, "usr", folder), { recursive: true });
-    symlinkSync(`usr/${folder}`, join(root, folder));
+  for (const directory of ["etc", "tmp"]) mkdirSync(join(root, directory), { recursive: true });
+  for (const directory of ["bin", "sbin", "lib", "lib64"]) {
+    mkdirSync(join(root, "usr", directory), { recursive: true });
+    symlinkSync(`usr/${directory}`, join(root, directory));
   }
   const programs = PROGRAMS.map((name) => Bun.which(name)).filter((path) => path !== null);
   const libraries = new Set([process.execPath, ...programs].flatMap(librariesOf));

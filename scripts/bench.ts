@@ -1,9 +1,9 @@
-import { beginAgain } from "../cmd/local/self-command.ts";
-import { isNodeEnvironment, nodeEnvironment } from "../engine/lib/runtime-environment.ts";
+import { reexec } from "../cmd/cli/process/self-command.ts";
+import { isNodeEnvironment, nodeEnvironment } from "../engine/model/node/runtime-environment.ts";
 import { benchFailover } from "./bench/failover.ts";
 import { reportJobRates } from "./bench/job-rate.ts";
-import { Lab } from "./bench/lab.ts";
-import { runLoadProgram } from "./bench/load-program.ts";
+import { Lab } from "./bench/lab/lab.ts";
+import { runLoadProgram } from "./bench/lab/load-program.ts";
 import { parseOptions } from "./bench/options.ts";
 import { benchRaft } from "./bench/raft.ts";
 import { benchSlowDisk } from "./bench/slow-disk.ts";
@@ -32,7 +32,7 @@ const BENCHES = new Map([
 ]);
 
 // Replicas that run in this process find the runtime that a node gives them.
-if (!isNodeEnvironment(process.env)) beginAgain(nodeEnvironment(process.env));
+if (!isNodeEnvironment(process.env)) reexec(nodeEnvironment(process.env));
 
 const [what = "", ...words] = process.argv.slice(2);
 process.exit(await main());

@@ -1,9 +1,9 @@
 import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { BunPlugin, CompileBuildOptions } from "bun";
-import { bundlePage } from "../engine/web/bundle.ts";
+import { bundlePage } from "../engine/ui/web/bundle.ts";
 import { nativeWidth } from "../tui/native-width.ts";
-import { parseWords, refuse } from "./command-line.ts";
+import { parseWords, reject } from "./command-line.ts";
 
 /**
  * Makes dist/nl, or the file that is named: one binary that needs nothing beside it. With `--all`
@@ -67,7 +67,7 @@ const made = [...(await bundlePage())].map(([path, { type, body }]) => {
 const pageIsMade: BunPlugin = {
   name: "page-is-made",
   setup(build) {
-    build.onLoad({ filter: /engine\/web\/bundle\.ts$/ }, () => {
+    build.onLoad({ filter: /engine\/ui\/web\/bundle\.ts$/ }, () => {
       const contents =
         `const made = ${JSON.stringify(made)};\n` +
         "export const bundlePage = async () => new Map(made.map(([path, type, body]) => " +
@@ -82,19 +82,22 @@ const { values, positionals } = parseWords({
   allowPositionals: true,
 });
 if (values.all !== true) await build(positionals[0] ?? join(root, "dist", "nl"), {});
-else if (positionals.length > 0) refuse("--all takes no file: it makes dist/release");
+else if (positionals.length > 0) reject("--all takes no file: it makes dist/release");
 else await buildAll(join(root, "dist", "release"));
 
-async function buildAll(folder: string): Promise<void> {
-  rmSync(folder, { recursive: true, force: true });
+async function buildAll(directory: string): Promise<void> {
+  rmSync(directory, { recursive: true, force: true });
   const files = PLATFORMS.map((platform) => `nl-${platform}`);
   for (const platform of PLATFORMS) {
     const target = `bun-${platform}` as const;
-    await build(join(folder, `nl-${platform}`), { target, executablePath: runtimeFor(platform) });
+    await build(join(directory, `nl-${platform}`), {
+      target,
+      executablePath: runtimeFor(platform),
+    });
   }
-  copyFileSync(join(root, "scripts", "install.sh"), join(folder, "install.sh"));
-  const sums = files.map(async (file) => `${await sha256(join(folder, file))}  ${file}\n`);
-  await Bun.write(join(folder, "SHA256SUMS"), (await Promise.all(sums)).join(""));
+  copyFileSync(join(root, "scripts", "install.sh"), join(directory, "install.sh"));
+  const sums = files.map(async (file) => `${await sha256(join(directory, file))}  ${file}\n`);
+  await Bun.write(join(directory, "SHA256SUMS"), (await Promise.all(sums)).join(""));
 }
 
 /** The Bun that a binary for this platform begins with: fetched once, and verified. */

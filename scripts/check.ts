@@ -14,7 +14,10 @@ const checks: readonly Check[] = [
   { name: "dead code", run: () => output([bun, "--bun", bin("knip"), "--no-progress"]) },
   { name: "format and lint", run: () => output([bun, "--bun", bin("biome"), "check", "."]) },
   { name: "types", run: () => output([bun, "--bun", bin("tsc"), "--noEmit"]) },
-  { name: "types of the page", run: () => output([bun, "--bun", bin("tsc"), "-p", "engine/web"]) },
+  {
+    name: "types of the page",
+    run: () => output([bun, "--bun", bin("tsc"), "-p", "engine/ui/web"]),
+  },
   { name: "generated code is current", run: generatedIsCurrent },
   {
     name: "the gRPC API is compatible with the last release",

@@ -6,7 +6,7 @@ export function parseWords<const Config extends ParseArgsConfig>(config: Config)
   try {
     return parseArgs(config);
   } catch (error) {
-    return refuse(error instanceof Error ? error.message : String(error));
+    return reject(error instanceof Error ? error.message : String(error));
   }
 }
 
@@ -15,17 +15,17 @@ type Range = { readonly least: number; readonly most: number };
 export function numberOf(name: string, text: string, { least, most }: Range): number {
   const value = Number(text);
   if (text.trim() !== "" && value >= least && value <= most) return value;
-  return refuse(`--${name} takes a number from ${least} to ${most}, not "${text}"`);
+  return reject(`--${name} takes a number from ${least} to ${most}, not "${text}"`);
 }
 
 export function countOf(name: string, text: string, least = 1): number {
   const value = Number(text);
   if (text.trim() !== "" && Number.isSafeInteger(value) && value >= least) return value;
-  return refuse(`--${name} takes a whole number from ${least} on, not "${text}"`);
+  return reject(`--${name} takes a whole number from ${least} on, not "${text}"`);
 }
 
 /** Ends the script: 2 is the exit code of wrong use, here as in nl. */
-export function refuse(sentence: string): never {
+export function reject(sentence: string): never {
   console.error(`error: ${sentence}`);
   process.exit(2);
 }

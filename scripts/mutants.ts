@@ -16,7 +16,7 @@ import { countOf, parseWords } from "./command-line.ts";
 const root = join(import.meta.dir, "..");
 const STARTS_APART = 100_000;
 /** A copy that runs longer than this has stopped making progress. */
-const PATIENCE_MILLIS = 600_000;
+const TIMEOUT_MILLIS = 600_000;
 const COPIED = [
   ...["engine", "proto/gen", "tests/sim", "tests/mutants/hunt.ts"],
   ...["package.json", "tsconfig.json"],
@@ -88,7 +88,7 @@ async function hunt(directory: string, range: readonly string[]): Promise<readon
     cwd: directory,
     stdout: "pipe",
     stderr: "pipe",
-    timeout: PATIENCE_MILLIS,
+    timeout: TIMEOUT_MILLIS,
   });
   const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
   // A mutant that cannot even run has shown nothing.

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
-import { TestCluster } from "../engine/state/state-fixture.ts";
-import { encodeState } from "../engine/state/state-walk.ts";
+import { encodeState } from "../engine/state/snapshot/state-walk.ts";
+import { TestCluster } from "../engine/state/testing/test-cluster.ts";
 import {
   describeOutcomes,
   type GoldenEntry,
@@ -10,7 +10,7 @@ import {
 import { CLUSTER_GENERATORS, USERS } from "../tests/golden/logs/random-cluster-commands.ts";
 import { JOB_GENERATORS } from "../tests/golden/logs/random-job-commands.ts";
 import { SimRandom } from "../tests/sim/world/sim-random.ts";
-import { refuse } from "./command-line.ts";
+import { reject } from "./command-line.ts";
 
 /** Records the golden log of a feature level. Run it once, on the commit that releases the level. */
 
@@ -19,9 +19,9 @@ const ENTRY_COUNT = 5_000;
 const LEVEL_3_COMMANDS = /schedule|template|quota|flow|hold-|release-|drop-|reseal-/;
 
 const featureLevel = Number(process.argv[2]);
-if (!Number.isInteger(featureLevel)) refuse("usage: record-golden-log.ts LEVEL");
+if (!Number.isInteger(featureLevel)) reject("usage: record-golden-log.ts LEVEL");
 const path = goldenLogPath(featureLevel);
-if (existsSync(path)) refuse(`${path} exists, and a released level is never recorded again`);
+if (existsSync(path)) reject(`${path} exists, and a released level is never recorded again`);
 
 const random = new SimRandom(featureLevel, "golden log");
 const generators = [...JOB_GENERATORS, ...CLUSTER_GENERATORS].flatMap(([weight, generator]) =>

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
-import { VERSION } from "../cmd/version.ts";
+import { VERSION } from "../cmd/cli/version.ts";
 import { type ReplayEnd, replay } from "../engine/offline/replay.ts";
 import type { TraceEvent } from "../engine/raft/types.ts";
-import { type Kept, readRecording } from "../engine/storage/recording-codec.ts";
+import { type Kept, readRecording } from "../engine/storage/recording/recording-codec.ts";
 import { countOf, parseWords } from "./command-line.ts";
 
 /**

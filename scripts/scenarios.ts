@@ -2,15 +2,15 @@ import { existsSync } from "node:fs";
 import { runScenario } from "../tests/scenarios/etcd-adapter.ts";
 import { expectationCount, unnoticed } from "../tests/scenarios/flips.ts";
 import type { Block } from "../tests/scenarios/scenario.ts";
-import { refuse } from "./command-line.ts";
+import { reject } from "./command-line.ts";
 
 /**
  * `bun scripts/scenarios.ts FILE`: runs etcd's scenarios, as JSON by name, against the raft core.
  * Then it changes every value that they expect, one at a time: each change must be noticed.
  */
 const path = process.argv[2];
-if (path === undefined) refuse("name a file: bun run scenarios FILE");
-if (!existsSync(path)) refuse(`${path}: there is no such file`);
+if (path === undefined) reject("name a file: bun run scenarios FILE");
+if (!existsSync(path)) reject(`${path}: there is no such file`);
 
 type Scenarios = Readonly<Record<string, { readonly blocks: readonly Block[] }>>;
 const scenarios: Scenarios = await Bun.file(path).json();

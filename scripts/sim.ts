@@ -4,7 +4,7 @@ import { createWorld, LAYER_NAMES } from "../tests/sim/layers.ts";
 import { type Batch, type Limits, median, total } from "../tests/sim/run.ts";
 import { isTelling, shortfalls } from "../tests/sim/shortfalls.ts";
 import { commandOf, failureOf, shrink } from "../tests/sim/shrink.ts";
-import { countOf, parseWords, refuse } from "./command-line.ts";
+import { countOf, parseWords, reject } from "./command-line.ts";
 
 /**
  * `bun run sim SEED` replays one seed with its trace; `--without fault,…`, `--skip n,…` and
@@ -36,13 +36,13 @@ const { values, positionals } = parseWords({
 
 const seed = Number(positionals[0]);
 const isLayer = values.layer === "all" || LAYER_NAMES.includes(values.layer);
-if (!isLayer) refuse(`no layer ${values.layer}; there are ${LAYER_NAMES.join(", ")}, all`);
+if (!isLayer) reject(`no layer ${values.layer}; there are ${LAYER_NAMES.join(", ")}, all`);
 if (values.seeds !== undefined) {
   const isPart = values.without !== "" || values.skip !== "" || values.until !== undefined;
-  if (isPart) refuse("--without, --skip and --until leave out parts of one seed, not of many");
+  if (isPart) reject("--without, --skip and --until leave out parts of one seed, not of many");
   await runMany(countOf("from", values.from, 0), countOf("seeds", values.seeds));
 } else if (Number.isInteger(seed)) replay(values.layer, seed, countOf("lines", values.lines));
-else refuse(`name a seed, or say --seeds N\n${USAGE}`);
+else reject(`name a seed, or say --seeds N\n${USAGE}`);
 
 function limitsAsked(): Limits {
   return {
@@ -53,7 +53,7 @@ function limitsAsked(): Limits {
 }
 
 function faultOf(name: string): Fault {
-  return isFault(name) ? name : refuse(`--without: there is no fault ${name}`);
+  return isFault(name) ? name : reject(`--without: there is no fault ${name}`);
 }
 
 function listOf(text: string): readonly string[] {
@@ -66,7 +66,8 @@ function replay(layer: string, one: number, lineCount: number): void {
   try {
     const trace = (line: string): void => void lines.push(line);
     const { hash, millis, coverage } = createWorld(layer, one, {
-      ...{ trace, limits: limitsAsked() },
+      trace,
+      limits: limitsAsked(),
     }).run();
     show();
     console.log(`seed ${one}: ok, hash ${hash.toString(16)}, ${millis} ms of virtual time`);

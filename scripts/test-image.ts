@@ -31,7 +31,7 @@ function hasImage(): boolean {
 /**
  * The applets are linked first and the binary is copied last: `busybox --list` contains `busybox`
  * itself, and a link over the binary would leave an image in which nothing runs. The tree is
- * copied as a whole: only then its folders, /tmp among them, keep their modes.
+ * copied as a whole: only then its directories, /tmp among them, keep their modes.
  */
 function writeContext(context: string): void {
   const root = join(context, "root");

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import knownFlaky from "../tests/flaky.json";
-import { refuse } from "./command-line.ts";
+import { reject } from "./command-line.ts";
 import {
   addTallies,
   countAsFlaky,
@@ -64,7 +64,7 @@ const PARALLEL_FLAGS = ["--no-isolate", "--timings=tests/timings.json"];
 const wanted = process.argv.slice(2);
 const names = ["checks", ...SUITES.map(({ name }) => name)];
 const unknown = wanted.find((name) => !names.includes(name));
-if (unknown !== undefined) refuse(`there is no suite ${unknown}; there are ${names.join(", ")}`);
+if (unknown !== undefined) reject(`there is no suite ${unknown}; there are ${names.join(", ")}`);
 let total = EMPTY_TALLY;
 const missing = missingRequirements();
 if (missing.length > 0) reportMissing();
@@ -148,9 +148,9 @@ async function runFiles(suite: Suite, env: Record<string, string | undefined>): 
 
 /** The binary starts in a fifth of the time of the source, and the tests start it hundreds of times. */
 function builtProgram(): string {
-  const folder = mkdtempSync(join(tmpdir(), "nl-built-"));
-  process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
-  const program = join(folder, "nl");
+  const directory = mkdtempSync(join(tmpdir(), "nl-built-"));
+  process.on("exit", () => rmSync(directory, { recursive: true, force: true }));
+  const program = join(directory, "nl");
   const { exitCode, stderr } = Bun.spawnSync([...bun, "scripts/build.ts", program], { cwd: root });
   if (exitCode !== 0) console.log(`nl could not be built: ${stderr}`);
   return program;

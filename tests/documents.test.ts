@@ -2,8 +2,8 @@ import { describe, expect, test } from "bun:test";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ArgsDef } from "citty";
-import { spellingsOf } from "../cmd/check-flags.ts";
-import { GLOBAL_ARGS, isLeaf, wordsOf } from "../cmd/command.ts";
+import { spellingsOf } from "../cmd/cli/check-flags.ts";
+import { GLOBAL_ARGS, isLeaf, wordsOf } from "../cmd/cli/command.ts";
 import { TOPICS } from "../cmd/help/topics.ts";
 import packageJson from "../package.json";
 import { listCommands } from "./surface/command-tree.ts";
@@ -84,11 +84,11 @@ const RETIRED_WORDS: Readonly<Record<string, string>> = {
   "judge[sd]?": "validate, authorize",
   lasting: "long-running",
   upkeep: "maintenance",
-  manners: "capabilities",
+  capabilities: "capabilities",
   "(re)?founding|refound": "bootstrap, restore",
   goods: "inputs",
   "doors?": "listener",
-  hurry: "fast election",
+  electionTrigger: "fast election",
   "mends?": "fix",
 };
 

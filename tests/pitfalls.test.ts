@@ -7,14 +7,14 @@ import { join } from "node:path";
  * P5 that speaks of them. Beside these the checkers of the simulator watch for P1, P6–P10, P24–P27,
  * P36, P43, P44 and P49 in every run, and `tests/mutants` shows that they see them.
  */
-type Place = { readonly file: string; readonly title: string };
+type TestReference = { readonly file: string; readonly title: string };
 
 const LAST = 52;
 const LEFT_OUT: readonly string[] = ["P51"];
 
-const at = (file: string, title: string): Place => ({ file, title });
+const at = (file: string, title: string): TestReference => ({ file, title });
 
-const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
+const PITFALLS: Readonly<Record<string, readonly TestReference[]>> = {
   P1: [
     at(
       "engine/raft/replication.test.ts",
@@ -286,7 +286,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
   ],
   P36: [
     at(
-      "engine/replica/snapshots.test.ts",
+      "engine/replica/snapshots/snapshots.test.ts",
       "lets a restarted node load the snapshot and apply the rest (P36)",
     ),
     at("engine/state/apply.test.ts", "entries are applied once, in order (P36)"),
@@ -296,7 +296,7 @@ const PITFALLS: Readonly<Record<string, readonly Place[]>> = {
       "engine/state/apply.test.ts",
       "S14: the same entries give the same hash on every node (P37)",
     ),
-    at("tests/tidy.test.ts", "pure folders know no clock, no chance and no world (P37)"),
+    at("tests/tidy.test.ts", "pure directories know no clock, no chance and no world (P37)"),
     at(
       "tests/cluster/differing-state.test.ts",
       "a node whose state is not that of the others stops and says so; they go on (P37)",

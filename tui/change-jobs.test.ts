@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { nlError } from "../engine/lib/error-code.ts";
 import { err, ok } from "../engine/lib/result.ts";
+import { nlError } from "../engine/model/error-code.ts";
 import { changeJobs } from "./change-jobs.ts";
 
 test("changes many jobs, and counts rejections with their reason", async () => {

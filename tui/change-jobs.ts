@@ -1,7 +1,7 @@
 import type { Answer } from "../engine/client/client.ts";
-import type { NlError } from "../engine/lib/error-code.ts";
-import { formatCount } from "../engine/view/format.ts";
-import type { Message } from "../engine/view/ui-state.ts";
+import type { NlError } from "../engine/model/error-code.ts";
+import { formatCount } from "../engine/ui/view/format.ts";
+import type { Message } from "../engine/ui/view/ui-state.ts";
 
 const IN_FLIGHT_MAX = 64;
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "bun:test";
-import { busyModel } from "../engine/view/testing/busy-model.ts";
+import { busyModel } from "../engine/ui/view/testing/busy-model.ts";
 import { type Display, openDisplay } from "./display.tsx";
 import { TopStore } from "./store.ts";
 import { fakeTerminal } from "./testing/fake-terminal.ts";

@@ -1,6 +1,6 @@
 import { render, useApp, useInput, usePaste } from "ink";
-import { frame } from "../engine/view/frame.ts";
-import type { Line } from "../engine/view/line.ts";
+import { frame } from "../engine/ui/view/frame.ts";
+import type { Line } from "../engine/ui/view/line.ts";
 import { keysOf } from "./keys.ts";
 import { Screen } from "./screen.tsx";
 import type { TopStore } from "./store.ts";

@@ -1,5 +1,5 @@
 import type { Client, Watching } from "../engine/client/client.ts";
-import { createModel, reduce } from "../engine/view/model.ts";
+import { createModel, reduce } from "../engine/ui/view/model.ts";
 import type { TopStore } from "./store.ts";
 
 /** For larger arrays, failed and unfinished elements are loaded first. */

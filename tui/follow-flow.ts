@@ -1,5 +1,5 @@
 import type { Client } from "../engine/client/client.ts";
-import { flowMark } from "../engine/view/flow-steps.ts";
+import { flowMark } from "../engine/ui/view/flow-steps.ts";
 import type { TopStore } from "./store.ts";
 
 /** Loads the open flow into the store, and reloads it when one of its jobs changes. */

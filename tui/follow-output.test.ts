@@ -5,16 +5,16 @@ import { OutputFollower } from "./follow-output.ts";
 import { TopStore } from "./store.ts";
 
 const chunk = (attempt: number, text: string): OutputChunk => ({
-  ...{
-    offset: 0,
-    stream: 1,
-    skippedBytes: 0,
-    skippedCause: "",
-    nodeId: "",
-    at: 0,
-    complete: text === "",
-  },
-  ...{ attempt, data: Buffer.from(text), written: [] },
+  offset: 0,
+  stream: 1,
+  skippedBytes: 0,
+  skippedCause: "",
+  nodeId: "",
+  at: 0,
+  complete: text === "",
+  attempt,
+  data: Buffer.from(text),
+  written: [],
 });
 
 test("output of a later attempt starts on a new line, below the attempt number", async () => {

@@ -1,6 +1,6 @@
 import type { Client, OutputChunk } from "../engine/client/client.ts";
-import { lastWritten } from "../engine/view/output-text.ts";
-import type { LogState } from "../engine/view/ui-state.ts";
+import { lastWritten } from "../engine/ui/view/logs/output-text.ts";
+import type { LogState } from "../engine/ui/view/ui-state.ts";
 import type { TopStore } from "./store.ts";
 
 const LINES_MAX = 5_000;

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import type { Client, Schedule } from "../engine/client/client.ts";
 import { ok } from "../engine/lib/result.ts";
-import { sampleSchedules } from "../engine/view/testing/sample-schedules.ts";
+import { sampleSchedules } from "../engine/ui/view/testing/sample-schedules.ts";
 import { changeSchedule } from "./follow-schedules.ts";
 import { TopStore } from "./store.ts";
 

@@ -1,8 +1,8 @@
 import type { Answer, Client, Watching } from "../engine/client/client.ts";
 import { inWaves } from "../engine/client/in-waves.ts";
-import type { JobId } from "../engine/lib/ids.ts";
 import { ok } from "../engine/lib/result.ts";
-import type { Effect } from "../engine/view/ui-state.ts";
+import type { JobId } from "../engine/model/ids.ts";
+import type { Effect } from "../engine/ui/view/ui-state.ts";
 import { changeJobs } from "./change-jobs.ts";
 import { guardTerminal } from "./crash-guard.ts";
 import { ElementsFollower } from "./follow-elements.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { renderToString } from "ink";
 import { createElement } from "react";
-import { EMPTY_LINE, type Line, plainLine, span } from "../engine/view/line.ts";
+import { EMPTY_LINE, type Line, plainLine, span } from "../engine/ui/view/line.ts";
 import { Screen } from "./screen.tsx";
 
 const draw = (lines: readonly Line[], useColor = true): string =>

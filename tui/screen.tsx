@@ -1,11 +1,11 @@
 import { Text } from "ink";
 import { memo } from "react";
-import type { Tone } from "../engine/view/format.ts";
-import type { Line, Span } from "../engine/view/line.ts";
+import type { Tone } from "../engine/ui/view/format.ts";
+import type { Line, Span } from "../engine/ui/view/line.ts";
 
 type Props = { readonly lines: readonly Line[]; readonly useColor: boolean };
 
-/** Draws a frame of `engine/view` as one `<Text>` per row (ADR-0027). */
+/** Draws a frame of `engine/ui/view` as one `<Text>` per row (ADR-0027). */
 export function Screen({ lines, useColor }: Props) {
   return lines.map((line, row) => (
     // biome-ignore lint/suspicious/noArrayIndexKey: a row is identified by its position.

@@ -1,7 +1,7 @@
 import type { Job, Schedule, WatchEvent } from "../engine/client/client.ts";
-import type { Size } from "../engine/view/line.ts";
-import { createModel, type Model, reduce } from "../engine/view/model.ts";
-import { paste, press } from "../engine/view/press.ts";
+import type { Size } from "../engine/ui/view/line.ts";
+import { createModel, type Model, reduce } from "../engine/ui/view/model.ts";
+import { paste, press } from "../engine/ui/view/press.ts";
 import {
   type Effect,
   INITIAL_UI,
@@ -10,7 +10,7 @@ import {
   type OpenFlow,
   type UiState,
   withLog,
-} from "../engine/view/ui-state.ts";
+} from "../engine/ui/view/ui-state.ts";
 
 /** Minimum interval between redraws for new data. Keys redraw immediately. */
 const DATA_FRAME_MILLIS = 250;

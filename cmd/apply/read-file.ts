@@ -1,36 +1,40 @@
-import { JOB_PARTS } from "../../engine/config/each-job.ts";
-import { FIELD_WORDS } from "../../engine/config/field-words.ts";
-import { type NlError, nlError } from "../../engine/lib/error-code.ts";
+import { JOB_PARTS } from "../../engine/documents/flows/each-job.ts";
+import { FIELD_DESCRIPTIONS } from "../../engine/documents/jobs/field-descriptions.ts";
 import { nearest } from "../../engine/lib/nearest.ts";
-import type { Invocation } from "../invocation.ts";
-import { faultIn } from "../jobs/fault-in.ts";
-import { nameOf, readDocumentFile } from "../jobs/spec-file.ts";
-import { withTypes } from "../jobs/typed-jobs.ts";
-import { NlFailure } from "../nl-failure.ts";
-import { Uploads } from "../upload/uploads.ts";
-import type { World } from "../world.ts";
+import { type NlError, nlError } from "../../engine/model/error-code.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { locateError } from "../jobs/submit/locate-error.ts";
+import { nameOf, readDocumentFile } from "../jobs/submit/spec-file.ts";
+import { withTypes } from "../templates/typed-jobs.ts";
+import { Uploads } from "../uploads/uploads.ts";
+import type { DesiredResource, Section } from "./desired-resource.ts";
 import { SECTIONS } from "./sections.ts";
-import type { Section, Wish } from "./wish.ts";
 
-export type NamedWish = { readonly section: Section; readonly name: string; readonly wish: Wish };
+export type NamedResource = {
+  readonly section: Section;
+  readonly name: string;
+  readonly resource: DesiredResource;
+};
 
-type Wishes = {
-  readonly wishes: readonly NamedWish[];
+type DesiredResources = {
+  readonly resources: readonly NamedResource[];
   /** Uploads that the file's jobs refer to. They must be sent before the changes are applied. */
   readonly uploads: Uploads;
 };
 
 /** Reads every resource in the file. Reports the first validation error with its location. */
-export async function readWishes(
+export async function readDesiredResources(
   file: string,
   asked: { readonly invocation: Invocation; readonly world: World },
-): Promise<Wishes> {
+): Promise<DesiredResources> {
   const where = nameOf(file);
   const uploads = new Uploads(asked, "fixed-times");
   const read = await readDocumentFile(file, asked.world);
   const packed = await uploads.packDocument(read, file, ["templates", ...JOB_PARTS]);
   const document = await withTypes(packed, { ...asked, where });
-  const wishes: NamedWish[] = [];
+  const resources: NamedResource[] = [];
   const parts = entriesOf(document.value, where, "schedules:");
   if (parts.some(([part]) => part === "jobs")) throw new NlFailure(aFlow(file, where));
   for (const [part, entries] of parts) {
@@ -43,12 +47,12 @@ export async function readWishes(
     );
     for (const [name, value] of things) {
       const written = (path: readonly string[]) => document.written([part, name, ...path]);
-      const wish = await section.read(name, value, written);
-      if (!wish.ok) throw faultIn(document, [part, name], { where, fault: wish.error });
-      wishes.push({ section, name, wish: wish.value });
+      const resource = await section.read(name, value, written);
+      if (!resource.ok) throw locateError(document, [part, name], { where, fault: resource.error });
+      resources.push({ section, name, resource: resource.value });
     }
   }
-  return { wishes, uploads };
+  return { resources, uploads };
 }
 
 function entriesOf(value: unknown, where: string, example: string): [string, unknown][] {
@@ -68,7 +72,7 @@ const aFlow = (file: string, where: string): NlError =>
 function unknownPart(part: string, file: string, where: string): NlError {
   const known = [...SECTIONS.keys()];
   const sentence = `${where}: unknown section ${part}`;
-  if (Object.hasOwn(FIELD_WORDS, part)) {
+  if (Object.hasOwn(FIELD_DESCRIPTIONS, part)) {
     return nlError("invalid_spec", sentence, `to submit a single job: nl submit -f ${file}`);
   }
   const meant = nearest(part, known);

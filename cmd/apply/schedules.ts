@@ -1,15 +1,15 @@
 import { ok } from "../../engine/lib/result.ts";
-import type { ScheduleDefinition } from "../../engine/lib/schedule.ts";
-import { orFail } from "../nl-failure.ts";
-import { zonedTime } from "../zoned-time.ts";
-import type { Change, Section, Wish } from "./wish.ts";
+import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { zonedTime } from "../print/zoned-time.ts";
+import type { Change, DesiredResource, Section } from "./desired-resource.ts";
 
 export const schedules: Section = {
   noun: "schedule",
   read: async (name, value, written) => {
-    const { parseSchedule } = await import("../../engine/config/schedule-document.ts");
+    const { parseSchedule } = await import("../../engine/documents/schedules/schedule-document.ts");
     const parsed = parseSchedule(name, value, written);
-    return parsed.ok ? ok(wishFor(parsed.value)) : parsed;
+    return parsed.ok ? ok(desiredFor(parsed.value)) : parsed;
   },
   ownNames: async (client) => {
     const [me, { schedules: known }] = [
@@ -25,7 +25,7 @@ export const schedules: Section = {
   },
 };
 
-const wishFor = (schedule: ScheduleDefinition): Wish => ({
+const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
   plan: async (client) => {
     const { change, fields, nextAt } = orFail(await client.putSchedule(schedule, true));
     const next = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;

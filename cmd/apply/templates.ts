@@ -1,8 +1,8 @@
 import type { Client } from "../../engine/client/client.ts";
-import { specError } from "../../engine/config/spec-error.ts";
+import { specError } from "../../engine/documents/jobs/spec-error.ts";
 import { err, ok } from "../../engine/lib/result.ts";
-import { orFail } from "../nl-failure.ts";
-import type { Section, Wish } from "./wish.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import type { DesiredResource, Section } from "./desired-resource.ts";
 
 /** Job files with parameters. They are applied before the resources that may use them. */
 export const templates: Section = {
@@ -11,9 +11,9 @@ export const templates: Section = {
     if (typeof value !== "object" || value === null || Array.isArray(value)) {
       return err(specError("", "must be a mapping of fields", "run: echo hello"));
     }
-    const { parseTemplate } = await import("../../engine/config/template.ts");
+    const { parseTemplate } = await import("../../engine/documents/templates/template.ts");
     const parsed = parseTemplate(value as Readonly<Record<string, unknown>>, written);
-    return parsed.ok ? ok(wishFor(name, value)) : parsed;
+    return parsed.ok ? ok(desiredFor(name, value)) : parsed;
   },
   ownNames: async (client) => {
     const [me, { templates: known }] = [
@@ -27,7 +27,7 @@ export const templates: Section = {
   },
 };
 
-function wishFor(name: string, document: object): Wish {
+function desiredFor(name: string, document: object): DesiredResource {
   const request = { name, definition: JSON.stringify(document) };
   return {
     plan: async (client) => {

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { Interrupted } from "../interrupted.ts";
-import { Invocation } from "../invocation.ts";
-import { NlFailure } from "../nl-failure.ts";
-import { waitLimit } from "../wait-limit.ts";
-import type { World } from "../world.ts";
+import { waitLimit } from "../cli/input/wait-timeout.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import { Invocation } from "../cli/invocation.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
 import { awaitMembers } from "./await-members.ts";
 
 test("a timeout or interrupt stops the wait even if the cluster does not respond", async () => {

@@ -1,10 +1,10 @@
 import type { Client, ListMembersResponse } from "../../engine/client/client.ts";
-import { nlError } from "../../engine/lib/error-code.ts";
-import { Interrupted } from "../interrupted.ts";
-import { NlFailure } from "../nl-failure.ts";
-import { ProgressLine } from "../progress-line.ts";
-import type { WaitLimit } from "../wait-limit.ts";
-import type { World } from "../world.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import type { WaitLimit } from "../cli/input/wait-timeout.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { ProgressLine } from "../print/progress-line.ts";
 
 const POLL_MILLIS = 250;
 

@@ -3,19 +3,19 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LiveCluster, value } from "../../engine/api/testing/live-cluster.ts";
-import type { UnixMillis } from "../../engine/lib/ids.ts";
-import { saveIdentity } from "../../engine/security/certificate-files.ts";
-import { issueClientCertificate } from "../../engine/security/certificates.ts";
-import { caFingerprint, parseJoinToken } from "../../engine/security/join-token.ts";
-import { dispatch } from "../front.ts";
+import type { UnixMillis } from "../../engine/model/ids.ts";
+import { saveIdentity } from "../../engine/security/certificates/certificate-files.ts";
+import { issueClientCertificate } from "../../engine/security/certificates/certificates.ts";
+import { caFingerprint, parseJoinToken } from "../../engine/security/tokens/join-token.ts";
+import { dispatch } from "../cli/dispatch.ts";
+import type { World } from "../cli/world.ts";
 import { tree } from "../tree.ts";
-import type { World } from "../world.ts";
 
 /** Tests the membership commands against complete nodes that run in this process. */
 
 setDefaultTimeout(60_000);
 
-const folder = mkdtempSync(join(tmpdir(), "nl-members-"));
+const directory = mkdtempSync(join(tmpdir(), "nl-members-"));
 let cluster: LiveCluster;
 
 beforeAll(async () => {
@@ -24,13 +24,13 @@ beforeAll(async () => {
   const user = { user: "alice", role: "admin", now } as const;
   const client = value(await issueClientCertificate(cluster.authority, user));
   const identity = { ...client, caPem: cluster.authority.certificatePem };
-  value(await saveIdentity(join(folder, "client"), "client", identity));
+  value(await saveIdentity(join(directory, "client"), "client", identity));
   await cluster.leader();
 });
 
 afterAll(async () => {
   await cluster.stop();
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 async function parsed(words: readonly string[]) {
@@ -48,10 +48,12 @@ async function nl(...words: readonly string[]) {
     err: (text: string) => {
       said.stderr += text;
     },
-    ...{ env: {}, outIsTerminal: false, errIsTerminal: false },
+    env: {},
+    outIsTerminal: false,
+    errIsTerminal: false,
     interrupted: new AbortController().signal,
   } as unknown as World;
-  const place = ["-a", cluster.addresses.join(), "--data", folder];
+  const place = ["-a", cluster.addresses.join(), "--data", directory];
   const { command, invocation } = await parsed([...place, ...words]);
   return { code: await command.start(invocation, world), ...said };
 }

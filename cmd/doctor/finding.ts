@@ -10,13 +10,22 @@ export type Finding = {
 };
 
 export const fine = (check: string, detail: string): Finding => ({
-  ...{ check, state: "ok", detail, fix: "" },
+  check,
+  state: "ok",
+  detail,
+  fix: "",
 });
 
 export const warning = (check: string, detail: string, fix = ""): Finding => ({
-  ...{ check, state: "warning", detail, fix },
+  check,
+  state: "warning",
+  detail,
+  fix,
 });
 
 export const failure = (check: string, detail: string, fix = ""): Finding => ({
-  ...{ check, state: "failure", detail, fix },
+  check,
+  state: "failure",
+  detail,
+  fix,
 });

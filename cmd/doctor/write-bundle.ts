@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism, release, totalmem } from "node:os";
 import type { ClusterStatus } from "../../engine/client/client.ts";
-import { type LocalCluster, nodeLog, readClusterFile } from "../local/cluster-file.ts";
-import { VERSION } from "../version.ts";
-import type { World } from "../world.ts";
+import { VERSION } from "../cli/version.ts";
+import type { World } from "../cli/world.ts";
+import { type LocalCluster, nodeLog, readClusterFile } from "../dev-cluster/cluster-file.ts";
 import type { Finding } from "./finding.ts";
 import { safeLogLine } from "./safe-log-line.ts";
 
@@ -51,7 +51,9 @@ const shapeOf = (cluster: LocalCluster | null) =>
   cluster === null
     ? null
     : {
-        ...{ name: cluster.name, clusterId: cluster.clusterId, driver: cluster.driver },
+        name: cluster.name,
+        clusterId: cluster.clusterId,
+        driver: cluster.driver,
         nodes: cluster.nodes.map(({ id, rpcPort, httpPort }) => ({ id, rpcPort, httpPort })),
       };
 

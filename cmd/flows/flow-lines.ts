@@ -1,6 +1,6 @@
 import type { FlowInfo, FlowStep } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { flowCounts, stepRows, stepTexts } from "../../engine/view/flow-steps.ts";
+import { flowCounts, stepRows, stepTexts } from "../../engine/ui/view/flow-steps.ts";
 
 /** `nightly 01j9xk5a2b3c: running, 3 completed, 1 running`. */
 export const flowLine = (flow: FlowInfo): string =>

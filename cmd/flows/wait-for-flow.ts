@@ -1,9 +1,9 @@
 import type { Client } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { Interrupted } from "../interrupted.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
 import { endSentence } from "../jobs/job-exit-code.ts";
-import { orFail } from "../nl-failure.ts";
-import type { World } from "../world.ts";
 import { flowLine } from "./flow-lines.ts";
 
 const EXIT_OF: Readonly<Record<string, number>> = { completed: 0, cancelled: 143 };

@@ -1,4 +1,4 @@
-import { SETTINGS } from "../settings/settings.ts";
+import { SETTINGS } from "../agent/settings/settings.ts";
 import { markdownTable } from "./markdown-table.ts";
 
 /** The reference table of `nl help config`. */

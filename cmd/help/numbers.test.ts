@@ -1,16 +1,17 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { defaultNodeConfig } from "../../engine/config/node-config.ts";
 import { LEADER_DEFAULTS } from "../../engine/leader/settings.ts";
-import { ARRAY_COUNT_MAX } from "../../engine/lib/job-spec.ts";
-import { USER_LIMITS } from "../../engine/lib/user-limits.ts";
+import { ARRAY_COUNT_MAX } from "../../engine/model/job-spec.ts";
+import { defaultNodeConfig } from "../../engine/model/node/node-config.ts";
+import { USER_LIMITS } from "../../engine/model/user-limits.ts";
 import { COPY_BYTES_MAX } from "../../engine/platform/copy-store.ts";
-import { COPIES_BYTES_MAX } from "../../engine/storage/copy-files.ts";
-import { OUTPUTS_BYTES_MAX } from "../../engine/task-host/output-room.ts";
+import { COPIES_BYTES_MAX } from "../../engine/storage/job-data/copy-files.ts";
+import { OUTPUTS_BYTES_MAX } from "../../engine/task-host/output/output-retention.ts";
 
 const SECOND = 1_000;
 const { suspectMillis, leaseMillis, leaseKillMillis, lostMillis } = defaultNodeConfig({
-  ...{ cores: 1, profile: "development" },
+  cores: 1,
+  profile: "development",
 });
 
 test.each([

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { asTyped } from "../program-name.ts";
+import { asTyped } from "../cli/program-name.ts";
 import { renderPage } from "./render-page.ts";
 
 test("commands of a page can be pasted where nl has another name", () => {

@@ -1,10 +1,10 @@
 import type { CommandDef } from "citty";
-import { nlError } from "../../engine/lib/error-code.ts";
-import { command, GLOBAL_ARGS, type NlCommand, resolve } from "../command.ts";
-import { NlFailure } from "../nl-failure.ts";
-import { formatOf, isForPeople, printRows } from "../print.ts";
-import { asTyped } from "../program-name.ts";
-import { UsageError } from "../usage-error.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { command, GLOBAL_ARGS, type NlCommand, resolve } from "../cli/command.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { formatOf, isForPeople, printRows } from "../print/print.ts";
 import { TOPICS } from "./topics.ts";
 
 type Line = {

@@ -1,7 +1,7 @@
 import type { Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
-import { failureExitCode } from "../../engine/lib/failure-exit-code.ts";
-import { EXIT_FAILED, EXIT_NL_TROUBLE } from "../report-error.ts";
+import { failureExitCode } from "../../engine/model/failure-exit-code.ts";
+import { EXIT_FAILED, EXIT_NL_ERROR } from "../cli/report-error.ts";
 
 const EXIT_TERMINATED = 143;
 
@@ -18,9 +18,9 @@ export function jobExitCode(job: Job): number {
 }
 
 /** The stable code of a job that never ran, for scripts; null when there was an attempt to speak of. */
-export function troubleCode(job: Job): string | null {
+export function failureCode(job: Job): string | null {
   const neverRan = job.state === "failed" && job.exitCode === undefined && job.signal === "";
-  const isNls = neverRan && jobExitCode(job) === EXIT_NL_TROUBLE;
+  const isNls = neverRan && jobExitCode(job) === EXIT_NL_ERROR;
   return isNls && job.reason !== "" ? job.reason.replaceAll("-", "_") : null;
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import type { Job } from "../../engine/client/client.ts";
-import { nameOf, stateWords } from "../../engine/view/job-rows.ts";
+import { nameOf, stateText } from "../../engine/ui/view/job-rows.ts";
 import { jobPrinting } from "./print-jobs.ts";
 
 const inTable = (job: Job, column = "STATE") =>
@@ -18,7 +18,7 @@ test.each([
   const [reason, exitCode, listed, live] = row;
   const job = { state: "failed", reason, exitCode } as Job;
 
-  expect([inTable(job), stateWords(job)]).toEqual([listed, live]);
+  expect([inTable(job), stateText(job)]).toEqual([listed, live]);
 });
 
 test.each([

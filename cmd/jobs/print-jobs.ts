@@ -1,8 +1,8 @@
 import type { Job } from "../../engine/client/client.ts";
 import { formatDuration } from "../../engine/lib/format-duration.ts";
 import { jobRecord } from "../../engine/records/job-record.ts";
-import { nameOf, tellingCode } from "../../engine/view/job-rows.ts";
-import type { Printing } from "../print.ts";
+import { failureExitCode, nameOf } from "../../engine/ui/view/job-rows.ts";
+import type { Printing } from "../print/print.ts";
 
 /** How jobs are listed: one definition for `ps` and whatever else prints jobs. */
 export const jobPrinting = (now: number): Printing<Job> => ({
@@ -17,7 +17,7 @@ export const jobPrinting = (now: number): Printing<Job> => ({
       alignRight: true,
     },
     { title: "TOOK", value: (job) => tookOf(job, now), alignRight: true },
-    { title: "WHY", value: whyOf },
+    { title: "WHY", value: waitReason },
     { title: "IMAGE", value: ({ spec }) => spec?.image ?? "", isWide: true },
     { title: "BY", value: ({ principal }) => principal, isWide: true },
     { title: "LABELS", value: labelsOf, isWide: true },
@@ -38,13 +38,13 @@ function stateOf(job: Job): string {
     return `${job.state} ${completed + failed + cancelled}/${total}`;
   }
   const { state, reason } = job;
-  const code = tellingCode(job);
+  const code = failureExitCode(job);
   if (code !== null) return `failed ${code}`;
   return reason === "" || reason === "queued" ? state : `${state} (${reason})`;
 }
 
 /** Why it waits, or what went wrong. */
-const whyOf = ({ waitingFor, detail }: Job): string => detail || waitingFor;
+const waitReason = ({ waitingFor, detail }: Job): string => detail || waitingFor;
 
 const labelsOf = ({ spec }: Job): string =>
   Object.entries(spec?.labels ?? {})

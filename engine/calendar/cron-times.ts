@@ -1,5 +1,5 @@
 import { Cron } from "croner";
-import type { UnixMillis } from "../lib/ids.ts";
+import type { UnixMillis } from "../model/ids.ts";
 
 /** Caches parsed expressions, because parsing costs as much as finding a time. */
 const READ_MAX = 1_024;
@@ -33,7 +33,8 @@ function cronOf(cron: string, timezone: string): Cron {
   if (known !== undefined) return known;
   if (read.size >= READ_MAX) read.clear();
   const made = new Cron(withFixedHours(cron), {
-    ...{ mode: "5-part", timezone },
+    mode: "5-part",
+    timezone,
     fixedTimeRule: "no-wildcard",
   });
   read.set(key, made);

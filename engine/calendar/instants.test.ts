@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import type { UnixMillis } from "../lib/ids.ts";
-import type { Timing, When } from "../lib/schedule.ts";
+import type { UnixMillis } from "../model/ids.ts";
+import type { Timing, When } from "../model/schedule.ts";
 import { lastInstants, nextInstants } from "./instants.ts";
 
 const MINUTE = 60_000;
@@ -10,7 +10,8 @@ const timeOf = (text: string): UnixMillis => Date.parse(text) as UnixMillis;
 const shown = (at: number): string => new Date(at).toISOString().slice(0, 16);
 
 const timing = (when: When, timezone = "UTC", startsAt = 0): Timing => ({
-  ...{ when, timezone },
+  when,
+  timezone,
   startsAt: startsAt as UnixMillis,
 });
 const cron = (expression: string, timezone?: string): Timing =>
@@ -25,8 +26,12 @@ const ZONES = [
 /** The local day and minute in a zone, according to Intl. */
 function clockOf(timeZone: string): (at: number) => Reading {
   const format = new Intl.DateTimeFormat("sv", {
-    ...{ timeZone, year: "numeric", month: "2-digit", day: "2-digit" },
-    ...{ hour: "2-digit", minute: "2-digit" },
+    timeZone,
+    year: "numeric",
+    month: "2-digit",
+    day: "2-digit",
+    hour: "2-digit",
+    minute: "2-digit",
   });
   return (at) => {
     const [day = "", time = ""] = format.format(at).split(" ");

@@ -1,5 +1,5 @@
-import type { UnixMillis } from "../lib/ids.ts";
-import type { Timing } from "../lib/schedule.ts";
+import type { UnixMillis } from "../model/ids.ts";
+import type { Timing } from "../model/schedule.ts";
 import { lastCronTimes, nextCronTime } from "./cron-times.ts";
 
 /** The first instant after `after`; null if there are no more. */

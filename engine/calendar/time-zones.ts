@@ -1,10 +1,10 @@
-import type { UnixMillis } from "../lib/ids.ts";
 import { nearest } from "../lib/nearest.ts";
-import type { Fault } from "./cron-fault.ts";
+import type { UnixMillis } from "../model/ids.ts";
+import type { CronError } from "./cron-error.ts";
 import { nextCronTime } from "./cron-times.ts";
 
 /** Null for a valid named time zone, as known to the cluster's machines. */
-export function timezoneFault(name: string): Fault | null {
+export function timezoneError(name: string): CronError | null {
   if (/^[A-Za-z]/.test(name) && isKnown(name)) return null;
   const meant = nearestZone(name);
   return {

@@ -1,6 +1,6 @@
 import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import { Failure } from "../../proto/gen/nl/v1/jobs.ts";
-import { type ErrorCode, fromFailure, type NlError, nlError } from "../lib/error-code.ts";
+import { type ErrorCode, fromFailure, type NlError, nlError } from "../model/error-code.ts";
 
 const FAILURE_TRAILER = "nl-failure-bin";
 

@@ -35,15 +35,21 @@ export function callHttps(
   return new Promise((resolve) => {
     const request = httpsRequest(
       {
-        ...{ host, port: address.slice(colon + 1), path, method: body === null ? "GET" : "POST" },
-        ...{ agent: false, timeout: TIMEOUT_MILLIS, headers, ...trust },
+        host,
+        port: address.slice(colon + 1),
+        path,
+        method: body === null ? "GET" : "POST",
+        agent: false,
+        timeout: TIMEOUT_MILLIS,
+        headers,
+        ...trust,
       },
       (response) => {
         let text = "";
-        // A character may stand across two pieces.
+        // A character may stand across two chunks.
         response.setEncoding("utf8");
-        response.on("data", (piece: string) => {
-          text += piece;
+        response.on("data", (chunk: string) => {
+          text += chunk;
           if (text.length > ANSWER_BYTES_MAX) request.destroy(new Error("the answer is too long"));
         });
         response.on("end", () => resolve(ok({ status: response.statusCode ?? 0, text })));

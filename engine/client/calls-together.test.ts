@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { CallsService, ManyRequest } from "../../proto/gen/nl/v1/calls.ts";
 import { JobsService } from "../../proto/gen/nl/v1/jobs.ts";
-import { nlError } from "../lib/error-code.ts";
+import { nlError } from "../model/error-code.ts";
 import { type Answer, CallsTogether, type Rpc } from "./calls-together.ts";
 
 const cancel = JobsService.cancelJob;

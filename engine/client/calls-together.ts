@@ -1,7 +1,7 @@
 import { CallsService, type ManyResponse } from "../../proto/gen/nl/v1/calls.ts";
 import { asBuffer } from "../lib/as-buffer.ts";
-import { fromFailure, nlError } from "../lib/error-code.ts";
 import { ok } from "../lib/result.ts";
+import { fromFailure, nlError } from "../model/error-code.ts";
 import type { CallError } from "./call-error.ts";
 
 /** What one call of many may carry; a server takes no more. */

@@ -61,12 +61,12 @@ import type {
   RotateAuthorityResponse,
 } from "../../proto/gen/nl/v1/upkeep.ts";
 import type { ClusterEvent } from "../../proto/gen/nl/v1/watch.ts";
-import type { NlError } from "../lib/error-code.ts";
-import type { JobId } from "../lib/ids.ts";
-import type { SubmittedSpec } from "../lib/job-spec.ts";
 import type { Result } from "../lib/result.ts";
-import type { ScheduleCalls } from "./schedule-calls.ts";
-import type { TemplateCalls } from "./template-calls.ts";
+import type { NlError } from "../model/error-code.ts";
+import type { JobId } from "../model/ids.ts";
+import type { SubmittedSpec } from "../model/job-spec.ts";
+import type { ScheduleCalls } from "./calls/schedules.ts";
+import type { TemplateCalls } from "./calls/templates.ts";
 
 export type { Credential, User } from "../../proto/gen/nl/v1/access.ts";
 export type {
@@ -166,15 +166,15 @@ export interface Client extends ScheduleCalls, TemplateCalls {
     readonly newFlowId: JobId;
     readonly onlyFailed: boolean;
   }): Answer<SubmitFlowResponse>;
-  /** A piece of a folder that goes along with jobs: the answer says where the next one begins. */
-  putUpload(piece: PutUploadRequest): Answer<PutUploadResponse>;
+  /** A chunk of a directory that goes along with jobs: the answer says where the next one begins. */
+  putUpload(chunk: PutUploadRequest): Answer<PutUploadResponse>;
   /** Of a job that is over, its record and its output. */
   removeJob(idOrPrefix: string): Answer<RemoveJobResponse>;
   /**
-   * A piece of the standard input of an interactive job; at most 1 MiB. The answer says where the next
+   * A chunk of the standard input of an interactive job; at most 1 MiB. The answer says where the next
    * one begins: the same bytes again when the job was not ready for them.
    */
-  writeInput(piece: WriteInputRequest, signal: AbortSignal): Answer<WriteInputResponse>;
+  writeInput(chunk: WriteInputRequest, signal: AbortSignal): Answer<WriteInputResponse>;
   /**
    * The bytes of an attempt, in order, without gaps or repeats: goes on at the same offset through
    * another node when one dies. Ends after the last chunk, or with an error.
@@ -184,7 +184,7 @@ export interface Client extends ScheduleCalls, TemplateCalls {
     signal: AbortSignal,
   ): AsyncIterable<Result<OutputChunk, NlError>>;
 
-  /** The files that a job has left, each in its pieces. Ends after the last one, or with an error. */
+  /** The files that a job has left, each in its chunks. Ends after the last one, or with an error. */
   readArtifacts(
     request: ReadArtifactsRequest,
     signal: AbortSignal,

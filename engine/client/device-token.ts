@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { cleanLine } from "../lib/clean-text.ts";
-import { type NlError, nlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
 import type { LoginPlace } from "./log-in.ts";
 
 const TIMEOUT_MILLIS = 15_000;

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { createServer } from "node:tls";
 import { value } from "../../tests/contracts/loopback-lab.ts";
-import type { NodeId, UnixMillis } from "../lib/ids.ts";
-import { createAuthority, issueNodeCertificate } from "../security/certificates.ts";
+import type { NodeId, UnixMillis } from "../model/ids.ts";
+import { createAuthority, issueNodeCertificate } from "../security/certificates/certificates.ts";
 import { diagnoseDial } from "./diagnose-dial.ts";
 
 test("a certificate that is not valid yet is about a clock, not about files", async () => {

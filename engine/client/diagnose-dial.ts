@@ -1,5 +1,5 @@
 import { connect, type TLSSocket } from "node:tls";
-import { type NlError, nlError } from "../lib/error-code.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
 import { unreachable } from "./call-error.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { outOfTime } from "./out-of-time.ts";
@@ -20,8 +20,8 @@ export async function diagnoseDial(
   credentials: Credentials,
 ): Promise<NlError> {
   const faults = await Promise.all(addresses.map((address) => dial(address, credentials)));
-  const refusal = faults.find((fault) => fault.kind === "refused");
-  if (refusal !== undefined) return refusal.error;
+  const rejection = faults.find((fault) => fault.kind === "refused");
+  if (rejection !== undefined) return rejection.error;
   const others = faults.filter((fault) => fault.kind !== "refused");
   const closed = others.find(({ kind }) => kind === "turned-away");
   if (closed === undefined) return unreachable(addresses, others.at(-1)?.why ?? "");

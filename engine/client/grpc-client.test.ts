@@ -3,7 +3,7 @@ import { connect, createServer, type Server } from "node:net";
 import { ClusterStatus } from "../../proto/gen/nl/v1/cluster.ts";
 import { GetJobResponse } from "../../proto/gen/nl/v1/jobs.ts";
 import type { WatchFrame, WatchRequest } from "../../proto/gen/nl/v1/watch.ts";
-import { nlError } from "../lib/error-code.ts";
+import { nlError } from "../model/error-code.ts";
 import type { WatchEvent } from "./client.ts";
 import { type FakeBehaviour, FakeServers, statusOf } from "./testing/fake-server.ts";
 import { jobId, spec } from "./testing/submission.ts";

@@ -14,28 +14,28 @@ import { SecretsService } from "../../proto/gen/nl/v1/secrets.ts";
 import { asBuffer } from "../lib/as-buffer.ts";
 import { err, ok } from "../lib/result.ts";
 import { withDataBytes } from "../lib/with-data-bytes.ts";
-import { type AccessCalls, accessCalls } from "./access-calls.ts";
 import { outcomeError } from "./call-error.ts";
+import { type AccessCalls, accessCalls } from "./calls/access.ts";
+import { runExec } from "./calls/exec.ts";
+import { type FlowCalls, flowCalls } from "./calls/flows.ts";
+import { listJobs } from "./calls/list-jobs.ts";
+import { type MaintenanceCalls, maintenanceCalls } from "./calls/maintenance.ts";
+import { type MemberCalls, memberCalls } from "./calls/members.ts";
+import { type QuotaCalls, quotaCalls } from "./calls/quotas.ts";
+import { saveSnapshot } from "./calls/save-snapshot.ts";
+import { type ScheduleCalls, scheduleCalls } from "./calls/schedules.ts";
+import { type TemplateCalls, templateCalls } from "./calls/templates.ts";
+import { waitJob } from "./calls/wait-job.ts";
+import { waitJobs } from "./calls/wait-jobs.ts";
 import type { Answer, Client, Submission, WatchOptions } from "./client.ts";
 import type { Credentials } from "./diagnose-dial.ts";
-import { listJobs } from "./list-jobs.ts";
-import { type MemberCalls, memberCalls } from "./member-calls.ts";
 import { NodePool, type PoolEvents } from "./node-pool.ts";
 import { oneStream } from "./one-stream.ts";
-import { type OrderCalls, orderCalls } from "./order-calls.ts";
 import { readOutput } from "./output-reading.ts";
-import { runProgram } from "./program-calls.ts";
-import { saveSnapshot } from "./save-snapshot.ts";
-import { type ScheduleCalls, scheduleCalls } from "./schedule-calls.ts";
-import { type ShareCalls, shareCalls } from "./share-calls.ts";
 import { levelOf, SUBMIT_JOB, submissionBytes } from "./submission-bytes.ts";
 import { submitBatches } from "./submit-batches.ts";
 import { SubmitStream } from "./submit-stream.ts";
-import { type TemplateCalls, templateCalls } from "./template-calls.ts";
 import { ONCE, ONE_OF_MANY, READ, UnaryCalls, WRITE } from "./unary-calls.ts";
-import { type UpkeepCalls, upkeepCalls } from "./upkeep-calls.ts";
-import { waitJob } from "./wait-job.ts";
-import { waitJobs } from "./wait-jobs.ts";
 import { RunningWatch } from "./watching.ts";
 
 export type ConnectOptions = PoolEvents & {
@@ -63,10 +63,10 @@ export function connect(options: ConnectOptions): GrpcClient {
     ...memberCalls(calls, pool),
     ...accessCalls(calls),
     ...templateCalls(calls),
-    ...orderCalls(calls),
+    ...flowCalls(calls),
     ...scheduleCalls(calls),
-    ...shareCalls(calls),
-    ...upkeepCalls(calls),
+    ...quotaCalls(calls),
+    ...maintenanceCalls(calls),
     waitJob: (idOrPrefix, signal): Answer<Job> => waitJob(calls, idOrPrefix, signal),
     waitJobs: (ids, signal) => waitJobs(calls, ids, signal),
     readOutput: (request, signal) =>
@@ -126,10 +126,10 @@ function jobCalls(calls: UnaryCalls): JobCalls {
     listJobs: (request) => listJobs(calls, request),
     cancelJob: (jobId) => cancelJob(calls, jobId),
     signalJob: (jobId, signal) => calls.call(JobsService.signalJob, { jobId, signal }, ONCE),
-    runProgram: (program) => runProgram(calls, program),
-    putUpload: (piece) => calls.call(JobsService.putUpload, piece, WRITE),
+    runProgram: (program) => runExec(calls, program),
+    putUpload: (chunk) => calls.call(JobsService.putUpload, chunk, WRITE),
     removeJob: (jobId) => calls.call(JobsService.removeJob, { jobId }, ONE_OF_MANY),
-    writeInput: (piece, signal) => calls.call(WRITE_INPUT, piece, { ...WRITE, signal }),
+    writeInput: (chunk, signal) => calls.call(WRITE_INPUT, chunk, { ...WRITE, signal }),
   };
 }
 
@@ -164,10 +164,10 @@ type ClusterCalls = Omit<
   | keyof MemberCalls
   | keyof AccessCalls
   | keyof TemplateCalls
-  | keyof OrderCalls
+  | keyof FlowCalls
   | keyof ScheduleCalls
-  | keyof ShareCalls
-  | keyof UpkeepCalls
+  | keyof QuotaCalls
+  | keyof MaintenanceCalls
   | "waitJob"
   | "waitJobs"
   | "readOutput"

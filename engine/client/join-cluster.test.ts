@@ -3,14 +3,22 @@ import { createHash, X509Certificate } from "node:crypto";
 import type { ServerResponse } from "node:http";
 import { createServer } from "node:https";
 import { value } from "../../tests/contracts/loopback-lab.ts";
-import type { NodeId, UnixMillis } from "../lib/ids.ts";
-import { createAuthority, issueNodeCertificate } from "../security/certificates.ts";
+import type { NodeId, UnixMillis } from "../model/ids.ts";
+import { createAuthority, issueNodeCertificate } from "../security/certificates/certificates.ts";
 import { joinCluster } from "./join-cluster.ts";
 
 const DAY_MILLIS = 24 * 3_600_000;
 const WISH = {
-  ...{ tokenId: "t1", secret: "s", requestPem: "", name: "", storeId: "" },
-  ...{ rpcAddress: "", httpAddress: "", learner: false, featureLevel: 1, version: "test" },
+  tokenId: "t1",
+  secret: "s",
+  requestPem: "",
+  name: "",
+  storeId: "",
+  rpcAddress: "",
+  httpAddress: "",
+  learner: false,
+  featureLevel: 1,
+  version: "test",
 };
 
 const ANY_CERTIFICATE = "NODE_TLS_REJECT_UNAUTHORIZED";

@@ -1,6 +1,6 @@
 import { createHash, X509Certificate } from "node:crypto";
-import { fromFailure, type NlError, nlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { fromFailure, type NlError, nlError } from "../model/error-code.ts";
 import { type Answered, callHttps } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { outOfTime } from "./out-of-time.ts";
@@ -67,7 +67,8 @@ async function call(address: string, asked: Call): Promise<Result<Answered, NlEr
   const { path, body, caPem } = asked;
   const isTrusted = caPem !== null;
   const trust = {
-    ...{ servername: CLUSTER_SERVER_NAME, rejectUnauthorized: isTrusted },
+    servername: CLUSTER_SERVER_NAME,
+    rejectUnauthorized: isTrusted,
     ...(isTrusted ? { ca: caPem } : {}),
   };
   const answer = await callHttps(address, { path, body, trust });

@@ -1,5 +1,5 @@
-import { type NlError, nlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
 import { type Answered, callHttps, type Trust } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { certificateWith, fingerprintOf, parseAnswer, refusalOf } from "./join-cluster.ts";

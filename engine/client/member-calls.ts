@@ -1,33 +1,3 @@
-import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
-import { ok } from "../lib/result.ts";
-import type { Client } from "./client.ts";
-import type { NodePool } from "./node-pool.ts";
-import { READ, type UnaryCalls, WRITE } from "./unary-calls.ts";
-
-export type MemberCalls = Pick<Client, "listMembers" | "removeMember">;
-
-/** Who leaves may be the only node that this client was given: it learns of the others before. */
-export function memberCalls(calls: UnaryCalls, pool: NodePool): MemberCalls {
-  const listMembers = async () => {
-    const listed = await calls.call(ClusterService.listMembers, {}, READ);
-    if (listed.ok) pool.learn(listed.value.members.map(({ rpcAddress }) => rpcAddress));
-    return listed;
-  };
-  return {
-    listMembers,
-    removeMember: async (request) => {
-      const listed = await listMembers();
-      if (!listed.ok) return listed;
-      let isInDoubt = false;
-      const onDoubt = (): void => {
-        isInDoubt = true;
-      };
-      const traits = { ...WRITE, onDoubt };
-      const removed = await calls.call(ClusterService.removeMember, request, traits);
-      if (removed.ok || removed.error.code !== "not_found" || !isInDoubt) return removed;
-      // It was there: the try whose answer was lost has worked, and it has left by now.
-      const { members, index } = listed.value;
-      return members.some(({ nodeId }) => nodeId === request.nodeId) ? ok({ index }) : removed;
-    },
-  };
-}
+// A released import path. New code imports from the file named below.
+export type { MemberCalls } from "./calls/members.ts";
+export { memberCalls } from "./calls/members.ts";

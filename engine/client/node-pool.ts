@@ -7,7 +7,7 @@ import {
 } from "@grpc/grpc-js";
 import { assert } from "../lib/assert.ts";
 import { DIRECT_CHANNEL } from "../lib/direct-channel.ts";
-import type { NlError } from "../lib/error-code.ts";
+import type { NlError } from "../model/error-code.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { type Credentials, diagnoseDial } from "./diagnose-dial.ts";
 

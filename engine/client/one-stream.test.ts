@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from "bun:test";
-import { nlError } from "../lib/error-code.ts";
+import { nlError } from "../model/error-code.ts";
 import { FakeServers, statusOf } from "./testing/fake-server.ts";
 import { jobId } from "./testing/submission.ts";
 

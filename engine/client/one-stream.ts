@@ -1,14 +1,14 @@
 import { Metadata, type ServiceError } from "@grpc/grpc-js";
-import type { NlError } from "../lib/error-code.ts";
-import { nlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import type { NlError } from "../model/error-code.ts";
+import { nlError } from "../model/error-code.ts";
 import { callError, mayPass, unreachable } from "./call-error.ts";
 import { cancelWith } from "./cancel-with.ts";
 import type { NodePool } from "./node-pool.ts";
 import { pause } from "./pause.ts";
 
 /** Nobody has begun to answer for so long: given up. */
-const PATIENCE_MILLIS = 15_000;
+const TIMEOUT_MILLIS = 15_000;
 const RETRY_MILLIS = 300;
 
 export type StreamCall<Req, Res> = {
@@ -22,7 +22,7 @@ export type StreamCall<Req, Res> = {
 };
 
 /**
- * The pieces of a file from whichever node answers first. Once it has begun it ends with that node:
+ * The chunks of a file from whichever node answers first. Once it has begun it ends with that node:
  * another one's may be another file.
  */
 export async function* oneStream<Req, Res>(
@@ -30,7 +30,7 @@ export async function* oneStream<Req, Res>(
   call: StreamCall<Req, Res>,
 ): AsyncGenerator<Result<Res, NlError>> {
   const { signal } = call;
-  const giveUpAt = performance.now() + PATIENCE_MILLIS;
+  const giveUpAt = performance.now() + TIMEOUT_MILLIS;
   const full = new Set<string>();
   while (!signal.aborted && !pool.isClosed) {
     const address = pool.current;
@@ -47,7 +47,7 @@ export async function* oneStream<Req, Res>(
   }
 }
 
-/** Passes the pieces on; answers how it ended. */
+/** Passes the chunks on; answers how it ended. */
 async function* wellRead<T>(
   reading: AsyncGenerator<T, NlError | null>,
 ): AsyncGenerator<

@@ -1,4 +1,4 @@
-import { type NlError, nlError } from "../lib/error-code.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
 
 const CODES: readonly unknown[] = ["CERT_NOT_YET_VALID", "CERT_HAS_EXPIRED"];
 

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import type { ReadOutputRequest } from "../../proto/gen/nl/v1/jobs.ts";
-import { nlError } from "../lib/error-code.ts";
-import type { JobId } from "../lib/ids.ts";
+import { nlError } from "../model/error-code.ts";
+import type { JobId } from "../model/ids.ts";
 import { FakeServers, statusOf } from "./testing/fake-server.ts";
 
 const servers = new FakeServers();

@@ -4,8 +4,8 @@ import {
   type OutputChunk,
   type ReadOutputRequest,
 } from "../../proto/gen/nl/v1/jobs.ts";
-import type { NlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import type { NlError } from "../model/error-code.ts";
 import { type CallError, callError, mayPass, unreachable } from "./call-error.ts";
 import { cancelWith } from "./cancel-with.ts";
 import type { NodePool } from "./node-pool.ts";
@@ -13,7 +13,7 @@ import { pause } from "./pause.ts";
 import { HEARD_MILLIS } from "./unary-calls.ts";
 
 /** The node that holds the output is away: it may be restarting. */
-const SOURCE_PATIENCE_MILLIS = 10_000;
+const SOURCE_TIMEOUT_MILLIS = 10_000;
 const RETRY_MILLIS = 300;
 
 export type Reading = {
@@ -61,7 +61,7 @@ const neverConnected = (pool: NodePool, { failures }: Cursor): boolean =>
 /** Milliseconds without progress after which this failure is the last one. */
 function patienceWith({ error, told }: CallError, follows: boolean, millis: number): number {
   if (!isSourceAway({ error, told })) return mayPass(error) ? millis : 0;
-  return follows ? SOURCE_PATIENCE_MILLIS : 0;
+  return follows ? SOURCE_TIMEOUT_MILLIS : 0;
 }
 
 /** The node that was asked is well, and another one would have to say the same. */

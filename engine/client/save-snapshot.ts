@@ -1,11 +1,2 @@
-import { ClusterService, type SavedPiece } from "../../proto/gen/nl/v1/cluster.ts";
-import type { NlError } from "../lib/error-code.ts";
-import type { Result } from "../lib/result.ts";
-import type { NodePool } from "./node-pool.ts";
-import { oneStream } from "./one-stream.ts";
-
-export const saveSnapshot = (
-  pool: NodePool,
-  signal: AbortSignal,
-): AsyncGenerator<Result<SavedPiece, NlError>> =>
-  oneStream(pool, { rpc: ClusterService.saveSnapshot, request: {}, signal });
+// A released import path. New code imports from the file named below.
+export { saveSnapshot } from "./calls/save-snapshot.ts";

@@ -1,12 +1,3 @@
-import { SharesService } from "../../proto/gen/nl/v1/shares.ts";
-import type { Client } from "./client.ts";
-import { READ, type UnaryCalls, WRITE } from "./unary-calls.ts";
-
-export type ShareCalls = Pick<Client, "listUsage" | "listQuotas" | "setQuota">;
-
-/** Who has had how much, and who may have how much. */
-export const shareCalls = (calls: UnaryCalls): ShareCalls => ({
-  listUsage: (request) => calls.call(SharesService.listUsage, request, READ),
-  listQuotas: () => calls.call(SharesService.listQuotas, {}, READ),
-  setQuota: (request) => calls.call(SharesService.setQuota, request, WRITE),
-});
+// A released import path. New code imports from the file named below.
+export type { QuotaCalls as ShareCalls } from "./calls/quotas.ts";
+export { quotaCalls as shareCalls } from "./calls/quotas.ts";

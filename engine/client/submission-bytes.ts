@@ -1,10 +1,10 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { JobsService, SubmitJobRequest } from "../../proto/gen/nl/v1/jobs.ts";
 import { asBuffer } from "../lib/as-buffer.ts";
-import { type NlError, nlError } from "../lib/error-code.ts";
-import { levelOfSpec, withDefaults } from "../lib/job-spec.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { specToMessage } from "../lib/spec-message.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import { levelOfSpec, withDefaults } from "../model/job-spec.ts";
+import { specToMessage } from "../model/wire/spec-message.ts";
 import type { Submission } from "./client.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from "bun:test";
-import { nlError } from "../lib/error-code.ts";
-import type { JobId } from "../lib/ids.ts";
+import { nlError } from "../model/error-code.ts";
+import type { JobId } from "../model/ids.ts";
 import { FakeServers } from "./testing/fake-server.ts";
 import { jobId, spec } from "./testing/submission.ts";
 

@@ -1,6 +1,6 @@
 import type { SubmitOutcome } from "../../proto/gen/nl/v1/jobs.ts";
-import type { NlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import type { NlError } from "../model/error-code.ts";
 import { mayPass, outcomeError, withDoubt } from "./call-error.ts";
 import type { Submission } from "./client.ts";
 import { pause } from "./pause.ts";

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import type { SubmitStreamRequest } from "../../proto/gen/nl/v1/jobs.ts";
-import { nlError } from "../lib/error-code.ts";
+import { nlError } from "../model/error-code.ts";
 import { FakeServers } from "./testing/fake-server.ts";
 import { jobId, spec } from "./testing/submission.ts";
 

@@ -1,7 +1,7 @@
 import { type ClientDuplexStream, Metadata, type ServiceError } from "@grpc/grpc-js";
 import type { SubmitOutcome, SubmitStreamResponse } from "../../proto/gen/nl/v1/jobs.ts";
-import { type NlError, nlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
 import { callError, mayPass, outcomeError, unreachable, withDoubt } from "./call-error.ts";
 import type { Submission } from "./client.ts";
 import type { NodePool } from "./node-pool.ts";

@@ -1,7 +1,7 @@
 import type { Client as Channel, ClientUnaryCall, ServiceError } from "@grpc/grpc-js";
 import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
-import { type ErrorCode, type NlError, nlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { type ErrorCode, type NlError, nlError } from "../model/error-code.ts";
 import {
   type CallError,
   callError,
@@ -24,7 +24,7 @@ const RETRY_MILLIS_MAX = 60_000;
 export const FULL_MILLIS_MAX = 2_000;
 const FULL: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["overloaded", "low_disk"]);
 /** Who only reads hears of no newcomer: so often the members are asked for. */
-const LOOK_MILLIS = 30_000;
+const POLL_MILLIS = 30_000;
 /** Many processes that start together have all made their connections by then. */
 const CROWD_MILLIS_MAX = 10_000;
 const CROWD_PAUSE_MILLIS = 500;
@@ -116,7 +116,7 @@ export class UnaryCalls {
   /** Learns of nodes that have joined: one day they may be all that is left. */
   #lookAround(): void {
     const now = performance.now();
-    if (now - this.#lookedAt < LOOK_MILLIS) return;
+    if (now - this.#lookedAt < POLL_MILLIS) return;
     this.#lookedAt = now;
     void this.call(ClusterService.getStatus, {}, READ).then((status) => {
       if (!status.ok) return;

@@ -1,15 +1,3 @@
-import { UpkeepService } from "../../proto/gen/nl/v1/upkeep.ts";
-import type { Client } from "./client.ts";
-import { type Traits, type UnaryCalls, WRITE } from "./unary-calls.ts";
-
-export type UpkeepCalls = Pick<Client, "renewNode" | "reloadSettings" | "rotateAuthority">;
-
-/** Several nodes are asked, one step after the other, and write to their disks. */
-const LONG: Traits = { ...WRITE, tryMillis: 60_000 };
-
-/** To do the same again is safe: a node has a newer certificate then. */
-export const upkeepCalls = (calls: UnaryCalls): UpkeepCalls => ({
-  renewNode: (nodeId) => calls.call(UpkeepService.renewNode, { nodeId }, LONG),
-  reloadSettings: (nodeId) => calls.call(UpkeepService.reloadSettings, { nodeId }, LONG),
-  rotateAuthority: (request) => calls.call(UpkeepService.rotateAuthority, request, LONG),
-});
+// A released import path. New code imports from the file named below.
+export type { MaintenanceCalls as UpkeepCalls } from "./calls/maintenance.ts";
+export { maintenanceCalls as upkeepCalls } from "./calls/maintenance.ts";

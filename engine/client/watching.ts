@@ -2,7 +2,7 @@ import type { ServiceError } from "@grpc/grpc-js";
 import { type Client as Channel, type ClientReadableStream, Metadata } from "@grpc/grpc-js";
 import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
 import { type WatchFrame, WatchRequest, WatchService } from "../../proto/gen/nl/v1/watch.ts";
-import type { ErrorCode } from "../lib/error-code.ts";
+import type { ErrorCode } from "../model/error-code.ts";
 import { callError } from "./call-error.ts";
 import type { WatchEvent, Watching, WatchOptions } from "./client.ts";
 import type { NodePool } from "./node-pool.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
-import type { AttemptId, JobId, NodeId } from "../lib/ids.ts";
-import { SPEC_DEFAULTS } from "../lib/job-spec.ts";
 import { err } from "../lib/result.ts";
-import { traceIdOf } from "../lib/trace-ids.ts";
+import type { AttemptId, JobId, NodeId } from "../model/ids.ts";
+import { SPEC_DEFAULTS } from "../model/job-spec.ts";
+import { traceIdOf } from "../model/trace-ids.ts";
 import { WorkCluster, type WorkNode } from "./testing/work-cluster.ts";
 
 const JOB = "0123456789ab";

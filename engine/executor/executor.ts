@@ -1,8 +1,8 @@
-import { type AttemptId, type NodeId, parseAttemptId } from "../lib/ids.ts";
-import type { JobSpec } from "../lib/job-spec.ts";
-import { untilNextLook } from "../lib/next-look.ts";
-import { SteadyTime } from "../lib/steady-time.ts";
-import { traceIdOf } from "../lib/trace-ids.ts";
+import { pollDelayMillis } from "../lib/poll-delay.ts";
+import { type AttemptId, type NodeId, parseAttemptId } from "../model/ids.ts";
+import type { JobSpec } from "../model/job-spec.ts";
+import { SteadyTime } from "../model/steady-time.ts";
+import { traceIdOf } from "../model/trace-ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { ControlLink } from "../platform/control-link.ts";
 import type { Logger } from "../platform/logger.ts";
@@ -12,7 +12,7 @@ import type { Timers } from "../platform/timers.ts";
 import type { Attempt, SpecRecord } from "../state/cluster-state.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
-import { taskSpec } from "../state/task-spec.ts";
+import { taskSpec } from "../state/jobs/task-spec.ts";
 import type { ClusterFeed } from "./cluster-feed.ts";
 import { HeartbeatSender } from "./heartbeat-sender.ts";
 import { Lease } from "./lease.ts";
@@ -189,7 +189,7 @@ class RunningExecutor implements Executor {
     this.#registration.consider();
     this.#wake();
     const { clock, timers, settings } = this.#options;
-    const millis = untilNextLook(clock.monotonicMillis(), settings.lookMillis);
+    const millis = pollDelayMillis(clock.monotonicMillis(), settings.lookMillis);
     this.#cancelLook = timers.after(millis, () => this.#lookAgain());
   }
 
@@ -217,7 +217,7 @@ class RunningExecutor implements Executor {
       now: this.#time.at(feed.view.appliedAt, clock.monotonicMillis()),
     });
     const isKnown = (id: AttemptId): boolean => attempts.has(id) || this.#tasks.open.has(id);
-    this.#tasks.retainRefusals(isKnown);
+    this.#tasks.retainRejections(isKnown);
     this.#hostPace.retain(isKnown);
     this.#reportPace.retain(isKnown);
     this.#removalPace.retain((id) => this.#tasks.has(id));
@@ -276,7 +276,8 @@ class RunningExecutor implements Executor {
       const { kind, detail } = started.error;
       logger.log("warn", "a task could not be handed over", {
         ...this.#named(attempt.id),
-        ...{ kind, detail },
+        kind,
+        detail,
       });
       // Unavailable: only the host's next list can tell whether it has the task.
       if (kind === "unavailable") return;
@@ -325,7 +326,8 @@ class RunningExecutor implements Executor {
       const { kind, detail } = stopped.error;
       logger.log("warn", "a task could not be stopped", {
         ...this.#named(attemptId),
-        ...{ kind, detail },
+        kind,
+        detail,
       });
       this.#hostPace.onFailed(attemptId, clock.monotonicMillis());
     });
@@ -378,7 +380,8 @@ class RunningExecutor implements Executor {
       const { kind, detail } = removed.error;
       logger.log("warn", "a task could not be removed", {
         ...this.#named(attemptId),
-        ...{ kind, detail },
+        kind,
+        detail,
       });
     });
   }

@@ -1,6 +1,6 @@
-import type { NlError } from "../lib/error-code.ts";
-import type { NodeId } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
+import type { NlError } from "../model/error-code.ts";
+import type { NodeId } from "../model/ids.ts";
 import type { HeartbeatAnswer } from "../platform/control-link.ts";
 import type { LinkedNode } from "../platform/leader-link.ts";
 import type { ExecutorOptions } from "./executor.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { Index } from "../lib/ids.ts";
+import type { Index } from "../model/ids.ts";
 import { Lease } from "./lease.ts";
 
 const at = (index: number): Index => index as Index;

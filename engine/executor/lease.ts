@@ -1,4 +1,4 @@
-import type { Index } from "../lib/ids.ts";
+import type { Index } from "../model/ids.ts";
 
 type Grant = { readonly sentAtMillis: number; readonly commitIndex: Index };
 

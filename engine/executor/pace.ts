@@ -1,5 +1,5 @@
 import { backoffMillis } from "../lib/backoff.ts";
-import type { AttemptId } from "../lib/ids.ts";
+import type { AttemptId } from "../model/ids.ts";
 import type { Random } from "../platform/random.ts";
 import type { ExecutorSettings } from "./settings.ts";
 

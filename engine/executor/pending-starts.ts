@@ -1,4 +1,4 @@
-import type { AttemptId } from "../lib/ids.ts";
+import type { AttemptId } from "../model/ids.ts";
 import type { Declined, TaskRequest } from "../platform/task-host.ts";
 
 /**

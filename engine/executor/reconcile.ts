@@ -1,5 +1,5 @@
-import type { AttemptId, Index, NodeId, UnixMillis } from "../lib/ids.ts";
-import { type AttemptEnd, neverStarted } from "../lib/run-facts.ts";
+import type { AttemptId, Index, NodeId, UnixMillis } from "../model/ids.ts";
+import { type AttemptEnd, neverStarted } from "../model/run-facts.ts";
 import type { Declined, StopReason, TaskStatus } from "../platform/task-host.ts";
 import type { Attempt, DrainIntent } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
@@ -92,8 +92,8 @@ function withoutTask(input: ReconcileInput, wanted: WantedAttempt): readonly Act
   const { attempt } = wanted;
   // It may be there already, so nothing is concluded; to say it again is harmless.
   if (input.starting.has(attempt.id)) return input.mayAct ? [{ kind: "start", attempt }] : [];
-  const refusal = input.givenUp.get(attempt.id);
-  if (refusal !== undefined) return [report(givenUpReport(input.nodeId, wanted, refusal))];
+  const rejection = input.givenUp.get(attempt.id);
+  if (rejection !== undefined) return [report(givenUpReport(input.nodeId, wanted, rejection))];
   if (attempt.state !== "assigned" || wanted.isCancelling || input.drain !== null) {
     return [{ kind: "decline", attempt }];
   }

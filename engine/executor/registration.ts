@@ -1,6 +1,6 @@
-import type { NlError } from "../lib/error-code.ts";
-import type { Index } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
+import type { NlError } from "../model/error-code.ts";
+import type { Index } from "../model/ids.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { RegisterNode } from "../state/command.ts";
 import type { ExecutorOptions } from "./executor.ts";
@@ -17,7 +17,7 @@ export class Registration {
   readonly #onRegistered: () => void;
   readonly #call: RepeatedCall;
   #isUnderWay = false;
-  #refusal = "";
+  #rejection = "";
 
   /** `onRegistered`: the leader knows this node now, and would grant it a lease. */
   constructor(options: ExecutorOptions, tasks: TaskTable, onRegistered: () => void) {
@@ -68,8 +68,8 @@ export class Registration {
       return;
     }
     const { code, message, hint } = answer.error;
-    if (code === "refused" && message !== this.#refusal) {
-      this.#refusal = message;
+    if (code === "refused" && message !== this.#rejection) {
+      this.#rejection = message;
       this.#options.logger.log("error", message, { hint });
     }
     this.#call.failed();

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { AttemptId, Index, NodeId } from "../lib/ids.ts";
+import type { AttemptId, Index, NodeId } from "../model/ids.ts";
 import type { Attempt } from "../state/cluster-state.ts";
 import { taskReport } from "./report.ts";
 import { taskStatus } from "./testing/fake-task-host.ts";

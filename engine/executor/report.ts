@@ -1,6 +1,6 @@
 import { assert } from "../lib/assert.ts";
-import type { NodeId } from "../lib/ids.ts";
-import { type AttemptEnd, NOTHING_RAN, type RunFacts } from "../lib/run-facts.ts";
+import type { NodeId } from "../model/ids.ts";
+import { type AttemptEnd, NOTHING_RAN, type RunFacts } from "../model/run-facts.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 import type { Attempt } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";

@@ -1,7 +1,7 @@
-import { type AttemptId, attemptId, type JobId } from "../lib/ids.ts";
+import { type AttemptId, attemptId, type JobId } from "../model/ids.ts";
 import type { DriverStatus, TaskHostEvent, TaskStatus } from "../platform/task-host.ts";
 
-type Refusal = {
+type Rejection = {
   readonly attemptId: AttemptId;
   /** Which start call was refused; null for a decline. */
   readonly call: number | null;
@@ -68,7 +68,7 @@ export class TaskTable {
         break;
       case "task":
         this.starting.delete(event.task.attemptId);
-        this.#forgetRefusal(event.task.attemptId);
+        this.#forgetRejection(event.task.attemptId);
         if (!this.settled.has(event.task.attemptId)) {
           this.open.set(event.task.attemptId, event.task);
         }
@@ -99,7 +99,7 @@ export class TaskTable {
   }
 
   /** The host does not have it, and would not take it; unless a later call is under way, which it may. */
-  refuse({ attemptId, call, detail, nowMillis, patienceMillis }: Refusal): void {
+  refuse({ attemptId, call, detail, nowMillis, patienceMillis }: Rejection): void {
     if ((this.starting.get(attemptId) ?? null) !== call) return;
     this.starting.delete(attemptId);
     const sinceMillis = this.#refusedSince.get(attemptId) ?? nowMillis;
@@ -110,9 +110,9 @@ export class TaskTable {
   }
 
   /** Forgets what was refused and is no longer of interest. */
-  retainRefusals(isWanted: (attemptId: AttemptId) => boolean): void {
+  retainRejections(isWanted: (attemptId: AttemptId) => boolean): void {
     for (const attemptId of this.#refusedSince.keys()) {
-      if (!isWanted(attemptId)) this.#forgetRefusal(attemptId);
+      if (!isWanted(attemptId)) this.#forgetRejection(attemptId);
     }
   }
 
@@ -168,7 +168,7 @@ export class TaskTable {
     this.#refusedSince.clear();
   }
 
-  #forgetRefusal(attemptId: AttemptId): void {
+  #forgetRejection(attemptId: AttemptId): void {
     this.givenUp.delete(attemptId);
     this.#refusedSince.delete(attemptId);
   }

@@ -1,5 +1,5 @@
-import type { AttemptId, NodeId } from "../lib/ids.ts";
-import type { JobSpec } from "../lib/job-spec.ts";
+import type { AttemptId, NodeId } from "../model/ids.ts";
+import type { JobSpec } from "../model/job-spec.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 import type { Attempt, ClusterView, Job, SpecRecord } from "../state/cluster-state.ts";
 import type { WantedAttempt } from "./reconcile.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
-import type { JobId } from "../lib/ids.ts";
+import type { JobId } from "../model/ids.ts";
 import { FakeCluster } from "../replica/testing/fake-cluster.ts";
-import { encodeSpec } from "../state/spec-codec.ts";
-import { job, nodeInfo, specWith } from "../state/state-fixture.ts";
+import { encodeSpec } from "../state/jobs/spec-codec.ts";
+import { job, nodeInfo, specWith } from "../state/testing/test-cluster.ts";
 import { createLeaderDuties } from "./leader-duties.ts";
 import { LEADER_DEFAULTS, type LeaderSettings } from "./settings.ts";
 

@@ -1,7 +1,7 @@
-import type { Index, JobId, UnixMillis } from "../lib/ids.ts";
+import type { Index, JobId, UnixMillis } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
-import type { ExpiryRule } from "../state/expired-jobs.ts";
 import { RETENTION_LEVEL } from "../state/feature-level.ts";
+import type { ExpiryRule } from "../state/store/expired-jobs.ts";
 import type { Leadership } from "./leadership.ts";
 import type { LeaderSettings } from "./settings.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Index, NodeId } from "../lib/ids.ts";
+import type { Index, NodeId } from "../model/ids.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 import { CompareStates } from "./compare-states.ts";
 import type { Leadership } from "./leadership.ts";

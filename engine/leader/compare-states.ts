@@ -1,4 +1,4 @@
-import type { NodeId } from "../lib/ids.ts";
+import type { NodeId } from "../model/ids.ts";
 import type { Heartbeat } from "../platform/control-link.ts";
 import type { Leadership } from "./leadership.ts";
 

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import type { UnixMillis } from "../lib/ids.ts";
-import { NOTHING_RAN } from "../lib/run-facts.ts";
+import type { UnixMillis } from "../model/ids.ts";
+import { NOTHING_RAN } from "../model/run-facts.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
-import { node, TestCluster } from "../state/state-fixture.ts";
+import { node, TestCluster } from "../state/testing/test-cluster.ts";
 import { decideForHost } from "./decide-for-host.ts";
 
 const NODE = node(1);
@@ -14,8 +14,11 @@ function held(cluster: TestCluster, number: number, change: Partial<TaskStatus> 
 }
 
 const AGENT = {
-  ...{ memoryUsedBytes: 0, cpuUsedMillis: 0, lowDisk: false },
-  ...{ version: "", waitMillis: 0 },
+  memoryUsedBytes: 0,
+  cpuUsedMillis: 0,
+  lowDisk: false,
+  version: "",
+  waitMillis: 0,
 };
 
 const decideFor = (cluster: TestCluster, tasks: readonly TaskStatus[], now: UnixMillis) => {

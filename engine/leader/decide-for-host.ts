@@ -5,13 +5,13 @@ import {
   type WantedAttempt,
 } from "../executor/reconcile.ts";
 import { wantedAttempts } from "../executor/wanted-attempts.ts";
-import type { AttemptId, UnixMillis } from "../lib/ids.ts";
+import type { AttemptId, UnixMillis } from "../model/ids.ts";
 import type { HostBeat, HostOrders } from "../platform/host-link.ts";
 import type { TaskRequest, TaskStop } from "../platform/task-host.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
-import { specOf } from "../state/spec-of.ts";
-import { taskSpec } from "../state/task-spec.ts";
+import { specOf } from "../state/jobs/spec-of.ts";
+import { taskSpec } from "../state/jobs/task-spec.ts";
 
 export type Decided = Pick<HostOrders, "stops" | "declines" | "settled"> & {
   readonly starts: readonly TaskRequest[];

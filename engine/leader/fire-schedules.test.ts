@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
-import type { UnixMillis } from "../lib/ids.ts";
-import type { When } from "../lib/schedule.ts";
+import type { UnixMillis } from "../model/ids.ts";
+import type { When } from "../model/schedule.ts";
 import { FakeCluster, type FakeNode } from "../replica/testing/fake-cluster.ts";
 import type { CommandBody } from "../state/command.ts";
-import { SCHEDULE, type Schedule } from "../state/kinds/schedule.ts";
-import { encodeSpec } from "../state/spec-codec.ts";
-import { nodeInfo, specWith } from "../state/state-fixture.ts";
+import { encodeSpec } from "../state/jobs/spec-codec.ts";
+import { SCHEDULE, type Schedule } from "../state/schedules/schedule.ts";
+import { nodeInfo, specWith } from "../state/testing/test-cluster.ts";
 import { createLeaderDuties } from "./leader-duties.ts";
 import { nextFiring } from "./next-firing.ts";
 import { LEADER_DEFAULTS } from "./settings.ts";
@@ -42,7 +42,11 @@ class Scheduled extends FakeCluster {
     const jobs = [{ name: "build", spec: encodeSpec(specWith()), secrets: [] }];
     const order = { ...sample(EVERY_MINUTE), overlap: "allow", ...change, jobs } as const;
     this.run({
-      ...{ kind: "put-schedule", name: "minutely", paused: false, mayUseAll: false, order },
+      kind: "put-schedule",
+      name: "minutely",
+      paused: false,
+      mayUseAll: false,
+      order,
       nextAt: (Math.ceil(this.world.clock.now() / MINUTE) * MINUTE) as UnixMillis,
     });
   }
@@ -62,8 +66,12 @@ class Scheduled extends FakeCluster {
 }
 
 const sample = (when: When) => ({
-  ...{ when, timezone: "UTC", startsAt: START as UnixMillis, overlap: "skip" as const },
-  ...{ catchUpMax: 1, jitterMillis: 0 },
+  when,
+  timezone: "UTC",
+  startsAt: START as UnixMillis,
+  overlap: "skip" as const,
+  catchUpMax: 1,
+  jitterMillis: 0,
 });
 
 describe("a schedule", () => {
@@ -117,9 +125,18 @@ describe("what nobody could start in time", () => {
   const at = (minute: number): UnixMillis => (START + 40_000 + minute * MINUTE) as UnixMillis;
   const schedule = (change: Partial<Schedule>): Schedule => ({
     ...sample(EVERY_MINUTE),
-    ...{ id: "minutely", paused: false, principal: "user/test", mayUseAll: false, jobs: [] },
-    ...{ revision: 1 as Schedule["revision"], updatedAt: at(0), nextAt: at(0), lastAt: at(-1) },
-    ...{ waiting: [], running: [], history: [] },
+    id: "minutely",
+    paused: false,
+    principal: "user/test",
+    mayUseAll: false,
+    jobs: [],
+    revision: 1 as Schedule["revision"],
+    updatedAt: at(0),
+    nextAt: at(0),
+    lastAt: at(-1),
+    waiting: [],
+    running: [],
+    history: [],
     ...change,
   });
   const afterTenMinutes = (at(10) + 2_000) as UnixMillis;

@@ -1,14 +1,14 @@
-import { mintJobId } from "../lib/ids.ts";
-import { isJobOver } from "../state/attempt-lifecycle.ts";
+import { mintJobId } from "../model/ids.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
-import { SCHEDULE, type Schedule } from "../state/kinds/schedule.ts";
-import { firingIds } from "../state/schedule-command.ts";
+import { isJobFinished } from "../state/jobs/attempts/attempt-lifecycle.ts";
+import { SCHEDULE, type Schedule } from "../state/schedules/schedule.ts";
+import { firingIds } from "../state/schedules/schedule-command.ts";
 import type { Leadership } from "./leadership.ts";
 import { type NextFiring, nextFiring } from "./next-firing.ts";
 
 /** Wall clocks may be set: no timer is trusted for longer. */
-const LOOK_MILLIS_MAX = 5_000;
+const POLL_MILLIS_MAX = 5_000;
 /** After a proposal that did not enter the log, and while clocks disagree. */
 const RETRY_MILLIS = 500;
 
@@ -56,7 +56,7 @@ export class FireSchedules {
       return;
     }
     const now = replica.time();
-    let millis = LOOK_MILLIS_MAX;
+    let millis = POLL_MILLIS_MAX;
     this.#isWaiting = false;
     for (const schedule of schedules.values()) {
       if (schedule.waiting.length > 0) this.#isWaiting = true;
@@ -87,5 +87,5 @@ export class FireSchedules {
 const isIdle = ({ jobs }: ClusterView, { running }: Schedule): boolean =>
   running.every((jobId) => {
     const job = jobs.get(jobId);
-    return job === undefined || isJobOver(job);
+    return job === undefined || isJobFinished(job);
   });

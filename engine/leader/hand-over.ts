@@ -1,4 +1,4 @@
-import type { PeerId } from "../lib/ids.ts";
+import type { PeerId } from "../model/ids.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 import type { Leadership } from "./leadership.ts";
 import type { NodeDisks } from "./node-disks.ts";

@@ -1,6 +1,6 @@
-import { type NlError, nlError } from "../lib/error-code.ts";
-import type { Index, NodeId } from "../lib/ids.ts";
 import { err, ok } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import type { Index, NodeId } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { HostBeat, WorkerBeat } from "../platform/host-link.ts";
@@ -48,7 +48,7 @@ export class Heartbeats {
   }
 
   /** Of a node without a replica; by the same rule. */
-  receiveFar(beat: HostBeat, isUrgent: boolean, done: Done<HeartbeatAnswer, NlError>): void {
+  receiveFromWorker(beat: HostBeat, isUrgent: boolean, done: Done<HeartbeatAnswer, NlError>): void {
     const { nodeId, agent } = beat;
     if (this.#nodeOf(nodeId)?.registered) {
       if (agent === null) this.#nodes.hearHost(nodeId);
@@ -142,7 +142,9 @@ function heartbeatOf({ nodeId, tasks }: HostBeat, agent: WorkerBeat): Heartbeat 
     nodeId,
     attemptIds: tasks.map(({ attemptId }) => attemptId),
     running: tasks.filter(({ phase }) => phase === "running").length,
-    ...{ memoryUsedBytes, cpuUsedMillis, version },
+    memoryUsedBytes,
+    cpuUsedMillis,
+    version,
     stateMark: { index: 0 as Index, hash: "" },
   };
 }

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
-import type { NlError } from "../lib/error-code.ts";
-import type { AttemptId, Index, NodeId } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
-import { NOTHING_RAN } from "../lib/run-facts.ts";
+import type { NlError } from "../model/error-code.ts";
+import type { AttemptId, Index, NodeId } from "../model/ids.ts";
+import { NOTHING_RAN } from "../model/run-facts.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { AttemptReport } from "../state/command.ts";
 import { FEATURE_LEVEL } from "../state/feature-level.ts";

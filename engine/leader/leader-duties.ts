@@ -1,30 +1,30 @@
-import type { NlError } from "../lib/error-code.ts";
-import type { Index, NodeId, Term } from "../lib/ids.ts";
 import { err, ok } from "../lib/result.ts";
+import type { NlError } from "../model/error-code.ts";
+import type { Index, NodeId, Term } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { Heartbeat, HeartbeatAnswer } from "../platform/control-link.ts";
 import type { HostBeat } from "../platform/host-link.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
+import { AssignJobs } from "./assign-jobs.ts";
 import { CollectJobs } from "./collect-jobs.ts";
-import { FarHosts, type Orders } from "./far-hosts.ts";
 import { FireSchedules } from "./fire-schedules.ts";
 import { HandOver } from "./hand-over.ts";
 import { Heartbeats, noLeader } from "./heartbeats.ts";
-import { KeepMembers } from "./keep-members.ts";
 import { type LeaderDutiesOptions, Leadership } from "./leadership.ts";
-import { MakeAgain } from "./make-again.ts";
 import { NodeDisks } from "./node-disks.ts";
-import { PlaceWork } from "./place-work.ts";
+import { NotifyDuty } from "./notify.ts";
 import { proposeError, registrationError } from "./propose-error.ts";
 import { RaiseLevel } from "./raise-level.ts";
+import { RecomputeLostOutputs } from "./recompute-lost-outputs.ts";
+import { ReconcileMembers } from "./reconcile-members.ts";
 import { ReportBatcher } from "./report-batcher.ts";
-import { TellEnds } from "./tell-ends.ts";
-import { unanswering } from "./unanswering.ts";
+import { unreachablePeers } from "./unreachable-peers.ts";
 import { WatchNodes } from "./watch-nodes.ts";
+import { type Orders, WorkerSessions } from "./worker-sessions.ts";
 
 /** What the leader has heard of a node since it began to lead. */
-type NodeHearing = {
+type NodeContact = {
   /** Milliseconds since its last heartbeat arrived here. */
   readonly lastHeardMillis: number;
   /** Silent for so long that it gets no new work. */
@@ -45,7 +45,7 @@ export interface LeaderDuties {
   /** Done = committed and applied here. */
   report(reports: readonly AttemptReport[], done: Done<Index, NlError>): void;
   register(node: RegisterNode, done: Done<Index, NlError>): void;
-  hearings(): ReadonlyMap<NodeId, NodeHearing>;
+  hearings(): ReadonlyMap<NodeId, NodeContact>;
   /** What a node says of its disk; `considerHandOver` when this node's own has changed. */
   hearDisk(nodeId: NodeId, isLow: boolean): void;
   considerHandOver(): void;
@@ -65,12 +65,12 @@ type Duties = {
   readonly heartbeats: Heartbeats;
   readonly lowOnDisk: () => ReadonlySet<NodeId>;
   readonly reports: ReportBatcher;
-  readonly farHosts: FarHosts;
-  readonly placing: PlaceWork;
+  readonly workerSessions: WorkerSessions;
+  readonly placing: AssignJobs;
   readonly handOver: HandOver;
-  readonly members: KeepMembers;
+  readonly members: ReconcileMembers;
   readonly level: RaiseLevel;
-  readonly telling: TellEnds;
+  readonly telling: NotifyDuty;
   readonly schedules: FireSchedules;
 };
 
@@ -97,28 +97,28 @@ class RunningDuties implements LeaderDuties {
   }
 
   heartbeat(beat: Heartbeat, done: Done<HeartbeatAnswer, NlError>): void {
-    if (this.#duties === null) this.#refuse(done);
+    if (this.#duties === null) this.#reject(done);
     else this.#duties.heartbeats.receive(beat, done);
   }
 
   holdTasks(beat: HostBeat, done: Done<Orders, NlError>): void {
     if (this.#duties === null) {
-      this.#refuse(done);
+      this.#reject(done);
       return;
     }
     if (beat.agent !== null) this.hearDisk(beat.nodeId, beat.agent.lowDisk);
-    this.#duties.farHosts.receive(beat, done);
+    this.#duties.workerSessions.receive(beat, done);
   }
 
   report(reports: readonly AttemptReport[], done: Done<Index, NlError>): void {
-    if (this.#duties === null) this.#refuse(done);
+    if (this.#duties === null) this.#reject(done);
     else this.#duties.reports.receive(reports, done);
   }
 
   register(node: RegisterNode, done: Done<Index, NlError>): void {
     const duties = this.#duties;
     if (duties === null) {
-      this.#refuse(done);
+      this.#reject(done);
       return;
     }
     duties.leadership.propose({ kind: "register-node", node }, (proposed) => {
@@ -128,7 +128,7 @@ class RunningDuties implements LeaderDuties {
       }
       const outcome = proposed.value.outcomes[0];
       if (outcome?.kind === "refused") {
-        done(err(registrationError(node.nodeId, outcome.refusal)));
+        done(err(registrationError(node.nodeId, outcome.rejection)));
         return;
       }
       duties.nodes.hearRegistration(node.nodeId);
@@ -136,8 +136,8 @@ class RunningDuties implements LeaderDuties {
     });
   }
 
-  hearings(): ReadonlyMap<NodeId, NodeHearing> {
-    const hearings = new Map<NodeId, NodeHearing>();
+  hearings(): ReadonlyMap<NodeId, NodeContact> {
+    const hearings = new Map<NodeId, NodeContact>();
     const duties = this.#duties;
     if (duties === null) return hearings;
     for (const { nodeId, agoMillis, beat } of duties.nodes.heard()) {
@@ -164,22 +164,22 @@ class RunningDuties implements LeaderDuties {
     const disks = new NodeDisks(() => placing.planSoon());
     const { nodeId, isDiskLow } = this.#options;
     const lowOnDisk = () => (isDiskLow() ? new Set([...disks.low, nodeId]) : disks.low);
-    const placing = new PlaceWork(leadership, () => ({
+    const placing = new AssignJobs(leadership, () => ({
       suspects: nodes.suspects,
-      unanswering: unanswering(this.#options.replica),
+      unanswering: unreachablePeers(this.#options.replica),
       lowOnDisk: lowOnDisk(),
     }));
     const heartbeats = new Heartbeats(leadership, nodes);
     const reports = new ReportBatcher(leadership);
     const handOver = new HandOver(leadership, nodes, disks);
-    const members = new KeepMembers(leadership);
+    const members = new ReconcileMembers(leadership);
     const level = new RaiseLevel(leadership);
     const schedules = new FireSchedules(leadership);
     new CollectJobs(leadership).start();
-    new MakeAgain(leadership, () => nodes.suspects).start();
-    const telling = new TellEnds(leadership);
-    const farHosts = new FarHosts(leadership, heartbeats, reports);
-    const watching = { nodes, disks, lowOnDisk, heartbeats, reports, farHosts };
+    new RecomputeLostOutputs(leadership, () => nodes.suspects).start();
+    const telling = new NotifyDuty(leadership);
+    const workerSessions = new WorkerSessions(leadership, heartbeats, reports);
+    const watching = { nodes, disks, lowOnDisk, heartbeats, reports, workerSessions };
     const others = { handOver, members, level, telling, schedules };
     this.#duties = { leadership, ...watching, placing, ...others };
     schedules.start();
@@ -190,7 +190,7 @@ class RunningDuties implements LeaderDuties {
     if (duties === null) return;
     this.#duties = null;
     duties.leadership.end();
-    duties.farHosts.end();
+    duties.workerSessions.end();
     duties.heartbeats.end();
     duties.reports.end(noLeader());
   }
@@ -199,7 +199,7 @@ class RunningDuties implements LeaderDuties {
     const duties = this.#duties;
     if (duties === null || facts.length === 0) return;
     duties.placing.onFacts(facts);
-    duties.farHosts.onFacts(facts);
+    duties.workerSessions.onFacts(facts);
     duties.members.onFacts(facts);
     duties.level.onFacts(facts);
     duties.telling.onFacts(facts);
@@ -211,7 +211,7 @@ class RunningDuties implements LeaderDuties {
     }
   }
 
-  #refuse<T>(done: Done<T, NlError>): void {
+  #reject<T>(done: Done<T, NlError>): void {
     this.#options.timers.soon(() => done(err(noLeader())));
   }
 }

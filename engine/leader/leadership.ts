@@ -1,5 +1,5 @@
-import type { NodeId, Term } from "../lib/ids.ts";
-import type { Placement } from "../lib/job-spec.ts";
+import type { NodeId, Term } from "../model/ids.ts";
+import type { Placement } from "../model/job-spec.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { LeaderLink } from "../platform/leader-link.ts";
 import type { Logger } from "../platform/logger.ts";

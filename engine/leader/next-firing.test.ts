@@ -1,20 +1,38 @@
 import { expect, test } from "bun:test";
-import type { Index, UnixMillis } from "../lib/ids.ts";
-import type { Schedule } from "../state/kinds/schedule.ts";
+import type { Index, UnixMillis } from "../model/ids.ts";
+import type { Schedule } from "../state/schedules/schedule.ts";
 import { nextFiring } from "./next-firing.ts";
 
 const at = (millis: number): UnixMillis => millis as UnixMillis;
 
 const everySecond: Schedule = {
-  ...{ id: "again", when: { kind: "every", everyMillis: 1_000 }, timezone: "UTC", startsAt: at(0) },
-  ...{ overlap: "allow", catchUpMax: 1, jitterMillis: 0, jobs: [], paused: false },
-  ...{ principal: "user/alice", mayUseAll: false, revision: 7 as Index, updatedAt: at(0) },
-  ...{ nextAt: at(3_000), lastAt: at(2_000), waiting: [], running: [], history: [] },
+  id: "again",
+  when: { kind: "every", everyMillis: 1_000 },
+  timezone: "UTC",
+  startsAt: at(0),
+  overlap: "allow",
+  catchUpMax: 1,
+  jitterMillis: 0,
+  jobs: [],
+  paused: false,
+  principal: "user/alice",
+  mayUseAll: false,
+  revision: 7 as Index,
+  updatedAt: at(0),
+  nextAt: at(3_000),
+  lastAt: at(2_000),
+  waiting: [],
+  running: [],
+  history: [],
 };
 
 test("of several that are due the newest starts, and the others are missed", () => {
   expect(nextFiring(everySecond, at(5_500), true)).toMatchObject({
-    ...{ kind: "fire", starts: true, instant: at(5_000), nextAt: at(6_000), missedAt: at(3_000) },
+    kind: "fire",
+    starts: true,
+    instant: at(5_000),
+    nextAt: at(6_000),
+    missedAt: at(3_000),
   });
 });
 

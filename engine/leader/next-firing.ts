@@ -1,8 +1,8 @@
 import { lastInstants, nextInstant } from "../calendar/instants.ts";
-import type { UnixMillis } from "../lib/ids.ts";
-import type { Schedule } from "../state/kinds/schedule.ts";
-import { fractionOf } from "../state/record-hash.ts";
-import type { FireSchedule } from "../state/schedule-command.ts";
+import type { UnixMillis } from "../model/ids.ts";
+import type { Schedule } from "../state/schedules/schedule.ts";
+import type { FireSchedule } from "../state/schedules/schedule-command.ts";
+import { fractionOf } from "../state/snapshot/record-hash.ts";
 
 /** Later than this an instant was missed: a change of the leader takes seconds. */
 const LATE_MILLIS_MAX = 60_000;
@@ -47,7 +47,10 @@ function due(schedule: Schedule, nextAt: UnixMillis, now: UnixMillis): NextFirin
   const isLate = now - instant > LATE_MILLIS_MAX + jitterMillis;
   const starts = catchUpMax > 0 || !isLate;
   return {
-    ...{ kind: "fire", starts, cause: "due", instant },
+    kind: "fire",
+    starts,
+    cause: "due",
+    instant,
     nextAt: nextInstant(schedule, instant),
     missedAt: instant > nextAt || !starts ? nextAt : null,
   };

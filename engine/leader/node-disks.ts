@@ -1,4 +1,4 @@
-import type { NodeId } from "../lib/ids.ts";
+import type { NodeId } from "../model/ids.ts";
 
 /** What every node has said about the room on its disk since this node leads. */
 export class NodeDisks {

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "bun:test";
-import type { Index, NodeId, PeerId } from "../lib/ids.ts";
+import type { Index, NodeId, PeerId } from "../model/ids.ts";
 import type { ConfState } from "../replica/replica.ts";
-import type { NodeRecord, Seat } from "../state/cluster-state.ts";
+import type { NodeRecord, RaftRole } from "../state/cluster-state.ts";
 import { type MembersNow, type MembersStep, planMembers } from "./plan-members.ts";
 
 const LAST = 5_000 as Index;
 
-const node = (id: number, seat: Seat, change: Partial<NodeRecord> = {}): NodeRecord => ({
+const node = (id: number, seat: RaftRole, change: Partial<NodeRecord> = {}): NodeRecord => ({
   id: `n${id}` as NodeId,
   peerId: id as PeerId,
   seat,

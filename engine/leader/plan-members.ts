@@ -1,4 +1,4 @@
-import type { Index, NodeId, PeerId } from "../lib/ids.ts";
+import type { Index, NodeId, PeerId } from "../model/ids.ts";
 import { answersNow } from "../replica/answers.ts";
 import type { ConfOp, ConfState } from "../replica/replica.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";

@@ -1,8 +1,8 @@
 import { unreachable } from "../lib/assert.ts";
-import { type NlError, nlError } from "../lib/error-code.ts";
-import type { NodeId } from "../lib/ids.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import type { NodeId } from "../model/ids.ts";
 import type { ProposeFailure } from "../replica/replica.ts";
-import type { Refusal } from "../state/command.ts";
+import type { Rejection } from "../state/command.ts";
 
 /** What a node's executor is told when its report or registration did not enter the log. */
 export function proposeError(failure: ProposeFailure): NlError {
@@ -24,9 +24,9 @@ export function proposeError(failure: ProposeFailure): NlError {
 }
 
 /** Why the state machine did not take a node in, and what its operator can do. */
-export function registrationError(nodeId: NodeId, refusal: Refusal): NlError {
+export function registrationError(nodeId: NodeId, rejection: Rejection): NlError {
   const sentence = `node ${nodeId} may not register`;
-  switch (refusal.kind) {
+  switch (rejection.kind) {
     case "wrong-store":
       return nlError(
         "refused",
@@ -36,10 +36,10 @@ export function registrationError(nodeId: NodeId, refusal: Refusal): NlError {
     case "feature-level":
       return nlError(
         "refused",
-        `${sentence}: the cluster runs at feature level ${refusal.featureLevel}`,
+        `${sentence}: the cluster runs at feature level ${rejection.featureLevel}`,
         "bring this node to the version of the cluster",
       );
     default:
-      return nlError("refused", `${sentence}: ${refusal.kind}`);
+      return nlError("refused", `${sentence}: ${rejection.kind}`);
   }
 }

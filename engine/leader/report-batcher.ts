@@ -1,6 +1,6 @@
-import { type NlError, nlError } from "../lib/error-code.ts";
-import type { Index } from "../lib/ids.ts";
 import { err, ok } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import type { Index } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { AttemptReport } from "../state/command.ts";
 import type { Leadership } from "./leadership.ts";

@@ -1,4 +1,4 @@
-import { STATE_LIMITS } from "../state/state-store.ts";
+import { STATE_LIMITS } from "../state/store/state-store.ts";
 
 /** Of the leader's duties. Times in milliseconds; the simulator runs at a tenth of them. */
 export type LeaderSettings = {

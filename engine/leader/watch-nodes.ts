@@ -1,5 +1,5 @@
-import type { Index, NodeId } from "../lib/ids.ts";
-import { untilNextLook } from "../lib/next-look.ts";
+import { pollDelayMillis } from "../lib/poll-delay.ts";
+import type { Index, NodeId } from "../model/ids.ts";
 import type { Heartbeat } from "../platform/control-link.ts";
 import type { Leadership } from "./leadership.ts";
 
@@ -85,7 +85,7 @@ export class WatchNodes {
 
   #look(): void {
     const { watchMillis, lostMillis } = this.#leadership.options.settings;
-    this.#leadership.after(untilNextLook(this.#now(), watchMillis), () => this.#look());
+    this.#leadership.after(pollDelayMillis(this.#now(), watchMillis), () => this.#look());
     this.#forgiveOwnStall();
     for (const node of this.#leadership.options.replica.view.nodes.values()) {
       if (!node.registered || node.liveness !== "alive") continue;

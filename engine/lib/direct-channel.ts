@@ -1,6 +1,6 @@
 /**
  * So much may be on its way to the reader of a stream. With HTTP/2's own 64 KiB, whoever sends waits
- * for the reader's turn after each piece.
+ * for the reader's turn after each chunk.
  */
 export const WIDE_WINDOW = { "grpc-node.flow_control_window": 1024 * 1024 };
 

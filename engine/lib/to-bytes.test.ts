@@ -4,7 +4,9 @@ import { toBytes } from "./to-bytes.ts";
 
 const raiseTo = (featureLevel: number) =>
   Command.fromPartial({
-    ...{ level: 1, at: 7, principal: "user/a:admin" },
+    level: 1,
+    at: 7,
+    principal: "user/a:admin",
     kind: { $case: "raiseFeatureLevel", value: { featureLevel } },
   });
 

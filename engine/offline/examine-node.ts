@@ -1,10 +1,10 @@
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import type { Index, NodeId, PeerId, Term } from "../lib/ids.ts";
+import type { Index, NodeId, PeerId, Term } from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import { readIdentity } from "../storage/data-directory.ts";
-import { releaseBallastWhenFull } from "../storage/disk-watch.ts";
+import { releaseBallastWhenFull } from "../storage/disk/disk-watch.ts";
 import { readMark } from "../storage/mark-file.ts";
 import { nodeFiles } from "../storage/node-files.ts";
 import type { Damage } from "../storage/open-log.ts";

@@ -14,15 +14,15 @@ import { flipped } from "../../tests/support/harm.ts";
 import { isMissing } from "../../tests/support/requirements.ts";
 import { seeded } from "../../tests/support/seeded.ts";
 import { mountSmallDisk } from "../../tests/support/small-disk.ts";
-import type { Index, NodeId, PeerId, Term, UnixMillis } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
-import { newNodes } from "../new-cluster.ts";
+import type { Index, NodeId, PeerId, Term, UnixMillis } from "../model/ids.ts";
+import { newNodes } from "../node/create-cluster.ts";
 import { createRaft } from "../raft/raft.ts";
 import type { Entry } from "../raft/types.ts";
 import { encodeCommand } from "../state/command-codec.ts";
-import { decodeState } from "../state/state-loader.ts";
-import { makeBallast } from "../storage/ballast.ts";
+import { decodeState } from "../state/snapshot/state-loader.ts";
 import { initDataDirectory, initJoinedDirectory, readIdentity } from "../storage/data-directory.ts";
+import { makeBallast } from "../storage/disk/ballast.ts";
 import { SqliteLog } from "../storage/sqlite-log.ts";
 import { examineNode } from "./examine-node.ts";
 import { recoverNode } from "./recover-node.ts";
@@ -50,8 +50,8 @@ beforeEach(() => {
     rpcAddress: `10.0.0.${n}:7171`,
     httpAddress: `10.0.0.${n}:7181`,
   }));
-  const founding = { clusterId: "dev-1", clusterName: "dev", at: NOW, members };
-  const [own] = newNodes(founding);
+  const bootstrap = { clusterId: "dev-1", clusterName: "dev", at: NOW, members };
+  const [own] = newNodes(bootstrap);
   if (own === undefined) throw new Error("a node for each member");
   value(initDataDirectory({ ...own, directory }));
   const { log } = reopened();

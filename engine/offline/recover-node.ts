@@ -1,3 +1,4 @@
+import type { Result } from "../lib/result.ts";
 import {
   following,
   type Index,
@@ -5,8 +6,7 @@ import {
   type PeerId,
   type Term,
   type UnixMillis,
-} from "../lib/ids.ts";
-import type { Result } from "../lib/result.ts";
+} from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import { confAfter } from "../raft/conf-after.ts";
 import { encodeConfChange } from "../raft/conf-codec.ts";
@@ -20,12 +20,12 @@ import type {
 } from "../raft/types.ts";
 import type { CommandBody } from "../state/command.ts";
 import { encodeCommand } from "../state/command-codec.ts";
-import { NODE } from "../state/kinds/node.ts";
-import { INDEXES_SKIPPED } from "../state/refound.ts";
-import { encodeState } from "../state/state-walk.ts";
+import { NODE } from "../state/nodes/node.ts";
+import { INDEXES_SKIPPED } from "../state/snapshot/restore-state.ts";
+import { encodeState } from "../state/snapshot/state-walk.ts";
 import { nodeFiles } from "../storage/node-files.ts";
-import { digestOf, writeSnapshotFile } from "../storage/snapshot-bytes.ts";
-import { attempt } from "../storage/storage-fault.ts";
+import { digestOf, writeSnapshotFile } from "../storage/snapshots/snapshot-bytes.ts";
+import { attempt } from "../storage/storage-exception.ts";
 import type { StoppedNode } from "./stopped-node.ts";
 
 export type Recovered = {

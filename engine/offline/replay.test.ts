@@ -1,13 +1,13 @@
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
-import type { NodeId } from "../lib/ids.ts";
-import { Chaos } from "../raft/chaos-fixture.ts";
-import { bootFrom, conf, peer, snapshotAt } from "../raft/cluster-fixture.ts";
+import type { NodeId } from "../model/ids.ts";
 import { createRaft, restoreRaft } from "../raft/raft.ts";
 import { recordedRaft } from "../raft/recorded-raft.ts";
 import type { Recorded, RecordKeeper } from "../raft/recording.ts";
+import { Chaos } from "../raft/testing/chaos.ts";
+import { bootFrom, conf, peer, snapshotAt } from "../raft/testing/cluster.ts";
 import type { RaftConfig } from "../raft/types.ts";
 import { FakeCluster } from "../replica/testing/fake-cluster.ts";
-import { type Kept, RecordingWriter, readRecording } from "../storage/recording-codec.ts";
+import { type Kept, RecordingWriter, readRecording } from "../storage/recording/recording-codec.ts";
 import { type Makers, replay } from "./replay.ts";
 
 /** Allows for a busy machine. */

@@ -1,9 +1,9 @@
 import { unreachable } from "../lib/assert.ts";
 import { createRaft, type ImagedRaft, restoreRaft } from "../raft/raft.ts";
 import type { Effects, ProposeResult, RaftConfig, Rng, TraceEvent } from "../raft/types.ts";
-import { outlineOf } from "../storage/effects-outline.ts";
-import { PlainWriter } from "../storage/plain-codec.ts";
-import type { Kept } from "../storage/recording-codec.ts";
+import { outlineOf } from "../storage/recording/effects-outline.ts";
+import { PlainWriter } from "../storage/recording/plain-codec.ts";
+import type { Kept } from "../storage/recording/recording-codec.ts";
 
 /** Creates the core; tests pass one that misbehaves. */
 export type Makers = {

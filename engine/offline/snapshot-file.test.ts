@@ -3,13 +3,13 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isMissing } from "../../tests/support/requirements.ts";
-import { type NlError, nlError } from "../lib/error-code.ts";
-import type { PeerId, Term } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import type { PeerId, Term } from "../model/ids.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
-import { job, TestCluster } from "../state/state-fixture.ts";
-import { encodeState } from "../state/state-walk.ts";
-import { digestOf } from "../storage/snapshot-bytes.ts";
+import { encodeState } from "../state/snapshot/state-walk.ts";
+import { job, TestCluster } from "../state/testing/test-cluster.ts";
+import { digestOf } from "../storage/snapshots/snapshot-bytes.ts";
 import { readSnapshotFile, writeSnapshotFile } from "./snapshot-file.ts";
 
 let root: string;
@@ -38,7 +38,7 @@ function sample(): { readonly bytes: Uint8Array; readonly snapshot: SnapshotMeta
   return { bytes, snapshot };
 }
 
-async function* inPieces(
+async function* inChunks(
   bytes: Uint8Array,
   end: NlError | null = null,
 ): AsyncGenerator<Result<Uint8Array, NlError>> {
@@ -54,13 +54,13 @@ async function save(change: {
   const { bytes, snapshot } = sample();
   return writeSnapshotFile(path, {
     snapshot,
-    pieces: inPieces(change.bytes ?? bytes, change.end ?? null),
+    chunks: inChunks(change.bytes ?? bytes, change.end ?? null),
     mayReplace: change.mayReplace ?? false,
     onProgress: () => {},
   });
 }
 
-const refusalOf = async (): Promise<string> => {
+const rejectionOf = async (): Promise<string> => {
   const read = await readSnapshotFile(path);
   return read.ok ? "accepted" : read.error.message;
 };
@@ -86,7 +86,7 @@ describe("a saved snapshot", () => {
       const rotten = Uint8Array.from(bytes);
       rotten[at] = (rotten[at] ?? 0) ^ (1 << (at % 8));
       writeFileSync(path, rotten);
-      expect({ at, said: await refusalOf() }).toEqual({
+      expect({ at, said: await rejectionOf() }).toEqual({
         at,
         said: expect.stringMatching(/damaged|differs|not a snapshot|upgrade/),
       });
@@ -98,23 +98,23 @@ describe("a saved snapshot", () => {
     const bytes = readFileSync(path);
     for (let length = 0; length < bytes.length; length++) {
       writeFileSync(path, bytes.subarray(0, length));
-      expect({ length, said: await refusalOf() }).not.toEqual({ length, said: "accepted" });
+      expect({ length, said: await rejectionOf() }).not.toEqual({ length, said: "accepted" });
     }
     writeFileSync(path, Buffer.concat([bytes, Buffer.from("x")]));
-    expect(await refusalOf()).toContain("instead of");
+    expect(await rejectionOf()).toContain("instead of");
   });
 
   test("of another file type is reported as such", async () => {
     writeFileSync(path, "");
-    expect(await refusalOf()).toEndWith("it is empty");
+    expect(await rejectionOf()).toEndWith("it is empty");
     writeFileSync(path, "SQLite format 3\0");
-    expect(await refusalOf()).toContain("not a snapshot that nl saved");
+    expect(await rejectionOf()).toContain("not a snapshot that nl saved");
   });
 
   test("of a newer format reports that nl is too old, not that the file is damaged", async () => {
     writeFileSync(path, "nl-snapshot 2 whatever comes then");
 
-    expect(await refusalOf()).toContain("it has another format than this nl reads");
+    expect(await rejectionOf()).toContain("it has another format than this nl reads");
   });
 });
 
@@ -144,7 +144,7 @@ describe("saving", () => {
     await expect(save({})).rejects.toMatchObject({ code: "EEXIST" });
     expect(readFileSync(path, "utf8")).toBe("mine");
     await save({ mayReplace: true });
-    expect(await refusalOf()).toBe("accepted");
+    expect(await rejectionOf()).toBe("accepted");
     expect(readdirSync(root)).toEqual(["monday.snap"]);
   });
 

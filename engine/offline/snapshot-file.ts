@@ -1,24 +1,24 @@
 import { type FileHandle, link, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
-import { type NlError, nlError } from "../lib/error-code.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
 import {
   CRC_DIGITS,
   crcText,
   encodeSnapshotHead,
   SNAPSHOT_FILE,
   SNAPSHOT_MAGIC,
-} from "../lib/snapshot-head.ts";
+} from "../model/wire/snapshot-head.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
 import type { ClusterState } from "../state/create-state.ts";
-import { SECRET } from "../state/kinds/secret.ts";
-import { StateLoader } from "../state/state-loader.ts";
-import { Digest, findMismatch, writeAll } from "../storage/snapshot-bytes.ts";
+import { SECRET } from "../state/secrets/secret.ts";
+import { StateLoader } from "../state/snapshot/state-loader.ts";
+import { Digest, findMismatch, writeAll } from "../storage/snapshots/snapshot-bytes.ts";
 
-/** `lib/snapshot-head.ts` has the format. */
+/** `engine/model/wire/snapshot-head.ts` has the format. */
 const JSON_FROM = SNAPSHOT_MAGIC.length + CRC_DIGITS + 1;
 const HEAD_BYTES_MAX = 64 * 1024;
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 const FILE_MODE = 0o600;
 const NEWLINE = 0x0a;
 
@@ -36,9 +36,9 @@ export async function readSnapshotFile(path: string): Promise<Result<SavedSnapsh
   const file = await open(path, "r");
   try {
     const head = await readHead(file);
-    if (!head.ok) return err(refusal(path, head.error));
+    if (!head.ok) return err(rejection(path, head.error));
     const state = await readState(file, head.value);
-    if (!state.ok) return err(refusal(path, state.error));
+    if (!state.ok) return err(rejection(path, state.error));
     const secrets = [...state.value.records(SECRET).keys()];
     return ok({ snapshot: head.value.snapshot, state: state.value, secrets });
   } finally {
@@ -54,7 +54,7 @@ export async function writeSnapshotFile(
   path: string,
   options: {
     readonly snapshot: SnapshotMeta;
-    readonly pieces: AsyncIterable<Result<Uint8Array, NlError>>;
+    readonly chunks: AsyncIterable<Result<Uint8Array, NlError>>;
     readonly mayReplace: boolean;
     readonly onProgress: (bytes: number) => void;
   },
@@ -66,7 +66,7 @@ export async function writeSnapshotFile(
     if (!written.ok) return written;
     if (options.mayReplace) await rename(unfinished, path);
     else await appear(unfinished, path);
-    await syncFolder(dirname(path));
+    await syncDirectory(dirname(path));
     return written;
   } finally {
     await rm(unfinished, { force: true });
@@ -114,12 +114,12 @@ async function readState(file: FileHandle, head: Head): Promise<Result<ClusterSt
   const { snapshot } = head;
   const digest = new Digest();
   const loader = new StateLoader();
-  const piece = new Uint8Array(PIECE_BYTES);
+  const chunk = new Uint8Array(CHUNK_BYTES);
   for (;;) {
-    const { bytesRead } = await file.read(piece, 0, PIECE_BYTES, head.bytes + digest.bytes);
+    const { bytesRead } = await file.read(chunk, 0, CHUNK_BYTES, head.bytes + digest.bytes);
     if (bytesRead === 0) break;
-    digest.update(piece.subarray(0, bytesRead));
-    loader.feed(piece.subarray(0, bytesRead));
+    digest.update(chunk.subarray(0, bytesRead));
+    loader.feed(chunk.subarray(0, bytesRead));
     const worked = loader.work(Number.POSITIVE_INFINITY);
     if (!worked.ok) return worked;
   }
@@ -139,10 +139,10 @@ async function writeUnfinished(
   const file = await open(path, "wx", FILE_MODE);
   try {
     await writeAll(file, head, 0);
-    for await (const piece of options.pieces) {
-      if (!piece.ok) return piece;
-      await writeAll(file, piece.value, head.length + digest.bytes);
-      digest.update(piece.value);
+    for await (const chunk of options.chunks) {
+      if (!chunk.ok) return chunk;
+      await writeAll(file, chunk.value, head.length + digest.bytes);
+      digest.update(chunk.value);
       options.onProgress(digest.bytes);
     }
     const mismatch = findMismatch(options.snapshot, digest);
@@ -154,16 +154,16 @@ async function writeUnfinished(
   }
 }
 
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, "r");
+async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path, "r");
   try {
-    await folder.sync();
+    await directory.sync();
   } finally {
-    await folder.close();
+    await directory.close();
   }
 }
 
-const refusal = (path: string, why: string): NlError =>
+const rejection = (path: string, why: string): NlError =>
   nlError(
     "refused",
     `${path}: ${why}`,

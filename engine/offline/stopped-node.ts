@@ -1,14 +1,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Index, NodeId, PeerId } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import type { Index, NodeId, PeerId } from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import { confAfter } from "../raft/conf-after.ts";
 import type { Boot, ConfState, Entry, SnapshotMeta } from "../raft/types.ts";
 import { apply } from "../state/apply.ts";
 import type { ClusterState } from "../state/create-state.ts";
-import { decodeState } from "../state/state-loader.ts";
-import { digestOf, findMismatch } from "../storage/snapshot-bytes.ts";
+import { decodeState } from "../state/snapshot/state-loader.ts";
+import { digestOf, findMismatch } from "../storage/snapshots/snapshot-bytes.ts";
 import { SqliteLog } from "../storage/sqlite-log.ts";
 
 /** A stopped node's data, opened as the node would open it. */

@@ -1,7 +1,7 @@
-import type { AttemptId } from "../lib/ids.ts";
+import type { AttemptId } from "../model/ids.ts";
 
 /** A chunk of a task's artifact. Every file has at least one, even an empty file. */
-export type ArtifactPiece = {
+export type ArtifactChunk = {
   /** Relative to the job's working directory, or absolute. */
   readonly path: string;
   readonly sizeBytes: number;
@@ -21,7 +21,7 @@ export type ArtifactRequest = {
 /** Reads the artifacts of a task on this machine, once it has ended. */
 export interface ArtifactReader {
   /** Throws when the attempt is unknown here, or its files were deleted. */
-  readArtifacts(request: ArtifactRequest): AsyncIterable<ArtifactPiece>;
+  readArtifacts(request: ArtifactRequest): AsyncIterable<ArtifactChunk>;
 }
 
 export const isWithin = (path: string, wanted: string): boolean =>

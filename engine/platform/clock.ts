@@ -1,4 +1,4 @@
-import type { UnixMillis } from "../lib/ids.ts";
+import type { UnixMillis } from "../model/ids.ts";
 
 export interface Clock {
   /** Wall-clock time: for what users read and what the leader stamps. May jump. */

@@ -1,7 +1,7 @@
-import type { NlError } from "../lib/error-code.ts";
-import type { AttemptId, Index, NodeId, Term } from "../lib/ids.ts";
+import type { NlError } from "../model/error-code.ts";
+import type { AttemptId, Index, NodeId, Term } from "../model/ids.ts";
 import type { AttemptReport, RegisterNode } from "../state/command.ts";
-import type { StateMark } from "../state/state-marks.ts";
+import type { StateMark } from "../state/snapshot/state-marks.ts";
 import type { Done } from "./completion.ts";
 
 export type Heartbeat = {

@@ -1,12 +1,12 @@
-import type { AttemptId } from "../lib/ids.ts";
-import type { ArtifactPiece } from "./artifact-reader.ts";
+import type { AttemptId } from "../model/ids.ts";
+import type { ArtifactChunk } from "./artifact-reader.ts";
 import type { OutputChunk } from "./output-reader.ts";
 
 /** The artifacts of an attempt on another node: all chunks in the order they were read there. */
 export type AttemptCopy = {
   readonly output: () => AsyncIterable<OutputChunk>;
   /** Null when the artifacts are too large to copy. */
-  readonly artifacts: (() => AsyncIterable<ArtifactPiece>) | null;
+  readonly artifacts: (() => AsyncIterable<ArtifactChunk>) | null;
 };
 
 /** Local copies of the artifacts of attempts that ran on other nodes. */

@@ -1,5 +1,5 @@
-import type { NlError } from "../lib/error-code.ts";
-import type { AttemptId, NodeId } from "../lib/ids.ts";
+import type { NlError } from "../model/error-code.ts";
+import type { AttemptId, NodeId } from "../model/ids.ts";
 import type { Done } from "./completion.ts";
 import type { LinkedNode } from "./leader-link.ts";
 import type { Declined, TaskRequest, TaskSecret, TaskStatus, TaskStop } from "./task-host.ts";

@@ -1,8 +1,8 @@
-import type { AttemptId } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
+import type { AttemptId } from "../model/ids.ts";
 
 /** A chunk of a task's standard input. The same chunk may be sent again. */
-export type InputPiece = {
+export type InputChunk = {
   readonly attemptId: AttemptId;
   /** Position of the first byte of `data`. */
   readonly offset: number;
@@ -21,5 +21,5 @@ export type InputTaken = {
 /** Writes standard input to a task on this machine, as fast as the task reads it. */
 export interface InputWriter {
   /** Fails with a message when the task host is unavailable. */
-  writeInput(piece: InputPiece): Promise<Result<InputTaken, string>>;
+  writeInput(chunk: InputChunk): Promise<Result<InputTaken, string>>;
 }

@@ -1,5 +1,5 @@
-import type { NlError } from "../lib/error-code.ts";
-import type { NodeId, UnixMillis } from "../lib/ids.ts";
+import type { NlError } from "../model/error-code.ts";
+import type { NodeId, UnixMillis } from "../model/ids.ts";
 import type { Done } from "./completion.ts";
 
 /** A call as it arrived at this node, to be answered by the leader instead. */

@@ -1,4 +1,4 @@
-import type { Index } from "../lib/ids.ts";
+import type { Index } from "../model/ids.ts";
 import type { Boot, Entry, PersistJob, SnapshotMeta } from "../raft/types.ts";
 import type { Done } from "./completion.ts";
 

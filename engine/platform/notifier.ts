@@ -1,4 +1,4 @@
-import type { UnixMillis } from "../lib/ids.ts";
+import type { UnixMillis } from "../model/ids.ts";
 
 /** One notification: the results of one or more finished jobs. */
 export type Message = {

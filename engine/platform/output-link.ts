@@ -1,7 +1,7 @@
-import type { NlError } from "../lib/error-code.ts";
-import type { AttemptId } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
-import type { ArtifactPiece, ArtifactRequest } from "./artifact-reader.ts";
+import type { NlError } from "../model/error-code.ts";
+import type { AttemptId } from "../model/ids.ts";
+import type { ArtifactChunk, ArtifactRequest } from "./artifact-reader.ts";
 import type { OutputChunk } from "./output-reader.ts";
 
 /** Reads output and artifacts that another node holds, over the nodes' own certificates. */
@@ -23,5 +23,5 @@ export interface OutputLink {
       readonly source: { readonly nodeId: string; readonly address: string };
       readonly signal: AbortSignal;
     },
-  ): AsyncIterable<Result<ArtifactPiece, NlError>>;
+  ): AsyncIterable<Result<ArtifactChunk, NlError>>;
 }

@@ -1,4 +1,4 @@
-import type { AttemptId } from "../lib/ids.ts";
+import type { AttemptId } from "../model/ids.ts";
 
 /**
  * Why output is missing: the per-job limit, a full disk at the time of writing, the node's limit

@@ -1,5 +1,5 @@
-import type { NlError } from "../lib/error-code.ts";
 import type { Result } from "../lib/result.ts";
+import type { NlError } from "../model/error-code.ts";
 
 /** Names of the settings that changed. */
 export type Reloaded = {

@@ -1,6 +1,6 @@
-import type { AttemptId } from "../lib/ids.ts";
-import type { JobSpec } from "../lib/job-spec.ts";
-import type { RunFacts } from "../lib/run-facts.ts";
+import type { AttemptId } from "../model/ids.ts";
+import type { JobSpec } from "../model/job-spec.ts";
+import type { RunFacts } from "../model/run-facts.ts";
 import type { Done } from "./completion.ts";
 import type { LinkedNode } from "./leader-link.ts";
 

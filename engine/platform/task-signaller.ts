@@ -1,6 +1,6 @@
-import type { AttemptId } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
-import type { TaskSignal } from "../lib/task-signals.ts";
+import type { AttemptId } from "../model/ids.ts";
+import type { TaskSignal } from "../model/task-signals.ts";
 import type { TaskHostError } from "./task-host.ts";
 
 /** Sends a signal to a task on this machine. The task decides how to handle it. */

@@ -1,4 +1,4 @@
-import type { NodeId, PeerId, UnixMillis } from "../lib/ids.ts";
+import type { NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { Message } from "../raft/types.ts";
 
 /** A peer's address, and the identity that it must present in the handshake. */

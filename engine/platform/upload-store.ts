@@ -1,7 +1,7 @@
-import type { NlError } from "../lib/error-code.ts";
 import type { Result } from "../lib/result.ts";
+import type { NlError } from "../model/error-code.ts";
 
-export type UploadPiece = {
+export type UploadChunk = {
   /** The SHA-256 of the whole upload, in hex, which is also its name. */
   readonly hash: string;
   readonly totalBytes: number;
@@ -21,7 +21,7 @@ export interface UploadStore {
    * Without data: asks how much this uploader has sent. What others have sent does not count.
    * Without an uploader: this node stores it for its own tasks.
    */
-  put(piece: UploadPiece, uploader?: Uploader): Promise<Result<UploadTaken, NlError>>;
+  put(chunk: UploadChunk, uploader?: Uploader): Promise<Result<UploadTaken, NlError>>;
   /** Whether it is here, and this user has sent all of it. */
   has(hash: string, user: string): Promise<boolean>;
   /** Null when the upload is missing or incomplete. */
@@ -33,4 +33,4 @@ export interface UploadStore {
 
 /** Size limit of one upload. */
 export const UPLOAD_BYTES_MAX = 1024 ** 3;
-export const UPLOAD_PIECE_BYTES = 1024 * 1024;
+export const UPLOAD_CHUNK_BYTES = 1024 * 1024;

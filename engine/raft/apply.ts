@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { following, type Index, NOBODY } from "../lib/ids.ts";
+import { following, type Index, NOBODY } from "../model/ids.ts";
 import type { Core } from "./core.ts";
 import { dismiss, leaveJointWhenDue } from "./membership.ts";
 import { lesser, ZERO } from "./positions.ts";

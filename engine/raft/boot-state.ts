@@ -1,4 +1,4 @@
-import { type Index, NOBODY, type Term } from "../lib/ids.ts";
+import { type Index, NOBODY, type Term } from "../model/ids.ts";
 import { EMPTY_CONF } from "./conf.ts";
 import { confAfter } from "./conf-after.ts";
 import { decodeConfChange } from "./conf-codec.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { Chaos } from "./chaos-fixture.ts";
+import { Chaos } from "./testing/chaos.ts";
 import type { Status } from "./types.ts";
 
 const SEEDS = 40;

@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { following, type Index } from "../lib/ids.ts";
+import { following, type Index } from "../model/ids.ts";
 import { type Core, trace } from "./core.ts";
 import { entryBytes } from "./log.ts";
 import { activateCommittedConfs } from "./membership.ts";

@@ -1,4 +1,4 @@
-import type { PeerId } from "../lib/ids.ts";
+import type { PeerId } from "../model/ids.ts";
 import type { ConfChange, ConfOp } from "./types.ts";
 
 const VERSION = 1;

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import { conf, peer } from "./cluster-fixture.ts";
 import { applyConfChange, isJoint } from "./conf.ts";
 import { decodeConfChange, encodeConfChange } from "./conf-codec.ts";
+import { conf, peer } from "./testing/cluster.ts";
 import type { ConfChange, ConfOp, ConfState } from "./types.ts";
 
 function change(text: string, transition: ConfChange["transition"] = "auto"): ConfChange {

@@ -1,4 +1,4 @@
-import type { PeerId } from "../lib/ids.ts";
+import type { PeerId } from "../model/ids.ts";
 import type { ConfChange, ConfOp, ConfState } from "./types.ts";
 
 export const EMPTY_CONF: ConfState = {

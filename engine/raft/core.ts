@@ -1,4 +1,4 @@
-import { type Index, NOBODY, type PeerId, type Term } from "../lib/ids.ts";
+import { type Index, NOBODY, type PeerId, type Term } from "../model/ids.ts";
 import { bootCommit, bootConf, bootHardState, type PendingConf } from "./boot-state.ts";
 import { copyPlain } from "./copy-plain.ts";
 import { type LogImage, RaftLog } from "./log.ts";
@@ -100,7 +100,7 @@ export type Outbox = {
 /** Entries this node proposed while leading `term`, not yet known to be committed or lost. */
 export type OwnProposals = { readonly term: Term; first: Index; last: Index };
 
-/** The whole state of one Raft node. Mutated in place, by the functions of this folder only. */
+/** The whole state of one Raft node. Mutated in place, by the functions of this directory only. */
 export type Core = {
   readonly id: PeerId;
   readonly options: Options;

@@ -8,8 +8,8 @@ import {
   snapshotAt,
   TestCluster,
   text,
-} from "./cluster-fixture.ts";
-import { append, appendReply, entry, heartbeat, ofKind, vote } from "./messages-fixture.ts";
+} from "./testing/cluster.ts";
+import { append, appendReply, entry, heartbeat, ofKind, vote } from "./testing/messages.ts";
 
 /** Node 3 restarts without its last `lost` entries, and knows that something is missing. */
 function damage(cluster: TestCluster, lost: number): void {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { InvariantError } from "../lib/assert.ts";
-import { bootFrom, bytes, conf, snapshotAt, TestCluster } from "./cluster-fixture.ts";
-import { append, entry, heartbeat, ofKind, vote, voteReply } from "./messages-fixture.ts";
+import { bootFrom, bytes, conf, snapshotAt, TestCluster } from "./testing/cluster.ts";
+import { append, entry, heartbeat, ofKind, vote, voteReply } from "./testing/messages.ts";
 
 const alone = () => new TestCluster([]).add(1, bootFrom(snapshotAt(1, conf([1]))));
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { NOBODY } from "../lib/ids.ts";
-import { bootFrom, conf, inTerm, peer, snapshotAt, TestCluster } from "./cluster-fixture.ts";
-import { append, entry, heartbeat, heartbeatReply, ofKind, vote } from "./messages-fixture.ts";
+import { NOBODY } from "../model/ids.ts";
+import { bootFrom, conf, inTerm, peer, snapshotAt, TestCluster } from "./testing/cluster.ts";
+import { append, entry, heartbeat, heartbeatReply, ofKind, vote } from "./testing/messages.ts";
 
 /** A follower of term 1 in a cluster of three, with nobody else running. */
 function follower(options: Parameters<TestCluster["add"]>[2] = {}) {

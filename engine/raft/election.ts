@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { following, NOBODY, type Term } from "../lib/ids.ts";
+import { following, NOBODY, type Term } from "../model/ids.ts";
 import { allMembers, allVoters, isVoter } from "./conf.ts";
 import { type Core, send, sendWhenDurable, trace } from "./core.ts";
 import { enrol } from "./membership.ts";

@@ -1,4 +1,4 @@
-import { following, type Index } from "../lib/ids.ts";
+import { following, type Index } from "../model/ids.ts";
 import { type Core, send } from "./core.ts";
 import { entryBytes } from "./log.ts";
 import { lesser } from "./positions.ts";

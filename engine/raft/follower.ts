@@ -1,4 +1,4 @@
-import { following, type Index, NOBODY, type PeerId } from "../lib/ids.ts";
+import { following, type Index, NOBODY, type PeerId } from "../model/ids.ts";
 import { commitTo } from "./commit.ts";
 import { decodeConfChange } from "./conf-codec.ts";
 import { type Core, send, sendWhenDurable, trace } from "./core.ts";

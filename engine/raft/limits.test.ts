@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { bootFrom, bytes, conf, snapshotAt, TestCluster } from "./cluster-fixture.ts";
-import { appendReply } from "./messages-fixture.ts";
 import { createRaft, RaftConfigError } from "./raft.ts";
+import { bootFrom, bytes, conf, snapshotAt, TestCluster } from "./testing/cluster.ts";
+import { appendReply } from "./testing/messages.ts";
 import type { RaftConfig } from "./types.ts";
 
 const leader = (options: Partial<RaftConfig>) => {

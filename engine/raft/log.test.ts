@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { InvariantError } from "../lib/assert.ts";
-import { at, bootFrom, conf, inTerm, snapshotAt } from "./cluster-fixture.ts";
 import { RaftLog, TAIL_HARD_BYTES_MAX, TAIL_SOFT_BYTES_MAX } from "./log.ts";
-import { entry } from "./messages-fixture.ts";
+import { at, bootFrom, conf, inTerm, snapshotAt } from "./testing/cluster.ts";
+import { entry } from "./testing/messages.ts";
 
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 

@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { following, type Index, type Term } from "../lib/ids.ts";
+import { following, type Index, type Term } from "../model/ids.ts";
 import { copyPlain } from "./copy-plain.ts";
 import { greater, lesser, preceding, ZERO } from "./positions.ts";
 import { TermRuns, type TermRunsImage } from "./term-runs.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import type { Index } from "../lib/ids.ts";
-import { at, bootFrom, conf, inTerm, peer, snapshotAt, TestCluster } from "./cluster-fixture.ts";
-import { append, appendReply, entry, ofKind } from "./messages-fixture.ts";
+import type { Index } from "../model/ids.ts";
+import { at, bootFrom, conf, inTerm, peer, snapshotAt, TestCluster } from "./testing/cluster.ts";
+import { append, appendReply, entry, ofKind } from "./testing/messages.ts";
 import type { ConfChange, ConfOp, ProposeResult } from "./types.ts";
 
 const ANY_LAG = { learnerPromoteLag: 1_000_000 };

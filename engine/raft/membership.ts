@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { following, type Index, NOBODY, type PeerId } from "../lib/ids.ts";
+import { following, type Index, NOBODY, type PeerId } from "../model/ids.ts";
 import { allMembers, applyConfChange, isJoint, isVoter } from "./conf.ts";
 import { decodeConfChange, encodeConfChange } from "./conf-codec.ts";
 import { type Core, trace } from "./core.ts";

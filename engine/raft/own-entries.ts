@@ -1,4 +1,4 @@
-import { following } from "../lib/ids.ts";
+import { following } from "../model/ids.ts";
 import { type Core, type OwnProposals, trace } from "./core.ts";
 import { entryBytes } from "./log.ts";
 import { lesser } from "./positions.ts";

@@ -1,4 +1,4 @@
-import type { Index } from "../lib/ids.ts";
+import type { Index } from "../model/ids.ts";
 
 export const ZERO = 0 as Index;
 

@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { following, type Index, type PeerId } from "../lib/ids.ts";
+import { following, type Index, type PeerId } from "../model/ids.ts";
 import type { Options } from "./options.ts";
 import { greater, lesser, preceding, ZERO } from "./positions.ts";
 import type { Entry, Session } from "./types.ts";

@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { NOBODY } from "../lib/ids.ts";
+import { NOBODY } from "../model/ids.ts";
 import { applyConfChange, isMember } from "./conf.ts";
 import { encodeConfChange, fitsConfEntry } from "./conf-codec.ts";
 import type { Core } from "./core.ts";

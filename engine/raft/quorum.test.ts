@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import type { PeerId } from "../lib/ids.ts";
-import { conf, peer } from "./cluster-fixture.ts";
+import type { PeerId } from "../model/ids.ts";
 import { agreedValue, voteResult } from "./quorum.ts";
+import { conf, peer } from "./testing/cluster.ts";
 import type { ConfState } from "./types.ts";
 
 const range = (size: number): readonly number[] => Array.from({ length: size }, (_, i) => i + 1);

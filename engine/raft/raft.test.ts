@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { bootFrom, conf, peer, snapshotAt, TestCluster, text } from "./cluster-fixture.ts";
-import { heartbeat } from "./messages-fixture.ts";
+import { bootFrom, conf, peer, snapshotAt, TestCluster, text } from "./testing/cluster.ts";
+import { heartbeat } from "./testing/messages.ts";
 
 test("a proposal reaches every state machine", () => {
   const cluster = new TestCluster([1, 2, 3]);

@@ -1,5 +1,5 @@
 import { assert, unreachable } from "../lib/assert.ts";
-import { type Index, NOBODY, type PeerId } from "../lib/ids.ts";
+import { type Index, NOBODY, type PeerId } from "../model/ids.ts";
 import { onApplied, onFetchedForApply } from "./apply.ts";
 import { advanceCommit } from "./commit.ts";
 import { type Core, type CoreImage, coreFromImage, createCore, imageOf, trace } from "./core.ts";

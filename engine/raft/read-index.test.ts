@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { at, bootFrom, conf, peer, snapshotAt, TestCluster } from "./cluster-fixture.ts";
+import { at, bootFrom, conf, peer, snapshotAt, TestCluster } from "./testing/cluster.ts";
 import {
   append,
   appendReply,
@@ -7,7 +7,7 @@ import {
   entry,
   heartbeatReply,
   ofKind,
-} from "./messages-fixture.ts";
+} from "./testing/messages.ts";
 import type { Message } from "./types.ts";
 
 describe("reads", () => {

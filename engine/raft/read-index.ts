@@ -1,4 +1,4 @@
-import { NOBODY } from "../lib/ids.ts";
+import { NOBODY } from "../model/ids.ts";
 import { type Core, send, type WaitingRead } from "./core.ts";
 import { ZERO } from "./positions.ts";
 import { agreedValue } from "./quorum.ts";

@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import type { Index } from "../lib/ids.ts";
+import type { Index } from "../model/ids.ts";
 import { createRaft, type ImagedRaft } from "./raft.ts";
 import type { Recorded, RecordedConfig, RecordKeeper } from "./recording.ts";
 import type {

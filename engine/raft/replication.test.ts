@@ -10,8 +10,8 @@ import {
   TestCluster,
   type TestNode,
   text,
-} from "./cluster-fixture.ts";
-import { append, appendReply, electByHand, entry, heartbeat, ofKind } from "./messages-fixture.ts";
+} from "./testing/cluster.ts";
+import { append, appendReply, electByHand, entry, heartbeat, ofKind } from "./testing/messages.ts";
 import type { Message } from "./types.ts";
 
 function follower() {

@@ -1,4 +1,4 @@
-import { following, type PeerId } from "../lib/ids.ts";
+import { following, type PeerId } from "../model/ids.ts";
 import { advanceCommit } from "./commit.ts";
 import type { Core } from "./core.ts";
 import { nextSession } from "./membership.ts";

@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { NOBODY, type PeerId, type Term } from "../lib/ids.ts";
+import { NOBODY, type PeerId, type Term } from "../model/ids.ts";
 import { type Core, trace } from "./core.ts";
 import { greater } from "./positions.ts";
 import { refuseAllReads } from "./read-index.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { at, bootFrom, conf, inTerm, peer, snapshotAt, TestCluster } from "./cluster-fixture.ts";
-import { append, entry, ofKind } from "./messages-fixture.ts";
+import { at, bootFrom, conf, inTerm, peer, snapshotAt, TestCluster } from "./testing/cluster.ts";
+import { append, entry, ofKind } from "./testing/messages.ts";
 import type { Message, SnapshotMeta } from "./types.ts";
 
 const snapshotMessage = (snapshot: SnapshotMeta, term = 9): Message => ({

@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { following, type Index, type PeerId } from "../lib/ids.ts";
+import { following, type Index, type PeerId } from "../model/ids.ts";
 import { commitTo } from "./commit.ts";
 import { type Core, send, trace } from "./core.ts";
 import { answersLost } from "./damage.ts";

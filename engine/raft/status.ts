@@ -1,4 +1,4 @@
-import { following, type Index, type PeerId } from "../lib/ids.ts";
+import { following, type Index, type PeerId } from "../model/ids.ts";
 import { isVoter } from "./conf.ts";
 import type { Core } from "./core.ts";
 import { applyLag } from "./follower.ts";

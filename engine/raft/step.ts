@@ -1,5 +1,5 @@
 import { unreachable } from "../lib/assert.ts";
-import { NOBODY } from "../lib/ids.ts";
+import { NOBODY } from "../model/ids.ts";
 import { isMember } from "./conf.ts";
 import { type Core, send, trace } from "./core.ts";
 import { onTimeoutNow, onVote, onVoteReply } from "./election.ts";

@@ -1,4 +1,4 @@
-import { following, NOBODY } from "../lib/ids.ts";
+import { following, NOBODY } from "../model/ids.ts";
 import { nextBatch } from "./apply.ts";
 import { type Core, trace } from "./core.ts";
 import { onVoteReply } from "./election.ts";

@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import { following, type Index, type Term } from "../lib/ids.ts";
+import { following, type Index, type Term } from "../model/ids.ts";
 import { copyPlain } from "./copy-plain.ts";
 import { preceding, ZERO } from "./positions.ts";
 import type { Boot } from "./types.ts";

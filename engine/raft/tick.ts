@@ -1,4 +1,4 @@
-import { NOBODY, type PeerId } from "../lib/ids.ts";
+import { NOBODY, type PeerId } from "../model/ids.ts";
 import { allVoters, isJoint, isVoter } from "./conf.ts";
 import { type Core, trace } from "./core.ts";
 import { campaign, campaignAsLastResort } from "./election.ts";
@@ -41,16 +41,16 @@ export function quietTicks(core: Core): number {
 
 /** The minimum; the random part is drawn when it is needed. */
 const ticksToElection = (core: Core): number =>
-  Math.max(1, patienceOf(core) + (core.electionJitter ?? 0) - core.electionElapsed);
+  Math.max(1, thresholdFactorOf(core) + (core.electionJitter ?? 0) - core.electionElapsed);
 
-function patienceOf(core: Core): number {
+function thresholdFactorOf(core: Core): number {
   const { electionTicks } = core.options;
   return isVoter(core.conf, core.id) ? electionTicks : LAST_RESORT * electionTicks;
 }
 
 function tickElection(core: Core): void {
   const { electionTicks, rng, campaigns } = core.options;
-  const patience = patienceOf(core);
+  const patience = thresholdFactorOf(core);
   if (core.electionElapsed < patience) return;
   core.electionJitter ??= rng.below(electionTicks);
   if (core.electionElapsed < patience + core.electionJitter) return;

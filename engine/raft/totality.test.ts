@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { SeededRng } from "./chaos-fixture.ts";
-import { bootFrom, bytes, conf, snapshotAt, TestCluster } from "./cluster-fixture.ts";
+import { SeededRng } from "./testing/chaos.ts";
+import { bootFrom, bytes, conf, snapshotAt, TestCluster } from "./testing/cluster.ts";
 import {
   append,
   appendReply,
@@ -9,7 +9,7 @@ import {
   heartbeatReply,
   vote,
   voteReply,
-} from "./messages-fixture.ts";
+} from "./testing/messages.ts";
 import type { Message } from "./types.ts";
 
 /**

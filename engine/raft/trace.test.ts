@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { NOBODY, type PeerId, type Term } from "../lib/ids.ts";
-import { Chaos } from "./chaos-fixture.ts";
+import { NOBODY, type PeerId, type Term } from "../model/ids.ts";
 import { createRaft } from "./raft.ts";
+import { Chaos } from "./testing/chaos.ts";
 import type { Message, TraceEvent, TraceName } from "./types.ts";
 
 const SEEDS = 6;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { bootFrom, bytes, peer, TestCluster } from "./cluster-fixture.ts";
-import { ofKind } from "./messages-fixture.ts";
+import { bootFrom, bytes, peer, TestCluster } from "./testing/cluster.ts";
+import { ofKind } from "./testing/messages.ts";
 
 const outcomes = (cluster: TestCluster, id: number) =>
   cluster.node(id).seen.flatMap(({ transfers }) => transfers);

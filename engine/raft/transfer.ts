@@ -1,4 +1,4 @@
-import { NOBODY, type PeerId } from "../lib/ids.ts";
+import { NOBODY, type PeerId } from "../model/ids.ts";
 import { isVoter } from "./conf.ts";
 import { type Core, send } from "./core.ts";
 import { flushMember } from "./flush.ts";

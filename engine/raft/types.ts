@@ -1,4 +1,4 @@
-import type { Index, PeerId, Term } from "../lib/ids.ts";
+import type { Index, PeerId, Term } from "../model/ids.ts";
 
 /**
  * The interface of the Raft core, which uses no I/O, clock, randomness or promises. Many inputs are

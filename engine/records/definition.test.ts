@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { JobSpec as SpecMessage } from "../../proto/gen/nl/v1/spec.ts";
-import { parseJobSpec } from "../config/job-spec-schema.ts";
-import { specToMessage } from "../lib/spec-message.ts";
+import { parseJobSpec } from "../documents/jobs/job-spec-schema.ts";
+import { specToMessage } from "../model/wire/spec-message.ts";
 import { definitionOf } from "./definition.ts";
 
 /** As a job file says it, through the wire, and back. */

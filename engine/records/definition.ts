@@ -1,6 +1,6 @@
 import type { JobSpec } from "../../proto/gen/nl/v1/spec.ts";
-import { HIDDEN } from "../lib/hidden.ts";
-import { defaultMaxBackoffMillis, SPEC_DEFAULTS } from "../lib/job-spec.ts";
+import { defaultMaxBackoffMillis, SPEC_DEFAULTS } from "../model/job-spec.ts";
+import { REDACTED } from "../model/redacted.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -140,7 +140,7 @@ function size(bytes: number, normal: number): string | number | undefined {
 
 /** Text where it is text. */
 function contentOf(base64: string): string | { readonly base64: string } {
-  if (base64 === "" || base64 === HIDDEN) return base64;
+  if (base64 === "" || base64 === REDACTED) return base64;
   const bytes = Buffer.from(base64, "base64");
   const text = bytes.toString("utf8");
   return Buffer.from(text, "utf8").equals(bytes) ? text : { base64 };

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
-import type { Index, JobId } from "../lib/ids.ts";
+import type { Index, JobId } from "../model/ids.ts";
 import { createRaft } from "../raft/raft.ts";
-import { encodeSpec } from "../state/spec-codec.ts";
-import { specWith } from "../state/state-fixture.ts";
+import { encodeSpec } from "../state/jobs/spec-codec.ts";
+import { specWith } from "../state/testing/test-cluster.ts";
 import type { SnapshotPolicy } from "./replica.ts";
 import { FakeCluster, type FakeNode } from "./testing/fake-cluster.ts";
 

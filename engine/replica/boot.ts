@@ -3,7 +3,7 @@ import type { LogStore, StorageError } from "../platform/log-store.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Boot, SnapshotMeta } from "../raft/types.ts";
 import { type ClusterState, createEmptyState } from "../state/create-state.ts";
-import { type LoadOptions, StateLoad } from "./load-state.ts";
+import { type LoadOptions, StateLoad } from "./snapshots/load-state.ts";
 
 export type Booted = {
   readonly boot: Boot;

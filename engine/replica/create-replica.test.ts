@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import type { Index, JobId, NodeId } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
+import type { Index, JobId, NodeId } from "../model/ids.ts";
 import type { CommandBody } from "../state/command.ts";
 import type { Applied, ProposeFailure, Replica } from "./replica.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";

@@ -1,11 +1,12 @@
 import { assert } from "../lib/assert.ts";
-import { type Index, NOBODY, type PeerId, type Term, type UnixMillis } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { type Index, NOBODY, type PeerId, type Term, type UnixMillis } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import type { ConfOp, Entry, TransferOutcome } from "../raft/types.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import { loadNode } from "./boot.ts";
+import { successorsOf } from "./elections/transfers.ts";
 import type { LatencyView } from "./latencies.ts";
 import { Listeners } from "./listeners.ts";
 import { Loop } from "./loop.ts";
@@ -18,8 +19,7 @@ import type {
   ReplicaOptions,
   ReplicaStatus,
 } from "./replica.ts";
-import type { HeldSnapshot, HoldFailure } from "./snapshot-holds.ts";
-import { successorsOf } from "./transfers.ts";
+import type { HeldSnapshot, HoldFailure } from "./snapshots/snapshot-holds.ts";
 
 /** How long a stopping leader waits for its successor. */
 const HAND_OVER_MILLIS_MAX = 1_000;

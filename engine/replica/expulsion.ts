@@ -1,11 +1,11 @@
-import { NOBODY, type PeerId } from "../lib/ids.ts";
+import { NOBODY, type PeerId } from "../model/ids.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { PassedTicks } from "./ticker.ts";
 
 type Claim = { readonly peer: PeerId; readonly detail: string };
 
 /** Any live majority elects a leader within this many election timeouts. */
-const PATIENCE_TIMEOUTS = 4;
+const GRACE_TIMEOUTS = 4;
 
 /**
  * Decides whether to trust a peer's claim that this node was removed (P16). The leader is trusted,
@@ -20,7 +20,7 @@ export class Expulsion {
   #silentTicks = 0;
 
   constructor(electionTicks: number) {
-    this.#patienceTicks = PATIENCE_TIMEOUTS * electionTicks;
+    this.#patienceTicks = GRACE_TIMEOUTS * electionTicks;
   }
 
   onClaim(claim: Claim): void {

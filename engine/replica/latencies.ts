@@ -1,5 +1,5 @@
-import type { PeerId } from "../lib/ids.ts";
 import { type LatencySummary, LatencyWindow } from "../lib/latency-window.ts";
+import type { PeerId } from "../model/ids.ts";
 import type { Message } from "../raft/types.ts";
 
 export type LatencyView = {

@@ -1,4 +1,4 @@
-import type { Term } from "../lib/ids.ts";
+import type { Term } from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import type { ConfState } from "../raft/types.ts";
 import type { ClusterView } from "../state/cluster-state.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Index } from "../lib/ids.ts";
+import type { Index } from "../model/ids.ts";
 import { LogTail } from "./log-tail.ts";
 
 const MAX_BYTES = 16_000;

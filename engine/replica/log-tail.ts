@@ -1,4 +1,4 @@
-import { following, type Index } from "../lib/ids.ts";
+import { following, type Index } from "../model/ids.ts";
 
 /** The sampling interval as a fraction of `maxBytes`; it determines the precision. */
 const STEP = 1 / 16;

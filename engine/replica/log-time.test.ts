@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { PeerId, UnixMillis } from "../lib/ids.ts";
+import type { PeerId, UnixMillis } from "../model/ids.ts";
 import { LogTime } from "./log-time.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
 

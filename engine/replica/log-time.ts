@@ -1,5 +1,5 @@
-import type { PeerId, UnixMillis } from "../lib/ids.ts";
-import { SteadyTime } from "../lib/steady-time.ts";
+import type { PeerId, UnixMillis } from "../model/ids.ts";
+import { SteadyTime } from "../model/steady-time.ts";
 import type { Clock } from "../platform/clock.ts";
 
 /** How far the leader's clock may differ from the other clocks before it counts as wrong. */

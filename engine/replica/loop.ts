@@ -1,6 +1,6 @@
 import { unreachable } from "../lib/assert.ts";
-import { NOBODY, type PeerId, type Term } from "../lib/ids.ts";
 import { err } from "../lib/result.ts";
+import { NOBODY, type PeerId, type Term } from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import type { TransportEvent } from "../platform/transport.ts";
 import { createRaft } from "../raft/raft.ts";
@@ -16,9 +16,10 @@ import type {
 import type { ClusterState } from "../state/create-state.ts";
 import type { Fact } from "../state/fact.ts";
 import type { Booted } from "./boot.ts";
+import { ElectionTrigger } from "./elections/election-trigger.ts";
+import { Transfers } from "./elections/transfers.ts";
 import { Expulsion, whyRemoved } from "./expulsion.ts";
-import { Gathering } from "./gathering.ts";
-import { Hurry } from "./hurry.ts";
+import { GroupCommit } from "./group-commit.ts";
 import { Latencies } from "./latencies.ts";
 import type { Listeners } from "./listeners.ts";
 import { LogTime } from "./log-time.ts";
@@ -29,10 +30,9 @@ import { Proposals } from "./proposals.ts";
 import { proposeBatch } from "./propose-batch.ts";
 import { Reads } from "./reads.ts";
 import type { ReplicaOptions } from "./replica.ts";
-import { Snapshots } from "./snapshots.ts";
+import { Snapshots } from "./snapshots/snapshots.ts";
 import { type AppliedBatch, ApplyBudget, StateMachine } from "./state-machine.ts";
 import { Ticker } from "./ticker.ts";
-import { Transfers } from "./transfers.ts";
 import { knowsNoSuccessor, Waiters } from "./waiters.ts";
 
 type LinkEvent = Exclude<TransportEvent, { kind: "message" }>;
@@ -66,8 +66,8 @@ export class Loop {
 
   readonly #options: ReplicaOptions;
   readonly #listeners: Listeners;
-  readonly #gathering: Gathering;
-  readonly #hurry: Hurry;
+  readonly #gathering: GroupCommit;
+  readonly #hurry: ElectionTrigger;
   readonly #expulsion: Expulsion;
   readonly #peers: PeerTable;
   readonly #olderEntries: OlderEntries;
@@ -118,13 +118,13 @@ export class Loop {
         onFailed: (error) => this.#onStorageError(error),
       },
     });
-    this.#hurry = new Hurry(options, this.raft, () => this.wake());
+    this.#hurry = new ElectionTrigger(options, this.raft, () => this.wake());
     this.#expulsion = new Expulsion(options.electionTicks);
     const onDue = (lateMillis: number): void => {
       this.latencies.loopLag.record(lateMillis, this.nowMillis());
       this.wake();
     };
-    this.#gathering = new Gathering(timers, () => this.wake());
+    this.#gathering = new GroupCommit(timers, () => this.wake());
     this.#ticker = new Ticker({ tickMillis: options.tickMillis, timers, clock, onDue });
   }
 
@@ -310,7 +310,7 @@ export class Loop {
       for (const { done } of proposals) done(err({ kind: "not-leader", leader }));
       return;
     }
-    const hasRoom = proposeBatch({
+    const hasCapacity = proposeBatch({
       raft: this.raft,
       proposals,
       waiters: this.waiters,
@@ -319,7 +319,7 @@ export class Loop {
       expiresAtMillis: now + this.#options.commitWaitMillis,
     });
     this.#gathering.noteProposed(this.raft.lastIndex, now);
-    this.proposals.markCoreFull(!hasRoom);
+    this.proposals.markCoreFull(!hasCapacity);
   }
 
   #askReads(isTick: boolean): void {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import type { Index, NodeId, PeerId } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
+import type { Index, NodeId, PeerId } from "../model/ids.ts";
 import type { ConfOp } from "../raft/types.ts";
 import type { MembershipFailure, Replica } from "./replica.ts";
 import { FakeCluster, type FakeNode } from "./testing/fake-cluster.ts";

@@ -1,6 +1,6 @@
 import { unreachable } from "../lib/assert.ts";
-import type { Index, PeerId, Term } from "../lib/ids.ts";
 import { err, ok } from "../lib/result.ts";
+import type { Index, PeerId, Term } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { ConfOp, ConfState, ProposeError, Raft } from "../raft/types.ts";
 import type { Applied, MembershipFailure, ProposeFailure } from "./replica.ts";

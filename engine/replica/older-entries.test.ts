@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
-import { type Index, type JobId, NOBODY, type PeerId } from "../lib/ids.ts";
+import { type Index, type JobId, NOBODY, type PeerId } from "../model/ids.ts";
 import { createRaft } from "../raft/raft.ts";
-import { encodeSpec } from "../state/spec-codec.ts";
-import { specWith } from "../state/state-fixture.ts";
+import { encodeSpec } from "../state/jobs/spec-codec.ts";
+import { specWith } from "../state/testing/test-cluster.ts";
 import { OlderEntries } from "./older-entries.ts";
 import { FakeCluster, type FakeNode } from "./testing/fake-cluster.ts";
 

@@ -1,4 +1,4 @@
-import { type Index, NOBODY, type PeerId } from "../lib/ids.ts";
+import { type Index, NOBODY, type PeerId } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import type { Effects, Entry } from "../raft/types.ts";

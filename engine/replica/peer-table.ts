@@ -1,4 +1,4 @@
-import { NOBODY, type PeerId } from "../lib/ids.ts";
+import { NOBODY, type PeerId } from "../model/ids.ts";
 import type { SnapshotLink } from "../platform/snapshot-link.ts";
 import type { PeerAddress, Transport } from "../platform/transport.ts";
 import type { ClusterView } from "../state/cluster-state.ts";

@@ -1,6 +1,6 @@
 import { InvariantError, unreachable } from "../lib/assert.ts";
-import { following, type UnixMillis } from "../lib/ids.ts";
 import { err } from "../lib/result.ts";
+import { following, type UnixMillis } from "../model/ids.ts";
 import type { ProposeResult, Raft } from "../raft/types.ts";
 import { encodeCommand } from "../state/command-codec.ts";
 import type { Proposal } from "./proposals.ts";
@@ -31,17 +31,17 @@ type Batch = {
 export function proposeBatch(batch: Batch): boolean {
   let part: Encoded[] = [];
   let bytes = 0;
-  let hasRoom = true;
+  let hasCapacity = true;
   for (const one of encodeAll(batch.proposals, batch.featureLevel, batch.at)) {
     if (bytes + one.data.byteLength > APPEND_BYTES_MAX) {
-      hasRoom = append(batch, part);
+      hasCapacity = append(batch, part);
       part = [];
       bytes = 0;
     }
     part.push(one);
     bytes += one.data.byteLength;
   }
-  return part.length === 0 ? hasRoom : append(batch, part);
+  return part.length === 0 ? hasCapacity : append(batch, part);
 }
 
 function append(batch: Batch, part: readonly Encoded[]): boolean {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { NodeId } from "../lib/ids.ts";
+import type { NodeId } from "../model/ids.ts";
 import { createRaft } from "../raft/raft.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
 

@@ -1,6 +1,6 @@
-import type { Index } from "../lib/ids.ts";
 import { err, ok } from "../lib/result.ts";
 import { TransientMap } from "../lib/transient-map.ts";
+import type { Index } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 
 export type ReadFailure = "no-leader" | "timed-out" | "stopped";

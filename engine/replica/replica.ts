@@ -1,5 +1,5 @@
-import type { Index, NodeId, PeerId, Term, UnixMillis } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
+import type { Index, NodeId, PeerId, Term, UnixMillis } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Done } from "../platform/completion.ts";
 import type { LogStore, StorageError } from "../platform/log-store.ts";
@@ -26,7 +26,7 @@ import type { Command, CommandBody, Outcome } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
 import type { LatencyView } from "./latencies.ts";
 import type { StrayClock } from "./log-time.ts";
-import type { HeldSnapshot, HoldFailure } from "./snapshot-holds.ts";
+import type { HeldSnapshot, HoldFailure } from "./snapshots/snapshot-holds.ts";
 
 /** The Raft status that higher layers need. */
 export type { ConfOp, ConfState, Entry, TransferOutcome } from "../raft/types.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { NodeId } from "../lib/ids.ts";
+import type { NodeId } from "../model/ids.ts";
 import { createRaft } from "../raft/raft.ts";
 import { FakeCluster, type FakeNode } from "./testing/fake-cluster.ts";
 

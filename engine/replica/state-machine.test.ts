@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Index, Term } from "../lib/ids.ts";
+import type { Index, Term } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Entry } from "../raft/types.ts";
 import { createEmptyState } from "../state/create-state.ts";

@@ -1,4 +1,4 @@
-import type { Index, Term } from "../lib/ids.ts";
+import type { Index, Term } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import { EMPTY_CONF } from "../raft/conf.ts";
 import { confAfter } from "../raft/conf-after.ts";
@@ -24,7 +24,7 @@ export type AppliedBatch = {
 };
 
 /** The bootstrap snapshot, which contains no leader's entry. */
-const FOUNDING_INDEX = 1;
+const BOOTSTRAP_INDEX = 1;
 
 /** The replicated state of this node and the committed entries that wait to be applied to it. */
 export class StateMachine {
@@ -84,7 +84,7 @@ export class StateMachine {
   #begin(snapshot: SnapshotMeta): void {
     this.#lastTerm = snapshot.term;
     this.#conf = snapshot.conf;
-    if (snapshot.index > FOUNDING_INDEX) this.appliedTerm = snapshot.term;
+    if (snapshot.index > BOOTSTRAP_INDEX) this.appliedTerm = snapshot.term;
   }
 
   enqueue(entries: readonly Entry[]): void {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Index, Term } from "../lib/ids.ts";
+import type { Index, Term } from "../model/ids.ts";
 import { Waiters } from "./waiters.ts";
 
 /** Waits for entries 1 to 3 of term 2 and records each answer. */

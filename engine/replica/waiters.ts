@@ -1,6 +1,6 @@
-import { type Index, NOBODY, type Term } from "../lib/ids.ts";
 import { err, ok } from "../lib/result.ts";
 import { TransientMap } from "../lib/transient-map.ts";
+import { type Index, NOBODY, type Term } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { RoleChange } from "../raft/types.ts";
 import type { Applied, ProposeFailure } from "./replica.ts";

@@ -1,14 +1,14 @@
-import type { JobId } from "../lib/ids.ts";
-import { isJobOver } from "../state/attempt-lifecycle.ts";
+import type { JobId } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
-import { specOf } from "../state/spec-of.ts";
+import { isJobFinished } from "../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../state/jobs/spec-of.ts";
 
 /** What a blocked job waits for: first its dependencies, then the job that holds its key. */
 export function blockedBy(view: ClusterView, job: Job): string {
   const { after, concurrency } = specOf(job.spec);
   const open = after.flatMap(({ job: id }) => {
     const before = view.jobs.get(id as JobId);
-    return before === undefined || isJobOver(before) ? [] : [before];
+    return before === undefined || isJobFinished(before) ? [] : [before];
   });
   const [first, ...more] = open;
   if (first !== undefined) {

@@ -1,8 +1,8 @@
-import { firstLack, type Need } from "../lib/place-needs.ts";
-import { isPlainReserved } from "../lib/plain-access.ts";
+import { firstLack, type Need } from "../model/constraints.ts";
+import { isPlainReserved } from "../model/node/plain-access.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
-import type { Asks, Demand } from "../state/demand.ts";
-import type { Room } from "./room.ts";
+import type { Demand, NodeRequirements } from "../state/store/demand.ts";
+import type { Capacity } from "./capacity.ts";
 
 /** Why a job cannot start on a node now. The first three groups need a change, not just time. */
 export type Obstacle =
@@ -23,37 +23,37 @@ export type Missing =
   | { readonly what: "memory"; readonly memoryBytes: number };
 
 /** The first obstacle, or null when the job fits on this node now. */
-export function obstacleFor(room: Room, demand: Demand): Obstacle | null {
-  const lasting = lastingObstacle(room, demand);
+export function obstacleFor(capacity: Capacity, demand: Demand): Obstacle | null {
+  const lasting = permanentObstacle(capacity, demand);
   if (lasting !== null) return lasting;
-  const missing = missingNow(room, demand);
+  const missing = missingNow(capacity, demand);
   if (missing !== null) return { kind: "full", missing };
-  return room.isReserved ? { kind: "reserved" } : null;
+  return capacity.isReserved ? { kind: "reserved" } : null;
 }
 
-const missingNow = (room: Room, demand: Demand): Missing | null =>
+const missingNow = (capacity: Capacity, demand: Demand): Missing | null =>
   missingFrom(demand, {
-    slots: room.freeSlots,
-    cpuMillis: room.freeCpuMillis,
-    memoryBytes: room.freeMemoryBytes,
+    slots: capacity.freeSlots,
+    cpuMillis: capacity.freeCpuMillis,
+    memoryBytes: capacity.freeMemoryBytes,
   });
 
 /** An obstacle that would remain even if the node were idle. */
-export function lastingObstacle(room: Room, demand: Demand): Obstacle | null {
-  const unsuited = unsuitedFor(room, demand.asks);
+export function permanentObstacle(capacity: Capacity, demand: Demand): Obstacle | null {
+  const unsuited = unsuitedFor(capacity, demand.asks);
   if (unsuited !== null) return unsuited;
-  const missing = missingFrom(demand, room.node);
+  const missing = missingFrom(demand, capacity.node);
   return missing === null ? null : { kind: "too-small", missing };
 }
 
 /** An obstacle for every job with these requirements, however small. */
-export function unsuitedFor(room: Room, asks: Asks): Obstacle | null {
-  const closed = closedTo(room);
+export function unsuitedFor(capacity: Capacity, asks: NodeRequirements): Obstacle | null {
+  const closed = closedTo(capacity);
   if (closed !== null) return closed;
-  if (!hasDriver(room, asks)) return { kind: "no-driver", drivers: asks.drivers };
-  const need = firstLack(asks.needs, room.node.labels, asks.principal);
+  if (!hasDriver(capacity, asks)) return { kind: "no-driver", drivers: asks.drivers };
+  const need = firstLack(asks.needs, capacity.node.labels, asks.principal);
   if (need !== null) return { kind: "lacks", need };
-  const label = asks.requires.find((required) => !hasLabel(room.node, required));
+  const label = asks.requires.find((required) => !hasLabel(capacity.node, required));
   return label === undefined ? null : { kind: "unlabelled", label };
 }
 
@@ -69,7 +69,7 @@ export function hasLabel(node: NodeRecord, label: string): boolean {
 export const NAME_LABEL = "node";
 
 /** An obstacle that keeps all new jobs off a node. */
-export function closedTo({ node, isSuspect, isLowOnDisk }: Room): Obstacle | null {
+export function closedTo({ node, isSuspect, isLowOnDisk }: Capacity): Obstacle | null {
   if (!node.registered) return { kind: "unregistered" };
   if (!node.roles.includes("worker")) return { kind: "not-a-worker" };
   if (node.liveness === "lost") return { kind: "lost" };
@@ -78,7 +78,10 @@ export function closedTo({ node, isSuspect, isLowOnDisk }: Room): Obstacle | nul
   return isLowOnDisk ? { kind: "low-disk" } : null;
 }
 
-export function hasDriver({ node }: Room, { drivers, isRestricted }: Asks): boolean {
+export function hasDriver(
+  { node }: Capacity,
+  { drivers, isRestricted }: NodeRequirements,
+): boolean {
   if (drivers.length > 0) return drivers.some((driver) => node.drivers.includes(driver));
   if (!isRestricted || !isPlainReserved(node.labels)) return node.drivers.length > 0;
   return node.drivers.some((driver) => driver !== "plain");

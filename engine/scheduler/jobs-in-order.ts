@@ -1,8 +1,8 @@
 import { Heap } from "../lib/heap.ts";
 import type { QueuedJob } from "../state/cluster-state.ts";
-import type { Demand } from "../state/demand.ts";
-import { isBefore, type ReadyKinds } from "../state/pending-queue.ts";
-import type { KindRow, Least, WaitingKind } from "../state/waiting-kinds.ts";
+import type { Demand } from "../state/store/demand.ts";
+import { isBefore, type ReadyKinds } from "../state/store/pending-queue.ts";
+import type { KindRow, Least, WaitingKind } from "../state/store/waiting-kinds.ts";
 
 /** The next job with a given demand, and those queued behind it. */
 export type Head = {

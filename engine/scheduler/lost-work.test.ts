@@ -1,11 +1,11 @@
 import { expect, spyOn, test } from "bun:test";
-import type { NodeId, UnixMillis } from "../lib/ids.ts";
-import type { JobSpec, Overlap } from "../lib/job-spec.ts";
-import { elementId } from "../state/element-id.ts";
-import { encodeSpec } from "../state/spec-codec.ts";
-import { job, node, specWith, TestCluster } from "../state/state-fixture.ts";
-import { keptByNode } from "./kept-by-node.ts";
+import type { NodeId, UnixMillis } from "../model/ids.ts";
+import type { JobSpec, Overlap } from "../model/job-spec.ts";
+import { elementId } from "../state/flows/element-id.ts";
+import { encodeSpec } from "../state/jobs/spec-codec.ts";
+import { job, node, specWith, TestCluster } from "../state/testing/test-cluster.ts";
 import { lostWork } from "./lost-work.ts";
+import { unavailableInput } from "./unavailable-input.ts";
 
 const FOR_EVER = Number.MAX_SAFE_INTEGER as UnixMillis;
 
@@ -36,7 +36,7 @@ test("a job whose artifacts are on an unreachable node is rerun once", () => {
   const { jobId, rerunOf, spec } = lost;
   cluster.run({ kind: "submit-jobs", jobs: [{ jobId, rerunOf, spec: encodeSpec(spec) }] });
   expect(lostIn(cluster)).toEqual([]);
-  expect(keptByNode(cluster.state, cluster.job(2), new Set([node(1)]))).toBe(
+  expect(unavailableInput(cluster.state, cluster.job(2), new Set([node(1)]))).toBe(
     `waits for ${jobId}, which makes again what build left on node n1`,
   );
 });
@@ -102,7 +102,7 @@ test("a rerun's artifacts are lost only with its own node, which triggers anothe
   expect(lostNow(node(1))).toEqual([]);
   expect(lostNow(node(1), node(2))).toEqual([job(1)]);
   expect(lostNow(node(2))).toEqual([job(1)]);
-  expect(keptByNode(cluster.state, cluster.job(2), new Set([node(2)]))).toBe(
+  expect(unavailableInput(cluster.state, cluster.job(2), new Set([node(2)]))).toBe(
     "waits for node n2, which has what build left",
   );
 });
@@ -113,7 +113,7 @@ test("a rerun that would be rejected is not proposed, and the waiting job report
     cluster.run({ kind: "set-quota", user: "alice", running: 0, jobs, share: 0 });
   const found = () => [
     lostIn(cluster).length,
-    keptByNode(cluster.state, cluster.job(2), new Set([node(1)])),
+    unavailableInput(cluster.state, cluster.job(2), new Set([node(1)])),
   ];
   const waits = "waits for node n1, which has what build left";
 
@@ -159,7 +159,7 @@ test("only the array elements that ran there are rerun, with one scan for all de
   expect(lostIn(cluster).map(({ spec }) => spec.array?.only)).toEqual([[1]]);
   expect(looks.mock.calls.filter(([id]) => id === elementId(job(1), 1))).toHaveLength(1);
   looks.mockRestore();
-  expect(keptByNode(cluster.state, cluster.job(2), new Set([node(1)]))).toBe(
+  expect(unavailableInput(cluster.state, cluster.job(2), new Set([node(1)]))).toBe(
     "waits for node n1, which has what shards left",
   );
 });

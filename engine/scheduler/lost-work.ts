@@ -1,11 +1,11 @@
-import type { JobId, NodeId, UnixMillis } from "../lib/ids.ts";
-import type { Concurrency, JobSpec } from "../lib/job-spec.ts";
+import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
+import type { Concurrency, JobSpec } from "../model/job-spec.ts";
 import { mayAccess } from "../security/ownership.ts";
+import { rejectJobIds } from "../state/access/id-owners.ts";
 import type { Attempt, ClusterView, Job } from "../state/cluster-state.ts";
-import { elementId, indexesOf } from "../state/element-id.ts";
-import { refuseJobIds } from "../state/id-owners.ts";
-import { specOf } from "../state/spec-of.ts";
-import { whyNotAgain } from "./why-not-again.ts";
+import { elementId, indexesOf } from "../state/flows/element-id.ts";
+import { specOf } from "../state/jobs/spec-of.ts";
+import { rerunObstacle } from "./rerun-admission.ts";
 
 /** A job to submit on behalf of the user whose artifacts were lost. */
 export type LostWork = {
@@ -57,7 +57,7 @@ function lostOf(view: ClusterView, job: Job, silent: ReadonlySet<NodeId>): reado
   const spec = specOf(job.spec);
   const mayRunAgain = !spec.once && !spec.interactive && spec.onLost === "rerun";
   if (!mayRunAgain || (spec.artifacts.length === 0 && spec.result === "")) return [];
-  if (whyNotAgain(view, job) !== null) return [];
+  if (rerunObstacle(view, job) !== null) return [];
   const runs = runsOf(view, job);
   return [...silent].flatMap((nodeId) => {
     const jobId = ownId(view, job, `${runs[0]} ${nodeId}`);
@@ -73,7 +73,9 @@ function lostOf(view: ClusterView, job: Job, silent: ReadonlySet<NodeId>): reado
     const after = spec.after.map((dependency) => ({ ...dependency, when: "any" as const }));
     const others = { after, array, concurrency: keyFor(view, job.id, spec) };
     return {
-      ...{ jobId, rerunOf: job.id, principal: job.principal },
+      jobId,
+      rerunOf: job.id,
+      principal: job.principal,
       spec: { ...spec, held: false, notify: [], ...others },
     };
   });
@@ -83,11 +85,11 @@ function lostOf(view: ClusterView, job: Job, silent: ReadonlySet<NodeId>): reado
 function ownId(view: ClusterView, { principal }: Job, seed: string): JobId {
   for (let tries = 0; ; tries++) {
     const id = elementId(seed, tries);
-    if (refuseJobIds(view, principal, [id]) === null) return id;
+    if (rejectJobIds(view, principal, [id]) === null) return id;
   }
 }
 
-/** Artifacts of a rerun replace the earlier ones (`bring-goods.ts`). Newest first. */
+/** Artifacts of a rerun replace the earlier ones (`stage-inputs.ts`). Newest first. */
 export const runsOf = (view: ClusterView, { id, principal }: Job): readonly JobId[] => [
   ...view
     .rerunsOf(id)

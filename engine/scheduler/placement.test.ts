@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import type { JobSpec, Placement } from "../lib/job-spec.ts";
+import type { JobSpec, Placement } from "../model/job-spec.ts";
 import type { RegisterNode } from "../state/command.ts";
-import { job, nodeInfo, TestCluster } from "../state/state-fixture.ts";
+import { job, nodeInfo, TestCluster } from "../state/testing/test-cluster.ts";
 import { PLAN_LIMITS, type PlanInput, plan } from "./plan.ts";
 import { WhyWaiting } from "./why-waiting.ts";
 
@@ -16,8 +16,14 @@ function clusterOf(...nodes: readonly Partial<RegisterNode>[]): TestCluster {
 }
 
 const inputOf = (cluster: TestCluster, policy: Placement = "least-loaded"): PlanInput => ({
-  ...{ view: cluster.state, now: cluster.now, policy, limits: PLAN_LIMITS },
-  ...{ suspects: new Set(), unanswering: new Set(), lowOnDisk: new Set(), inFlight: [] },
+  view: cluster.state,
+  now: cluster.now,
+  policy,
+  limits: PLAN_LIMITS,
+  suspects: new Set(),
+  unanswering: new Set(),
+  lowOnDisk: new Set(),
+  inFlight: [],
 });
 
 /** Submits jobs, applies the plan, and returns each job's node in order. */

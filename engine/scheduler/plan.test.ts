@@ -1,13 +1,13 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import type { NodeId, UnixMillis } from "../lib/ids.ts";
-import type { JobSpec } from "../lib/job-spec.ts";
+import type { NodeId, UnixMillis } from "../model/ids.ts";
+import type { JobSpec } from "../model/job-spec.ts";
 import type { RegisterNode } from "../state/command.ts";
-import { job, node, nodeInfo, TestCluster } from "../state/state-fixture.ts";
-import { hasDriver, lastingObstacle, obstacleFor } from "./feasibility.ts";
+import { job, node, nodeInfo, TestCluster } from "../state/testing/test-cluster.ts";
+import { capacitiesOf, demandOf, take } from "./capacity.ts";
+import { hasDriver, obstacleFor, permanentObstacle } from "./feasibility.ts";
 import { PLAN_LIMITS, type Plan, type PlanInput, plan } from "./plan.ts";
 import { bestOf, closestTo } from "./ranking.ts";
-import { demandOf, roomsOf, take } from "./room.ts";
 
 const MIB = 1024 * 1024;
 
@@ -58,10 +58,13 @@ describe("plan: node choice", () => {
   test("an unresponsive node gets only jobs that fit nowhere else", () => {
     const cluster = clusterOf({}, { slots: 1 });
     for (let number = 1; number <= 2; number++) cluster.submit(number);
-    const unanswering = new Set([node(1)]);
+    const unreachablePeers = new Set([node(1)]);
 
     expect(placed(planFor(cluster))).toEqual(["1.1 n1", "2.1 n1"]);
-    expect(placed(planFor(cluster, { unanswering }))).toEqual(["1.1 n2", "2.1 n1"]);
+    expect(placed(planFor(cluster, { unanswering: unreachablePeers }))).toEqual([
+      "1.1 n2",
+      "2.1 n1",
+    ]);
   });
 
   test("N9: load is what live attempts hold, and ends with them", () => {
@@ -373,16 +376,19 @@ describe("plan: every cluster", () => {
   /** A reference implementation of `plan`, without optimisations. */
   function oneByOne(cluster: TestCluster, keptMax: number): readonly string[] {
     const { state, now } = cluster;
-    const rooms = roomsOf({
-      ...{ view: state, suspects: new Set(), lowOnDisk: new Set(), inFlight: [] },
+    const capacities = capacitiesOf({
+      view: state,
+      suspects: new Set(),
+      lowOnDisk: new Set(),
+      inFlight: [],
     });
     const places: string[] = [];
     let keptCount = 0;
     for (const one of state.ready(now)) {
       const wants = demandOf(one);
-      const isHad = rooms.some((room) => hasDriver(room, wants.asks));
+      const isHad = capacities.some((capacity) => hasDriver(capacity, wants.asks));
       const demand = isHad ? wants : { ...wants, asks: { ...wants.asks, drivers: [] } };
-      const fitting = rooms.filter((room) => obstacleFor(room, demand) === null);
+      const fitting = capacities.filter((capacity) => obstacleFor(capacity, demand) === null);
       const best = bestOf(fitting, { job: one, demand }, "least-loaded");
       if (best !== undefined) {
         take(best, demand);
@@ -390,7 +396,9 @@ describe("plan: every cluster", () => {
         continue;
       }
       const kept = closestTo(
-        rooms.filter((room) => !room.isReserved && lastingObstacle(room, demand) === null),
+        capacities.filter(
+          (capacity) => !capacity.isReserved && permanentObstacle(capacity, demand) === null,
+        ),
         demand,
       );
       if (kept === undefined || keptCount === keptMax) continue;

@@ -1,14 +1,14 @@
-import type { JobId, NodeId, UnixMillis } from "../lib/ids.ts";
-import type { Placement } from "../lib/job-spec.ts";
+import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
+import type { Placement } from "../model/job-spec.ts";
 import type { ClusterView, QueuedJob } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
-import type { Demand } from "../state/demand.ts";
-import type { Least } from "../state/waiting-kinds.ts";
+import type { Demand } from "../state/store/demand.ts";
+import type { Least } from "../state/store/waiting-kinds.ts";
+import { type Capacity, capacitiesOf } from "./capacity.ts";
+import { FairShare } from "./fair-share.ts";
+import { FreeCapacity } from "./free-capacity.ts";
 import { type Head, JobsInOrder } from "./jobs-in-order.ts";
-import { OpenRooms } from "./open-rooms.ts";
 import { bestOf, closestTo, commonScore } from "./ranking.ts";
-import { type Room, roomsOf } from "./room.ts";
-import { Shares } from "./shares.ts";
 
 export type PlanInput = {
   readonly view: ClusterView;
@@ -44,11 +44,11 @@ export type Plan = {
 
 type Draft = {
   readonly input: PlanInput;
-  readonly rooms: OpenRooms;
+  readonly rooms: FreeCapacity;
   readonly assignments: Assignment[];
   readonly placed: Set<JobId>;
   readonly inFlight: ReadonlySet<JobId>;
-  readonly shares: Shares;
+  readonly shares: FairShare;
   keptCount: number;
 };
 
@@ -58,11 +58,11 @@ type Draft = {
  * only the other nodes and cannot starve it.
  */
 export function plan(input: PlanInput): Plan {
-  const rooms = roomsOf(input);
+  const capacities = capacitiesOf(input);
   const draft: Draft = {
     input,
-    rooms: new OpenRooms(rooms),
-    shares: new Shares(input.view, rooms, input.inFlight),
+    rooms: new FreeCapacity(capacities),
+    shares: new FairShare(input.view, capacities, input.inFlight),
     assignments: [],
     placed: new Set(),
     inFlight: new Set(input.inFlight.map(({ jobId }) => jobId)),
@@ -88,8 +88,8 @@ function fill(draft: Draft): void {
   }
 }
 
-const isFull = ({ rooms, assignments, input }: Draft): boolean =>
-  rooms.isNone || assignments.length >= input.limits.assignmentsMax;
+const isFull = ({ rooms: capacities, assignments, input }: Draft): boolean =>
+  capacities.isNone || assignments.length >= input.limits.assignmentsMax;
 
 /** False when no job with this demand can be placed or reserve a node. */
 function isOpen(draft: Draft, demand: Least): boolean {
@@ -106,25 +106,25 @@ function settle(draft: Draft, { job, demand }: Head): boolean {
 }
 
 function place(draft: Draft, job: QueuedJob, demand: Demand): boolean {
-  const room = bestFor(draft, job, demand);
-  if (room === undefined) return false;
-  draft.rooms.take(room, demand);
+  const capacity = bestFor(draft, job, demand);
+  if (capacity === undefined) return false;
+  draft.rooms.take(capacity, demand);
   draft.shares.take(job);
   draft.placed.add(job.id);
   draft.assignments.push({
     jobId: job.id,
     number: (job.run?.attempt ?? 0) + 1,
-    nodeId: room.node.id,
+    nodeId: capacity.node.id,
     cause: job.run?.cause ?? "first",
   });
   return true;
 }
 
-function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Room | undefined {
-  const { policy, unanswering } = draft.input;
+function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Capacity | undefined {
+  const { policy, unanswering: unreachablePeers } = draft.input;
   const openings = draft.rooms.for(demand.asks);
   if (!openings.mayFit(demand)) return undefined;
-  const isLikeOthers = job.run === null && unanswering.size === 0;
+  const isLikeOthers = job.run === null && unreachablePeers.size === 0;
   const score = isLikeOthers ? commonScore(demand, policy) : null;
   if (score !== null) return openings.best(demand, score);
   const wanted = awayFromLast(answering(draft, openings.fitting(demand)), job);
@@ -132,25 +132,25 @@ function bestFor(draft: Draft, job: QueuedJob, demand: Demand): Room | undefined
 }
 
 /** Prefers nodes that respond to the leader, if any of them fits. */
-function answering({ input }: Draft, fitting: readonly Room[]): readonly Room[] {
+function answering({ input }: Draft, fitting: readonly Capacity[]): readonly Capacity[] {
   if (input.unanswering.size === 0) return fitting;
-  const heard = fitting.filter((room) => !input.unanswering.has(room.node.id));
+  const heard = fitting.filter((capacity) => !input.unanswering.has(capacity.node.id));
   return heard.length > 0 ? heard : fitting;
 }
 
 /** The node of the last attempt only when no other fits. */
-function awayFromLast(fitting: readonly Room[], job: QueuedJob): readonly Room[] {
+function awayFromLast(fitting: readonly Capacity[], job: QueuedJob): readonly Capacity[] {
   if (job.run === null) return fitting;
-  const others = fitting.filter((room) => room.node.id !== job.run?.nodeId);
+  const others = fitting.filter((capacity) => capacity.node.id !== job.run?.nodeId);
   return others.length > 0 ? others : fitting;
 }
 
 /** Reserves the node that is closest to having enough capacity for the job. */
 function keep(draft: Draft, demand: Demand): boolean {
   if (!mayKeep(draft)) return false;
-  const room = closestTo(draft.rooms.for(demand.asks).holding(demand), demand);
-  if (room === undefined) return false;
-  draft.rooms.keep(room);
+  const capacity = closestTo(draft.rooms.for(demand.asks).holding(demand), demand);
+  if (capacity === undefined) return false;
+  draft.rooms.keep(capacity);
   draft.keptCount += 1;
   return true;
 }

@@ -1,19 +1,19 @@
-import type { Least } from "../state/waiting-kinds.ts";
-import type { Room } from "./room.ts";
+import type { Least } from "../state/store/waiting-kinds.ts";
+import type { Capacity } from "./capacity.ts";
 
 /**
  * Queue rows whose requirements no node meets, regardless of capacity. Caching them means that a
  * hundred thousand distinct jobs are checked once instead of in every plan. This memoises a pure
  * function, and is valid until the nodes change.
  */
-const unsuited = new WeakMap<readonly Least[], readonly Room[]>();
-let lastRooms: readonly Room[] = [];
+const unsuited = new WeakMap<readonly Least[], readonly Capacity[]>();
+let lastRooms: readonly Capacity[] = [];
 
 export class UnsuitedRows {
-  readonly #rooms: readonly Room[];
+  readonly #rooms: readonly Capacity[];
 
-  constructor(rooms: readonly Room[]) {
-    if (!isAsBefore(lastRooms, rooms)) lastRooms = rooms;
+  constructor(capacities: readonly Capacity[]) {
+    if (!isAsBefore(lastRooms, capacities)) lastRooms = capacities;
     this.#rooms = lastRooms;
   }
 
@@ -26,13 +26,13 @@ export class UnsuitedRows {
   }
 }
 
-const isAsBefore = (before: readonly Room[], rooms: readonly Room[]): boolean =>
-  before.length === rooms.length &&
-  rooms.every((room, i) => {
+const isAsBefore = (before: readonly Capacity[], capacities: readonly Capacity[]): boolean =>
+  before.length === capacities.length &&
+  capacities.every((capacity, i) => {
     const other = before[i];
     return (
-      room.node === other?.node &&
-      room.isSuspect === other.isSuspect &&
-      room.isLowOnDisk === other.isLowOnDisk
+      capacity.node === other?.node &&
+      capacity.isSuspect === other.isSuspect &&
+      capacity.isLowOnDisk === other.isLowOnDisk
     );
   });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
-import type { NodeId } from "../lib/ids.ts";
-import type { JobSpec } from "../lib/job-spec.ts";
+import type { NodeId } from "../model/ids.ts";
+import type { JobSpec } from "../model/job-spec.ts";
 import type { RegisterNode } from "../state/command.ts";
-import { job, node, nodeInfo, TestCluster } from "../state/state-fixture.ts";
+import { job, node, nodeInfo, TestCluster } from "../state/testing/test-cluster.ts";
 import type { PlanInput } from "./plan.ts";
 import { WhyWaiting } from "./why-waiting.ts";
 
@@ -21,12 +21,12 @@ function clusterOf(...nodes: readonly Partial<RegisterNode>[]): TestCluster {
 }
 
 describe("why a job waits", () => {
-  const whyOf = ({ state: view, now }: TestCluster, change: Partial<PlanInput> = {}) => {
+  const waitReason = ({ state: view, now }: TestCluster, change: Partial<PlanInput> = {}) => {
     const input = { view, now, suspects: new Set<NodeId>(), lowOnDisk: new Set<NodeId>() };
     return new WhyWaiting({ ...input, ...change });
   };
   const ask = (cluster: TestCluster, number: number, change: Partial<PlanInput> = {}) =>
-    whyOf(cluster, change).of(job(number));
+    waitReason(cluster, change).of(job(number));
 
   test("reports the obstacle on every node", () => {
     const cluster = clusterOf(
@@ -126,7 +126,7 @@ describe("why a job waits", () => {
     cluster.start(30);
     for (let number = 1; number <= 23; number++) cluster.submit(number);
 
-    const why = whyOf(cluster);
+    const why = waitReason(cluster);
     const words = [1, 2, 3, 4, 11, 21, 22, 23].map((number) => why.inWords(job(number)));
 
     expect(words).toEqual(

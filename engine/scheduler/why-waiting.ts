@@ -1,12 +1,12 @@
 import { unreachable } from "../lib/assert.ts";
-import type { JobId, NodeId, UnixMillis } from "../lib/ids.ts";
+import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
-import type { Demand } from "../state/demand.ts";
-import { payersOf, QUOTA, quotaOf } from "../state/kinds/quota.ts";
+import { QUOTA, quotaOf, quotaSubjectsOf } from "../state/quotas/quota.ts";
+import type { Demand } from "../state/store/demand.ts";
 import { blockedBy } from "./blocked-by.ts";
+import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
 import { closedTo, hasLabel, type Missing, type Obstacle, obstacleFor } from "./feasibility.ts";
-import { keptByNode } from "./kept-by-node.ts";
-import { demandOf, type Room, roomsOf } from "./room.ts";
+import { unavailableInput } from "./unavailable-input.ts";
 
 /** Why a job is waiting: a summary, and the obstacle on each node. */
 export type Waiting = {
@@ -29,7 +29,7 @@ type Reasons = Omit<Waiting, "position"> & { readonly isForRoom: boolean };
 export class WhyWaiting {
   readonly #input: WhyInput;
   readonly #reasons = new Map<string, Reasons>();
-  #rooms: readonly Room[] | null = null;
+  #rooms: readonly Capacity[] | null = null;
 
   constructor(input: WhyInput) {
     this.#input = input;
@@ -40,7 +40,7 @@ export class WhyWaiting {
     const { view, now, suspects } = this.#input;
     const job = view.jobs.get(jobId);
     if (job === undefined) return null;
-    const node = keptByNode(view, job, suspects) ?? howFar(view, job);
+    const node = unavailableInput(view, job, suspects) ?? startProgress(view, job);
     if (node !== null) return { words: node, position: 0, nodes: [] };
     if (job.state !== "pending") return null;
     const kept = keptBy(view, job, now) ?? keptByQuota(view, job);
@@ -58,7 +58,7 @@ export class WhyWaiting {
   #reasonsFor(demand: Demand): Reasons {
     const known = this.#reasons.get(demand.key);
     if (known !== undefined) return known;
-    this.#rooms ??= roomsOf({ ...this.#input, inFlight: [] });
+    this.#rooms ??= capacitiesOf({ ...this.#input, inFlight: [] });
     const reasons = reasonsFor(this.#rooms, demand);
     this.#reasons.set(demand.key, reasons);
     return reasons;
@@ -76,7 +76,7 @@ const ordinal = (position: number): string =>
   position === 1 ? "first" : `${position}${ENDINGS[ORDINALS.select(position)]}`;
 
 /** A slow step that the node is performing to start the job, such as an image pull; else null. */
-export const howFar = (view: ClusterView, { id, state }: Job): string | null =>
+export const startProgress = (view: ClusterView, { id, state }: Job): string | null =>
   (state === "assigned" && view.attemptsOf(id).at(-1)?.detail) || null;
 
 /** What prevents a job from starting regardless of capacity; null if nothing does. */
@@ -88,43 +88,49 @@ function keptBy(view: ClusterView, job: Job, now: UnixMillis): string | null {
 }
 
 function keptByQuota(view: ClusterView, job: Job): string | null {
-  for (const payer of payersOf(job)) {
-    const limit = quotaOf(view.records(QUOTA), payer)?.running ?? 0;
-    if (limit === 0 || view.owners.of(payer).running < limit) continue;
-    return `${payer.replace(/^user\//, "")} runs ${limit} jobs, which is the quota`;
+  for (const subject of quotaSubjectsOf(job)) {
+    const limit = quotaOf(view.records(QUOTA), subject)?.running ?? 0;
+    if (limit === 0 || view.owners.of(subject).running < limit) continue;
+    return `${subject.replace(/^user\//, "")} runs ${limit} jobs, which is the quota`;
   }
   return null;
 }
 
 /** The obstacle to a demand on each node. */
-function reasonsFor(rooms: readonly Room[], demand: Demand): Reasons {
-  const obstacles = rooms.map((room) => ({ room, obstacle: obstacleFor(room, demand) }));
-  const nodes = obstacles.map(({ room, obstacle }) => ({
-    nodeId: room.node.id,
+function reasonsFor(capacities: readonly Capacity[], demand: Demand): Reasons {
+  const obstacles = capacities.map((capacity) => ({
+    room: capacity,
+    obstacle: obstacleFor(capacity, demand),
+  }));
+  const nodes = obstacles.map(({ room: capacity, obstacle }) => ({
+    nodeId: capacity.node.id,
     reason: obstacle === null ? "has room" : reasonFor(obstacle),
   }));
-  const open = obstacles.filter(({ room }) => closedTo(room) === null);
+  const open = obstacles.filter(({ room: capacity }) => closedTo(capacity) === null);
   const isForRoom = open.some(({ obstacle }) => obstacle === null || obstacle.kind === "full");
   if (isForRoom) return { isForRoom, words: "waits for room", nodes };
-  const every = open.length === rooms.length ? "every node" : "every node that takes work";
+  const every = open.length === capacities.length ? "every node" : "every node that takes work";
   const missing = open.map(({ obstacle }) => obstacle);
-  const labels = (): string => labelsAwaited(rooms, demand.asks.requires);
+  const labels = (): string => labelsAwaited(capacities, demand.asks.requires);
   const words = plainAwaited(open, demand) ?? wordsFor(missing, every, labels);
   return { isForRoom, words, nodes };
 }
 
 /** Null unless every node with the required labels lacks only the permission for the plain driver. */
 function plainAwaited(
-  open: readonly { readonly room: Room; readonly obstacle: Obstacle | null }[],
+  open: readonly { readonly room: Capacity; readonly obstacle: Obstacle | null }[],
   { asks }: Demand,
 ): string | null {
-  const named = open.filter(({ room }) => asks.requires.every((one) => hasLabel(room.node, one)));
+  const named = open.filter(({ room: capacity }) =>
+    asks.requires.every((one) => hasLabel(capacity.node, one)),
+  );
   if (named.length === 0 || named.some(({ obstacle }) => obstacle?.kind !== "no-driver"))
     return null;
   if (asks.drivers.includes("plain")) {
     return "waits for a node that allows jobs without a sandbox: nl agent --allow plain";
   }
-  const isReserved = asks.isRestricted && named.some(({ room }) => room.node.drivers.length > 0);
+  const isReserved =
+    asks.isRestricted && named.some(({ room: capacity }) => capacity.node.drivers.length > 0);
   return isReserved
     ? "waits for a node with a sandbox: running without one needs the admin role"
     : null;
@@ -147,13 +153,13 @@ function wordsFor(
 }
 
 /** An unavailable node may have the labels. Otherwise list those no node has, alone or together. */
-function labelsAwaited(rooms: readonly Room[], labels: readonly string[]): string {
-  const isOn = (label: string) => (room: Room) => hasLabel(room.node, label);
-  for (const room of rooms.filter((one) => labels.every((label) => isOn(label)(one)))) {
-    const closed = closedTo(room);
-    if (closed !== null) return `waits for ${room.node.id}, which ${reasonFor(closed)}`;
+function labelsAwaited(capacities: readonly Capacity[], labels: readonly string[]): string {
+  const isOn = (label: string) => (capacity: Capacity) => hasLabel(capacity.node, label);
+  for (const capacity of capacities.filter((one) => labels.every((label) => isOn(label)(one)))) {
+    const closed = closedTo(capacity);
+    if (closed !== null) return `waits for ${capacity.node.id}, which ${reasonFor(closed)}`;
   }
-  const unknown = labels.filter((label) => !rooms.some(isOn(label)));
+  const unknown = labels.filter((label) => !capacities.some(isOn(label)));
   const names = unknown.length === 0 ? labels : unknown;
   return `waits for a node with label ${names.join(" and ")}`;
 }

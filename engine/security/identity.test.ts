@@ -1,8 +1,8 @@
 import "reflect-metadata";
 import { describe, expect, test } from "bun:test";
 import type { GeneralNameType, JsonName } from "@peculiar/x509";
-import type { NodeId } from "../lib/ids.ts";
-import { readDer } from "./der.ts";
+import type { NodeId } from "../model/ids.ts";
+import { readDer } from "./certificates/der.ts";
 import { identify, identifyCaller } from "./identity.ts";
 
 const x509 = await import("@peculiar/x509");

@@ -1,6 +1,6 @@
-import type { NodeId } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { type DerElement, readDer } from "./der.ts";
+import type { NodeId } from "../model/ids.ts";
+import { type DerElement, readDer } from "./certificates/der.ts";
 
 /** Who is calling, as its certificate (or token) says. */
 export type Principal =

@@ -13,7 +13,7 @@ export type Actor = {
 };
 
 /**
- * The ownership rule. The API applies it before it proposes a command (`engine/api/caller.ts`), and
+ * The ownership rule. The API applies it before it proposes a command (`engine/api/pipeline/caller.ts`), and
  * the state machine applies it again, so this file imports nothing.
  *
  * Leave out `anyOwner` where no role may stand in for the owner: an id or idempotency key answers

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { join } from "node:path";
-import type { NodeId } from "../lib/ids.ts";
+import type { NodeId } from "../model/ids.ts";
 import { type Principal, ROLES } from "./identity.ts";
 import { accessOf, hasRow, mayCall } from "./roles.ts";
 

@@ -1,14 +1,14 @@
 import { unreachable } from "../lib/assert.ts";
 import type { Applying } from "./applying.ts";
 import type { CommandBody, Outcome } from "./command.ts";
-import { applyCancelJob } from "./commands/cancel-job.ts";
-import { applyCollectJobs } from "./commands/collect-jobs.ts";
-import { applyHoldJob, applyReleaseJob } from "./commands/hold-job.ts";
-import { applyRemoveJob } from "./commands/remove-job.ts";
-import { applySubmitFlow } from "./commands/submit-flow.ts";
-import { applySubmitJobs } from "./commands/submit-jobs.ts";
-import { dropDeadLetter } from "./dead-letters.ts";
-import { NOTICE } from "./kinds/notice.ts";
+import { applySubmitFlow } from "./flows/submit-flow.ts";
+import { applyCancelJob } from "./jobs/cancel-job.ts";
+import { applyCollectJobs } from "./jobs/collect-jobs.ts";
+import { dropDeadLetter } from "./jobs/dead-letters.ts";
+import { applyHoldJob, applyReleaseJob } from "./jobs/hold-job.ts";
+import { applyRemoveJob } from "./jobs/remove-job.ts";
+import { applySubmitJobs } from "./jobs/submit-jobs.ts";
+import { NOTIFICATION } from "./notifications/notification.ts";
 
 /** What people do with jobs, and what the leader lets go. */
 export type JobsBody = Extract<
@@ -43,7 +43,7 @@ export function applyToJobs(applying: Applying, body: JobsBody): readonly Outcom
       for (const jobId of body.jobIds) dropDeadLetter(applying, jobId);
       return [applying.done()];
     case "drop-notices":
-      for (const id of body.ids) applying.remove(NOTICE, id);
+      for (const id of body.ids) applying.remove(NOTIFICATION, id);
       return [applying.done()];
     case "collect-jobs":
       return [applyCollectJobs(applying, body)];

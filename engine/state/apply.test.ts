@@ -1,14 +1,14 @@
 import { describe, expect, test } from "bun:test";
 import { Command as WireCommand } from "../../proto/gen/nl/v1/command.ts";
-import type { Index } from "../lib/ids.ts";
+import type { Index } from "../model/ids.ts";
 import { apply, type CommittedEntry } from "./apply.ts";
 import { encodeCommand } from "./command-codec.ts";
 import { createState } from "./create-state.ts";
 import { FEATURE_LEVEL } from "./feature-level.ts";
-import { job, node, nodeInfo, START, TestCluster } from "./state-fixture.ts";
+import { job, node, nodeInfo, START, TestCluster } from "./testing/test-cluster.ts";
 
 const NO_DATA = new Uint8Array();
-const founding = { clusterId: "c1", clusterName: "test", at: START, members: [nodeInfo(1)] };
+const bootstrap = { clusterId: "c1", clusterName: "test", at: START, members: [nodeInfo(1)] };
 
 const entry = (index: number, data: Uint8Array): CommittedEntry => ({
   index: index as Index,
@@ -18,7 +18,7 @@ const entry = (index: number, data: Uint8Array): CommittedEntry => ({
 
 describe("apply", () => {
   test.each(["noop", "conf"] as const)("a %s entry only advances the applied index", (kind) => {
-    const state = createState(founding);
+    const state = createState(bootstrap);
     const hash = state.stateHash();
 
     const result = apply(state, { index: 2 as Index, kind, data: NO_DATA });
@@ -29,14 +29,14 @@ describe("apply", () => {
   });
 
   test("entries are applied once, in order (P36)", () => {
-    const state = createState(founding);
+    const state = createState(bootstrap);
 
     expect(() => apply(state, { index: 3 as Index, kind: "noop", data: NO_DATA })).toThrow();
     expect(() => apply(state, { index: 1 as Index, kind: "noop", data: NO_DATA })).toThrow();
   });
 
   test("a command above this nl's level stops apply with a sentence, before any change", () => {
-    const state = createState(founding);
+    const state = createState(bootstrap);
     const hash = state.stateHash();
     const body = { kind: "undrain-node", nodeId: node(1) } as const;
     const data = encodeCommand({ level: FEATURE_LEVEL + 1, at: START, principal: "", body });
@@ -69,7 +69,7 @@ describe("apply", () => {
       }).finish(),
     ],
   ])("%s stops apply: it is never skipped", (_, data) => {
-    const state = createState(founding);
+    const state = createState(bootstrap);
 
     const result = apply(state, entry(2, data));
 
@@ -104,7 +104,7 @@ describe("apply", () => {
     cluster.submit(2);
     cluster.cancel(2);
 
-    const replica = createState({ ...founding, members: [nodeInfo(1), nodeInfo(2)] });
+    const replica = createState({ ...bootstrap, members: [nodeInfo(1), nodeInfo(2)] });
     for (const committed of cluster.entries) apply(replica, committed);
 
     expect(replica.stateHash()).toBe(cluster.state.stateHash());

@@ -1,37 +1,37 @@
-import type { Index, UnixMillis } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import type { Index, UnixMillis } from "../model/ids.ts";
+import { applyAddCredential } from "./access/add-credential.ts";
+import { applyRemoveUser } from "./access/remove-user.ts";
+import { applyRevokeCredential } from "./access/revoke-credential.ts";
+import { applySetUser } from "./access/set-user.ts";
 import { applyToJobs } from "./apply-to-jobs.ts";
 import { Applying } from "./applying.ts";
+import { applyCreateJoinToken } from "./cluster/create-join-token.ts";
+import { applyForgetNode } from "./cluster/forget-node.ts";
+import { applyLeaveNode } from "./cluster/leave-node.ts";
+import { applyRaiseFeatureLevel } from "./cluster/raise-feature-level.ts";
+import { applyRedeemJoinToken } from "./cluster/redeem-join-token.ts";
+import { applyRevokeJoinToken } from "./cluster/revoke-join-token.ts";
+import { applySetRaftRole } from "./cluster/set-raft-role.ts";
 import type { Command, CommandBody, Outcome } from "./command.ts";
 import { type CommandDecodeError, decodeCommand } from "./command-codec.ts";
-import { applyAddCredential } from "./commands/add-credential.ts";
-import { applyAssignAttempts } from "./commands/assign-attempts.ts";
-import { applyCreateJoinToken } from "./commands/create-join-token.ts";
-import { applyDrainNode } from "./commands/drain-node.ts";
-import { applyForgetNode } from "./commands/forget-node.ts";
-import { applyLeaveNode } from "./commands/leave-node.ts";
-import { applyMarkNode } from "./commands/mark-node.ts";
-import { applyPutTemplate } from "./commands/put-template.ts";
-import { applyRaiseFeatureLevel } from "./commands/raise-feature-level.ts";
-import { applyRedeemJoinToken } from "./commands/redeem-join-token.ts";
-import { applyRegisterNode } from "./commands/register-node.ts";
-import { applyRemoveSecret } from "./commands/remove-secret.ts";
-import { applyRemoveTemplate } from "./commands/remove-template.ts";
-import { applyRemoveUser } from "./commands/remove-user.ts";
-import { applyReportAttempts } from "./commands/report-attempts.ts";
-import { applyResealSecret } from "./commands/reseal-secret.ts";
-import { applyRevokeCredential } from "./commands/revoke-credential.ts";
-import { applyRevokeJoinToken } from "./commands/revoke-join-token.ts";
-import { applyScheduleCommand } from "./commands/schedule-command.ts";
-import { applySetQuota } from "./commands/set-quota.ts";
-import { applySetSeat } from "./commands/set-seat.ts";
-import { applySetSecret } from "./commands/set-secret.ts";
-import { applySetUser } from "./commands/set-user.ts";
-import { applyUndrainNode } from "./commands/undrain-node.ts";
 import type { ClusterState } from "./create-state.ts";
 import type { Fact } from "./fact.ts";
 import { FEATURE_LEVEL } from "./feature-level.ts";
-import { followJobs } from "./follow-jobs.ts";
+import { followJobs } from "./flows/follow-jobs.ts";
+import { applyAssignAttempts } from "./jobs/attempts/assign-attempts.ts";
+import { applyReportAttempts } from "./jobs/attempts/report-attempts.ts";
+import { applyDrainNode } from "./nodes/drain-node.ts";
+import { applyMarkNode } from "./nodes/mark-node.ts";
+import { applyRegisterNode } from "./nodes/register-node.ts";
+import { applyUndrainNode } from "./nodes/undrain-node.ts";
+import { applySetQuota } from "./quotas/set-quota.ts";
+import { applyScheduleCommand } from "./schedules/change-schedule.ts";
+import { applyRemoveSecret } from "./secrets/remove-secret.ts";
+import { applyResealSecret } from "./secrets/reseal-secret.ts";
+import { applySetSecret } from "./secrets/set-secret.ts";
+import { applyPutTemplate } from "./templates/put-template.ts";
+import { applyRemoveTemplate } from "./templates/remove-template.ts";
 
 /** A committed log entry; Raft's own shape fits. */
 export type CommittedEntry = {
@@ -77,10 +77,10 @@ export function apply(state: ClusterState, entry: CommittedEntry): Result<Change
 
 function applyCommand(state: ClusterState, index: Index, command: Command): Change {
   if (command.level > state.featureLevel) {
-    const refusal = { kind: "feature-level", featureLevel: state.featureLevel } as const;
+    const rejection = { kind: "feature-level", featureLevel: state.featureLevel } as const;
     const outcomes = Array.from(
       { length: outcomeCount(command.body) },
-      (): Outcome => ({ kind: "refused", refusal }),
+      (): Outcome => ({ kind: "refused", rejection }),
     );
     return { outcomes, facts: [], command };
   }
@@ -114,7 +114,7 @@ function applyBody(applying: Applying, body: CommandBody): readonly Outcome[] {
     case "redeem-join-token":
       return [applyRedeemJoinToken(applying, body)];
     case "set-seat":
-      return [applySetSeat(applying, body)];
+      return [applySetRaftRole(applying, body)];
     case "leave-node":
       return [applyLeaveNode(applying, body)];
     case "forget-node":

@@ -1,18 +1,18 @@
-import type { AttemptId, Index, PeerId, UnixMillis } from "../lib/ids.ts";
-import { isJobOver } from "./attempt-lifecycle.ts";
+import type { AttemptId, Index, PeerId, UnixMillis } from "../model/ids.ts";
+import { FORMER_NODE } from "./cluster/former-node.ts";
+import { JOIN_TOKEN } from "./cluster/join-token.ts";
 import type { Attempt, JoinToken, NodeRecord } from "./cluster-state.ts";
 import type { Outcome } from "./command.ts";
 import type { ClusterState } from "./create-state.ts";
-import type { ExpiryRule } from "./expired-jobs.ts";
 import type { Fact } from "./fact.ts";
 import { ACCESS_LEVEL } from "./feature-level.ts";
-import { DEAD_LETTER } from "./kinds/dead-letter.ts";
-import { FORMER_NODE } from "./kinds/former-node.ts";
-import { JOIN_TOKEN } from "./kinds/join-token.ts";
-import { NODE } from "./kinds/node.ts";
-import { ordinalOf } from "./pending-queue.ts";
-import type { RecordKind, SmallRecord } from "./record-kind.ts";
-import type { NewJob, StoredJob } from "./state-store.ts";
+import { isJobFinished } from "./jobs/attempts/attempt-lifecycle.ts";
+import { DEAD_LETTER } from "./jobs/dead-letter.ts";
+import { NODE } from "./nodes/node.ts";
+import type { ExpiryRule } from "./store/expired-jobs.ts";
+import { ordinalOf } from "./store/pending-queue.ts";
+import type { RecordKind, SmallRecord } from "./store/record-kind.ts";
+import type { NewJob, StoredJob } from "./store/state-store.ts";
 
 /**
  * One entry being applied: the state it may write, the values it was given, and the facts so far.
@@ -25,7 +25,7 @@ export class Applying {
   readonly at: UnixMillis;
   readonly principal: string;
   readonly facts: Fact[];
-  /** Changed jobs that may mean something for others: see `follow-jobs.ts`. */
+  /** Changed jobs that may mean something for others: see `flows/follow-jobs.ts`. */
   readonly toFollow: StoredJob[];
 
   constructor(
@@ -60,7 +60,7 @@ export class Applying {
   putJob(job: StoredJob): void {
     this.state.putJob(job);
     this.#tellJob(job);
-    if (job.spec.relates || isJobOver(job)) this.toFollow.push(job);
+    if (job.spec.relates || isJobFinished(job)) this.toFollow.push(job);
   }
 
   /** A job that is over. What is needed never to run it again is remembered. */
@@ -70,7 +70,12 @@ export class Applying {
     this.state.removeJob(id);
     this.remove(DEAD_LETTER, id);
     this.state.rememberExpired({
-      ...{ id, state, reason, exitCode, signal, rule },
+      id,
+      state,
+      reason,
+      exitCode,
+      signal,
+      rule,
       principal: this.state.featureLevel >= ACCESS_LEVEL ? job.principal : "",
       removedAt: this.at,
       specHash: job.spec.low,

@@ -1,13 +1,13 @@
-import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../lib/ids.ts";
-import type { RunFacts } from "../lib/run-facts.ts";
-import type { Demand } from "./demand.ts";
-import type { ExpiredJob } from "./expired-jobs.ts";
-import type { JobLinks } from "./job-fields.ts";
-import type { JobOwners } from "./job-owners.ts";
-import type { Held } from "./live-attempts.ts";
-import type { ReadyKinds } from "./pending-queue.ts";
-import type { RecordKind, SmallRecord } from "./record-kind.ts";
-import type { StateMark } from "./state-marks.ts";
+import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
+import type { RunFacts } from "../model/run-facts.ts";
+import type { JobLinks } from "./jobs/job-fields.ts";
+import type { StateMark } from "./snapshot/state-marks.ts";
+import type { Demand } from "./store/demand.ts";
+import type { ExpiredJob } from "./store/expired-jobs.ts";
+import type { JobOwners } from "./store/job-owners.ts";
+import type { Held } from "./store/live-attempts.ts";
+import type { ReadyKinds } from "./store/pending-queue.ts";
+import type { RecordKind, SmallRecord } from "./store/record-kind.ts";
 
 export type JobState = "pending" | "assigned" | "running" | "completed" | "failed" | "cancelled";
 
@@ -111,13 +111,13 @@ export type NodeRole = "server" | "worker";
  * What a node shall be in the Raft group, which the leader brings about; `none` for a worker. Who
  * leaves drains first, then loses its seat, then is forgotten.
  */
-export type Seat = "voter" | "learner" | "leaving" | "none";
+export type RaftRole = "voter" | "learner" | "leaving" | "none";
 
 export type NodeRecord = {
   readonly id: NodeId;
   /** NOBODY for a node that is only a worker. */
   readonly peerId: PeerId;
-  readonly seat: Seat;
+  readonly seat: RaftRole;
   readonly storeId: string;
   readonly roles: readonly NodeRole[];
   readonly rpcAddress: string;

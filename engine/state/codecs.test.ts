@@ -1,14 +1,14 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
-import type { Index, PeerId, UnixMillis } from "../lib/ids.ts";
-import { attemptId } from "../lib/ids.ts";
-import { NETWORKS, OVERLAPS, PLACEMENTS, PULLS, WHENS } from "../lib/job-spec.ts";
-import type { When } from "../lib/schedule.ts";
+import type { Index, PeerId, UnixMillis } from "../model/ids.ts";
+import { attemptId } from "../model/ids.ts";
+import { NETWORKS, OVERLAPS, PLACEMENTS, PULLS, WHENS } from "../model/job-spec.ts";
+import type { When } from "../model/schedule.ts";
 import type { CommandBody } from "./command.ts";
 import { decodeCommand, encodeCommand } from "./command-codec.ts";
 import { describeCommand } from "./describe-command.ts";
-import { decodeSpec, encodeSpec, priorityOf } from "./spec-codec.ts";
-import { job, node, nodeInfo, START, specWith } from "./state-fixture.ts";
+import { decodeSpec, encodeSpec, priorityOf } from "./jobs/spec-codec.ts";
+import { job, node, nodeInfo, START, specWith } from "./testing/test-cluster.ts";
 
 const count = fc.nat({ max: 2 ** 40 });
 const words = fc.dictionary(
@@ -202,8 +202,12 @@ const EXAMPLES: readonly (readonly [CommandBody, string])[] = [
   ],
   [
     {
-      ...{ kind: "set-secret", name: "db", sealed: "c2VhbGVk", sealedBy: "ca" },
-      ...{ users: ["alice", "bob"], mayChangeAny: true },
+      kind: "set-secret",
+      name: "db",
+      sealed: "c2VhbGVk",
+      sealedBy: "ca",
+      users: ["alice", "bob"],
+      mayChangeAny: true,
     },
     "set secret db",
   ],
@@ -219,8 +223,12 @@ const EXAMPLES: readonly (readonly [CommandBody, string])[] = [
   [{ kind: "remove-user", name: "bob" }, "remove user bob"],
   [
     {
-      ...{ kind: "add-credential", credentialId: "token/t1", user: "bob", role: "viewer" },
-      ...{ note: "ci", expiresAt: START },
+      kind: "add-credential",
+      credentialId: "token/t1",
+      user: "bob",
+      role: "viewer",
+      note: "ci",
+      expiresAt: START,
     },
     "give bob (viewer) token/t1",
   ],
@@ -235,8 +243,15 @@ const EXAMPLES: readonly (readonly [CommandBody, string])[] = [
   ],
   [
     {
-      ...{ kind: "fire-schedule", name: "nightly", revision: 7 as Index, cause: "due" },
-      ...{ instant: START, nextAt: null, missedAt: START, jobIds: [job(1)], mayChangeAny: false },
+      kind: "fire-schedule",
+      name: "nightly",
+      revision: 7 as Index,
+      cause: "due",
+      instant: START,
+      nextAt: null,
+      missedAt: START,
+      jobIds: [job(1)],
+      mayChangeAny: false,
       flowId: "f1",
     },
     "fire schedule nightly: 000000000001",
@@ -247,7 +262,11 @@ function putWith(when: When): CommandBody {
   const order = { when, timezone: "Europe/Paris", startsAt: START, overlap: "queue" } as const;
   const jobs = [{ name: "build", spec: new Uint8Array([1]), secrets: ["db"] }];
   return {
-    ...{ kind: "put-schedule", name: "nightly", paused: false, nextAt: START, mayUseAll: true },
+    kind: "put-schedule",
+    name: "nightly",
+    paused: false,
+    nextAt: START,
+    mayUseAll: true,
     order: { ...order, catchUpMax: 3, jitterMillis: 5, jobs },
   };
 }

@@ -1,17 +1,17 @@
 import * as wire from "../../proto/gen/nl/v1/command.ts";
 import { unreachable } from "../lib/assert.ts";
-import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import type { AttemptEnd } from "../lib/run-facts.ts";
 import { toBytes } from "../lib/to-bytes.ts";
-import { accessFromWire, accessToWire } from "./access-codec.ts";
+import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
+import type { AttemptEnd } from "../model/run-facts.ts";
+import { accessFromWire, accessToWire } from "./access/access-codec.ts";
 import type { AttemptCause, NodeRole } from "./cluster-state.ts";
 import type { AttemptReport, Command, CommandBody, JoiningNode, RegisterNode } from "./command.ts";
-import type { ExpiryRule } from "./expired-jobs.ts";
 import { FEATURE_LEVEL } from "./feature-level.ts";
-import { jobFromWire, jobToWire, submittedFromWire, submittedToWire } from "./job-codec.ts";
-import { known } from "./known-word.ts";
-import { scheduleFromWire, scheduleToWire } from "./schedule-codec.ts";
+import { jobFromWire, jobToWire, submittedFromWire, submittedToWire } from "./jobs/job-codec.ts";
+import { parseEnum } from "./parse-enum.ts";
+import { scheduleFromWire, scheduleToWire } from "./schedules/schedule-codec.ts";
+import type { ExpiryRule } from "./store/expired-jobs.ts";
 
 export type CommandDecodeError =
   | { readonly kind: "level"; readonly level: number }
@@ -162,7 +162,7 @@ function fromWire(kind: wire.Command["kind"]): CommandBody {
       return { kind: "cancel-job", jobId: kind.value.jobId as JobId };
     case "collectJobs": {
       const { jobIds, rule } = kind.value;
-      return { kind: "collect-jobs", jobIds: jobIds as JobId[], rule: known(RULES, rule) };
+      return { kind: "collect-jobs", jobIds: jobIds as JobId[], rule: parseEnum(RULES, rule) };
     }
     case "removeJob":
       return { kind: "remove-job", jobId: kind.value.jobId as JobId };
@@ -176,7 +176,7 @@ function fromWire(kind: wire.Command["kind"]): CommandBody {
     case "registerNode":
       return { kind: "register-node", node: registerFromWire(kind.value) };
     case "markNode": {
-      const liveness = known(LIVENESS, kind.value.liveness);
+      const liveness = parseEnum(LIVENESS, kind.value.liveness);
       return { kind: "mark-node", nodeId: kind.value.nodeId as NodeId, liveness };
     }
     case "drainNode": {
@@ -212,7 +212,7 @@ function fromWire(kind: wire.Command["kind"]): CommandBody {
 function otherFromWire(kind: wire.Command["kind"]): OtherBody {
   switch (kind?.$case) {
     case "createJoinToken":
-      return { kind: "create-join-token", ...kind.value, role: known(ROLES, kind.value.role) };
+      return { kind: "create-join-token", ...kind.value, role: parseEnum(ROLES, kind.value.role) };
     case "revokeJoinToken":
       return { kind: "revoke-join-token", tokenId: kind.value.tokenId };
     case "redeemJoinToken": {
@@ -221,7 +221,7 @@ function otherFromWire(kind: wire.Command["kind"]): OtherBody {
       return { kind: "redeem-join-token", tokenId, secretHash, node };
     }
     case "setSeat": {
-      const seat = known(GIVEN_SEATS, kind.value.seat);
+      const seat = parseEnum(ASSIGNABLE_RAFT_ROLES, kind.value.seat);
       return { kind: "set-seat", nodeId: kind.value.nodeId as NodeId, seat };
     }
     case "leaveNode": {
@@ -282,7 +282,7 @@ const assignmentFromWire = (assignment: wire.Assignment) => ({
   jobId: assignment.jobId as JobId,
   number: assignment.number,
   nodeId: assignment.nodeId as NodeId,
-  cause: known(CAUSES, assignment.cause),
+  cause: parseEnum(CAUSES, assignment.cause),
 });
 
 /** Field by field: a `null` must become an absent field, and nothing else may slip in. */
@@ -308,10 +308,10 @@ export const reportFromWire = (report: wire.AttemptReport): AttemptReport => ({
   attemptId: report.attemptId as AttemptId,
   nodeId: report.nodeId as NodeId,
   fence: report.fence as Index,
-  phase: known(PHASES, report.phase),
+  phase: parseEnum(PHASES, report.phase),
   startedAt: report.startedAt === 0 ? null : (report.startedAt as UnixMillis),
   finishedAt: report.finishedAt === 0 ? null : (report.finishedAt as UnixMillis),
-  end: report.end === "" ? null : known(ENDS, report.end),
+  end: report.end === "" ? null : parseEnum(ENDS, report.end),
   exitCode: report.exitCode ?? null,
   signal: report.signal,
   detail: report.detail,
@@ -333,14 +333,14 @@ export const registerFromWire = (node: wire.RegisterNode): RegisterNode => ({
   ...node,
   nodeId: node.nodeId as NodeId,
   peerId: node.peerId as PeerId,
-  roles: node.roles.map((role) => known(ROLES, role)),
+  roles: node.roles.map((role) => parseEnum(ROLES, role)),
 });
 
 const RULES = ["age", "room", "request"] as const satisfies readonly ExpiryRule[];
 const LIVENESS = ["alive", "lost"] as const;
 const PHASES = ["starting", "running", "exited", "declined"] as const;
 const ROLES = ["server", "worker"] as const satisfies readonly NodeRole[];
-const GIVEN_SEATS = ["voter", "learner"] as const;
+const ASSIGNABLE_RAFT_ROLES = ["voter", "learner"] as const;
 const CAUSES = [
   "first",
   "retry",

@@ -1,9 +1,9 @@
-import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../lib/ids.ts";
-import type { RunFacts } from "../lib/run-facts.ts";
-import type { AttemptCause, JobState, NodeRole, Seat } from "./cluster-state.ts";
-import type { ExpiryRule } from "./expired-jobs.ts";
-import type { UserRole } from "./kinds/user.ts";
-import type { ScheduleCommand, ScheduleRefusal } from "./schedule-command.ts";
+import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
+import type { RunFacts } from "../model/run-facts.ts";
+import type { UserRole } from "./access/user.ts";
+import type { AttemptCause, JobState, NodeRole, RaftRole } from "./cluster-state.ts";
+import type { ScheduleCommand, ScheduleRejection } from "./schedules/schedule-command.ts";
+import type { ExpiryRule } from "./store/expired-jobs.ts";
 
 /**
  * One log entry. Every value that is not a function of the state is chosen before the log and
@@ -69,7 +69,7 @@ export type CommandBody =
       readonly secretHash: string;
       readonly node: JoiningNode;
     }
-  | { readonly kind: "set-seat"; readonly nodeId: NodeId; readonly seat: GivenSeat }
+  | { readonly kind: "set-seat"; readonly nodeId: NodeId; readonly seat: AssignableRaftRole }
   | { readonly kind: "leave-node"; readonly nodeId: NodeId; readonly deadlineMillis: number }
   | { readonly kind: "forget-node"; readonly nodeId: NodeId }
   /** Empty and null: as it was. */
@@ -111,7 +111,7 @@ export type CommandBody =
   | {
       readonly kind: "set-secret";
       readonly name: string;
-      /** See `kinds/secret.ts`: the clear value never comes here. */
+      /** See `secrets/secret.ts`: the clear value never comes here. */
       readonly sealed: string;
       readonly sealedBy: string;
       /** Empty: as before, or who sets it. */
@@ -132,7 +132,7 @@ export type CommandBody =
     };
 
 /** A seat that people give; the other two come with joining and leaving. */
-export type GivenSeat = Extract<Seat, "voter" | "learner">;
+export type AssignableRaftRole = Extract<RaftRole, "voter" | "learner">;
 
 export type SubmittedJob = {
   readonly jobId: JobId;
@@ -187,7 +187,7 @@ export type JoiningNode = {
   readonly storeId: string;
   readonly rpcAddress: string;
   readonly httpAddress: string;
-  readonly seat: GivenSeat;
+  readonly seat: AssignableRaftRole;
   readonly featureLevel: number;
   readonly version: string;
 };
@@ -195,9 +195,9 @@ export type JoiningNode = {
 /** What apply answers the proposer; one outcome per submitted job, one for every other command. */
 export type Outcome =
   | { readonly kind: "ok"; readonly index: Index; readonly existed: boolean }
-  | { readonly kind: "refused"; readonly refusal: Refusal };
+  | { readonly kind: "refused"; readonly rejection: Rejection };
 
-export type Refusal =
+export type Rejection =
   /** The id of a job or flow belongs to another user. */
   | { readonly kind: "id-taken"; readonly id: string }
   | { readonly kind: "job-conflict"; readonly jobId: JobId }
@@ -247,11 +247,11 @@ export type Refusal =
   | { readonly kind: "not-your-upload"; readonly hash: string }
   | { readonly kind: "too-many-templates" }
   | { readonly kind: "unknown-template"; readonly name: string }
-  | ScheduleRefusal
+  | ScheduleRejection
   | { readonly kind: "feature-level"; readonly featureLevel: number };
 
 /** The founding state of a cluster: what the snapshot at index 1 holds. */
-export type Founding = {
+export type Bootstrap = {
   readonly clusterId: string;
   readonly clusterName: string;
   readonly at: UnixMillis;

@@ -1,31 +1,31 @@
-import { type Index, NOBODY, type PeerId, type UnixMillis } from "../lib/ids.ts";
-import type { Founding } from "./command.ts";
+import { type Index, NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
+import type { Bootstrap } from "./command.ts";
 import { FEATURE_LEVEL_FIRST } from "./feature-level.ts";
-import { NODE } from "./kinds/node.ts";
-import { STATE_LIMITS, StateStore } from "./state-store.ts";
+import { NODE } from "./nodes/node.ts";
+import { STATE_LIMITS, StateStore } from "./store/state-store.ts";
 
 /** The writable state: `createState` makes it, `apply` changes it, everyone else sees a view. */
 export type ClusterState = StateStore;
 
 /** Founding is entry 1: the snapshot that every first voter starts from. */
-const FOUNDING_INDEX = 1 as Index;
+const BOOTSTRAP_INDEX = 1 as Index;
 
 /** The state of a cluster that has just been founded. `limits` must be the same on every node. */
-export function createState(founding: Founding, limits = STATE_LIMITS): ClusterState {
+export function createState(bootstrap: Bootstrap, limits = STATE_LIMITS): ClusterState {
   const state = new StateStore({
-    clusterId: founding.clusterId,
-    clusterName: founding.clusterName,
-    featureLevel: founding.featureLevel ?? FEATURE_LEVEL_FIRST,
-    appliedIndex: FOUNDING_INDEX,
-    appliedAt: founding.at,
+    clusterId: bootstrap.clusterId,
+    clusterName: bootstrap.clusterName,
+    featureLevel: bootstrap.featureLevel ?? FEATURE_LEVEL_FIRST,
+    appliedIndex: BOOTSTRAP_INDEX,
+    appliedAt: bootstrap.at,
     limits,
   });
-  addFounders(state, founding.members);
+  addInitialVoters(state, bootstrap.members);
   return state;
 }
 
 /** The first voters, known before they live. */
-export function addFounders(state: ClusterState, members: Founding["members"]): void {
+export function addInitialVoters(state: ClusterState, members: Bootstrap["members"]): void {
   state.setNextPeerId(nextAfter(members.map(({ peerId }) => peerId)));
   for (const member of members) {
     state.table(NODE).put({

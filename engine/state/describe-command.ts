@@ -1,7 +1,7 @@
 import { unreachable } from "../lib/assert.ts";
 import type { JobsBody } from "./apply-to-jobs.ts";
 import type { AttemptReport, Command, CommandBody } from "./command.ts";
-import type { ScheduleCommand } from "./schedule-command.ts";
+import type { ScheduleCommand } from "./schedules/schedule-command.ts";
 
 const NAMED_MAX = 3;
 

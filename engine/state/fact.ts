@@ -1,4 +1,4 @@
-import type { AttemptId, Index, JobId, NodeId, PeerId } from "../lib/ids.ts";
+import type { AttemptId, Index, JobId, NodeId, PeerId } from "../model/ids.ts";
 import type { AttemptState, JobState } from "./cluster-state.ts";
 
 /**
@@ -25,7 +25,7 @@ export type Fact = { readonly index: Index; readonly ordinal: number } & (
       readonly learners: readonly PeerId[];
     }
   | { readonly kind: "join-token-changed"; readonly tokenId: string }
-  /** Of any other kind (`record-kinds.ts`). Gone when the view does not have it. */
+  /** Of any other kind (`store/record-kinds.ts`). Gone when the view does not have it. */
   | { readonly kind: "record-changed"; readonly recordKind: string; readonly id: string }
   | { readonly kind: "feature-level-raised"; readonly featureLevel: number }
   /** A report or assignment that no longer held; harmless, counted. */

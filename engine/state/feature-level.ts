@@ -11,7 +11,7 @@ export const UNBEGUN_LEVEL = 3;
 export const PROGRESS_LEVEL = 3;
 
 /** From this level on jobs have to do with one another, and with time. */
-export const ORDER_LEVEL = 3;
+export const FLOWS_LEVEL = 3;
 
 /** From this level on `apply` also enforces ownership and per-user limits. */
 export const ACCESS_LEVEL = 4;

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { liveAtFirstLevel } from "./first-level-fixture.ts";
 import golden from "./level-1.golden.json";
-import { TestCluster } from "./state-fixture.ts";
-import { decodeState } from "./state-loader.ts";
-import { encodeState } from "./state-walk.ts";
+import { decodeState } from "./snapshot/state-loader.ts";
+import { encodeState } from "./snapshot/state-walk.ts";
+import { liveAtFirstLevel } from "./testing/first-level-history.ts";
+import { TestCluster } from "./testing/test-cluster.ts";
 
 test("at feature level 1 the state has the hashes and the snapshot of the first nl", () => {
   const cluster = new TestCluster({ nodes: 3 });

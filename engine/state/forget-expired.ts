@@ -1,5 +1,5 @@
+import { CREDENTIAL } from "./access/credential.ts";
 import type { Applying } from "./applying.ts";
-import { CREDENTIAL } from "./kinds/credential.ts";
 
 /** Tokens and certificates that open nothing any more by themselves need no memory. */
 export function forgetExpired(applying: Applying): void {

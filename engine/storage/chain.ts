@@ -1,6 +1,6 @@
 import { assert } from "../lib/assert.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import type { Index, Term } from "../lib/ids.ts";
+import type { Index, Term } from "../model/ids.ts";
 import type { Entry, EntryKind, SnapshotMeta } from "../raft/types.ts";
 
 /** A position in one node's log, and the checksum of everything up to it. Chains are local. */

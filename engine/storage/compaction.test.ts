@@ -1,14 +1,17 @@
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Index, Term } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
+import type { Index, Term } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
+import { digestOf } from "./snapshots/snapshot-bytes.ts";
+import { SnapshotFiles } from "./snapshots/snapshot-files.ts";
+import type { SqliteLog } from "./sqlite-log.ts";
 import {
+  BOOTSTRAP,
   entry,
-  FOUNDING,
   type HandClock,
   hardState,
   job,
@@ -16,10 +19,7 @@ import {
   must,
   openLogIn,
   Scratch,
-} from "./log-fixture.ts";
-import { digestOf } from "./snapshot-bytes.ts";
-import { SnapshotFiles } from "./snapshot-files.ts";
-import type { SqliteLog } from "./sqlite-log.ts";
+} from "./testing/scratch-log.ts";
 
 /** Snapshots and the log together: a crash always leaves the old state or the new one. */
 
@@ -34,7 +34,7 @@ afterEach(() => scratch.remove());
 
 const BYTES = new TextEncoder().encode("the state at some index, as some node wrote it");
 const snapshotAt = (index: number, term: number): SnapshotMeta => ({
-  ...FOUNDING,
+  ...BOOTSTRAP,
   index: index as Index,
   term: term as Term,
   id: `n2-${term}-${index}`,
@@ -173,11 +173,11 @@ describe("a snapshot from a leader", () => {
     must(log.write([job({ entries: [entry(2, 1), entry(3, 1)], hardState: hardState(1, 1, 2) })]));
     const files = filesIn(scratch.directory);
     const copies = [scratch.copy()];
-    const piece = (from: number, to: number) =>
+    const chunk = (from: number, to: number) =>
       asked<void>((done) => files.receive(sent, from, BYTES.subarray(from, to), done));
-    must(await piece(0, 10));
+    must(await chunk(0, 10));
     copies.push(scratch.copy());
-    must(await piece(10, BYTES.length));
+    must(await chunk(10, BYTES.length));
     copies.push(scratch.copy());
     must(await asked<void>((done) => files.verify(sent, done)));
     copies.push(scratch.copy());
@@ -207,7 +207,7 @@ describe("a snapshot from a leader", () => {
       found.push(snapshot.id);
     }
 
-    const [old, now] = [FOUNDING.id, sent.id];
+    const [old, now] = [BOOTSTRAP.id, sent.id];
     expect(found).toEqual([old, old, old, old, now, now]);
   });
 
@@ -219,29 +219,30 @@ describe("a snapshot from a leader", () => {
       left.push(readdirSync(join(directory, "snapshots")).sort());
     }
 
-    const [old, now] = [FOUNDING.id, sent.id];
+    const [old, now] = [BOOTSTRAP.id, sent.id];
     const part = `${sent.id}.part`;
     expect(left).toEqual([[old], [old, part].sort(), [old, part].sort(), [old], [now], [now]]);
   });
 });
 
 describe("startup", () => {
-  const folder = () => join(scratch.directory, "snapshots");
+  const directory = () => join(scratch.directory, "snapshots");
 
   test("removes unreferenced snapshots and keeps partial transfers", () => {
-    for (const name of ["old", "made.tmp", "coming.part"]) writeFileSync(join(folder(), name), "x");
+    for (const name of ["old", "made.tmp", "coming.part"])
+      writeFileSync(join(directory(), name), "x");
 
     must(openLogIn(scratch.directory).close());
 
-    expect(readdirSync(folder()).sort()).toEqual(["coming.part", FOUNDING.id]);
+    expect(readdirSync(directory()).sort()).toEqual(["coming.part", BOOTSTRAP.id]);
   });
 
   test("removes nothing while the log is damaged, since it may refer to an old snapshot", () => {
-    writeFileSync(join(folder(), "newer"), "x");
+    writeFileSync(join(directory(), "newer"), "x");
     rmSync(join(scratch.directory, "mark"));
 
     must(openLogIn(scratch.directory).close());
 
-    expect(existsSync(join(folder(), "newer"))).toBe(true);
+    expect(existsSync(join(directory(), "newer"))).toBe(true);
   });
 });

@@ -12,7 +12,7 @@ import {
   must,
   openLogIn,
   Scratch,
-} from "./log-fixture.ts";
+} from "./testing/scratch-log.ts";
 
 /**
  * P30: a torn tail must not be mistaken for corruption, nor corruption for a torn tail. The WAL is

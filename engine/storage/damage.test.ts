@@ -13,10 +13,13 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { isMissing } from "../../tests/support/requirements.ts";
-import type { Index, PeerId, Term } from "../lib/ids.ts";
+import type { Index, PeerId, Term } from "../model/ids.ts";
+import { readMark } from "./mark-file.ts";
+import { nodeFiles } from "./node-files.ts";
+import { digestOf, writeSnapshotFile } from "./snapshots/snapshot-bytes.ts";
 import {
+  BOOTSTRAP,
   entry,
-  FOUNDING,
   type HandClock,
   hardState,
   job,
@@ -24,10 +27,7 @@ import {
   must,
   openLogIn,
   Scratch,
-} from "./log-fixture.ts";
-import { readMark } from "./mark-file.ts";
-import { nodeFiles } from "./node-files.ts";
-import { digestOf, writeSnapshotFile } from "./snapshot-bytes.ts";
+} from "./testing/scratch-log.ts";
 
 /** Data loss is detected, and a torn tail is not reported as loss. */
 
@@ -146,7 +146,7 @@ describe("a corrupt byte", () => {
   test("right after a snapshot does not restore the name of the deleted previous one", () => {
     const log = openLogIn(scratch.directory, clock);
     must(log.write([job({ entries: [entry(2, 1)], hardState: hardState(1, 1, 2) })]));
-    must(log.recordSnapshot({ ...FOUNDING, index: 2 as Index, id: "made-here" }));
+    must(log.recordSnapshot({ ...BOOTSTRAP, index: 2 as Index, id: "made-here" }));
     must(log.write([job({ entries: [entry(3, 1)] })]));
 
     const crashed = scratch.copy();
@@ -385,7 +385,7 @@ describe("a corrupt snapshot file", () => {
     const bytes = new TextEncoder().encode("the state at 20");
     const sha256 = digestOf(bytes).sha256();
     const position = { index: 20 as Index, term: 3 as Term };
-    const conf = { ...FOUNDING.conf, voters };
+    const conf = { ...BOOTSTRAP.conf, voters };
     const snapshot = { ...position, conf, id: "made-here", bytes: bytes.length, sha256 };
     const directory = crashedLog({ isMarked: true, isClosed: true });
     const log = openLogIn(directory, clock);

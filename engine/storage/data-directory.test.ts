@@ -10,16 +10,16 @@ import {
 } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { NodeId, PeerId } from "../lib/ids.ts";
+import type { NodeId, PeerId } from "../model/ids.ts";
 import {
-  checkPlace,
+  checkNewDirectory,
   createClusterDirectories,
   initDataDirectory,
   initJoinedDirectory,
   publishDirectory,
   readIdentity,
 } from "./data-directory.ts";
-import { hardState, job, logIn, must, newNode, openLogIn, Scratch } from "./log-fixture.ts";
+import { hardState, job, logIn, must, newNode, openLogIn, Scratch } from "./testing/scratch-log.ts";
 
 let scratch: Scratch;
 
@@ -113,7 +113,7 @@ test.each([
   mkdirSync(staging);
 
   expect(() => renameSync(staging, link)).toThrow();
-  expect(checkPlace(`${link}/`)).toMatchObject({
+  expect(checkNewDirectory(`${link}/`)).toMatchObject({
     ok: false,
     error: { detail: expect.stringContaining(`${link}/ is a link`) },
   });

@@ -11,16 +11,16 @@ import {
 } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../lib/assert.ts";
-import { type Index, NOBODY, type NodeId, type PeerId, type Term } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
+import { type Index, NOBODY, type NodeId, type PeerId, type Term } from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import type { HardState, SnapshotMeta } from "../raft/types.ts";
 import { ORIGIN, positionOf } from "./chain.ts";
 import { createTables, openTables } from "./log-tables.ts";
 import { createMarkFile, type Identity, type Mark, readMark } from "./mark-file.ts";
 import { DIRECTORY_MODE, FILE_MODE, nodeFiles, syncPath } from "./node-files.ts";
-import { digestOf, findMismatch, writeSnapshotFile } from "./snapshot-bytes.ts";
-import { attempt, isMissing, StorageFault } from "./storage-fault.ts";
+import { digestOf, findMismatch, writeSnapshotFile } from "./snapshots/snapshot-bytes.ts";
+import { attempt, isMissing, StorageException } from "./storage-exception.ts";
 
 /** What a node's data directory starts with: its identity and the cluster's first snapshot. */
 export type NewNode = {
@@ -70,7 +70,7 @@ export const initJoinedDirectory = (
   );
 
 /** Checks that the directory can be created. Call it before other nodes depend on this one. */
-export const checkPlace = (directory: string): Result<void, StorageError> =>
+export const checkNewDirectory = (directory: string): Result<void, StorageError> =>
   attempt(`creating ${directory}`, () => checkIsFree(directory));
 
 /**
@@ -182,7 +182,7 @@ function writeNode(
   const files = nodeFiles(directory);
   mkdirSync(directory, { recursive: true, mode: DIRECTORY_MODE });
   if (existsSync(files.log) || existsSync(files.mark)) {
-    throw new StorageFault(
+    throw new StorageException(
       "foreign",
       `${directory} already holds a node's data; nothing was changed: choose another directory`,
     );
@@ -230,21 +230,21 @@ function checkIsFree(directory: string): void {
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (found === undefined) return;
   if (found.isSymbolicLink()) {
-    throw new StorageFault(
+    throw new StorageException(
       "foreign",
       `${directory} is a link, which no directory can take the place of; nothing was changed: ` +
         "name the place that it leads to",
     );
   }
   if (found.dev !== statSync(dirname(path)).dev) {
-    throw new StorageFault(
+    throw new StorageException(
       "foreign",
       `${directory} is a mount point, which nothing can take the place of; nothing was changed: ` +
         `name a directory in it, such as ${join(directory, "nl")}`,
     );
   }
   if (readdirSync(directory).length === 0) return;
-  throw new StorageFault(
+  throw new StorageException(
     "foreign",
     `${directory} exists already; nothing was changed: choose another directory, or start what is there`,
   );
@@ -278,13 +278,16 @@ function readMarkIfThere(path: string): Mark | null {
 function readStoredIdentity(directory: string): Identity {
   const path = nodeFiles(directory).log;
   if (!existsSync(path)) {
-    throw new StorageFault("foreign", `${directory} holds no data of an nl node: check the path`);
+    throw new StorageException(
+      "foreign",
+      `${directory} holds no data of an nl node: check the path`,
+    );
   }
   const tables = openTables(path);
   try {
     const identity = tables.get("identity");
     if (identity !== null && identity !== "unreadable") return identity;
-    throw new StorageFault("corrupt", `${directory} no longer says which node it is`);
+    throw new StorageException("corrupt", `${directory} no longer says which node it is`);
   } finally {
     tables.close();
   }

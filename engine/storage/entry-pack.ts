@@ -1,5 +1,5 @@
 import { assert } from "../lib/assert.ts";
-import type { Index, Term } from "../lib/ids.ts";
+import type { Index, Term } from "../model/ids.ts";
 import type { Entry } from "../raft/types.ts";
 import { ENTRY_KINDS, kindCode } from "./chain.ts";
 

@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
-import type { Index } from "../lib/ids.ts";
+import type { Index } from "../model/ids.ts";
 import type { PersistJob } from "../raft/types.ts";
 import { packJobs, unpackJobs } from "./job-pack.ts";
-import { entry, FOUNDING, hardState, job } from "./log-fixture.ts";
+import { BOOTSTRAP, entry, hardState, job } from "./testing/scratch-log.ts";
 
 test("jobs survive a round trip through packing", () => {
   const jobs: readonly PersistJob[] = [
     job({ entries: [entry(2, 1, "a"), { ...entry(3, 2 ** 40, ""), kind: "conf" }], fsync: false }),
-    job({ snapshot: { ...FOUNDING, index: 9 as Index }, hardState: hardState(2 ** 52, 1, 9) }),
+    job({ snapshot: { ...BOOTSTRAP, index: 9 as Index }, hardState: hardState(2 ** 52, 1, 9) }),
     job({ entries: [entry(3, 5, "replaced"), entry(4, 5, "ü")] }),
     job({ entries: [entry(4, 6, "replaced again")], isRepair: true }),
   ];

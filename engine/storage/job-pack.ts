@@ -1,4 +1,4 @@
-import type { Index, PeerId, Term } from "../lib/ids.ts";
+import type { Index, PeerId, Term } from "../model/ids.ts";
 import type { Entry, PersistJob, SnapshotMeta } from "../raft/types.ts";
 import { packEntries, unpackEntries } from "./entry-pack.ts";
 

@@ -1,11 +1,11 @@
 import { constants, Database, type Statement } from "bun:sqlite";
 import { assert } from "../lib/assert.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import type { Index, Term } from "../lib/ids.ts";
+import type { Index, Term } from "../model/ids.ts";
 import type { Entry, HardState, SnapshotMeta } from "../raft/types.ts";
 import { ENTRY_KINDS, kindCode, type Position } from "./chain.ts";
 import type { Identity } from "./mark-file.ts";
-import { StorageFault, toStorageError } from "./storage-fault.ts";
+import { StorageException, toStorageError } from "./storage-exception.ts";
 import { PAGE_BYTES } from "./wal-evidence.ts";
 
 /** `nlog` in ASCII, to distinguish this file from other SQLite databases. */
@@ -47,7 +47,7 @@ export function createTables(path: string): LogTables {
 
 /**
  * Opens an existing database, recovers its WAL, and locks it until it is closed or the process
- * dies. Throws SQLite errors and `StorageFault`.
+ * dies. Throws SQLite errors and `StorageException`.
  */
 export function openTables(path: string): LogTables {
   const db = new Database(path, { readwrite: true, create: false });
@@ -85,7 +85,7 @@ function configure(db: Database): void {
 function checkOwnership(db: Database, path: string): void {
   const applicationId = pragma(db, "application_id");
   if (applicationId !== APPLICATION_ID) {
-    throw new StorageFault(
+    throw new StorageException(
       "foreign",
       `${path} is not a log of nl, or its first page is damaged; nothing was changed: choose ` +
         "another data directory, or see what can be saved: nl cluster repair --dir DIR",
@@ -93,14 +93,14 @@ function checkOwnership(db: Database, path: string): void {
   }
   const version = Number(pragma(db, "user_version"));
   if (version > SCHEMA_VERSION) {
-    throw new StorageFault(
+    throw new StorageException(
       "later",
       `${path} was written by a newer nl (schema ${version}, this one knows ${SCHEMA_VERSION}); ` +
         "nothing was changed: start it with that version of nl",
     );
   }
   if (version >= 1) return;
-  throw new StorageFault(
+  throw new StorageException(
     "corrupt",
     `${path} does not say its schema version: keep the directory; what can be saved says: ` +
       "nl cluster repair --dir DIR",
@@ -183,7 +183,7 @@ export class LogTables {
    * The last row of a chunk after `index`: at least one row, at most `rows`, all starting within
    * `bytes` bytes of data.
    */
-  endOfPiece(index: Index, limit: { readonly rows: number; readonly bytes: number }): Index {
+  endOfChunk(index: Index, limit: { readonly rows: number; readonly bytes: number }): Index {
     let end = (index + 1) as Index;
     let bytes = 0;
     for (const row of this.#sizes.iterate(index, limit.rows)) {
@@ -253,7 +253,8 @@ export class LogTables {
     );
     const row = statement.get();
     statement.finalize();
-    if (row === null || row.busy !== 0) throw new StorageFault("io", "the checkpoint was refused");
+    if (row === null || row.busy !== 0)
+      throw new StorageException("io", "the checkpoint was refused");
     return row.log;
   }
 

@@ -1,7 +1,7 @@
 import { closeSync, fdatasyncSync, openSync, readFileSync, readSync, writeSync } from "node:fs";
 import { assert } from "../lib/assert.ts";
 import { crc32c } from "../lib/crc32c.ts";
-import type { NodeId, PeerId, Term } from "../lib/ids.ts";
+import type { NodeId, PeerId, Term } from "../model/ids.ts";
 import type { Position } from "./chain.ts";
 
 /** The identity of a data directory. `storeId` is random, set at creation or by a recovery. */

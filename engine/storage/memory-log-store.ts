@@ -1,6 +1,6 @@
 import { assert } from "../lib/assert.ts";
-import { following, type Index } from "../lib/ids.ts";
 import { ok } from "../lib/result.ts";
+import { following, type Index } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { LogStore, StorageError } from "../platform/log-store.ts";
 import type { Timers } from "../platform/timers.ts";

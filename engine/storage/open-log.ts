@@ -1,5 +1,5 @@
 import { chmodSync, closeSync, existsSync, openSync, readFileSync, writeFileSync } from "node:fs";
-import { type Index, NOBODY, type Term } from "../lib/ids.ts";
+import { type Index, NOBODY, type Term } from "../model/ids.ts";
 import { bootConf } from "../raft/boot-state.ts";
 import type { Boot, Entry, HardState, SnapshotMeta } from "../raft/types.ts";
 import { isSamePosition, ORIGIN, type Position } from "./chain.ts";
@@ -13,8 +13,8 @@ import {
   findMismatch,
   removeUnnamedSnapshots,
   snapshotPaths,
-} from "./snapshot-bytes.ts";
-import { StorageFault, toStorageError } from "./storage-fault.ts";
+} from "./snapshots/snapshot-bytes.ts";
+import { StorageException, toStorageError } from "./storage-exception.ts";
 import { countDurableFrames } from "./wal-evidence.ts";
 
 /**
@@ -58,7 +58,7 @@ export type OpenedLog = {
 const TAIL_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * Locks, verifies and loads one node's log. Throws `StorageFault` or SQLite errors, in which case
+ * Locks, verifies and loads one node's log. Throws `StorageException` or SQLite errors, in which case
  * nothing that a later attempt needs has changed (`LogTables` keeps the WAL when it closes).
  */
 export function openLog(
@@ -97,13 +97,13 @@ function checkPresence(directory: string): void {
   const files = nodeFiles(directory);
   if (existsSync(files.log)) return;
   if (existsSync(files.mark)) {
-    throw new StorageFault(
+    throw new StorageException(
       "corrupt",
       `${files.log} is missing, so this node forgot what it promised: keep the directory, ` +
         "remove the node from the cluster and join it again as a new one",
     );
   }
-  throw new StorageFault(
+  throw new StorageException(
     "foreign",
     `${directory} holds no data of an nl node: check the path, or join the cluster as a new node`,
   );
@@ -128,7 +128,7 @@ function lockTables(directory: string): LogTables {
   } catch (thrown) {
     const error = toStorageError(`opening ${files.log}`, thrown);
     if (error.kind !== "locked") throw thrown;
-    throw new StorageFault(
+    throw new StorageException(
       "locked",
       `${directory} is in use by ${holder(files.pid)}: stop that one first`,
     );
@@ -155,14 +155,14 @@ function checkIdentity(options: {
   const stored = tables.get("identity");
   const identity = stored === "unreadable" ? (mark?.identity ?? null) : stored;
   if (identity === null) {
-    throw new StorageFault(
+    throw new StorageException(
       "corrupt",
       `${directory} no longer says which node it is: keep it, remove the node and join a new one`,
     );
   }
   const marked = mark === null ? [] : [mark.identity.storeId, mark.formerStoreId];
   if (mark !== null && !marked.includes(identity.storeId)) {
-    throw new StorageFault(
+    throw new StorageException(
       "foreign",
       `${directory} mixes two nodes (log of ${identity.nodeId}, mark of ${mark.identity.nodeId}); ` +
         "nothing was changed: put back the files that belong together, or join as a new node",
@@ -175,7 +175,7 @@ function checkIdentity(options: {
 function checkOwner(directory: string, identity: Identity, expected: ExpectedOwner): void {
   const { clusterId, nodeId } = identity;
   if (clusterId === expected.clusterId && nodeId === expected.nodeId) return;
-  throw new StorageFault(
+  throw new StorageException(
     "foreign",
     `${directory} belongs to node ${nodeId} of cluster ${clusterId}, not to ${expected.nodeId} of ` +
       `${expected.clusterId}; nothing was changed: start that node on it, or choose another directory`,
@@ -226,13 +226,18 @@ function surveyLog(options: {
  * A log with a corrupt snapshot is unusable. If another voter can resend the data, the node can
  * still start and keep its promises.
  */
-function isSnapshotLost(folder: string, { snapshot, scan, hardState, identity }: Survey): boolean {
+function isSnapshotLost(
+  directory: string,
+  { snapshot, scan, hardState, identity }: Survey,
+): boolean {
   if (snapshot === null) return false;
   const commit = hardState?.commit ?? snapshot.index;
   const known = { snapshot, confEntries: scan.confEntries, lastIndex: scan.last.index };
   const { voters, votersOutgoing } = bootConf(known, commit).conf;
   if (![...voters, ...votersOutgoing].some((id) => id !== identity.peerId)) return false;
-  return findMismatch(snapshot, digestFileNow(snapshotPaths(folder, snapshot.id).whole)) !== null;
+  return (
+    findMismatch(snapshot, digestFileNow(snapshotPaths(directory, snapshot.id).whole)) !== null
+  );
 }
 
 /** Keep the vote and discard the log. */
@@ -252,7 +257,7 @@ function readSnapshot(tables: LogTables): SnapshotMeta | null {
   // Only a log with a snapshot can start later. If there is none, the record's name is corrupt.
   const isForgotten = snapshot === null && base !== "unreadable" && (base?.index ?? 0) > 0;
   if (snapshot !== "unreadable" && !isForgotten) return snapshot;
-  throw new StorageFault(
+  throw new StorageException(
     "corrupt",
     "the log's record of its snapshot is unreadable: keep the directory, remove this node from " +
       "the cluster and join it again as a new one",

@@ -1,9 +1,18 @@
 import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
-import type { Index, Term } from "../lib/ids.ts";
+import type { Index, Term } from "../model/ids.ts";
 import { readIdentity } from "./data-directory.ts";
-import { entry, FOUNDING, hardState, job, logIn, must, openLogIn, Scratch } from "./log-fixture.ts";
 import { LogTables } from "./log-tables.ts";
 import { MarkFile } from "./mark-file.ts";
+import {
+  BOOTSTRAP,
+  entry,
+  hardState,
+  job,
+  logIn,
+  must,
+  openLogIn,
+  Scratch,
+} from "./testing/scratch-log.ts";
 
 let scratch: Scratch;
 let restore = (): void => {};
@@ -21,7 +30,7 @@ test("a change of store ID leaves the old or the new ID, wherever a crash occurs
   must(log.write([job({ hardState: hardState(3, 2, 2), entries: [entry(2, 3)] })]));
   const images = imagesFromNow();
 
-  const snapshot = { ...FOUNDING, index: 2 as Index, term: 3 as Term };
+  const snapshot = { ...BOOTSTRAP, index: 2 as Index, term: 3 as Term };
   const recovery = { hardState: hardState(4, 1, 3), entries: [entry(3, 4)], snapshot };
   must(log.writeAsStore("another", [job(recovery)]));
   restore();

@@ -1,16 +1,25 @@
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { statSync, truncateSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import type { Index } from "../lib/ids.ts";
+import type { Index } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { LogStore, StorageError } from "../platform/log-store.ts";
-import { entry, FOUNDING, hardState, job, logIn, must, openLogIn, Scratch } from "./log-fixture.ts";
 import { nodeFiles } from "./node-files.ts";
+import {
+  BOOTSTRAP,
+  entry,
+  hardState,
+  job,
+  logIn,
+  must,
+  openLogIn,
+  Scratch,
+} from "./testing/scratch-log.ts";
 import { WorkerLogStore } from "./worker-log-store.ts";
 
 /** The effects of crashes, lock contention and a full disk on a log, with real processes. */
 
-const WRITER = fileURLToPath(import.meta.resolve("./writer-fixture.ts"));
+const WRITER = fileURLToPath(import.meta.resolve("./testing/log-writer.ts"));
 const KILLS = 5;
 const ACKS_BEFORE_KILL = 150;
 
@@ -45,7 +54,7 @@ test("kill -9 of a process that compacts its log costs nothing but the compactio
   const log = openLogIn(scratch.directory);
   const entries = Array.from({ length: covered + 100 }, (_, at) => entry(at + 2, 1, "e"));
   must(log.write([job({ entries, hardState: hardState(1, 1, covered) })]));
-  must(log.recordSnapshot({ ...FOUNDING, index: covered as Index, id: "made-here" }));
+  must(log.recordSnapshot({ ...BOOTSTRAP, index: covered as Index, id: "made-here" }));
   must(log.close());
   const firsts: number[] = [];
 
@@ -110,11 +119,11 @@ describe("the worker", () => {
     expect(await bootOf(store)).toBeNull();
     await new Promise<void>((resolve) => store.close(() => resolve()));
 
-    const refusal = await new Promise((resolve) => {
+    const rejection = await new Promise((resolve) => {
       store.write(job({ entries: [entry(2, 1)] }), resolve);
     });
 
-    expect(refusal).toMatchObject({ ok: false, error: { kind: "io" } });
+    expect(rejection).toMatchObject({ ok: false, error: { kind: "io" } });
   });
 
   test("starts writing while the caller continues", async () => {

@@ -5,7 +5,7 @@ import { createTables, type LogTables, openTables, type StoredEntry } from "./lo
 import type { Identity } from "./mark-file.ts";
 import { FILE_MODE, makePrivate, nodeFiles, syncPath } from "./node-files.ts";
 import { goodEntries } from "./scan-log.ts";
-import { StorageFault } from "./storage-fault.ts";
+import { StorageException } from "./storage-exception.ts";
 
 /** The intact part of a damaged log: its records, and its entries in (base, last]. */
 export type GoodPart = {
@@ -85,7 +85,7 @@ function copyEntries(old: LogTables, tables: LogTables, { base, last }: GoodPart
   }
   flush();
   if (isSamePosition(reached.last, last)) return;
-  throw new StorageFault(
+  throw new StorageException(
     "corrupt",
     "reading the log twice gave two answers: keep the directory, and replace the disk",
   );

@@ -1,8 +1,8 @@
-import { following, type Index, type Term } from "../lib/ids.ts";
+import { following, type Index, type Term } from "../model/ids.ts";
 import type { Boot, Entry, SnapshotMeta } from "../raft/types.ts";
 import { extend, ORIGIN, type Position, positionOf } from "./chain.ts";
 import type { LogTables, StoredEntry } from "./log-tables.ts";
-import { toStorageError } from "./storage-fault.ts";
+import { toStorageError } from "./storage-exception.ts";
 
 /** The intact part of a log: the entries after `base` up to `last`. */
 export type LogScan = {

@@ -11,11 +11,13 @@ import {
   writeSync,
 } from "node:fs";
 import { join } from "node:path";
-import type { Index, Term } from "../lib/ids.ts";
+import type { Index, Term } from "../model/ids.ts";
 import { initDataDirectory } from "./data-directory.ts";
+import { readMark } from "./mark-file.ts";
+import { SqliteLog } from "./sqlite-log.ts";
 import {
+  BOOTSTRAP,
   entry,
-  FOUNDING,
   type HandClock,
   hardState,
   job,
@@ -24,9 +26,7 @@ import {
   newNode,
   openLogIn,
   Scratch,
-} from "./log-fixture.ts";
-import { readMark } from "./mark-file.ts";
-import { SqliteLog } from "./sqlite-log.ts";
+} from "./testing/scratch-log.ts";
 
 /** Allows for syncing a full WAL to a shared disk. */
 setDefaultTimeout(60_000);
@@ -113,7 +113,7 @@ describe("the mark", () => {
   test("covers no entry that is about to be deleted while a snapshot is installed", () => {
     const log = openLogIn(scratch.directory, clock);
     must(log.write([job({ entries: [entry(2, 1), entry(3, 1)] })]));
-    const later = { ...FOUNDING, index: 50 as Index, term: 2 as Term, id: "later" };
+    const later = { ...BOOTSTRAP, index: 50 as Index, term: 2 as Term, id: "later" };
     must(log.write([job({ snapshot: later, hardState: hardState(2, 0, 50) })]));
 
     const crashed = openLogIn(scratch.copy(), clock);
@@ -179,7 +179,7 @@ describe("truncation", () => {
     const log = openLogIn(scratch.directory, clock);
     const entries = Array.from({ length: 5_000 }, (_, at) => entry(at + 2, 1));
     must(log.write([job({ entries })]));
-    must(log.recordSnapshot({ ...FOUNDING, index: 4_900 as Index, id: "made-here" }));
+    must(log.recordSnapshot({ ...BOOTSTRAP, index: 4_900 as Index, id: "made-here" }));
     log.truncateBefore(4_800 as Index);
 
     expect(must(log.tend())).toBe(0);
@@ -207,7 +207,7 @@ test("counts its own writes, so the WAL is checkpointed during a long truncation
   must(log.write([job({ entries: small })]));
   clock.millis = 1_000;
   must(log.tend());
-  must(log.recordSnapshot({ ...FOUNDING, index: 10_001 as Index, id: "made-here" }));
+  must(log.recordSnapshot({ ...BOOTSTRAP, index: 10_001 as Index, id: "made-here" }));
   // Too small by itself to trigger a checkpoint.
   must(log.write([job({ entries: [entry(10_002, 1, "x".repeat(64_000_000))] })]));
   const fileBytes = (): number => statSync(join(scratch.directory, "log.sqlite")).size;
@@ -227,7 +227,7 @@ test("a snapshot that replaces a long log needs no WAL space for that log", () =
   must(before.close());
   const log = openLogIn(scratch.directory, clock);
 
-  must(log.write([job({ snapshot: { ...FOUNDING, index: 30_000 as Index, id: "sent" } })]));
+  must(log.write([job({ snapshot: { ...BOOTSTRAP, index: 30_000 as Index, id: "sent" } })]));
 
   expect(statSync(join(scratch.directory, "log.sqlite-wal")).size).toBeLessThan(500_000);
   must(log.close());

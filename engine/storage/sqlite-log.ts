@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { assert } from "../lib/assert.ts";
-import { following, type Index, NOBODY, type Term } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { following, type Index, NOBODY, type Term } from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import type { Boot, Entry, HardState, PersistJob, SnapshotMeta } from "../raft/types.ts";
 import { extend, isSamePosition, ORIGIN, type Position, positionOf } from "./chain.ts";
@@ -14,7 +14,7 @@ import {
   type SnapshotFileRule,
 } from "./open-log.ts";
 import { continues } from "./scan-log.ts";
-import { attempt, naming, StorageFault } from "./storage-fault.ts";
+import { attempt, naming, StorageException } from "./storage-exception.ts";
 import { FRAME_BYTES, PAGE_BYTES } from "./wal-evidence.ts";
 
 export type SqliteLogOptions = {
@@ -305,7 +305,7 @@ export class SqliteLog {
 
   #truncateChunk(): void {
     const { tables, mark } = this.#running();
-    const end = tables.endOfPiece(this.#base.index, TRUNCATE_CHUNK);
+    const end = tables.endOfChunk(this.#base.index, TRUNCATE_CHUNK);
     const upTo = Math.min(this.#truncateBefore - 1, end) as Index;
     const base = this.#positionAt(upTo);
     if ((mark.current?.last.index ?? 0) < upTo) this.#syncMark();
@@ -394,8 +394,8 @@ function walBytesOf(jobs: readonly PersistJob[]): number {
   return (WAL_PAGES_MIN + Math.ceil(bytes / PAGE_BYTES)) * FRAME_BYTES;
 }
 
-function rotten(index: Index): StorageFault {
-  return new StorageFault(
+function rotten(index: Index): StorageException {
+  return new StorageException(
     "corrupt",
     `entry ${index} of the log is not what was written: the disk or the memory is failing; keep ` +
       "the directory, replace what fails, then start the node again",

@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
-import { isMissing } from "./storage-fault.ts";
+import { isMissing } from "./storage-exception.ts";
 
 /**
  * SQLite silently treats the first bad frame of a WAL as its end. But every transaction is synced

@@ -1,6 +1,6 @@
 import { assert, unreachable } from "../lib/assert.ts";
-import type { Index } from "../lib/ids.ts";
 import { err, ok } from "../lib/result.ts";
+import type { Index } from "../model/ids.ts";
 import type { Done } from "../platform/completion.ts";
 import type { LogStore, StorageError } from "../platform/log-store.ts";
 import type { Boot, Entry, PersistJob, SnapshotMeta } from "../raft/types.ts";
@@ -128,7 +128,7 @@ export class WorkerLogStore implements LogStore {
     this.#waiting.push(...this.#postponed.splice(0), task);
     const failure = this.#failure;
     if (failure === null) this.#pump();
-    else queueMicrotask(() => this.#refuseWaiting(failure));
+    else queueMicrotask(() => this.#rejectWaiting(failure));
   }
 
   #pump(): void {
@@ -181,7 +181,7 @@ export class WorkerLogStore implements LogStore {
     this.#failure = error;
     this.#worker?.terminate();
     for (const answer of this.#answers.splice(0)) answer({ kind: "failed", error });
-    this.#refuseWaiting(error);
+    this.#rejectWaiting(error);
     this.#tell(error);
   }
 
@@ -191,7 +191,7 @@ export class WorkerLogStore implements LogStore {
     this.#onFailed(error);
   }
 
-  #refuseWaiting(error: StorageError): void {
+  #rejectWaiting(error: StorageError): void {
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const task of waiting) {

@@ -1,5 +1,5 @@
-import type { Index } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
+import type { Index } from "../model/ids.ts";
 import type { StorageError } from "../platform/log-store.ts";
 import type { Boot, SnapshotMeta } from "../raft/types.ts";
 import { packEntries, unpackEntries } from "./entry-pack.ts";

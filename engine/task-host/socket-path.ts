@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 const SOCKET_NAME = "task-host.sock";
 
-/** The kernel takes 107 bytes; some of nl's folders are longer. */
+/** The kernel takes 107 bytes; some of nl's directories are longer. */
 const PATH_BYTES_MAX = 107;
 
 export type SocketAddress = {
@@ -12,18 +12,18 @@ export type SocketAddress = {
   close(): void;
 };
 
-export const socketFile = (folder: string): string => join(folder, SOCKET_NAME);
+export const socketFile = (directory: string): string => join(directory, SOCKET_NAME);
 
 /**
- * The address of the task host of `folder`. A path that is too long is reached through an open
- * file descriptor of its folder, which is always short.
+ * The address of the task host of `directory`. A path that is too long is reached through an open
+ * file descriptor of its directory, which is always short.
  */
-export function socketAddress(folder: string): SocketAddress {
-  const path = socketFile(folder);
+export function socketAddress(directory: string): SocketAddress {
+  const path = socketFile(directory);
   if (Buffer.byteLength(path) <= PATH_BYTES_MAX) {
     return { target: `unix:${path}`, close: () => undefined };
   }
-  const fd = openSync(folder, constants.O_RDONLY | constants.O_DIRECTORY);
+  const fd = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
   return {
     target: `unix:/proc/self/fd/${fd}/${SOCKET_NAME}`,
     close: () => closeSync(fd),

@@ -7,9 +7,10 @@ import type {
   TaskStatus as WireStatus,
 } from "../../proto/gen/nl/v1/task_host.ts";
 import { asBuffer } from "../lib/as-buffer.ts";
-import { type AttemptId, type NodeId, parseAttemptId, type UnixMillis } from "../lib/ids.ts";
-import { specFromMessage, specToMessage } from "../lib/spec-message.ts";
+import { type AttemptId, type NodeId, parseAttemptId, type UnixMillis } from "../model/ids.ts";
+import { specFromMessage, specToMessage } from "../model/wire/spec-message.ts";
 import { type OutputChunk, skipCauseOf } from "../platform/output-reader.ts";
+import type { ExecCall, ExecUpdate } from "../platform/task-exec.ts";
 import type {
   DriverStatus,
   Lease,
@@ -18,7 +19,6 @@ import type {
   TaskSecret,
   TaskStatus,
 } from "../platform/task-host.ts";
-import type { ProgramCall, ProgramNews } from "../platform/task-programs.ts";
 
 /**
  * Both ends of this wire are the same program, started one after the other, so a word that is not
@@ -76,9 +76,21 @@ export function encodeStatus(status: TaskStatus): WireStatus {
 }
 
 export const SNAPSHOT_DONE: WireStatus = {
-  ...{ attemptId: "", fence: 0, phase: "", startedAt: 0, finishedAt: 0, end: "" },
-  ...{ exitCode: undefined, signal: "", detail: "", stdoutBytes: 0, stderrBytes: 0 },
-  ...{ outputAtLeast: false, driver: "", peakMemoryBytes: 0, snapshotDone: true },
+  attemptId: "",
+  fence: 0,
+  phase: "",
+  startedAt: 0,
+  finishedAt: 0,
+  end: "",
+  exitCode: undefined,
+  signal: "",
+  detail: "",
+  stdoutBytes: 0,
+  stderrBytes: 0,
+  outputAtLeast: false,
+  driver: "",
+  peakMemoryBytes: 0,
+  snapshotDone: true,
 };
 
 export function decodeStatus(wire: WireStatus): TaskStatus {
@@ -119,16 +131,17 @@ export function decodeChunk(wire: WireChunk): OutputChunk {
   return { offset, data, skippedBytes, skippedCause, complete, stream, written };
 }
 
-export function encodeCall({ attemptId, ...call }: ProgramCall): ExchangeRequest {
+export function encodeCall({ attemptId, ...call }: ExecCall): ExchangeRequest {
   const { jobId, number: attempt } = parseAttemptId(attemptId);
   return { ...call, jobId, attempt, command: [...call.command], input: asBuffer(call.input) };
 }
 
-export const encodeNews = (
-  { output, ...news }: ProgramNews,
+export const encodeExecUpdate = (
+  { output, ...news }: ExecUpdate,
   attempt: number,
 ): ExchangeResponse => ({
-  ...{ ...news, attempt },
+  ...news,
+  attempt,
   exitCode: news.exitCode,
   output: output.map(({ stream, data }) => ({ stream, data: asBuffer(data) })),
 });

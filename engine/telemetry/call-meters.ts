@@ -13,24 +13,34 @@ export class CallMeters {
   constructor(register: Registry) {
     const registers = [register];
     this.#requests = new Counter({
-      ...{ name: "nl_rpc_requests_total", help: "Calls by method and outcome", registers },
+      name: "nl_rpc_requests_total",
+      help: "Calls by method and outcome",
+      registers,
       labelNames: ["method", "code"],
     });
     this.#seconds = new Histogram({
-      ...{ name: "nl_rpc_latency_seconds", help: "How long calls took", registers },
-      ...{ labelNames: ["method"], buckets: CALL_SECONDS },
+      name: "nl_rpc_latency_seconds",
+      help: "How long calls took",
+      registers,
+      labelNames: ["method"],
+      buckets: CALL_SECONDS,
     });
     this.#auth = new Counter({
-      ...{ name: "nl_auth_attempts_total", help: "Who came in over HTTP", registers },
+      name: "nl_auth_attempts_total",
+      help: "Who came in over HTTP",
+      registers,
       labelNames: ["result"],
     });
     this.#refused = new Counter({
-      ...{ name: "nl_access_refusals_total", registers },
+      name: "nl_access_refusals_total",
+      registers,
       help: "Calls of somebody unknown (unauthenticated), or who may not (forbidden)",
       labelNames: ["code"],
     });
     this.#limited = new Counter({
-      ...{ name: "nl_rate_limit_hits_total", help: "Calls of who asks too often", registers },
+      name: "nl_rate_limit_hits_total",
+      help: "Calls of who asks too often",
+      registers,
     });
   }
 

@@ -1,6 +1,6 @@
 import { Gauge, type Registry } from "prom-client";
-import type { UnixMillis } from "../lib/ids.ts";
 import type { LatencySummary } from "../lib/latency-window.ts";
+import type { UnixMillis } from "../model/ids.ts";
 import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 
 /** A node's status at the time of a scrape. */
@@ -24,7 +24,9 @@ export type Figures = {
 export function nodeGauges(register: Registry, figures: () => Figures): void {
   const gauge = (name: string, help: string, value: (now: Figures) => number): void => {
     new Gauge({
-      ...{ name, help, registers: [register] },
+      name,
+      help,
+      registers: [register],
       collect() {
         this.set(value(figures()));
       },
@@ -39,7 +41,9 @@ export function nodeGauges(register: Registry, figures: () => Figures): void {
   gauge("nl_raft_uncommitted_bytes", "Waiting for a majority", (now) => now.uncommittedBytes);
   gauge("nl_disk_ok", "0: too little room, or a write hangs", (now) => Number(now.isDiskWell));
   new Gauge({
-    ...{ name: "nl_certificate_ends_seconds", registers: [register], labelNames: ["of"] },
+    name: "nl_certificate_ends_seconds",
+    registers: [register],
+    labelNames: ["of"],
     help: "When it is good no more, in seconds since 1970",
     collect() {
       for (const [of, at] of Object.entries(figures().certificateEnds)) this.set({ of }, at / 1000);
@@ -51,7 +55,9 @@ export function nodeGauges(register: Registry, figures: () => Figures): void {
 
 function latencyGauge(register: Registry, figures: () => Figures): void {
   new Gauge({
-    ...{ name: "nl_latency_seconds", registers: [register], labelNames: ["of", "quantile"] },
+    name: "nl_latency_seconds",
+    registers: [register],
+    labelNames: ["of", "quantile"],
     help: "Of the last one to two minutes: log_write, commit (on the leader), apply, loop_lag",
     collect() {
       for (const [of, { count, p50Millis, p99Millis }] of Object.entries(figures().latencies)) {
@@ -66,13 +72,17 @@ function latencyGauge(register: Registry, figures: () => Figures): void {
 function processGauges(register: Registry): void {
   const registers = [register];
   new Gauge({
-    ...{ name: "nl_process_resident_bytes", help: "Memory of the agent", registers },
+    name: "nl_process_resident_bytes",
+    help: "Memory of the agent",
+    registers,
     collect() {
       this.set(process.memoryUsage.rss());
     },
   });
   new Gauge({
-    ...{ name: "nl_process_cpu_seconds", help: "Processor time of the agent", registers },
+    name: "nl_process_cpu_seconds",
+    help: "Processor time of the agent",
+    registers,
     collect() {
       const { user, system } = process.cpuUsage();
       this.set((user + system) / 1e6);
@@ -88,7 +98,9 @@ function stateOf({ liveness, drain }: NodeRecord): "ready" | "draining" | "lost"
 /** Gauges for the nodes that run jobs, identical on every node. */
 export function workerGauges(register: Registry, view: () => ClusterView): void {
   new Gauge({
-    ...{ name: "nl_workers", help: "Nodes that run jobs", registers: [register] },
+    name: "nl_workers",
+    help: "Nodes that run jobs",
+    registers: [register],
     labelNames: ["state"],
     collect() {
       const counts = { ready: 0, draining: 0, lost: 0 };
@@ -97,7 +109,9 @@ export function workerGauges(register: Registry, view: () => ClusterView): void 
     },
   });
   new Gauge({
-    ...{ name: "nl_worker_slots", help: "Tasks at a time", registers: [register] },
+    name: "nl_worker_slots",
+    help: "Tasks at a time",
+    registers: [register],
     labelNames: ["node", "state"],
     collect() {
       this.reset();

@@ -1,9 +1,9 @@
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
-import { TYPE_LABEL } from "../lib/template-labels.ts";
+import { TYPE_LABEL } from "../model/template-labels.ts";
 import type { Attempt, AttemptState, ClusterView, Job } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
-import { DEAD_LETTER } from "../state/kinds/dead-letter.ts";
-import { specOf } from "../state/spec-of.ts";
+import { DEAD_LETTER } from "../state/jobs/dead-letter.ts";
+import { specOf } from "../state/jobs/spec-of.ts";
 
 /** From a second to a day: jobs are scripts, not requests. */
 const JOB_SECONDS = [0.1, 0.5, 1, 5, 15, 60, 300, 1_800, 7_200, 43_200, 86_400];
@@ -35,7 +35,8 @@ export class JobMeters {
     });
     this.#seconds = new Histogram({
       ...named("nl_job_duration_seconds", "From the start of a job's last attempt to its end"),
-      ...{ labelNames: ["type", "state"], buckets: JOB_SECONDS },
+      labelNames: ["type", "state"],
+      buckets: JOB_SECONDS,
     });
     this.#attempts = new Counter({
       ...named("nl_attempts_total", "Attempts that were assigned, by why they began"),
@@ -113,18 +114,18 @@ export class JobMeters {
 export function jobGauges(register: Registry, view: () => ClusterView): void {
   const registers = [register];
   new Gauge({
-    ...{
-      name: "nl_jobs",
-      help: "Job records by state; an array and its elements are one each",
-      registers,
-      labelNames: ["state"],
-    },
+    name: "nl_jobs",
+    help: "Job records by state; an array and its elements are one each",
+    registers,
+    labelNames: ["state"],
     collect() {
       for (const [state, count] of Object.entries(view().counts)) this.set({ state }, count);
     },
   });
   new Gauge({
-    ...{ name: "nl_dead_letters", help: "Failed jobs that nobody has looked at yet", registers },
+    name: "nl_dead_letters",
+    help: "Failed jobs that nobody has looked at yet",
+    registers,
     collect() {
       this.set(view().records(DEAD_LETTER).size);
     },

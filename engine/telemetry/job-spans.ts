@@ -1,5 +1,5 @@
-import type { JobSpec } from "../lib/job-spec.ts";
-import { parseTraceParent, spanIdOf, TRACE_VARIABLE, traceIdOf } from "../lib/trace-ids.ts";
+import type { JobSpec } from "../model/job-spec.ts";
+import { parseTraceParent, spanIdOf, TRACE_VARIABLE, traceIdOf } from "../model/trace-ids.ts";
 import type { Attempt, Job } from "../state/cluster-state.ts";
 
 /** A span, and the node on which it ran. */
@@ -31,9 +31,14 @@ export function spansOf({ job, attempts, spec, leaderId }: Ended): readonly Span
   const traceId = traceIdOf(job.id, spec.env);
   const endMillis = job.run?.finishedAt ?? job.submittedAt;
   const whole: Span = {
-    ...{ traceId, spanId: spanIdOf(job.id), name: "job", nodeId: leaderId },
+    traceId,
+    spanId: spanIdOf(job.id),
+    name: "job",
+    nodeId: leaderId,
     parentSpanId: parseTraceParent(spec.env[TRACE_VARIABLE])?.spanId ?? "",
-    ...{ startMillis: job.submittedAt, endMillis, isError: job.state === "failed" },
+    startMillis: job.submittedAt,
+    endMillis,
+    isError: job.state === "failed",
     attributes: {
       "nl.job.id": job.id,
       "nl.job.name": spec.name,
@@ -52,8 +57,13 @@ type Stretch = { readonly name: string; readonly from: number; readonly to: numb
 
 const child = (parent: Span, { name, from, to }: Stretch): Span => ({
   ...parent,
-  ...{ spanId: spanIdOf(`${parent.spanId} ${name}`), parentSpanId: parent.spanId, name },
-  ...{ startMillis: from, endMillis: Math.max(from, to), isError: false, attributes: {} },
+  spanId: spanIdOf(`${parent.spanId} ${name}`),
+  parentSpanId: parent.spanId,
+  name,
+  startMillis: from,
+  endMillis: Math.max(from, to),
+  isError: false,
+  attributes: {},
 });
 
 /** An attempt's span ID is the one passed to its program in the environment. */
@@ -62,7 +72,9 @@ function attemptSpans(whole: Span, attempt: Attempt): readonly Span[] {
   const endedAt = attempt.finishedAt ?? whole.endMillis;
   const span: Span = {
     ...child(whole, { name: "attempt", from: assignedAt, to: endedAt }),
-    ...{ spanId: spanIdOf(id), nodeId, isError: end !== null && attempt.exitCode !== 0 },
+    spanId: spanIdOf(id),
+    nodeId,
+    isError: end !== null && attempt.exitCode !== 0,
     attributes: { "nl.attempt": number, "nl.attempt.cause": cause, "nl.attempt.end": end ?? "" },
   };
   const start = child(span, { name: "start", from: assignedAt, to: startedAt ?? endedAt });

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from "bun:test";
-import { NOBODY, type PeerId, type UnixMillis } from "../lib/ids.ts";
+import { NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { Command } from "../state/command.ts";
-import { encodeSpec } from "../state/spec-codec.ts";
-import { job, specWith, TestCluster } from "../state/state-fixture.ts";
+import { encodeSpec } from "../state/jobs/spec-codec.ts";
+import { job, specWith, TestCluster } from "../state/testing/test-cluster.ts";
 import type { Figures } from "./gauges.ts";
 import { Metrics } from "./metrics.ts";
 
@@ -24,10 +24,12 @@ const FIGURES: Figures = {
   },
 };
 
-const REFUSAL = { kind: "unknown-secret", name: "x" } as const;
+const REJECTION = { kind: "unknown-secret", name: "x" } as const;
 
 const entry = (kind: "cancel-job"): Command => ({
-  ...{ level: 1, at: 1 as UnixMillis, principal: "user/alice" },
+  level: 1,
+  at: 1 as UnixMillis,
+  principal: "user/alice",
   body: { kind, jobId: job(1) },
 });
 
@@ -44,8 +46,10 @@ describe("metrics", () => {
 
   const startedAt = (at: number): Metrics =>
     new Metrics({
-      ...{ startedAt: at as UnixMillis, isLeader: () => figures.isLeader },
-      ...{ view: () => cluster.state, figures: () => figures },
+      startedAt: at as UnixMillis,
+      isLeader: () => figures.isLeader,
+      view: () => cluster.state,
+      figures: () => figures,
     });
 
   /** A job's facts from submission to finish, delivered as one batch as under load. */
@@ -117,7 +121,7 @@ describe("metrics", () => {
 
   test("count log activity and leader changes", async () => {
     metrics.onApplied([
-      { command: entry("cancel-job"), outcomes: [{ kind: "refused", refusal: REFUSAL }] },
+      { command: entry("cancel-job"), outcomes: [{ kind: "refused", rejection: REJECTION }] },
       { command: null, outcomes: [] },
     ]);
     for (const leader of [1, NOBODY, 1, NOBODY, 2]) metrics.raft.onLeader(leader as PeerId);

@@ -1,5 +1,5 @@
 import { Registry } from "prom-client";
-import type { UnixMillis } from "../lib/ids.ts";
+import type { UnixMillis } from "../model/ids.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 import { CallMeters } from "./call-meters.ts";

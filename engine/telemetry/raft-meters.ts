@@ -1,5 +1,5 @@
 import { Counter, type Registry } from "prom-client";
-import { NOBODY, type PeerId } from "../lib/ids.ts";
+import { NOBODY, type PeerId } from "../model/ids.ts";
 import type { Command, Outcome } from "../state/command.ts";
 
 export type AppliedEntry = {
@@ -16,11 +16,14 @@ export class RaftMeters {
   constructor(register: Registry) {
     const registers = [register];
     this.#applied = new Counter({
-      ...{ name: "nl_raft_applies_total", help: "Entries that this node applied", registers },
+      name: "nl_raft_applies_total",
+      help: "Entries that this node applied",
+      registers,
       labelNames: ["command", "result"],
     });
     this.#leaders = new Counter({
-      ...{ name: "nl_raft_leader_changes_total", registers },
+      name: "nl_raft_leader_changes_total",
+      registers,
       help: "Times that another node led than before, as this one saw it",
     });
   }

@@ -112,7 +112,9 @@ const spanOf = (span: Span): object => ({
   traceId: span.traceId,
   spanId: span.spanId,
   ...(span.parentSpanId === "" ? {} : { parentSpanId: span.parentSpanId }),
-  ...{ name: span.name, kind: KIND_INTERNAL, attributes: pairs(span.attributes) },
+  name: span.name,
+  kind: KIND_INTERNAL,
+  attributes: pairs(span.attributes),
   // Nanosecond timestamps exceed the precision of a number.
   startTimeUnixNano: `${Math.round(span.startMillis)}000000`,
   endTimeUnixNano: `${Math.round(span.endMillis)}000000`,

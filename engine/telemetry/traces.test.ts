@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from "bun:test";
-import { bunTimers } from "../bun-platform.ts";
-import { traceIdOf, traceParentOf } from "../lib/trace-ids.ts";
-import { job, TestCluster } from "../state/state-fixture.ts";
+import { traceIdOf, traceParentOf } from "../model/trace-ids.ts";
+import { bunTimers } from "../node/bun-platform.ts";
+import { job, TestCluster } from "../state/testing/test-cluster.ts";
 import { spansOf } from "./job-spans.ts";
 import { collectorOf, TraceExporter } from "./trace-exporter.ts";
 
@@ -22,7 +22,8 @@ type Sent = {
 const bodies: Body[] = [];
 let calls = 0;
 const collector = Bun.serve({
-  ...{ port: 0, hostname: "127.0.0.1" },
+  port: 0,
+  hostname: "127.0.0.1",
   async fetch(request) {
     if (request.headers.get("authorization") === "Basic wrong") {
       return new Response(null, { status: 401 });
@@ -73,7 +74,11 @@ test("a collector gets every span, even after failing at first", async () => {
   const found = collectorOf({ OTEL_EXPORTER_OTLP_ENDPOINT: collector.url.href });
   const said: string[] = [];
   const exporter = new TraceExporter({
-    ...{ endpoint: "", headers: {}, authority: "", ...found, timers: bunTimers() },
+    endpoint: "",
+    headers: {},
+    authority: "",
+    ...found,
+    timers: bunTimers(),
     logger: { log: (_level, message) => void said.push(message) },
   });
 
@@ -95,7 +100,11 @@ test("a collector's rejection is logged once, without the credentials in its URL
   });
   const said: unknown[] = [];
   const exporter = new TraceExporter({
-    ...{ endpoint: "", headers: {}, authority: "", ...found, timers: bunTimers() },
+    endpoint: "",
+    headers: {},
+    authority: "",
+    ...found,
+    timers: bunTimers(),
     logger: { log: (...line) => void said.push(line) },
   });
 

@@ -4,7 +4,7 @@ import type { TLSSocket } from "node:tls";
 import { ok } from "../lib/result.ts";
 import { AcceptedStream } from "./accepted-stream.ts";
 import { encodeHello } from "./frame-codec.ts";
-import { answerTo, HandTimers, hello } from "./transport-fixture.ts";
+import { answerTo, HandTimers, hello } from "./testing/transport-lab.ts";
 
 test("any incoming data, even a partial frame, is answered once a second", async () => {
   const { socket, timers, taken } = greeted();
@@ -45,7 +45,9 @@ function greeted() {
   const ignore = () => {};
   const timers = new HandTimers(1_000, 5_000);
   new AcceptedStream(socket as unknown as TLSSocket, timers, {
-    ...{ onMessage: ignore, onRefused: ignore, onEnd: ignore },
+    onMessage: ignore,
+    onRefused: ignore,
+    onEnd: ignore,
     onHello: (from) => ok(answerTo(from)),
   });
   const first = encodeHello(hello);

@@ -1,15 +1,15 @@
 import type { TLSSocket } from "node:tls";
-import type { UnixMillis } from "../lib/ids.ts";
 import type { Result } from "../lib/result.ts";
+import type { UnixMillis } from "../model/ids.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Message } from "../raft/types.ts";
 import {
   decodeFrame,
   encodeHello,
-  encodeRefusal,
+  encodeRejection,
   type Frame,
   type Hello,
-  type Refusal,
+  type Rejection,
 } from "./frame-codec.ts";
 import { FrameSocket, PING } from "./frame-socket.ts";
 import type { HandshakeError } from "./handshake.ts";
@@ -45,11 +45,11 @@ export class AcceptedStream {
     this.#timers = timers;
     this.#owner = owner;
     this.#cancelTimeout = timers.after(HELLO_TIMEOUT_MILLIS, () => {
-      this.#refuse({ kind: "too-late", detail: "no hello in time" });
+      this.#reject({ kind: "too-late", detail: "no hello in time" });
     });
     this.#frames = new FrameSocket(socket, {
       onFrame: (frame) => this.#onFrame(frame),
-      onTooLong: () => this.#refuseFrame("too-large", "longer than any frame may be"),
+      onTooLong: () => this.#rejectFrame("too-large", "longer than any frame may be"),
       onRoom: () => {},
       onEnd: () => this.close(),
     });
@@ -64,20 +64,20 @@ export class AcceptedStream {
   #onFrame(bytes: Buffer): void {
     if (this.#hello !== null && bytes.length === 0) return;
     const frame = decodeFrame(bytes);
-    if (!frame.ok) this.#refuseFrame(frame.error.kind, frame.error.detail);
+    if (!frame.ok) this.#rejectFrame(frame.error.kind, frame.error.detail);
     else if (this.#hello === null) this.#onFirst(frame.value);
     else this.#onBatch(frame.value, this.#hello);
   }
 
   #onFirst(frame: Frame): void {
     if (frame.kind !== "hello") {
-      this.#refuse({ kind: "malformed", detail: "the first frame must be the hello" });
+      this.#reject({ kind: "malformed", detail: "the first frame must be the hello" });
       return;
     }
     const answer = this.#owner.onHello(frame.hello);
     if (!answer.ok) {
       this.#noteRefused(`${answer.error.kind}: ${answer.error.detail}`);
-      this.#refuse(answer.error);
+      this.#reject(answer.error);
       return;
     }
     this.#hello = frame.hello;
@@ -106,7 +106,7 @@ export class AcceptedStream {
 
   #onBatch(frame: Frame, hello: Hello): void {
     if (frame.kind !== "batch") {
-      this.#refuse({ kind: "malformed", detail: "a second hello" });
+      this.#reject({ kind: "malformed", detail: "a second hello" });
       return;
     }
     if (frame.refused > 0) this.#noteRefused(`${frame.refused} malformed messages`);
@@ -125,13 +125,13 @@ export class AcceptedStream {
     this.#owner.onRefused(detail);
   }
 
-  #refuseFrame(kind: string, detail: string): void {
+  #rejectFrame(kind: string, detail: string): void {
     this.#noteRefused(`${kind} frame: ${detail}`);
-    this.#refuse({ kind, detail: "not a frame that this node can read" });
+    this.#reject({ kind, detail: "not a frame that this node can read" });
   }
 
-  #refuse(refusal: Refusal): void {
-    if (this.#end()) this.#frames.closeWith(encodeRefusal(refusal), this.#timers);
+  #reject(refusal: Rejection): void {
+    if (this.#end()) this.#frames.closeWith(encodeRejection(refusal), this.#timers);
   }
 
   #end(): boolean {
@@ -144,8 +144,8 @@ export class AcceptedStream {
 }
 
 /** Rejects a caller before reading its hello. */
-export function refuseStream(socket: TLSSocket, timers: Timers, refusal: Refusal): void {
+export function rejectStream(socket: TLSSocket, timers: Timers, refusal: Rejection): void {
   const ignore = (): void => {};
   const owner = { onFrame: ignore, onTooLong: ignore, onRoom: ignore, onEnd: ignore };
-  new FrameSocket(socket, owner).closeWith(encodeRefusal(refusal), timers);
+  new FrameSocket(socket, owner).closeWith(encodeRejection(refusal), timers);
 }

@@ -1,6 +1,6 @@
 import { connect, type SecureContext, type TLSSocket } from "node:tls";
 import type { PeerAddress } from "../platform/transport.ts";
-import { nodeServerName } from "../security/server-name.ts";
+import { nodeServerName } from "../security/certificates/server-name.ts";
 import type { NodeProtocol } from "./frame-socket.ts";
 
 /** Opens a TLS connection to a peer and negotiates `protocol`. */

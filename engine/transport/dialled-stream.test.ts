@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { realTimers, value } from "../../tests/contracts/loopback-lab.ts";
 import { decodeFrame, encodeHello } from "./frame-codec.ts";
 import { type FrameSocket, PING, RAFT_PROTOCOL } from "./frame-socket.ts";
-import { GrpcServer } from "./grpc-server.ts";
+import { GrpcServer } from "./grpc/grpc-server.ts";
 import {
   answerTo,
   atEnd,
@@ -19,7 +19,7 @@ import {
   speakFor2,
   startNode,
   turn,
-} from "./transport-fixture.ts";
+} from "./testing/transport-lab.ts";
 
 afterEach(cleanUp);
 

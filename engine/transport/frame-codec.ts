@@ -1,7 +1,7 @@
 import { RaftFrame } from "../../proto/gen/nl/v1/raft.ts";
-import type { PeerId, UnixMillis } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { toBytes } from "../lib/to-bytes.ts";
+import type { PeerId, UnixMillis } from "../model/ids.ts";
 import type { Message } from "../raft/types.ts";
 import { decodeMessage, encodeMessage } from "./message-codec.ts";
 
@@ -28,11 +28,11 @@ export type Hello = {
 };
 
 /** Why a connection is rejected: a `HandshakeError` kind, or the protocol rule that it violated. */
-export type Refusal = { readonly kind: string; readonly detail: string };
+export type Rejection = { readonly kind: string; readonly detail: string };
 
 export type Frame =
   | { readonly kind: "hello"; readonly hello: Hello }
-  | { readonly kind: "refusal"; readonly refusal: Refusal }
+  | { readonly kind: "refusal"; readonly refusal: Rejection }
   /** `refused` counts the messages that were dropped as malformed. */
   | {
       readonly kind: "batch";
@@ -56,29 +56,29 @@ export const encodeHello = (hello: Hello): Uint8Array =>
 export const encodeBatch = (messages: readonly Message[], clockAt: UnixMillis): Uint8Array =>
   encode({ kind: { $case: "batch", value: { messages: messages.map(encodeMessage), clockAt } } });
 
-export const encodeRefusal = (refusal: Refusal): Uint8Array =>
+export const encodeRejection = (refusal: Rejection): Uint8Array =>
   encode({ kind: { $case: "refusal", value: { ...refusal } } });
 
 /** Total: every byte string gives a frame or an error. The size is checked before anything else. */
 export function decodeFrame(bytes: Uint8Array): Result<Frame, FrameError> {
   if (bytes.length > FRAME_BYTES_MAX) {
-    return refuse("too-large", `${bytes.length} bytes, at most ${FRAME_BYTES_MAX} are taken`);
+    return reject("too-large", `${bytes.length} bytes, at most ${FRAME_BYTES_MAX} are taken`);
   }
   const frame = decode(bytes);
   if (!frame.ok) return frame;
   const { kind } = frame.value;
-  if (kind === undefined) return refuse("empty", "neither a hello, a batch nor a refusal");
+  if (kind === undefined) return reject("empty", "neither a hello, a batch nor a refusal");
   if (kind.$case === "hello") {
     const hello = decodeHello(kind.value);
     return hello.ok ? ok({ kind: "hello", hello: hello.value }) : hello;
   }
   if (kind.$case === "refusal") {
     const { kind: why, detail } = kind.value;
-    if (!TEXT.test(why) || !SENTENCE.test(detail)) return refuse("malformed", "a garbled refusal");
+    if (!TEXT.test(why) || !SENTENCE.test(detail)) return reject("malformed", "a garbled refusal");
     return ok({ kind: "refusal", refusal: { kind: why, detail } });
   }
   if (kind.value.messages.length > FRAME_MESSAGES_MAX) {
-    return refuse("too-many", `${kind.value.messages.length} messages in one frame`);
+    return reject("too-many", `${kind.value.messages.length} messages in one frame`);
   }
   const messages = kind.value.messages.map(decodeMessage).filter((message) => message !== null);
   const refused = kind.value.messages.length - messages.length;
@@ -98,7 +98,7 @@ export function decodeHello(hello: {
   const { clusterId, from, to, storeId, toStoreId, life, address } = hello;
   const isPlain = [clusterId, storeId, toStoreId, address].every((text) => TEXT.test(text));
   if (!isPlain || from === 0 || to === 0 || life === 0) {
-    return refuse("malformed", "an incomplete hello");
+    return reject("malformed", "an incomplete hello");
   }
   const ends = { from: from as PeerId, to: to as PeerId };
   return ok({ clusterId, ...ends, storeId, toStoreId, life, address });
@@ -111,9 +111,9 @@ function decode(bytes: Uint8Array): Result<RaftFrame, FrameError> {
   try {
     return ok(RaftFrame.decode(bytes));
   } catch (error) {
-    return refuse("malformed", error instanceof Error ? error.message : String(error));
+    return reject("malformed", error instanceof Error ? error.message : String(error));
   }
 }
 
-const refuse = (kind: FrameError["kind"], detail: string): Result<never, FrameError> =>
+const reject = (kind: FrameError["kind"], detail: string): Result<never, FrameError> =>
   err({ kind, detail });

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, spyOn, test } from "bun:test";
 import { connect, createServer, TLSSocket } from "node:tls";
 import { LoopbackLab, realTimers } from "../../tests/contracts/loopback-lab.ts";
-import type { NodeId } from "../lib/ids.ts";
-import { CLUSTER_SERVER_NAME } from "../security/server-name.ts";
+import type { NodeId } from "../model/ids.ts";
+import { CLUSTER_SERVER_NAME } from "../security/certificates/server-name.ts";
 import { gatherWrites } from "./gather-writes.ts";
 
 const lab = new LoopbackLab();
@@ -28,16 +28,16 @@ describe("a socket wrapper that batches writes", () => {
   test("sends large writes immediately and signals back-pressure", async () => {
     const { socket, written, received } = await pair();
     const view = gatherWrites(socket, realTimers);
-    const piece = Buffer.alloc(16 * 1024, "x");
+    const chunk = Buffer.alloc(16 * 1024, "x");
 
     let isRoom = true;
     let count = 0;
-    for (; isRoom && count < 10_000; count++) isRoom = view.write(piece);
+    for (; isRoom && count < 10_000; count++) isRoom = view.write(chunk);
 
     expect(isRoom).toBe(false);
     expect(written()[0]).toBe(64 * 1024);
     const drained = new Promise<void>((resolve) => view.once("drain", resolve));
-    expect((await received(count * piece.length)).length).toBe(count * piece.length);
+    expect((await received(count * chunk.length)).length).toBe(count * chunk.length);
     await drained;
   });
 

@@ -1,6 +1,6 @@
 import type { TLSSocket } from "node:tls";
-import type { PeerId } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import type { PeerId } from "../model/ids.ts";
 import type { PeerAddress } from "../platform/transport.ts";
 import { identifyCaller, isWorkerCertificate, type Principal } from "../security/identity.ts";
 import type { Hello } from "./frame-codec.ts";
@@ -55,18 +55,18 @@ export function checkHello(
   membership: Membership,
 ): Result<PeerAddress, HandshakeError> {
   if (principal.kind !== "node") {
-    return refuse("not-a-node", "a user's certificate cannot speak Raft");
+    return reject("not-a-node", "a user's certificate cannot speak Raft");
   }
   if (hello.clusterId !== membership.clusterId) {
-    return refuse("wrong-cluster", `this node belongs to cluster ${membership.clusterId}`);
+    return reject("wrong-cluster", `this node belongs to cluster ${membership.clusterId}`);
   }
   const { self } = membership;
   if (hello.to !== self.peerId || hello.from === self.peerId) {
-    return refuse("wrong-peer", `this node is peer ${self.peerId}, not ${hello.to}`);
+    return reject("wrong-peer", `this node is peer ${self.peerId}, not ${hello.to}`);
   }
   // Check this before revealing membership: this node may have been recovered without the sender.
   if (hello.toStoreId !== self.storeId) {
-    return refuse("wrong-store", `${self.nodeId} has another data directory than you know`);
+    return reject("wrong-store", `${self.nodeId} has another data directory than you know`);
   }
   const { from: peerId, storeId, address } = hello;
   return checkAgainstTable({ peerId, nodeId: principal.nodeId, storeId, address }, membership);
@@ -81,19 +81,19 @@ export function checkAgainstTable(
   const known = membership.peers.get(peerId);
   if (known === undefined) {
     if (peerId < membership.nextPeerId) {
-      return refuse("removed", `peer ${peerId} was removed from the cluster`);
+      return reject("removed", `peer ${peerId} was removed from the cluster`);
     }
     const taken = [...membership.peers.values()].some((peer) => peer.nodeId === nodeId);
-    return taken ? refuse("wrong-node", `${nodeId} is another peer than ${peerId}`) : ok(claim);
+    return taken ? reject("wrong-node", `${nodeId} is another peer than ${peerId}`) : ok(claim);
   }
   if (known.nodeId !== nodeId) {
-    return refuse("wrong-node", `peer ${peerId} is ${known.nodeId}, not ${nodeId}`);
+    return reject("wrong-node", `peer ${peerId} is ${known.nodeId}, not ${nodeId}`);
   }
   if (known.storeId !== storeId) {
-    return refuse("wrong-store", `${nodeId} shows another data directory than it joined with`);
+    return reject("wrong-store", `${nodeId} shows another data directory than it joined with`);
   }
   return ok(known);
 }
 
-const refuse = (kind: HandshakeError["kind"], detail: string): Result<never, HandshakeError> =>
+const reject = (kind: HandshakeError["kind"], detail: string): Result<never, HandshakeError> =>
   err({ kind, detail });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { RaftFrame } from "../../proto/gen/nl/v1/raft.ts";
-import type { Index, PeerId, Term, UnixMillis } from "../lib/ids.ts";
+import type { Index, PeerId, Term, UnixMillis } from "../model/ids.ts";
 import type { ConfState, Message, SnapshotMeta } from "../raft/types.ts";
 import { decodeFrame, encodeBatch, encodeHello, FRAME_BYTES_MAX } from "./frame-codec.ts";
 import { decodeMessage, ENTRY_BYTES_MAX, encodeMessage, messageBytes } from "./message-codec.ts";

@@ -1,6 +1,6 @@
 import type * as wire from "../../proto/gen/nl/v1/raft.ts";
 import { unreachable } from "../lib/assert.ts";
-import type { Index, PeerId, Term } from "../lib/ids.ts";
+import type { Index, PeerId, Term } from "../model/ids.ts";
 import type { ConfState, Entry, EntryKind, Message, SnapshotMeta } from "../raft/types.ts";
 
 /** Size limit of one log entry. */

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, spyOn, test } from "bun:test";
 import { createServer, type Server } from "node:net";
 import { realTimers } from "../../tests/contracts/loopback-lab.ts";
-import { type Index, NOBODY, type PeerId, type Term } from "../lib/ids.ts";
+import { type Index, NOBODY, type PeerId, type Term } from "../model/ids.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Message } from "../raft/types.ts";
 import { encodeHello } from "./frame-codec.ts";
@@ -21,7 +21,7 @@ import {
   readSeqOf,
   startNode,
   turn,
-} from "./transport-fixture.ts";
+} from "./testing/transport-lab.ts";
 
 afterEach(cleanUp);
 
@@ -115,7 +115,7 @@ describe("peers that have all moved while they were down", () => {
     const here = await startNode([peer2], { peerId: 4, membersAt });
 
     // Nothing listens at the table's address, so each round of the search starts with a refusal.
-    await here.until(() => here.refusals.length > 3);
+    await here.until(() => here.rejections.length > 3);
 
     expect(here.warnings.map((fields) => fields?.["address"])).toEqual(membersAt);
   });
@@ -177,6 +177,13 @@ async function addressOf(server: Server, port: number): Promise<string> {
 }
 
 const news = (commit: number): Message => ({
-  ...{ from: 1 as PeerId, to: 2 as PeerId, term: 7 as Term, kind: "append", session: 1 },
-  ...{ prevIndex: 3 as Index, prevTerm: 7 as Term, entries: [], commit: commit as Index },
+  from: 1 as PeerId,
+  to: 2 as PeerId,
+  term: 7 as Term,
+  kind: "append",
+  session: 1,
+  prevIndex: 3 as Index,
+  prevTerm: 7 as Term,
+  entries: [],
+  commit: commit as Index,
 });

@@ -1,4 +1,4 @@
-import type { TlsIdentity } from "../security/certificate-files.ts";
+import type { TlsIdentity } from "../security/certificates/certificate-files.ts";
 
 /** TLS options for both ends of a connection between nodes. */
 export const secureOptions = ({ caPem, certificatePem, keyPem }: TlsIdentity) => ({

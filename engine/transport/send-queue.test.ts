@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { Index, PeerId, Term, UnixMillis } from "../lib/ids.ts";
+import type { Index, PeerId, Term, UnixMillis } from "../model/ids.ts";
 import type { Message } from "../raft/types.ts";
 import { encodeBatch, FRAME_BYTES_MAX } from "./frame-codec.ts";
 import { redialDelayMillis } from "./redial.ts";
@@ -102,6 +102,13 @@ function append(prevIndex: number, bytes: number): Message {
 }
 
 const news = (commit: number): Message => ({
-  ...{ from: 1 as PeerId, to: 2 as PeerId, term: 1 as Term, kind: "append", session: 1 },
-  ...{ prevIndex: 0 as Index, prevTerm: 1 as Term, entries: [], commit: commit as Index },
+  from: 1 as PeerId,
+  to: 2 as PeerId,
+  term: 1 as Term,
+  kind: "append",
+  session: 1,
+  prevIndex: 0 as Index,
+  prevTerm: 1 as Term,
+  entries: [],
+  commit: commit as Index,
 });

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { value } from "../../tests/contracts/loopback-lab.ts";
-import { NOBODY, type PeerId } from "../lib/ids.ts";
+import { NOBODY, type PeerId } from "../model/ids.ts";
 import type { Message } from "../raft/types.ts";
 import { decodeFrame, encodeHello } from "./frame-codec.ts";
 import { PING } from "./frame-socket.ts";
@@ -21,7 +21,7 @@ import {
   readSeqOf,
   speakFor2,
   startNode,
-} from "./transport-fixture.ts";
+} from "./testing/transport-lab.ts";
 
 afterEach(cleanUp);
 

@@ -1,15 +1,15 @@
 import { createSecureContext, type SecureContext, type TLSSocket } from "node:tls";
-import { NOBODY, type PeerId } from "../lib/ids.ts";
 import { err, ok, type Result } from "../lib/result.ts";
+import { NOBODY, type PeerId } from "../model/ids.ts";
 import type { Clock } from "../platform/clock.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { Random } from "../platform/random.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { PeerAddress, Transport, TransportEvent } from "../platform/transport.ts";
 import type { Message } from "../raft/types.ts";
-import type { TlsIdentity } from "../security/certificate-files.ts";
+import type { TlsIdentity } from "../security/certificates/certificate-files.ts";
 import type { Principal } from "../security/identity.ts";
-import { AcceptedStream, refuseStream } from "./accepted-stream.ts";
+import { AcceptedStream, rejectStream } from "./accepted-stream.ts";
 import type { Hello } from "./frame-codec.ts";
 import {
   checkAgainstTable,
@@ -25,7 +25,7 @@ import { secureOptions } from "./secure-options.ts";
 /** Limit on admitted peers that are not in the table yet. */
 const STRANGERS_MAX = 16;
 /** Limit on remembered rejections (address and reason); beyond it all are logged again. */
-const REFUSALS_MAX = 64;
+const REJECTIONS_MAX = 64;
 
 export type TlsTransportOptions = {
   readonly clusterId: string;
@@ -50,7 +50,7 @@ export class TlsTransport implements Transport, Handshake {
   readonly #world: LinkWorld & { secureContext: SecureContext };
   readonly #links = new Map<PeerId, PeerLink>();
   readonly #unheard = new Set<AcceptedStream>();
-  readonly #refusals = new Set<string>();
+  readonly #rejections = new Set<string>();
   #peers: ReadonlyMap<PeerId, PeerAddress> = new Map();
   #nextPeerId: PeerId = NOBODY;
   #onEvent: ((event: TransportEvent) => void) | null = null;
@@ -116,7 +116,7 @@ export class TlsTransport implements Transport, Handshake {
     const principal = identifyNode(socket, clusterId);
     if (principal === null) {
       const detail = "only a node of this cluster may speak Raft";
-      refuseStream(socket, timers, { kind: "not-a-node", detail });
+      rejectStream(socket, timers, { kind: "not-a-node", detail });
       return;
     }
     const from = `${socket.remoteAddress}:${socket.remotePort}`;
@@ -200,9 +200,9 @@ export class TlsTransport implements Transport, Handshake {
   /** Logs once per address and reason, because members from before a recovery redial forever. */
   #noteRefused(from: string, detail: string): void {
     const refusal = `${from.slice(0, from.lastIndexOf(":"))} ${detail}`;
-    if (this.#refusals.has(refusal)) return;
-    if (this.#refusals.size >= REFUSALS_MAX) this.#refusals.clear();
-    this.#refusals.add(refusal);
+    if (this.#rejections.has(refusal)) return;
+    if (this.#rejections.size >= REJECTIONS_MAX) this.#rejections.clear();
+    this.#rejections.add(refusal);
     this.#options.logger.log("warn", "refused on a Raft stream", { from, detail });
   }
 }

@@ -1,9 +1,9 @@
-import type { Lab } from "./lab.ts";
-import { LoadGenerator } from "./load.ts";
-import { startNl } from "./nl-cluster.ts";
+import type { Lab } from "./lab/lab.ts";
+import { LoadGenerator } from "./lab/load.ts";
+import { startNl } from "./lab/nl-cluster.ts";
+import { millis, rate } from "./lab/statistics.ts";
 import type { BenchOptions } from "./options.ts";
 import type { Figure } from "./raft.ts";
-import { millis, rate } from "./statistics.ts";
 
 const SIZES = [1, 8, 64, 512];
 /** One batch at a time shows the latency of a commit, sixteen its throughput. */

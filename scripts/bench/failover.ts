@@ -1,9 +1,9 @@
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
-import { FailoverCluster, nodeId, write } from "./failover-cluster.ts";
-import type { Lab } from "./lab.ts";
+import { FailoverCluster, nodeId, write } from "./lab/failover-cluster.ts";
+import type { Lab } from "./lab/lab.ts";
+import { median, millis, percentile, table } from "./lab/statistics.ts";
+import { Writers } from "./lab/writers.ts";
 import type { BenchOptions } from "./options.ts";
-import { median, millis, percentile, table } from "./statistics.ts";
-import { Writers } from "./writers.ts";
 
 const CLIENTS = 16;
 /** A freeze costs seconds, so there are fewer of them. */

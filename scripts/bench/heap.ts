@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { JobsService } from "../../proto/gen/nl/v1/jobs.ts";
-import type { Lab, Started } from "./lab.ts";
-import { startNl } from "./nl-cluster.ts";
-import { createPayload } from "./payload.ts";
-import { call, openClient, type Target } from "./raw-client.ts";
-import { until } from "./running-cluster.ts";
+import type { Lab, Started } from "./lab/lab.ts";
+import { startNl } from "./lab/nl-cluster.ts";
+import { createPayload } from "./lab/payload.ts";
+import { call, openClient, type Target } from "./lab/raw-client.ts";
+import { until } from "./lab/running-cluster.ts";
 
 type Heap = { readonly heapBytes: number; readonly rssBytes: number };
 

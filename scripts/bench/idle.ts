@@ -14,9 +14,9 @@ export function usageOf(pid: number): Usage {
 }
 
 /** Exact, where `stat` counts in ticks of 10 ms and so says too much of who wakes up often. */
-function nanosOf(folder: string): number {
+function nanosOf(directory: string): number {
   try {
-    return Number(readFileSync(`${folder}/schedstat`, "latin1").split(" ")[0]);
+    return Number(readFileSync(`${directory}/schedstat`, "latin1").split(" ")[0]);
   } catch {
     return 0; // The thread has ended meanwhile.
   }

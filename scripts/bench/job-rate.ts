@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
-import { type BareDriver, openBareDriver } from "./bare-driver.ts";
-import type { Lab } from "./lab.ts";
+import { type BareDriver, openBareDriver } from "./lab/bare-driver.ts";
+import type { Lab } from "./lab/lab.ts";
+import { benchSpec, freshId } from "./lab/payload.ts";
+import { need } from "./lab/running-cluster.ts";
+import { ratio } from "./lab/statistics.ts";
+import { clientOf, up } from "./lab/up-cluster.ts";
 import type { BenchOptions } from "./options.ts";
-import { benchSpec, freshId } from "./payload.ts";
-import { need } from "./running-cluster.ts";
-import { ratio } from "./statistics.ts";
-import { clientOf, up } from "./up-cluster.ts";
 
 type RunCase = { readonly driver: "process" | "docker"; readonly jobs: number };
 

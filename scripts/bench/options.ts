@@ -16,7 +16,7 @@ export type BenchOptions = {
   /** A built nl instead of the source tree. */
   readonly binary: string | null;
   readonly profileDirectory: string | null;
-  /** Where the temporary data goes; null: the system's folder for such. */
+  /** Where the temporary data goes; null: the system's directory for such. */
   readonly data: string | null;
 };
 

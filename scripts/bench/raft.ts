@@ -1,9 +1,9 @@
 import { batchFigures } from "./batch-sizes.ts";
 import { catchUpFigures } from "./catch-up.ts";
-import type { Lab } from "./lab.ts";
+import type { Lab } from "./lab/lab.ts";
+import { table } from "./lab/statistics.ts";
 import type { BenchOptions } from "./options.ts";
 import { recoveryFigures } from "./recovery.ts";
-import { table } from "./statistics.ts";
 
 /** One line of the table. */
 export type Figure = { readonly name: string; readonly value: string; readonly note: string };

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import type { Replica } from "../../engine/replica/replica.ts";
-import type { Lab } from "./lab.ts";
+import type { Lab } from "./lab/lab.ts";
+import { found, mintId, open, propose, specOf, start, until } from "./lab/single-replica.ts";
+import { millis } from "./lab/statistics.ts";
 import type { Figure } from "./raft.ts";
-import { found, mintId, open, propose, specOf, start, until } from "./single-replica.ts";
-import { millis } from "./statistics.ts";
 
 const ENTRIES = Number(process.env["NL_BENCH_ENTRIES"] ?? 1_000_000);
 const IN_FLIGHT = 256;

@@ -2,14 +2,14 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { JobsService } from "../../proto/gen/nl/v1/jobs.ts";
-import type { Lab, Started } from "./lab.ts";
+import type { Lab, Started } from "./lab/lab.ts";
+import { type Load, LoadGenerator, type LoadResult } from "./lab/load.ts";
+import { startNl, statusOf } from "./lab/nl-cluster.ts";
+import { moveToOwnCore, onOtherCores } from "./lab/own-machine.ts";
+import { type RunningCluster, until } from "./lab/running-cluster.ts";
+import { median, millis, percentile, rate, table } from "./lab/statistics.ts";
 import type { LagReport } from "./lag-probe.ts";
-import { type Load, LoadGenerator, type LoadResult } from "./load.ts";
-import { startNl, statusOf } from "./nl-cluster.ts";
 import type { BenchOptions } from "./options.ts";
-import { moveToOwnCore, onOtherCores } from "./own-machine.ts";
-import { type RunningCluster, until } from "./running-cluster.ts";
-import { median, millis, percentile, rate, table } from "./statistics.ts";
 
 /**
  * What a slow disk costs (issue 4): two clusters, one on the disk as it is and one with 5 ms more

@@ -3,12 +3,11 @@ import { join } from "node:path";
 import type { LogValue } from "../../engine/platform/logger.ts";
 import type { SnapshotMeta } from "../../engine/raft/types.ts";
 import type { Replica } from "../../engine/replica/replica.ts";
-import type { HeldSnapshot } from "../../engine/replica/snapshot-holds.ts";
-import { SnapshotFiles } from "../../engine/storage/snapshot-files.ts";
-import { CallbackMeter } from "./callback-meter.ts";
-import { FakeLeader } from "./fake-leader.ts";
-import type { Lab } from "./lab.ts";
-import type { BenchOptions } from "./options.ts";
+import type { HeldSnapshot } from "../../engine/replica/snapshots/snapshot-holds.ts";
+import { SnapshotFiles } from "../../engine/storage/snapshots/snapshot-files.ts";
+import { CallbackMeter } from "./lab/callback-meter.ts";
+import { FakeLeader } from "./lab/fake-leader.ts";
+import type { Lab } from "./lab/lab.ts";
 import {
   boot,
   found,
@@ -21,9 +20,10 @@ import {
   specOf,
   start,
   until,
-} from "./single-replica.ts";
-import { millis, percentile, table } from "./statistics.ts";
-import { threadCpuMillis } from "./thread-cpu.ts";
+} from "./lab/single-replica.ts";
+import { millis, percentile, table } from "./lab/statistics.ts";
+import { threadCpuMillis } from "./lab/thread-cpu.ts";
+import type { BenchOptions } from "./options.ts";
 
 /**
  * One replica on the real log store and snapshot files, with a million jobs in memory: how long a
@@ -167,10 +167,10 @@ type Phase = { readonly holds: Holds; readonly writes: Float64Array };
 
 /** Steady writes, one at a time, while `wait` lasts. */
 async function underWrites(replica: Replica, wait: () => Promise<void>): Promise<Phase> {
-  let isOver = false;
+  let isFinished = false;
   const writes: number[] = [];
   const write = async (): Promise<void> => {
-    while (!isOver) {
+    while (!isFinished) {
       const from = performance.now();
       await propose(replica, [freshJob()]);
       writes.push(performance.now() - from);
@@ -181,7 +181,7 @@ async function underWrites(replica: Replica, wait: () => Promise<void>): Promise
   const loop = watchLoop((look) => setTimeout(look, 0));
   await wait();
   const holds = loop.end();
-  isOver = true;
+  isFinished = true;
   await writing;
   return { holds, writes: Float64Array.from(writes).sort() };
 }
@@ -196,7 +196,7 @@ function watchLoop(soon: (look: () => void) => void): { readonly end: () => Hold
   const wall: number[] = [];
   const cpu: number[] = [];
   const own: number[] = [];
-  let isOver = false;
+  let isFinished = false;
   let last = performance.now();
   let lastCpu = threadCpuMillis();
   meter.take();
@@ -209,12 +209,12 @@ function watchLoop(soon: (look: () => void) => void): { readonly end: () => Hold
     }
     last = now;
     lastCpu = nowCpu;
-    if (!isOver) soon(look);
+    if (!isFinished) soon(look);
   };
   look();
   return {
     end: () => {
-      isOver = true;
+      isFinished = true;
       return { wall: sorted(wall), cpu: sorted(cpu), own: sorted(own) };
     },
   };

@@ -1,18 +1,18 @@
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
-import type { JobId } from "../../engine/lib/ids.ts";
+import type { JobId } from "../../engine/model/ids.ts";
 import type { ClusterStatus } from "../../proto/gen/nl/v1/cluster.ts";
-import { FailoverCluster } from "./failover-cluster.ts";
 import { usageOf } from "./idle.ts";
-import type { Lab } from "./lab.ts";
+import { FailoverCluster } from "./lab/failover-cluster.ts";
+import type { Lab } from "./lab/lab.ts";
+import { benchSpec, freshId } from "./lab/payload.ts";
+import { millis, rate, table } from "./lab/statistics.ts";
 import type { BenchOptions } from "./options.ts";
-import { benchSpec, freshId } from "./payload.ts";
-import { millis, rate, table } from "./statistics.ts";
 
 const NODES = [0, 1, 2];
 const CLIENTS = 32;
 /** Submissions over the one stream that loads the cluster. */
 const LOADING = 4_096;
-const LOOK_MILLIS = 1_000;
+const POLL_MILLIS = 1_000;
 const PROGRESS_MILLIS = 60_000;
 
 const SPEC = benchSpec("soak", ["true"]);
@@ -34,7 +34,7 @@ export async function benchSoak(lab: Lab, options: BenchOptions): Promise<void> 
   const until = performance.now() + minutes * 60_000;
   let sayAt = performance.now() + PROGRESS_MILLIS;
   while (performance.now() < until) {
-    await Bun.sleep(LOOK_MILLIS);
+    await Bun.sleep(POLL_MILLIS);
     await watch.look();
     if (performance.now() < sayAt) continue;
     sayAt += PROGRESS_MILLIS;

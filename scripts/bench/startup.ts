@@ -1,13 +1,13 @@
 import { join } from "node:path";
-import { openBareDriver } from "./bare-driver.ts";
 import { measurePending } from "./heap.ts";
 import { watchIdle } from "./idle.ts";
-import type { Lab } from "./lab.ts";
+import { openBareDriver } from "./lab/bare-driver.ts";
+import type { Lab } from "./lab/lab.ts";
+import { benchSpec, freshId } from "./lab/payload.ts";
+import { need } from "./lab/running-cluster.ts";
+import { median, millis, ratio, table } from "./lab/statistics.ts";
+import { clientOf, nlCommand, run, type UpCluster, up } from "./lab/up-cluster.ts";
 import type { BenchOptions } from "./options.ts";
-import { benchSpec, freshId } from "./payload.ts";
-import { need } from "./running-cluster.ts";
-import { median, millis, ratio, table } from "./statistics.ts";
-import { clientOf, nlCommand, run, type UpCluster, up } from "./up-cluster.ts";
 
 /** One figure, and what the project wants it to be. */
 type Figure = {

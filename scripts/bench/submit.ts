@@ -1,14 +1,14 @@
 import { loadavg } from "node:os";
 import { JobsService } from "../../proto/gen/nl/v1/jobs.ts";
-import { etcdBinary, PUT_PATH, startEtcd } from "./etcd-cluster.ts";
 import { reportJobRates } from "./job-rate.ts";
-import type { Lab } from "./lab.ts";
-import { type Load, LoadGenerator, type LoadResult } from "./load.ts";
-import { startNl, statusOf } from "./nl-cluster.ts";
+import { etcdBinary, PUT_PATH, startEtcd } from "./lab/etcd-cluster.ts";
+import type { Lab } from "./lab/lab.ts";
+import { type Load, LoadGenerator, type LoadResult } from "./lab/load.ts";
+import { startNl, statusOf } from "./lab/nl-cluster.ts";
+import { createPayload } from "./lab/payload.ts";
+import type { RunningCluster } from "./lab/running-cluster.ts";
+import { median, millis, rate, ratio, table } from "./lab/statistics.ts";
 import type { BenchOptions } from "./options.ts";
-import { createPayload } from "./payload.ts";
-import type { RunningCluster } from "./running-cluster.ts";
-import { median, millis, rate, ratio, table } from "./statistics.ts";
 
 type Case = {
   readonly name: string;

@@ -1,10 +1,10 @@
-import type { Size } from "../../engine/view/line.ts";
-import { busyModel } from "../../engine/view/testing/busy-model.ts";
+import type { Size } from "../../engine/ui/view/line.ts";
+import { busyModel } from "../../engine/ui/view/testing/busy-model.ts";
 import { nativeWidth } from "../../tui/native-width.ts";
 import { TopStore } from "../../tui/store.ts";
 import { fakeTerminal } from "../../tui/testing/fake-terminal.ts";
-import { percentile } from "./statistics.ts";
-import { threadCpuMillis } from "./thread-cpu.ts";
+import { percentile } from "./lab/statistics.ts";
+import { threadCpuMillis } from "./lab/thread-cpu.ts";
 
 const JOBS = 10_000;
 const PRESSES = 100;

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { selfCommand } from "../../cmd/local/self-command.ts";
+import { selfCommand } from "../../cmd/cli/process/self-command.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
@@ -41,13 +41,13 @@ function broken([bun = "", ...words]: readonly string[]) {
 test("the others go on, and what it leaves breaks again when it is replayed", async () => {
   const directory = join(cluster.root, "n3");
   const agent = broken(selfCommand("agent", "--dir", directory, "--roles", "server"));
-  let isOver = false;
+  let isFinished = false;
   const writing = (async () => {
-    while (!isOver) expect((await client.submitJob(newJob({ run: "true" }))).ok).toBe(true);
+    while (!isFinished) expect((await client.submitJob(newJob({ run: "true" }))).ok).toBe(true);
   })();
 
   const code = await agent.exited;
-  isOver = true;
+  isFinished = true;
   await writing;
   const said = await agent.stderr.text();
   const file = join(directory, "broken.nlrec");

@@ -1,9 +1,9 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { nodeLog } from "../../cmd/local/cluster-file.ts";
-import type { NodeId, UnixMillis } from "../../engine/lib/ids.ts";
-import { newNodes } from "../../engine/new-cluster.ts";
+import { nodeLog } from "../../cmd/dev-cluster/cluster-file.ts";
+import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
+import { newNodes } from "../../engine/node/create-cluster.ts";
 import { createClusterDirectories, readIdentity } from "../../engine/storage/data-directory.ts";
 import { Lab } from "./harness/lab.ts";
 import { listAll } from "./harness/list-all.ts";
@@ -141,8 +141,8 @@ async function jobIds(): Promise<readonly string[]> {
 }
 
 /** One bit of what the log says about this job, wherever SQLite keeps it. */
-function flipBit(folder: string, jobId: string): void {
-  for (const file of ["log.sqlite", "log.sqlite-wal"].map((name) => join(folder, name))) {
+function flipBit(directory: string, jobId: string): void {
+  for (const file of ["log.sqlite", "log.sqlite-wal"].map((name) => join(directory, name))) {
     const bytes = existsSync(file) ? readFileSync(file) : Buffer.alloc(0);
     const at = bytes.indexOf(jobId);
     if (at < 0) continue;
@@ -150,7 +150,7 @@ function flipBit(folder: string, jobId: string): void {
     writeFileSync(file, bytes);
     return;
   }
-  throw new Error(`${jobId} is in no file of ${folder}`);
+  throw new Error(`${jobId} is in no file of ${directory}`);
 }
 
 /** Data from elsewhere beside this node's own certificates and addresses. */
@@ -180,8 +180,8 @@ async function madeAgain(): Promise<string> {
   });
   const identity = readIdentity(directory());
   const clusterId = identity.ok ? identity.value.clusterId : "";
-  const founding = { clusterId, clusterName: "dev", at: Date.now() as UnixMillis, members };
-  const nodes = newNodes(founding).filter(({ nodeId }) => nodeId === victim);
+  const bootstrap = { clusterId, clusterName: "dev", at: Date.now() as UnixMillis, members };
+  const nodes = newNodes(bootstrap).filter(({ nodeId }) => nodeId === victim);
   const made = await createClusterDirectories({ directory: lab.path("again"), nodes });
   if (!made.ok) throw new Error(made.error.detail);
   return lab.path("again", victim);

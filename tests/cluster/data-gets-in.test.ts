@@ -56,7 +56,7 @@ describe.each(drivers)("a job in %s", (driver) => {
     expect(head).toMatchObject({ code: 0, stdout: "y\n" });
   });
 
-  test("finds its folder, files, volume and stored input", async () => {
+  test("finds its directory, files, volume and stored input", async () => {
     const places = [
       ...["--upload", lab.path("source"), "--copy", `${lab.path("shared", "b.txt")}:/work/sub/`],
       ...["-v", `${lab.path("shared")}:/data`, "--stdin", lab.path("source", "a.txt")],
@@ -69,7 +69,7 @@ describe.each(drivers)("a job in %s", (driver) => {
     expect(readFileSync(lab.path("shared", driver), "utf8")).toBe(`from ${driver}\n`);
   });
 
-  test("finds the folder beside the file of its flow, and what the job before it left", async () => {
+  test("finds the directory beside the file of its flow, and what the job before it left", async () => {
     const file = lab.path("flow.yaml");
     const build = "cp a.txt b.txt; echo 7 >n.json";
     const jobs = {
@@ -84,11 +84,11 @@ describe.each(drivers)("a job in %s", (driver) => {
     expect((await cluster.nl(["logs", `use-${driver}`])).stdout).toBe("uploaded\n7\n");
   });
 
-  test("finds a folder that came over REST", async () => {
-    const folder = lab.path(`sent-to-${driver}`);
-    mkdirSync(folder);
-    writeFileSync(join(folder, "a.txt"), `for ${driver}\n`);
-    const tar = await Bun.$`tar -c -C ${folder} .`.arrayBuffer();
+  test("finds a directory that came over REST", async () => {
+    const directory = lab.path(`sent-to-${driver}`);
+    mkdirSync(directory);
+    writeFileSync(join(directory, "a.txt"), `for ${driver}\n`);
+    const tar = await Bun.$`tar -c -C ${directory} .`.arrayBuffer();
     const upload = new Bun.CryptoHasher("sha256").update(tar).digest("hex");
     const token = (await cluster.nl(["token", "create"])).stdout.trim();
     const n1 = cluster.client([cluster.addressOf("n1")]);
@@ -147,7 +147,7 @@ test("nothing is uploaded for a spec that is not valid", async () => {
   }
 });
 
-test.skipIf(drivers.length === 0)("a schedule keeps the folder beside its file", async () => {
+test.skipIf(drivers.length === 0)("a schedule keeps the directory beside its file", async () => {
   const [file, source] = [lab.path("schedules.yaml"), lab.path("nightly")];
   mkdirSync(source);
   writeFileSync(join(source, "a.txt"), "first\n");

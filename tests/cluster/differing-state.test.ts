@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { join } from "node:path";
-import { selfCommand } from "../../cmd/local/self-command.ts";
+import { selfCommand } from "../../cmd/cli/process/self-command.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
-import { nodeLog } from "../../cmd/local/cluster-file.ts";
-import { logBytes, logSince } from "../../cmd/local/node-process.ts";
+import { nodeLog } from "../../cmd/dev-cluster/cluster-file.ts";
+import { logBytes, logSince } from "../../cmd/dev-cluster/processes/node-process.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
 import { isMissing } from "../support/requirements.ts";
 import { newJob } from "./harness/jobs.ts";
@@ -25,7 +25,7 @@ const agents = new Map<string, Bun.Subprocess>();
 let lab: Lab;
 let cluster: LocalCluster;
 let client: GrpcClient;
-let isOver = false;
+let isFinished = false;
 let writers: readonly Promise<void>[] = [];
 
 describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
@@ -41,7 +41,7 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
   }, LIMIT_MILLIS);
 
   afterAll(async () => {
-    isOver = true;
+    isFinished = true;
     await Promise.all(writers);
     cluster.closeClients();
     await lab.close();
@@ -109,7 +109,7 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
   test(
     "failed has cost no acked job",
     async () => {
-      isOver = true;
+      isFinished = true;
       await Promise.all(writers);
 
       const known = new Set((await listAll(client)).map(({ id }) => id));
@@ -156,7 +156,7 @@ function startAgent(id: string, under: readonly string[] = []): void {
 }
 
 async function keepSubmitting(): Promise<void> {
-  while (!isOver) {
+  while (!isFinished) {
     const job = newJob({ run: "true", driver: "plain", resources: { cpu: 0.01 } });
     const submitted = await client.submitJob(job);
     if (submitted.ok) acked.push(job.jobId);
@@ -176,8 +176,11 @@ const otherThan = (id: string): GrpcClient =>
 /** A job that runs on this node until the lab is closed, however long its agent is away. */
 async function runningOn(id: string): Promise<string> {
   const { jobId, spec } = newJob({
-    ...{ run: "sleep 600", driver: "plain", resources: { cpu: 0.01 } },
-    ...{ on_lost: "wait", require: { node: id } },
+    run: "sleep 600",
+    driver: "plain",
+    resources: { cpu: 0.01 },
+    on_lost: "wait",
+    require: { node: id },
   });
   await client.submitJob({ jobId, spec });
   return until(`a job runs on ${id}`, async () => {

@@ -31,13 +31,13 @@ afterAll(() => lab.close());
 /** Clients that write one after the other; what was refused, and the longest time without an ack. */
 function startWriters() {
   const failures: string[] = [];
-  let isOver = false;
+  let isFinished = false;
   let acked = 0;
   let lastAckAt = performance.now();
   let silence = 0;
   const running = Array.from({ length: CLIENTS }, async () => {
     const client = cluster.client();
-    while (!isOver) {
+    while (!isFinished) {
       const answer = await client.submitJob(newJob({ run: "true" }));
       if (!answer.ok) failures.push(`${answer.error.code}: ${answer.error.message}`);
       acked += answer.ok ? 1 : 0;
@@ -49,7 +49,7 @@ function startWriters() {
   return {
     acked: () => acked,
     async stop() {
-      isOver = true;
+      isFinished = true;
       await Promise.all(running);
       return { failures, silence };
     },

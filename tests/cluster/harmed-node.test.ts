@@ -2,12 +2,12 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Client as Channel } from "@grpc/grpc-js";
-import { defaultNodeConfig } from "../../engine/config/node-config.ts";
-import { ERROR_CODES, type NlError } from "../../engine/lib/error-code.ts";
 import type { Result } from "../../engine/lib/result.ts";
-import { type RunningNode, startNode } from "../../engine/node.ts";
-import { openNode } from "../../engine/open-node.ts";
-import { AMPLE_DISK } from "../../engine/storage/disk-watch.ts";
+import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
+import { defaultNodeConfig } from "../../engine/model/node/node-config.ts";
+import { openNode } from "../../engine/node/open-node.ts";
+import { type RunningNode, startNode } from "../../engine/node/server.ts";
+import { AMPLE_DISK } from "../../engine/storage/disk/disk-watch.ts";
 import { flipped } from "../support/harm.ts";
 import { type Draw, seeded } from "../support/seeded.ts";
 import { newJob } from "./harness/jobs.ts";
@@ -132,7 +132,7 @@ async function flipOnce(file: string, isKilled: boolean): Promise<"started" | "r
   try {
     const node = await start();
     if (!node.ok) {
-      await checkRefusal(file, node.error);
+      await checkRejection(file, node.error);
       return "refused";
     }
     await stopAfterUse(node.value, isKilled);
@@ -146,7 +146,7 @@ async function flipOnce(file: string, isKilled: boolean): Promise<"started" | "r
 }
 
 /** The real program says the same, in its three lines, and ends with its code. */
-async function checkRefusal(file: string, error: NlError): Promise<void> {
+async function checkRejection(file: string, error: NlError): Promise<void> {
   expect(error.message).toMatch(/^[^\n]+$/);
   expect(error.message).not.toMatch(/\.ts:\d+/);
   expect(["refused", "low_disk", "disk_failed"]).toContain(error.code);
@@ -218,9 +218,9 @@ async function untilWhole(): Promise<void> {
   others.close();
 }
 
-function filesUnder(folder: string): string[] {
-  return readdirSync(folder, { withFileTypes: true, recursive: true })
+function filesUnder(directory: string): string[] {
+  return readdirSync(directory, { withFileTypes: true, recursive: true })
     .filter((found) => found.isFile())
-    .map((found) => join(found.parentPath, found.name).slice(folder.length + 1))
+    .map((found) => join(found.parentPath, found.name).slice(directory.length + 1))
     .filter((name) => !UNREAD.includes(name));
 }

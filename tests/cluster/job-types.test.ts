@@ -1,8 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { value } from "../../engine/api/testing/live-cluster.ts";
-import type { NodeId, UnixMillis } from "../../engine/lib/ids.ts";
-import { createAuthority, issueNodeCertificate } from "../../engine/security/certificates.ts";
+import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
+import {
+  createAuthority,
+  issueNodeCertificate,
+} from "../../engine/security/certificates/certificates.ts";
 import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -16,7 +19,8 @@ const cluster = await LocalCluster.place(lab, "dev");
 const PAGE =
   '<h1>News</h1><ul><li class="a">One &amp; <b>two</b></li><li>three</li></ul> price: 42';
 const server = Bun.serve({
-  ...{ hostname: "127.0.0.1", port: 0 },
+  hostname: "127.0.0.1",
+  port: 0,
   fetch: ({ url }) =>
     url.endsWith("/away")
       ? Response.redirect(url.replace("127.0.0.1", "localhost").replace("/away", "/"))

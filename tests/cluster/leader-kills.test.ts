@@ -50,12 +50,12 @@ beforeAll(async () => {
   await cluster.up("--driver", "plain");
   const control = cluster.client();
   longIds = await startLongJobs(control);
-  let isOver = false;
-  const clients = Array.from({ length: CLIENTS }, () => keepSubmitting(() => isOver));
+  let isFinished = false;
+  const clients = Array.from({ length: CLIENTS }, () => keepSubmitting(() => isFinished));
   await until("the clients have begun", () => acked.length > CLIENTS);
 
   for (let kill = 0; kill < KILLS; kill++) await killLeader(control);
-  isOver = true;
+  isFinished = true;
   await Promise.all(clients);
   writeFileSync(stopFile, "");
   await until("every job is over", () => nothingLive(control), 120_000);
@@ -145,9 +145,9 @@ async function startLongJobs(client: GrpcClient): Promise<readonly string[]> {
   return ids;
 }
 
-async function keepSubmitting(isOver: () => boolean): Promise<void> {
+async function keepSubmitting(isFinished: () => boolean): Promise<void> {
   const client = cluster.client();
-  while (!isOver()) {
+  while (!isFinished()) {
     let last = "";
     for (let i = 0; i < ROW; i++) last = await submit(client);
     await client.waitJob(last, AbortSignal.timeout(LIMIT_MILLIS));

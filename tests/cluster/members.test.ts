@@ -35,8 +35,11 @@ afterAll(() => lab.close());
 
 describe("three servers, then five, then three", () => {
   test("no write fails or is lost meanwhile, also when the leader leaves", async () => {
-    let isOver = false;
-    const writing = Promise.all([keepSubmitting(() => isOver), keepSubmitting(() => isOver)]);
+    let isFinished = false;
+    const writing = Promise.all([
+      keepSubmitting(() => isFinished),
+      keepSubmitting(() => isFinished),
+    ]);
 
     await joinAt("n4", 3);
     await joinAt("n5", 4);
@@ -46,7 +49,7 @@ describe("three servers, then five, then three", () => {
     for (const id of [leader, other]) await leave(id);
     const rest = ["n1", "n2", "n3", "n4", "n5"].filter((id) => id !== leader && id !== other);
     await votersAre(rest);
-    isOver = true;
+    isFinished = true;
     await writing;
 
     expect(refused).toEqual([]);
@@ -217,9 +220,9 @@ async function term(): Promise<number> {
   return status.value.term;
 }
 
-async function keepSubmitting(isOver: () => boolean): Promise<void> {
+async function keepSubmitting(isFinished: () => boolean): Promise<void> {
   const writer = cluster.client([0, 1, 2, 3, 4].map(addressAt));
-  while (!isOver()) {
+  while (!isFinished()) {
     const job = newJob({ run: "true" });
     const answer = await writer.submitJob(job);
     if (answer.ok) acked.push(job.jobId);

@@ -77,8 +77,8 @@ type Sample = { readonly value: readonly [number, string] };
 
 /** On loopback, with a scrape a second. Resolves to a way to ask it. */
 async function startPrometheus(): Promise<(expr: string) => Promise<readonly Sample[]>> {
-  const folder = lab.path("prometheus");
-  mkdirSync(folder);
+  const directory = lab.path("prometheus");
+  mkdirSync(directory);
   const targets = await Promise.all(
     cluster.addresses.map(async (address) => {
       const status = await cluster.client([address]).getStatus();
@@ -90,14 +90,14 @@ async function startPrometheus(): Promise<(expr: string) => Promise<readonly Sam
     rule_files: [RULES],
     scrape_configs: [{ job_name: "nl", static_configs: [{ targets }] }],
   };
-  writeFileSync(join(folder, "config.yml"), JSON.stringify(config));
+  writeFileSync(join(directory, "config.yml"), JSON.stringify(config));
   const address = `127.0.0.1:${cluster.portBase + 9}`;
   prometheus = Bun.spawn(
     [
-      ...["prometheus", `--config.file=${join(folder, "config.yml")}`],
-      ...[`--storage.tsdb.path=${join(folder, "data")}`, `--web.listen-address=${address}`],
+      ...["prometheus", `--config.file=${join(directory, "config.yml")}`],
+      ...[`--storage.tsdb.path=${join(directory, "data")}`, `--web.listen-address=${address}`],
     ],
-    { stdout: "ignore", stderr: Bun.file(join(folder, "log")) },
+    { stdout: "ignore", stderr: Bun.file(join(directory, "log")) },
   );
   const ask = async (expr: string): Promise<readonly Sample[]> => {
     const query = new URLSearchParams({ query: expr });

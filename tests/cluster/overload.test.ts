@@ -19,7 +19,7 @@ const CONNECTIONS = 6;
 const COMMIT_WAIT_MILLIS = 5_000;
 const SLOW_MACHINE_MILLIS = 5_000;
 /** Much longer than the leader waits: it is the leader that answers, not the caller's clock. */
-const PATIENCE_MILLIS = 30_000;
+const TIMEOUT_MILLIS = 30_000;
 
 const lab = new Lab();
 const answers = new Map<Submission, Single>();
@@ -45,7 +45,7 @@ beforeAll(async () => {
   const impatient = ["--addr", cluster.addressOf(leader), "--request-timeout", "6s"];
   const all = burst.map(async (job, at) => {
     const channel = channels[at % CONNECTIONS] as Channel;
-    answers.set(job, await submitOnce(channel, job, PATIENCE_MILLIS));
+    answers.set(job, await submitOnce(channel, job, TIMEOUT_MILLIS));
   });
   const port = Number(cluster.addressOf(leader).split(":")[1]);
   await until("the burst waits at the leader", () => unreadBytes(port) > BURST_BYTES);

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { nodeDirectory } from "../../cmd/local/cluster-file.ts";
+import { nodeDirectory } from "../../cmd/dev-cluster/cluster-file.ts";
 import { Lab } from "./harness/lab.ts";
 import { listAll } from "./harness/list-all.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
@@ -34,7 +34,7 @@ afterAll(async () => {
 describe("while a healthy majority runs", () => {
   test("neither command touches a node that runs", async () => {
     for (const name of ["repair", "recover"]) {
-      expectRefusal(await tool(name, "-y"), /the node of .* runs \(process \d+\)/);
+      expectRejection(await tool(name, "-y"), /the node of .* runs \(process \d+\)/);
     }
   });
 
@@ -49,11 +49,11 @@ describe("while a healthy majority runs", () => {
     expect(looked.code).toBe(0);
     expect(looked.stdout).toMatch(/^mark +missing +what this node promised/m);
     expect(looked.stderr).toMatch(/will not vote until a leader/);
-    expectRefusal(
+    expectRejection(
       repaired,
       /a healthy majority is responding: n\d \(.*\), n\d \(.*\); nothing was changed/,
     );
-    expectRefusal(recovered, /a healthy majority is responding/);
+    expectRejection(recovered, /a healthy majority is responding/);
   });
 });
 
@@ -63,7 +63,7 @@ describe("when the others are gone for good", () => {
     const recovered = await tool("recover", "-y");
     for (const id of others()) cluster.signal(id, "SIGCONT");
 
-    expectRefusal(recovered, /still running: n\d \(.*\), n\d \(.*\); nothing was changed/);
+    expectRejection(recovered, /still running: n\d \(.*\), n\d \(.*\); nothing was changed/);
   });
 
   test("one that still runs is named, and nothing is changed", async () => {
@@ -77,7 +77,7 @@ describe("when the others are gone for good", () => {
     });
     await end(second ?? "");
 
-    expectRefusal(refused, new RegExp(`still running: ${second} .*; nothing was changed`));
+    expectRejection(refused, new RegExp(`still running: ${second} .*; nothing was changed`));
     // A longer log of an older term is a deposed leader's: it may lack what was committed since.
     expect(refused.stderr).toContain("the node whose log ends in the highest term");
   });
@@ -89,12 +89,12 @@ describe("when the others are gone for good", () => {
     const oneHere = await tool("recover", "-y");
     rmSync(nodeDirectory(cluster.root, second), { recursive: true });
 
-    expectRefusal(
+    expectRejection(
       bothHere,
       /intact data of n\d \(.*\), n\d \(.*\) is on this machine; nothing was/,
     );
     expect(bothHere.stderr).toContain("start all of them");
-    expectRefusal(
+    expectRejection(
       oneHere,
       new RegExp(`intact data of ${second} \\(.*\\) is on this machine; nothing`),
     );
@@ -155,7 +155,7 @@ const others = (): readonly string[] => cluster.nodeIds.filter((id) => id !== vi
 const tool = (name: string, ...flags: readonly string[]): Promise<Outcome> =>
   cluster.nl(["cluster", name, "--dir", nodeDirectory(cluster.root, victim), ...flags]);
 
-function expectRefusal({ code, stderr }: Outcome, what: RegExp): void {
+function expectRejection({ code, stderr }: Outcome, what: RegExp): void {
   expect(stderr).toMatch(what);
   expect(stderr).toMatch(/^error: .*\nhint: .*\ncode: refused\n$/m);
   expect(code).toBe(1);

@@ -9,7 +9,7 @@ import { until } from "./harness/until.ts";
 
 const LIMIT_MILLIS = 120_000;
 /** Of the process drivers. */
-const MEMORY_FOLDER = "/dev/shm";
+const MEMORY_DIRECTORY = "/dev/shm";
 const VALUE = randomBytes(24).toString("hex");
 
 const lab = new Lab();
@@ -41,10 +41,10 @@ describe.skipIf(isMissing("bubblewrap"))("a secret", () => {
       expect(filesWith("/run/secrets/db", lab.directory)).not.toEqual([]);
       expect(filesWith(VALUE, lab.directory)).toEqual([]);
       expect(filesWith(Buffer.from(VALUE).toString("base64"), lab.directory)).toEqual([]);
-      expect(filesWith(VALUE, MEMORY_FOLDER)).toHaveLength(1);
+      expect(filesWith(VALUE, MEMORY_DIRECTORY)).toHaveLength(1);
       await cluster.nl(["cancel", id]);
       await cluster.nl(["wait", id]);
-      expect(filesWith(VALUE, MEMORY_FOLDER)).toEqual([]);
+      expect(filesWith(VALUE, MEMORY_DIRECTORY)).toEqual([]);
     },
     LIMIT_MILLIS,
   );
@@ -68,7 +68,7 @@ describe.skipIf(isMissing("bubblewrap"))("a secret", () => {
 });
 
 /** By grep, which goes on where a file has gone meanwhile. */
-function filesWith(text: string, folder: string): readonly string[] {
-  const found = Bun.spawnSync(["grep", "-rlaF", "-D", "skip", "--", text, folder]);
+function filesWith(text: string, directory: string): readonly string[] {
+  const found = Bun.spawnSync(["grep", "-rlaF", "-D", "skip", "--", text, directory]);
   return found.stdout.toString().split("\n").filter(Boolean);
 }

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterStatus } from "../../engine/client/client.ts";
 import type { GrpcClient } from "../../engine/client/grpc-client.ts";
-import { hostFolder } from "../../engine/lib/host-folders.ts";
+import { hostDirectory } from "../../engine/model/node/host-directories.ts";
 import { FEATURE_LEVEL } from "../../engine/state/feature-level.ts";
 import { isMissing } from "../support/requirements.ts";
 import { newJob } from "./harness/jobs.ts";
@@ -162,9 +162,9 @@ async function submit(script: string): Promise<string> {
 /** Jobs that are submitted and awaited one after the other, by several at a time, until the end. */
 function underLoad() {
   const ids: string[] = [];
-  let isOver = false;
+  let isFinished = false;
   const work = async (): Promise<void> => {
-    while (!isOver) {
+    while (!isFinished) {
       const id = await submit(witness.script("true"));
       ids.push(id);
       const over = await client.waitJob(id, AbortSignal.timeout(60_000));
@@ -175,7 +175,7 @@ function underLoad() {
   workers.catch(() => undefined);
   return {
     async end(): Promise<readonly string[]> {
-      isOver = true;
+      isFinished = true;
       await workers;
       return ids;
     },
@@ -204,7 +204,7 @@ async function statusOf(id: string): Promise<ClusterStatus | null> {
 
 /** What the hosts of this version were told to run. */
 function requestsToHosts(): string {
-  const journals = new Bun.Glob(`*/${hostFolder()}/tasks.journal`);
+  const journals = new Bun.Glob(`*/${hostDirectory()}/tasks.journal`);
   const files = [...journals.scanSync(now.root)].map((file) => join(now.root, file));
   return files.map((file) => readFileSync(file, "utf8")).join("");
 }

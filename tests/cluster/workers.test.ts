@@ -40,14 +40,14 @@ beforeAll(async () => {
 afterAll(() => lab.close());
 
 test("its jobs read, write and end like those of others", async () => {
-  const folder = lab.path("folder");
-  mkdirSync(folder);
-  writeFileSync(`${folder}/file`, "uploaded ");
+  const directory = lab.path("folder");
+  mkdirSync(directory);
+  writeFileSync(`${directory}/file`, "uploaded ");
   const secret = await cluster.nl(["secret", "set", "key"], { stdin: "secret " });
   expect(secret.code).toBe(0);
 
   const asked = ["--secret", "key", "--artifact", "left", "--require", "disk=ssd"];
-  const run = ["run", "-i", "--upload", folder, ...asked];
+  const run = ["run", "-i", "--upload", directory, ...asked];
   const script = "cat file /run/secrets/key -; echo left >left; exit 7";
   const ran = await cluster.nl([...run, "--", "sh", "-c", script], { stdin: "stdin" });
   const [job] = await jobs();

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { bubblewrapSandbox } from "../../engine/task-host/drivers/bubblewrap.ts";
-import { ProcessDriver } from "../../engine/task-host/drivers/process-driver.ts";
-import { unshareSandbox } from "../../engine/task-host/drivers/unshare.ts";
+import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
+import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
+import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.ts";
 import { DriverLab } from "./driver-lab.ts";
 import { commandLines } from "./process-list.ts";
 
@@ -34,9 +34,9 @@ async function makeMachine(name: string, isUser: boolean): Promise<void> {
   outside.stdin.write("\n");
   await outside.stdin.flush();
   await line(outside.stdout);
-  const folder = mkdtempSync(join(tmpdir(), "nl-bridge-"));
-  writeFileSync(join(folder, "resolv.conf"), `nameserver ${OUTSIDE}\n`);
-  run(`mount --bind ${join(folder, "resolv.conf")} "$(readlink -f /etc/resolv.conf)"`);
+  const directory = mkdtempSync(join(tmpdir(), "nl-bridge-"));
+  writeFileSync(join(directory, "resolv.conf"), `nameserver ${OUTSIDE}\n`);
+  run(`mount --bind ${join(directory, "resolv.conf")} "$(readlink -f /etc/resolv.conf)"`);
   const own = Bun.listen({ hostname: "0.0.0.0", port: 0, socket: { data: () => undefined } });
   // An ordinary user to itself and to nl, who owns the files of this machine.
   const asUser = ["unshare", "--user", "--map-user=12345", "--map-group=12345"];
@@ -45,15 +45,15 @@ async function makeMachine(name: string, isUser: boolean): Promise<void> {
     stdio: ["ignore", "inherit", "inherit"],
   });
   await child.exited;
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   outside.kill();
   process.exit(0);
 }
 
 async function runJob(name: string, ownPort: number): Promise<void> {
-  const lab = new DriverLab((hostFolder) => {
-    const sandbox = name === "unshare" ? unshareSandbox() : bubblewrapSandbox(hostFolder);
-    return new ProcessDriver({ sandbox, cgroups: null, hostFolder });
+  const lab = new DriverLab((hostDirectory) => {
+    const sandbox = name === "unshare" ? unshareSandbox() : bubblewrapSandbox(hostDirectory);
+    return new ProcessDriver({ sandbox, cgroups: null, hostDirectory });
   });
   // Who is there answers, however late on a busy machine; for who is not, two seconds are enough.
   const reach = (what: string, host: string, port: number, seconds = 2) =>

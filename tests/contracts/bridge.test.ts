@@ -30,7 +30,10 @@ if (!isMissing("root") && !isMissing("pasta")) {
       const child = Bun.spawn([...own, ...lab], { stderr: "inherit" });
 
       expect(JSON.parse(await child.stdout.text())).toEqual({
-        ...{ exitCode: 7, stdout: `by-address\nby-name\n${linkLocal}`, stderr: "", left: 0 },
+        exitCode: 7,
+        stdout: `by-address\nby-name\n${linkLocal}`,
+        stderr: "",
+        left: 0,
         beside: { code: 0, stdout: "by-address\n", stderr: "" },
       });
     },

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "../../engine/api/testing/live-cluster.ts";
-import { DockerDriver } from "../../engine/task-host/drivers/docker.ts";
+import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab } from "./driver-lab.ts";
 
@@ -15,13 +15,13 @@ const hostKey = `registry-${process.pid}`;
 
 /** Debian's registry on loopback, where only those who log in may read and write. */
 class Registry {
-  readonly folder = mkdtempSync(join(tmpdir(), "nl-registry-"));
+  readonly directory = mkdtempSync(join(tmpdir(), "nl-registry-"));
   readonly address: string;
   readonly #process: Bun.Subprocess;
 
   constructor(port: number) {
     this.address = `127.0.0.1:${port}`;
-    const users = join(this.folder, "htpasswd");
+    const users = join(this.directory, "htpasswd");
     writeFileSync(
       users,
       `${USER}:${Bun.password.hashSync(PASSWORD, { algorithm: "bcrypt", cost: 4 })}\n`,
@@ -29,11 +29,11 @@ class Registry {
     const config = {
       version: 0.1,
       log: { level: "error" },
-      storage: { filesystem: { rootdirectory: join(this.folder, "data") } },
+      storage: { filesystem: { rootdirectory: join(this.directory, "data") } },
       http: { addr: this.address },
       auth: { htpasswd: { realm: "nl", path: users } },
     };
-    const file = join(this.folder, "config.yml");
+    const file = join(this.directory, "config.yml");
     writeFileSync(file, JSON.stringify(config));
     const silent = { stdout: "ignore", stderr: "ignore" } as const;
     this.#process = Bun.spawn(["docker-registry", "serve", file], silent);
@@ -50,15 +50,15 @@ class Registry {
   async stop(): Promise<void> {
     this.#process.kill();
     await this.#process.exited;
-    rmSync(this.folder, { recursive: true });
+    rmSync(this.directory, { recursive: true });
   }
 }
 
-/** What `docker login` leaves in a folder that DOCKER_CONFIG names. */
-function login(folder: string, config: object): string {
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, "config.json"), JSON.stringify(config));
-  return folder;
+/** What `docker login` leaves in a directory that DOCKER_CONFIG names. */
+function login(directory: string, config: object): string {
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, "config.json"), JSON.stringify(config));
+  return directory;
 }
 
 function docker(...words: readonly string[]): void {
@@ -69,15 +69,15 @@ function docker(...words: readonly string[]): void {
 const [port = 0] = await freePorts(1);
 if (!isMissing("docker", "registry"))
   describe("images of a private registry", () => {
-    const lab = new DriverLab((folder) => new DockerDriver({ hostKey, folder }));
+    const lab = new DriverLab((directory) => new DockerDriver({ hostKey, directory }));
     const registry = new Registry(port);
     const { DOCKER_CONFIG: configBefore, PATH: pathBefore } = process.env;
     const image = `${registry.address}/team/tool:1`;
     const auth = btoa(`${USER}:${PASSWORD}`);
-    const known = login(join(registry.folder, "known"), {
+    const known = login(join(registry.directory, "known"), {
       auths: { [registry.address]: { auth } },
     });
-    const stranger = login(join(registry.folder, "stranger"), {});
+    const stranger = login(join(registry.directory, "stranger"), {});
 
     beforeAll(async () => {
       await registry.ready();
@@ -123,12 +123,12 @@ if (!isMissing("docker", "registry"))
     });
 
     test("are pulled with what a credential helper knows, and anew with `always`", async () => {
-      const helper = join(registry.folder, "docker-credential-nltest");
+      const helper = join(registry.directory, "docker-credential-nltest");
       const answer = JSON.stringify({ Username: USER, Secret: PASSWORD });
       writeFileSync(helper, `#!/bin/sh\n[ "$(cat)" = ${registry.address} ] && echo '${answer}'\n`);
       chmodSync(helper, 0o755);
-      process.env["PATH"] = `${registry.folder}:${pathBefore}`;
-      process.env["DOCKER_CONFIG"] = login(join(registry.folder, "helped"), {
+      process.env["PATH"] = `${registry.directory}:${pathBefore}`;
+      process.env["DOCKER_CONFIG"] = login(join(registry.directory, "helped"), {
         credsStore: "nltest",
       });
 

@@ -1,17 +1,17 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { AttemptId } from "../../engine/lib/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../engine/lib/job-spec.ts";
+import type { AttemptId } from "../../engine/model/ids.ts";
+import { type JobSpec, SPEC_DEFAULTS } from "../../engine/model/job-spec.ts";
 import {
-  NO_PLACE,
+  EMPTY_SANDBOX,
+  type ExecLaunch,
   type OutputStream,
-  type ProgramLaunch,
   type RunningTask,
   type TaskDriver,
   type TaskExit,
   type TaskLaunch,
-} from "../../engine/task-host/task-driver.ts";
+} from "../../engine/task-host/drivers/task-driver.ts";
 
 export type Ran = { readonly exit: TaskExit; readonly stdout: string; readonly stderr: string };
 
@@ -21,7 +21,7 @@ export type StartedTask = {
   readonly output: Record<OutputStream, Buffer[]>;
 };
 
-type Beside = { readonly input?: string; readonly terminal?: ProgramLaunch["terminal"] };
+type Beside = { readonly input?: string; readonly terminal?: ExecLaunch["terminal"] };
 
 /** A task is started when its command is about to run: by its first output it has begun. */
 export async function firstOutput({ output }: StartedTask): Promise<void> {
@@ -37,10 +37,10 @@ let attemptCount = process.pid * 1_000;
 
 /** Runs commands with one driver, each as an attempt of its own. */
 export class DriverLab {
-  readonly #create: (folder: string) => TaskDriver;
-  #made: { readonly folder: string; readonly driver: TaskDriver } | null = null;
+  readonly #create: (directory: string) => TaskDriver;
+  #made: { readonly directory: string; readonly driver: TaskDriver } | null = null;
 
-  constructor(create: (folder: string) => TaskDriver) {
+  constructor(create: (directory: string) => TaskDriver) {
     this.#create = create;
   }
 
@@ -48,8 +48,8 @@ export class DriverLab {
     return this.#open().driver;
   }
 
-  get folder(): string {
-    return this.#open().folder;
+  get directory(): string {
+    return this.#open().directory;
   }
 
   async start(
@@ -81,7 +81,9 @@ export class DriverLab {
   ) {
     const output: Record<OutputStream, Buffer[]> = { stdout: [], stderr: [] };
     const opened = await task.open({
-      ...{ command, terminal, stdin: typed(input) },
+      command,
+      terminal,
+      stdin: typed(input),
       onOutput: (stream, bytes) => void output[stream].push(Buffer.from(bytes)),
     });
     if (!opened.ok) throw new Error(opened.error);
@@ -104,29 +106,29 @@ export class DriverLab {
   ): TaskLaunch {
     attemptCount += 1;
     const attemptId = `testtesttest.${attemptCount}` as AttemptId;
-    const folder = join(this.folder, attemptId);
-    mkdirSync(folder);
+    const directory = join(this.directory, attemptId);
+    mkdirSync(directory);
     return {
       attemptId,
       fence: attemptCount,
       clusterId: "testcluster",
       spec: { ...SPEC_DEFAULTS, name: "", image: "", env: {}, labels: {}, ...spec, command },
-      folder,
+      directory,
       env: { ...spec.env, NL_JOB_ID: "testtesttest", NL_ATTEMPT: `${attemptCount}`, NL_FENCE: "9" },
       onOutput: (stream, bytes) => void output[stream].push(Buffer.from(bytes)),
-      ...NO_PLACE,
+      ...EMPTY_SANDBOX,
     };
   }
 
   remove(): void {
-    if (this.#made !== null) rmSync(this.#made.folder, { recursive: true, force: true });
+    if (this.#made !== null) rmSync(this.#made.directory, { recursive: true, force: true });
   }
 
   /** At the first use, so that a suite of which nothing runs leaves nothing. */
-  #open(): { readonly folder: string; readonly driver: TaskDriver } {
+  #open(): { readonly directory: string; readonly driver: TaskDriver } {
     if (this.#made === null) {
-      const folder = mkdtempSync(join(tmpdir(), "nl-driver-"));
-      this.#made = { folder, driver: this.#create(folder) };
+      const directory = mkdtempSync(join(tmpdir(), "nl-driver-"));
+      this.#made = { directory, driver: this.#create(directory) };
     }
     return this.#made;
   }

@@ -1,4 +1,4 @@
-import { NOBODY, type PeerId, type UnixMillis } from "../../engine/lib/ids.ts";
+import { NOBODY, type PeerId, type UnixMillis } from "../../engine/model/ids.ts";
 import type { PeerAddress, Transport, TransportEvent } from "../../engine/platform/transport.ts";
 import type { Message } from "../../engine/raft/types.ts";
 import type { Principal } from "../../engine/security/identity.ts";

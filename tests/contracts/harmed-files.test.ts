@@ -2,12 +2,14 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import type { Index, PeerId, Term } from "../../engine/lib/ids.ts";
+import type { Index, PeerId, Term } from "../../engine/model/ids.ts";
 import type { StorageError } from "../../engine/platform/log-store.ts";
 import type { Boot, Entry, SnapshotMeta } from "../../engine/raft/types.ts";
+import { digestOf, writeSnapshotFile } from "../../engine/storage/snapshots/snapshot-bytes.ts";
+import type { SqliteLog } from "../../engine/storage/sqlite-log.ts";
 import {
+  BOOTSTRAP,
   entry,
-  FOUNDING,
   type HandClock,
   hardState,
   job,
@@ -15,9 +17,7 @@ import {
   must,
   openLogIn,
   Scratch,
-} from "../../engine/storage/log-fixture.ts";
-import { digestOf, writeSnapshotFile } from "../../engine/storage/snapshot-bytes.ts";
-import type { SqliteLog } from "../../engine/storage/sqlite-log.ts";
+} from "../../engine/storage/testing/scratch-log.ts";
 import { cutOff, flipped, gone, type Harm, zeroedPage, zeroedSector } from "../support/harm.ts";
 import { type Draw, seeded } from "../support/seeded.ts";
 
@@ -68,7 +68,7 @@ const SNAPSHOT: SnapshotMeta = {
   index: 20 as Index,
   term: 2 as Term,
   id: "made-here",
-  conf: { ...FOUNDING.conf, voters: [1, 2, 3] as PeerId[] },
+  conf: { ...BOOTSTRAP.conf, voters: [1, 2, 3] as PeerId[] },
   bytes: SNAPSHOT_BYTES.length,
   sha256: digestOf(SNAPSHOT_BYTES).sha256(),
 };
@@ -282,14 +282,14 @@ function outcomeBy(judged: (directory: string) => Outcome, { what, image }: Case
 function judge(directory: string): Outcome {
   const log = lookingAt(directory);
   const booted = log.boot();
-  if (!booted.ok) return checkRefusal(booted.error);
+  if (!booted.ok) return checkRejection(booted.error);
   checkBoot(booted.value, log);
   must(log.close());
   return booted.value.damaged ? checkRemembers(directory) : "whole";
 }
 
 /** One sentence, which says what is safe, and nothing of the program's insides. */
-function checkRefusal({ kind, detail }: StorageError): Outcome {
+function checkRejection({ kind, detail }: StorageError): Outcome {
   expect(["corrupt", "foreign", "later"]).toContain(kind);
   expect(detail).toMatch(/^[^\n]+$/);
   expect(detail).toMatch(/keep (the directory|it)|choose another|start it with/);
@@ -301,7 +301,7 @@ function checkRefusal({ kind, detail }: StorageError): Outcome {
 function judgeGoingOn(directory: string): Outcome {
   const log = logIn(directory);
   const booted = log.boot();
-  if (!booted.ok) return checkRefusal(booted.error);
+  if (!booted.ok) return checkRejection(booted.error);
   const { lastIndex, damaged } = booted.value;
   const more = repeated(300, (at) => entry(lastIndex + 1 + at, TERM, `more ${at} `.repeat(50)));
   for (let at = 0; at < more.length; at += 20) {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Subprocess } from "bun";
 import type { OutputChunk } from "../../engine/platform/output-reader.ts";
 import type { TaskRequest } from "../../engine/platform/task-host.ts";
-import type { TaskHostClient } from "../../engine/task-host/task-host-client.ts";
+import type { TaskHostClient } from "../../engine/task-host/client/task-host-client.ts";
 import { flipped } from "../support/harm.ts";
 import { type Draw, seeded } from "../support/seeded.ts";
 import { Agent, taskRequest } from "./task-host.ts";
@@ -26,8 +26,8 @@ const JOURNAL = "tasks.journal";
 
 const lab = new HostLab("plain");
 /** A line for each time that a task began. */
-const began = join(lab.folder, "..", "began");
-const image = join(lab.folder, "..", "image");
+const began = join(lab.directory, "..", "began");
+const image = join(lab.directory, "..", "image");
 const says = (word: string, then: string): readonly string[] => [
   "sh",
   "-c",
@@ -52,7 +52,7 @@ beforeAll(async () => {
   await agent.phase(cut.attemptId, "running");
   agent.disconnect();
   await killHost();
-  cpSync(lab.folder, image, { recursive: true, filter: (path) => !path.endsWith(".sock") });
+  cpSync(lab.directory, image, { recursive: true, filter: (path) => !path.endsWith(".sock") });
 });
 
 afterAll(async () => {
@@ -63,11 +63,11 @@ afterAll(async () => {
 /** What only tells people. */
 const UNREAD = ["task-host.log"];
 
-const filesUnder = (folder: string): readonly string[] =>
-  readdirSync(folder, { withFileTypes: true, recursive: true })
+const filesUnder = (directory: string): readonly string[] =>
+  readdirSync(directory, { withFileTypes: true, recursive: true })
     .filter((found) => found.isFile() && !UNREAD.includes(found.name))
-    .map((found) => join(found.parentPath, found.name).slice(folder.length + 1))
-    .filter((name) => readFileSync(join(folder, name)).length > 0);
+    .map((found) => join(found.parentPath, found.name).slice(directory.length + 1))
+    .filter((name) => readFileSync(join(directory, name)).length > 0);
 
 describe("flipped bits in each file of a task host", () => {
   test(
@@ -97,12 +97,12 @@ async function flipOften(file: string, flips: number) {
 }
 
 async function flipOnce(file: string): Promise<"serves" | "refuses"> {
-  rmSync(lab.folder, { recursive: true, force: true });
-  cpSync(image, lab.folder, { recursive: true });
+  rmSync(lab.directory, { recursive: true, force: true });
+  cpSync(image, lab.directory, { recursive: true });
   const { what, bytes } = flipped(new Uint8Array(readFileSync(join(image, file))), draw);
-  writeFileSync(join(lab.folder, file), bytes ?? "");
+  writeFileSync(join(lab.directory, file), bytes ?? "");
   try {
-    const found = await serving().catch(checkRefusal);
+    const found = await serving().catch(checkRejection);
     if (found === null) return "refuses";
     await checkServes(found);
     found.agent.disconnect();
@@ -113,7 +113,7 @@ async function flipOnce(file: string): Promise<"serves" | "refuses"> {
   }
 }
 
-class Refusal extends Error {
+class Rejection extends Error {
   readonly code: number;
 
   constructor(code: number, sentence: string) {
@@ -127,13 +127,13 @@ type Serving = { readonly agent: Agent; readonly client: TaskHostClient };
 /** An agent of a host that was just started; throws the `Refusal` of one that ended instead. */
 async function serving(): Promise<Serving> {
   const script = join(import.meta.dir, "task-host-process.ts");
-  const process_ = Bun.spawn([process.execPath, script, lab.folder, "plain", "60000"], {
+  const process_ = Bun.spawn([process.execPath, script, lab.directory, "plain", "60000"], {
     stdio: ["ignore", "ignore", "pipe"],
   });
   host = process_;
   await lab.until(() => process_.exitCode !== null || lab.hostPid() === process_.pid);
   if (process_.exitCode !== null) {
-    throw new Refusal(process_.exitCode, await new Response(process_.stderr).text());
+    throw new Rejection(process_.exitCode, await new Response(process_.stderr).text());
   }
   const client = lab.connect();
   const agent = new Agent({
@@ -148,8 +148,8 @@ async function serving(): Promise<Serving> {
   return { agent, client };
 }
 
-function checkRefusal(cause: unknown): null {
-  if (!(cause instanceof Refusal)) throw cause;
+function checkRejection(cause: unknown): null {
+  if (!(cause instanceof Rejection)) throw cause;
   expect(cause.code).toBe(EXIT_DAMAGED);
   expect(cause.message).toMatch(/^[^\n]+ is damaged at line \d+: [^\n]+\n$/);
   return null;

@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { bunTimers } from "../../engine/bun-platform.ts";
-import type { NodeId, PeerId } from "../../engine/lib/ids.ts";
+import type { NodeId, PeerId } from "../../engine/model/ids.ts";
+import { bunTimers } from "../../engine/node/bun-platform.ts";
 import type { LogStore } from "../../engine/platform/log-store.ts";
 import { initDataDirectory } from "../../engine/storage/data-directory.ts";
 import { MemoryLogStore } from "../../engine/storage/memory-log-store.ts";
@@ -10,9 +10,9 @@ import { nodeFiles } from "../../engine/storage/node-files.ts";
 import { SqliteLog } from "../../engine/storage/sqlite-log.ts";
 import { WorkerLogStore } from "../../engine/storage/worker-log-store.ts";
 import {
+  BOOTSTRAP,
+  BOOTSTRAP_BYTES,
   describeLogStore,
-  FOUNDING,
-  FOUNDING_BYTES,
   LATER,
   LATER_BYTES,
   type LogStoreCase,
@@ -45,8 +45,8 @@ function onDisk(open: (directory: string) => LogStore): LogStoreCase {
     nodeId: "n1" as NodeId,
     peerId: 1 as PeerId,
     storeId: "store-1",
-    snapshot: FOUNDING,
-    snapshotBytes: FOUNDING_BYTES,
+    snapshot: BOOTSTRAP,
+    snapshotBytes: BOOTSTRAP_BYTES,
   });
   if (!made.ok) throw new Error(made.error.detail);
   const later = join(nodeFiles(directory).snapshots, LATER.id);

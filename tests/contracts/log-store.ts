@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import type { Index, PeerId, Term } from "../../engine/lib/ids.ts";
 import type { Result } from "../../engine/lib/result.ts";
+import type { Index, PeerId, Term } from "../../engine/model/ids.ts";
 import type { Done } from "../../engine/platform/completion.ts";
 import type { LogStore, StorageError } from "../../engine/platform/log-store.ts";
 import type {
@@ -24,14 +24,14 @@ export type LogStoreCase = {
 export function describeLogStore(
   name: string,
   kind: "durable" | "volatile",
-  create: (founding: SnapshotMeta) => LogStoreCase,
+  create: (bootstrap: SnapshotMeta) => LogStoreCase,
 ): void {
   describe(`log store contract: ${name}`, () => {
     let open: LogStoreCase;
     let log: Driven;
 
     beforeEach(async () => {
-      open = create(FOUNDING);
+      open = create(BOOTSTRAP);
       log = new Driven(open.store);
       await log.boot();
     });
@@ -50,7 +50,7 @@ export function describeLogStore(
     test("starts from the founding snapshot, whole and without entries", async () => {
       expect(log.booted).toEqual({
         hardState: { term: 1 as Term, votedFor: 0 as PeerId, commit: 1 as Index },
-        snapshot: FOUNDING,
+        snapshot: BOOTSTRAP,
         applied: 1 as Index,
         termRuns: [],
         confEntries: [],
@@ -212,7 +212,7 @@ export function describeLogStore(
 
       expect(boot).toEqual({
         hardState: hardState(3, 2, 3),
-        snapshot: FOUNDING,
+        snapshot: BOOTSTRAP,
         applied: 1 as Index,
         termRuns: [
           { from: 2 as Index, term: 1 as Term },
@@ -369,15 +369,15 @@ const CONF = {
   autoLeave: false,
 };
 
-export const FOUNDING_BYTES: Uint8Array = new TextEncoder().encode("founding");
+export const BOOTSTRAP_BYTES: Uint8Array = new TextEncoder().encode("founding");
 
-export const FOUNDING: SnapshotMeta = {
+export const BOOTSTRAP: SnapshotMeta = {
   index: 1 as Index,
   term: 1 as Term,
   conf: CONF,
   id: "founding",
-  bytes: FOUNDING_BYTES.length,
-  sha256: new Bun.CryptoHasher("sha256").update(FOUNDING_BYTES).digest("hex"),
+  bytes: BOOTSTRAP_BYTES.length,
+  sha256: new Bun.CryptoHasher("sha256").update(BOOTSTRAP_BYTES).digest("hex"),
 };
 
 /** A later one, of which every store under test has the file: it boots with nothing else. */
@@ -392,7 +392,12 @@ export const LATER: SnapshotMeta = {
 };
 
 const EMPTY_JOB: PersistJob = {
-  ...{ seq: 0, hardState: null, entries: [], snapshot: null, fsync: true, isRepair: false },
+  seq: 0,
+  hardState: null,
+  entries: [],
+  snapshot: null,
+  fsync: true,
+  isRepair: false,
 };
 
 const hardState = (term: number, votedFor: number, commit: number): HardState => ({

@@ -22,12 +22,16 @@ export async function startIssuer() {
         return Response.json({ keys: [publicKey] });
       case "/ops/.well-known/openid-configuration":
         return Response.json({
-          ...{ issuer: url, jwks_uri: `${url}/keys`, token_endpoint: `${url}/token` },
+          issuer: url,
+          jwks_uri: `${url}/keys`,
+          token_endpoint: `${url}/token`,
           device_authorization_endpoint: `${url}/device`,
         });
       case "/ops/device":
         return Response.json({
-          ...{ device_code: "d", user_code: "WDJB-MJHT", interval: 0 },
+          device_code: "d",
+          user_code: "WDJB-MJHT",
+          interval: 0,
           verification_uri: `${url}/activate`,
         });
       case "/ops/token":

@@ -1,15 +1,15 @@
-import { bunClock, bunRandom, bunTimers } from "../../engine/bun-platform.ts";
-import type { NodeId, PeerId, UnixMillis } from "../../engine/lib/ids.ts";
 import type { Result } from "../../engine/lib/result.ts";
-import type { TlsIdentity } from "../../engine/security/certificate-files.ts";
+import type { NodeId, PeerId, UnixMillis } from "../../engine/model/ids.ts";
+import { bunClock, bunRandom, bunTimers } from "../../engine/node/bun-platform.ts";
+import type { TlsIdentity } from "../../engine/security/certificates/certificate-files.ts";
 import {
   type Authority,
   createAuthority,
   issueClientCertificate,
   issueNodeCertificate,
-} from "../../engine/security/certificates.ts";
+} from "../../engine/security/certificates/certificates.ts";
 import { RAFT_PROTOCOL } from "../../engine/transport/frame-socket.ts";
-import { GrpcServer } from "../../engine/transport/grpc-server.ts";
+import { GrpcServer } from "../../engine/transport/grpc/grpc-server.ts";
 import { TlsTransport } from "../../engine/transport/tls-transport.ts";
 import type { LabNode, NodeOptions, TransportLab } from "./transport.ts";
 import { nodeIdOf } from "./transport.ts";

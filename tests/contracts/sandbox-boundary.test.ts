@@ -12,21 +12,21 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { validateSpec } from "../../engine/config/spec-rules.ts";
-import { NO_PERMISSIONS } from "../../engine/lib/permissions.ts";
+import { validateSpec } from "../../engine/documents/jobs/spec-rules.ts";
 import { paddingAfter, TAR_END_BYTES, tarHeader } from "../../engine/lib/tar-header.ts";
+import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
 import { collectArtifacts } from "../../engine/task-host/artifacts/collect-artifacts.ts";
 import { readArtifacts } from "../../engine/task-host/artifacts/read-artifacts.ts";
-import { bubblewrapSandbox } from "../../engine/task-host/drivers/bubblewrap.ts";
-import { DockerDriver } from "../../engine/task-host/drivers/docker.ts";
-import { plainSandbox } from "../../engine/task-host/drivers/plain.ts";
-import { ProcessDriver } from "../../engine/task-host/drivers/process-driver.ts";
-import type { Sandbox } from "../../engine/task-host/drivers/sandbox.ts";
-import { unshareSandbox } from "../../engine/task-host/drivers/unshare.ts";
-import { JobDirectory } from "../../engine/task-host/job-directory.ts";
-import { preparePlace } from "../../engine/task-host/place.ts";
-import { SecretFiles } from "../../engine/task-host/secret-files.ts";
-import type { TaskDriver } from "../../engine/task-host/task-driver.ts";
+import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
+import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
+import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
+import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
+import type { Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
+import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.ts";
+import type { TaskDriver } from "../../engine/task-host/drivers/task-driver.ts";
+import { JobDirectory } from "../../engine/task-host/files/job-directory.ts";
+import { prepareSandbox } from "../../engine/task-host/files/prepare-sandbox.ts";
+import { SecretFiles } from "../../engine/task-host/files/secret-files.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab } from "./driver-lab.ts";
 
@@ -118,8 +118,8 @@ function launchOf(lab: DriverLab, wanted: Job) {
   const parent = wanted.isBelowMember ? `${members?.[0]?.name ?? "."}/` : "";
   const files = wanted.files.map((path) => `${parent}${path}`);
   const tar = Buffer.concat([...(members ?? []).flatMap(blocksOf), Buffer.alloc(TAR_END_BYTES)]);
-  mkdirSync(join(lab.folder, "uploads"), { recursive: true });
-  writeFileSync(join(lab.folder, `uploads/${HASH}.tar`), isCompressed ? Bun.gzipSync(tar) : tar);
+  mkdirSync(join(lab.directory, "uploads"), { recursive: true });
+  writeFileSync(join(lab.directory, `uploads/${HASH}.tar`), isCompressed ? Bun.gzipSync(tar) : tar);
   // Only a sandbox has mounts, and only there may the job read through its links.
   const read = members === null ? "" : "cat a b/a a/a c/a;";
   const script = `id -u; id -G; ${read} echo own >own; ln -s ${leaves[1]} ${leaves[0]}; true`;
@@ -136,18 +136,18 @@ function launchOf(lab: DriverLab, wanted: Job) {
 /** As the task host runs a job. Null: it was rejected. Otherwise its output, and its artifacts. */
 async function run(lab: DriverLab, wanted: Job, starts: boolean) {
   const { launch, output } = launchOf(lab, wanted);
-  const { spec, folder, attemptId } = launch;
+  const { spec, directory, attemptId } = launch;
   const { signal } = new AbortController();
-  const hostFolder = join(lab.folder, "host");
+  const hostDirectory = join(lab.directory, "host");
   try {
     // Not validated first: the host must hold by itself against what an earlier version has admitted.
-    const place = await preparePlace({
+    const place = await prepareSandbox({
       request: { attemptId, fence: 1, clusterId: "c", principal: "user/bob", spec },
-      folder,
-      hostFolder,
+      directory,
+      hostDirectory,
       permissions: NO_PERMISSIONS,
       sealed: [],
-      secrets: new SecretFiles(hostFolder),
+      secrets: new SecretFiles(hostDirectory),
       hasRoom: () => true,
       signal,
     });
@@ -159,9 +159,9 @@ async function run(lab: DriverLab, wanted: Job, starts: boolean) {
       if (started?.ok !== true) return null;
       await started.value.exited;
     }
-    const target = join(folder, "output");
+    const target = join(directory, "output");
     mkdirSync(target);
-    await collectArtifacts(spec, { folder, target });
+    await collectArtifacts(spec, { directory, target });
     const kept = await Array.fromAsync(readArtifacts(target, { path: "", list: false }));
     return {
       stdout: `${Buffer.concat(output.stdout)}`,
@@ -169,7 +169,7 @@ async function run(lab: DriverLab, wanted: Job, starts: boolean) {
     };
   } finally {
     await lab.driver.remove(attemptId);
-    await JobDirectory.remove(folder);
+    await JobDirectory.remove(directory);
   }
 }
 
@@ -192,7 +192,7 @@ const EXAMPLES: Job[] = [
   { ...THROUGH_LINK, members: null, artifacts: [], user: "4294967295" },
 ];
 
-async function holds(create: (folder: string) => TaskDriver, numRuns: number, starts = true) {
+async function holds(create: (directory: string) => TaskDriver, numRuns: number, starts = true) {
   const lab = new DriverLab(create);
   let ranCount = 0;
   const property = fc.asyncProperty(job, async (wanted) => {
@@ -213,8 +213,8 @@ async function holds(create: (folder: string) => TaskDriver, numRuns: number, st
   expect(ranCount).toBeGreaterThan(2);
 }
 
-const inSandbox = (sandbox: (folder: string) => Sandbox) => (folder: string) =>
-  new ProcessDriver({ sandbox: sandbox(folder), cgroups: null, hostFolder: folder });
+const inSandbox = (sandbox: (directory: string) => Sandbox) => (directory: string) =>
+  new ProcessDriver({ sandbox: sandbox(directory), cgroups: null, hostDirectory: directory });
 const plain = inSandbox(() => plainSandbox());
 
 test("preparing, collecting and removing stay in the job's directory", () =>
@@ -231,5 +231,5 @@ if (!isMissing("bubblewrap")) {
 if (!isMissing("docker")) {
   const hostKey = `boundary-${process.pid}`;
   test("a job of the docker driver", () =>
-    holds((folder) => new DockerDriver({ hostKey, folder }), 30));
+    holds((directory) => new DockerDriver({ hostKey, directory }), 30));
 }

@@ -1,6 +1,6 @@
 import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
-import { bubblewrapSandbox } from "../../engine/task-host/drivers/bubblewrap.ts";
-import { ProcessDriver } from "../../engine/task-host/drivers/process-driver.ts";
+import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
+import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab } from "./driver-lab.ts";
 
@@ -59,8 +59,12 @@ const EAFNOSUPPORT = 97;
 
 if (!isMissing("bubblewrap") && process.arch === "x64") {
   const lab = new DriverLab(
-    (hostFolder) =>
-      new ProcessDriver({ sandbox: bubblewrapSandbox(hostFolder), cgroups: null, hostFolder }),
+    (hostDirectory) =>
+      new ProcessDriver({
+        sandbox: bubblewrapSandbox(hostDirectory),
+        cgroups: null,
+        hostDirectory,
+      }),
   );
   afterAll(() => lab.remove());
 
@@ -86,8 +90,8 @@ if (!isMissing("bubblewrap") && process.arch === "x64") {
       const { stdout } = await run[who](calls.join("\n"));
 
       const answers = stdout.trim().split("\n");
-      const refusals = [EPERM, EACCES, ENOSYS, EAFNOSUPPORT].map((errno) => `=-1,${errno}`);
-      const passed = answers.filter((answer) => !refusals.some((end) => answer.endsWith(end)));
+      const rejections = [EPERM, EACCES, ENOSYS, EAFNOSUPPORT].map((errno) => `=-1,${errno}`);
+      const passed = answers.filter((answer) => !rejections.some((end) => answer.endsWith(end)));
       expect(passed).toEqual([]);
       expect(answers).toHaveLength(Object.keys(FORBIDDEN).length);
     },

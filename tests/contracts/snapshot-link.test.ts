@@ -1,17 +1,20 @@
 import { expect, test } from "bun:test";
-import { bunClock } from "../../engine/bun-platform.ts";
-import { NOBODY, type PeerId, type Term } from "../../engine/lib/ids.ts";
+import { NOBODY, type PeerId, type Term } from "../../engine/model/ids.ts";
+import { bunClock } from "../../engine/node/bun-platform.ts";
 import type { Timers } from "../../engine/platform/timers.ts";
 import type { PeerAddress } from "../../engine/platform/transport.ts";
 import { FakeSnapshotNetwork } from "../../engine/replica/testing/fake-snapshot-network.ts";
-import { MemorySnapshots, snapshotMemory } from "../../engine/storage/memory-snapshots.ts";
+import {
+  MemorySnapshots,
+  snapshotMemory,
+} from "../../engine/storage/snapshots/memory-snapshots.ts";
 import { SNAPSHOT_PROTOCOL } from "../../engine/transport/frame-socket.ts";
-import { GrpcServer } from "../../engine/transport/grpc-server.ts";
-import { WINDOW_BYTES } from "../../engine/transport/outgoing-snapshot.ts";
+import { GrpcServer } from "../../engine/transport/grpc/grpc-server.ts";
+import { WINDOW_BYTES } from "../../engine/transport/snapshots/outgoing-snapshot.ts";
 import {
   TlsSnapshotLink,
   type TlsSnapshotLinkOptions,
-} from "../../engine/transport/tls-snapshot-link.ts";
+} from "../../engine/transport/snapshots/tls-snapshot-link.ts";
 import { TlsTransport } from "../../engine/transport/tls-transport.ts";
 import { LoopbackLab, realRandom, realTimers, silentLogger, value } from "./loopback-lab.ts";
 import {
@@ -25,7 +28,7 @@ import { metaOf } from "./snapshot-store.ts";
 
 const CHUNK_BYTES = 1024;
 const STALL_MILLIS = 100;
-/** From a piece to the answer to it, and more. */
+/** From a chunk to the answer to it, and more. */
 const ANSWER_TURNS = 50;
 
 /** Where this process got no time for a while, the answer that was awaited is there to be read first. */
@@ -105,13 +108,19 @@ class TlsLinkLab implements SnapshotLinkLab {
     const address = addressOf(options, `127.0.0.1:${bound}`);
     const ports = { tls, clock: bunClock(), timers: realTimers, logger: silentLogger };
     const handshake = new TlsTransport({
-      ...{ clusterId: "blue", self: address, membersAt: [], random: realRandom },
+      clusterId: "blue",
+      self: address,
+      membersAt: [],
+      random: realRandom,
       ...ports,
     });
     const { metAt, changes } = this;
     if (metAt !== null) handshake.addressOf = () => metAt;
     const link = new TlsSnapshotLink({
-      ...{ clusterId: "blue", handshake, store, chunkBytes: CHUNK_BYTES },
+      clusterId: "blue",
+      handshake,
+      store,
+      chunkBytes: CHUNK_BYTES,
       ...ports,
       ...changes,
     });
@@ -171,14 +180,14 @@ test("a snapshot leaves no faster than it may", async () => {
   expect(waits.filter((millis) => millis < LIMITS_MILLIS_MIN)).toEqual([10, 20, 30, 40]);
 });
 
-/** Shorter are only the pauses between two pieces. */
+/** Shorter are only the pauses between two chunks. */
 const LIMITS_MILLIS_MIN = 1_000;
-const PIECES = 5;
+const CHUNKS = 5;
 const emptyStore = () => new MemorySnapshots(realTimers, snapshotMemory());
 
 /** From a node that `lab` makes to `there`, which that node knows by `address`. */
 async function ships(lab: TlsLinkLab, there: LinkNode, address: PeerAddress): Promise<boolean> {
-  const bytes = new Uint8Array(PIECES * CHUNK_BYTES);
+  const bytes = new Uint8Array(CHUNKS * CHUNK_BYTES);
   const snapshot = metaOf("n1-9", bytes);
   const held = snapshotMemory([[snapshot.id, bytes]]);
   const here = await lab.create({ peerId: 1, store: new MemorySnapshots(realTimers, held) });

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
-import { bunTimers } from "../../engine/bun-platform.ts";
-import type { NodeId, PeerId, Term } from "../../engine/lib/ids.ts";
 import { err, ok } from "../../engine/lib/result.ts";
+import type { NodeId, PeerId, Term } from "../../engine/model/ids.ts";
+import { bunTimers } from "../../engine/node/bun-platform.ts";
 import type { StorageError } from "../../engine/platform/log-store.ts";
 import type { SnapshotLink, SnapshotMessage } from "../../engine/platform/snapshot-link.ts";
 import type { SnapshotStore } from "../../engine/platform/snapshot-store.ts";
@@ -11,7 +11,7 @@ import {
   MemorySnapshots,
   type SnapshotMemory,
   snapshotMemory,
-} from "../../engine/storage/memory-snapshots.ts";
+} from "../../engine/storage/snapshots/memory-snapshots.ts";
 import { metaOf } from "./snapshot-store.ts";
 
 export type LinkNodeOptions = {
@@ -34,7 +34,7 @@ export type LinkNode = {
 };
 
 export type SnapshotLinkLab = {
-  /** Its links send pieces of so many bytes, and so many of them ahead of the receiver. */
+  /** Its links send chunks of so many bytes, and so many of them ahead of the receiver. */
   readonly chunkBytes: number;
   readonly windowBytes: number;
   create(options: LinkNodeOptions): Promise<LinkNode>;
@@ -296,7 +296,7 @@ class WatchedStore implements SnapshotStore {
   readonly keepOnly: SnapshotStore["keepOnly"];
   readonly receivedAt: number[] = [];
   readUpTo = 0;
-  /** What every piece meets from now on. */
+  /** What every chunk meets from now on. */
   failure: StorageError | null = null;
   tamper: ((offset: number, chunk: Uint8Array) => Uint8Array) | null = null;
   readonly #inner: SnapshotStore;
@@ -333,12 +333,12 @@ class WatchedStore implements SnapshotStore {
     });
   };
 
-  /** Resolves once so many pieces were received. */
+  /** Resolves once so many chunks were received. */
   when(count: number): Promise<void> {
     return new Promise((met) => this.#waiting.push({ count, met }));
   }
 
-  /** From now on no piece is answered, until the returned function is called. */
+  /** From now on no chunk is answered, until the returned function is called. */
   hold(): () => void {
     this.#held = [];
     return () => {

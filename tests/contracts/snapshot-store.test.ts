@@ -1,9 +1,12 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { bunTimers } from "../../engine/bun-platform.ts";
-import { MemorySnapshots, snapshotMemory } from "../../engine/storage/memory-snapshots.ts";
-import { SnapshotFiles } from "../../engine/storage/snapshot-files.ts";
+import { bunTimers } from "../../engine/node/bun-platform.ts";
+import {
+  MemorySnapshots,
+  snapshotMemory,
+} from "../../engine/storage/snapshots/memory-snapshots.ts";
+import { SnapshotFiles } from "../../engine/storage/snapshots/snapshot-files.ts";
 import { describeSnapshotStore } from "./snapshot-store.ts";
 
 const timers = bunTimers();

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import type { Index, PeerId, Term } from "../../engine/lib/ids.ts";
 import type { Result } from "../../engine/lib/result.ts";
+import type { Index, PeerId, Term } from "../../engine/model/ids.ts";
 import type { Done } from "../../engine/platform/completion.ts";
 import type { StorageError } from "../../engine/platform/log-store.ts";
 import type { SnapshotStore, SnapshotWriter } from "../../engine/platform/snapshot-store.ts";
@@ -193,8 +193,8 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         const other = metaOf("other", bytes);
         for (let at = 0; at < BYTES.length; at += 1_000) {
           await receive(store, snapshot, at, at + 1_000);
-          const piece = bytes.subarray(at, at + 1_000);
-          await answered<void>((done) => store.receive(other, at, piece, done));
+          const chunk = bytes.subarray(at, at + 1_000);
+          await answered<void>((done) => store.receive(other, at, chunk, done));
         }
         await answered<void>((done) => store.verify(other, done));
         await answered<void>((done) => store.verify(snapshot, done));
@@ -283,14 +283,14 @@ export async function make(store: SnapshotStore, id: string, bytes: Uint8Array):
 }
 
 export async function readAll(store: SnapshotStore, snapshot: SnapshotMeta): Promise<Uint8Array> {
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   for (let offset = 0; ; ) {
-    const piece = await answered<Uint8Array>((done) =>
+    const chunk = await answered<Uint8Array>((done) =>
       store.readChunk(snapshot, offset, 1_024, done),
     );
-    if (piece.length === 0) return joined(pieces);
-    pieces.push(piece);
-    offset += piece.length;
+    if (chunk.length === 0) return joined(chunks);
+    chunks.push(chunk);
+    offset += chunk.length;
   }
 }
 
@@ -319,5 +319,5 @@ async function answered<T>(ask: (done: Done<T, StorageError>) => void): Promise<
 const append = (writer: SnapshotWriter, bytes: Uint8Array): Promise<void> =>
   answered((done) => writer.append(bytes, done));
 
-const joined = (pieces: readonly Uint8Array[]): Uint8Array =>
-  Uint8Array.from(pieces.flatMap((piece) => [...piece]));
+const joined = (chunks: readonly Uint8Array[]): Uint8Array =>
+  Uint8Array.from(chunks.flatMap((chunk) => [...chunk]));

@@ -3,8 +3,8 @@ import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
-import { plainSandbox } from "../../engine/task-host/drivers/plain.ts";
-import { ProcessDriver } from "../../engine/task-host/drivers/process-driver.ts";
+import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
+import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
 import { isMissing } from "../support/requirements.ts";
 import { DriverLab, type Ran } from "./driver-lab.ts";
 import { commandLines } from "./process-list.ts";
@@ -78,10 +78,11 @@ if (!isMissing("root")) {
 }
 
 test.skipIf(isMissing("root"))(
-  "a plain task of root's is nobody, and leaves no folder",
+  "a plain task of root's is nobody, and leaves no directory",
   async () => {
     const lab = new DriverLab(
-      (hostFolder) => new ProcessDriver({ sandbox: plainSandbox(), cgroups: null, hostFolder }),
+      (hostDirectory) =>
+        new ProcessDriver({ sandbox: plainSandbox(), cgroups: null, hostDirectory }),
     );
 
     const { stdout } = await lab.run(["sh", "-c", "id -u; echo kept >file; cat file; pwd"]);
@@ -99,29 +100,29 @@ type Answer = {
   readonly beside: Awaited<ReturnType<DriverLab["open"]>>;
 };
 
-let folder = "";
+let directory = "";
 
 /** The program and its runtime, where an ordinary user may read them. */
 beforeAll(async () => {
   if (isMissing("root")) return;
-  folder = mkdtempSync(join(tmpdir(), "nl-user-"));
-  mkdirSync(join(folder, "tmp"));
-  chmodSync(folder, 0o755);
-  chmodSync(join(folder, "tmp"), 0o1777);
-  copyFileSync(process.execPath, join(folder, "bun"));
-  chmodSync(join(folder, "bun"), 0o755);
+  directory = mkdtempSync(join(tmpdir(), "nl-user-"));
+  mkdirSync(join(directory, "tmp"));
+  chmodSync(directory, 0o755);
+  chmodSync(join(directory, "tmp"), 0o1777);
+  copyFileSync(process.execPath, join(directory, "bun"));
+  chmodSync(join(directory, "bun"), 0o755);
   const entrypoints = [join(import.meta.dir, "task-host-user.ts")];
   const { outputs } = await Bun.build({ entrypoints, target: "bun" });
-  await Bun.write(join(folder, "program.js"), outputs[0] ?? "");
+  await Bun.write(join(directory, "program.js"), outputs[0] ?? "");
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 async function asUser(sandbox: string, scripts: readonly string[]): Promise<Answer> {
   const become = ["setpriv", `--reuid=${USER}`, `--regid=${USER}`, "--clear-groups"];
-  const program = [join(folder, "bun"), "--no-env-file", join(folder, "program.js")];
+  const program = [join(directory, "bun"), "--no-env-file", join(directory, "program.js")];
   const child = Bun.spawn([...become, ...program, sandbox, "20", ...scripts], {
-    cwd: folder,
-    env: { PATH: "/usr/bin:/bin", HOME: folder, TMPDIR: join(folder, "tmp") },
+    cwd: directory,
+    env: { PATH: "/usr/bin:/bin", HOME: directory, TMPDIR: join(directory, "tmp") },
     stderr: "inherit",
   });
   return JSON.parse(await child.stdout.text()) as Answer;

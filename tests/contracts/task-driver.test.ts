@@ -1,13 +1,13 @@
 import { afterAll, setDefaultTimeout } from "bun:test";
 import { readdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
-import { bubblewrapSandbox } from "../../engine/task-host/drivers/bubblewrap.ts";
-import { Cgroups } from "../../engine/task-host/drivers/cgroups.ts";
-import { DockerDriver } from "../../engine/task-host/drivers/docker.ts";
-import { plainSandbox } from "../../engine/task-host/drivers/plain.ts";
-import { ProcessDriver } from "../../engine/task-host/drivers/process-driver.ts";
-import type { Sandbox } from "../../engine/task-host/drivers/sandbox.ts";
-import { unshareSandbox } from "../../engine/task-host/drivers/unshare.ts";
+import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
+import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
+import { Cgroups } from "../../engine/task-host/drivers/process/cgroups.ts";
+import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
+import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
+import type { Sandbox } from "../../engine/task-host/drivers/process/sandbox.ts";
+import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.ts";
 import { isMissing } from "../support/requirements.ts";
 import { type DriverTraits, taskDriverContract } from "./task-driver.ts";
 
@@ -31,18 +31,21 @@ afterAll(() => {
   }
 });
 
-const processDriver = (sandbox: (folder: string) => Sandbox) => (folder: string) =>
-  new ProcessDriver({ sandbox: sandbox(folder), cgroups, hostFolder: folder });
+const processDriver = (sandbox: (directory: string) => Sandbox) => (directory: string) =>
+  new ProcessDriver({ sandbox: sandbox(directory), cgroups, hostDirectory: directory });
 
 const sandboxed: DriverTraits = {
-  ...{ isSandbox: true, limitsMemory, isAdoptable: false },
-  ...{ obeys: "all", isOwnPlace: true },
+  isSandbox: true,
+  limitsMemory,
+  isAdoptable: false,
+  obeys: "all",
+  isOwnPlace: true,
 };
 const plain: DriverTraits = { ...sandboxed, isSandbox: false, obeys: "command", isOwnPlace: false };
 
 if (!isMissing("docker")) {
   const traits = { ...sandboxed, limitsMemory: true, isAdoptable: true, isOwnPlace: false };
-  taskDriverContract("docker", (folder) => new DockerDriver({ hostKey, folder }), traits);
+  taskDriverContract("docker", (directory) => new DockerDriver({ hostKey, directory }), traits);
 }
 if (!isMissing("bubblewrap")) {
   taskDriverContract("bubblewrap", processDriver(bubblewrapSandbox), sandboxed);

@@ -1,9 +1,13 @@
 import { afterAll, describe, expect, test } from "bun:test";
 import type { Socket } from "bun";
-import type { OutputStream, TaskDriver, TaskLaunch } from "../../engine/task-host/task-driver.ts";
+import type {
+  OutputStream,
+  TaskDriver,
+  TaskLaunch,
+} from "../../engine/task-host/drivers/task-driver.ts";
+import { runsPrograms } from "./driver-exec.ts";
 import { DriverLab, firstOutput } from "./driver-lab.ts";
-import { givesAPlace, givesArtifacts, namesEverything, obeysTheCommand } from "./driver-place.ts";
-import { runsPrograms } from "./driver-programs.ts";
+import { givesAPlace, givesArtifacts, namesEverything, obeysTheCommand } from "./driver-sandbox.ts";
 import { commandLines } from "./process-list.ts";
 
 export type DriverTraits = {
@@ -14,7 +18,7 @@ export type DriverTraits = {
   readonly isAdoptable: boolean;
   /**
    * What it does of the place that a job asks for: `command` = entrypoint, workdir and input, `all` =
-   * folders, files and names as well.
+   * directories, files and names as well.
    */
   readonly obeys: "nothing" | "command" | "all";
   /** The place is made by nl alone, and by no image. */
@@ -30,10 +34,10 @@ const uniqueSleep = (): string => {
   return `${1000 + sleepCount}.${process.pid}`;
 };
 
-/** What every driver promises (`engine/task-host/task-driver.ts`). */
+/** What every driver promises (`engine/task-host/drivers/task-driver.ts`). */
 export function taskDriverContract(
   name: string,
-  create: (folder: string) => TaskDriver,
+  create: (directory: string) => TaskDriver,
   traits: DriverTraits,
 ): void {
   describe(`the ${name} driver`, () => {
@@ -114,8 +118,8 @@ function runsCommands(lab: DriverLab): void {
     let bytes = 0;
     const launch = {
       ...lab.launch(["head", "-c", "50000000", "/dev/zero"]),
-      onOutput: (_stream: OutputStream, piece: Uint8Array) => {
-        bytes += piece.length;
+      onOutput: (_stream: OutputStream, chunk: Uint8Array) => {
+        bytes += chunk.length;
       },
     };
     const gate = { mayStart: () => true, signal: new AbortController().signal };
@@ -155,7 +159,9 @@ function runsCommands(lab: DriverLab): void {
 }
 
 const NOTHING_BEFORE = {
-  ...{ delivered: { stdout: 0, stderr: 0 }, lastOutputAt: 0, isOfAnotherBoot: false },
+  delivered: { stdout: 0, stderr: 0 },
+  lastOutputAt: 0,
+  isOfAnotherBoot: false,
 };
 
 function waitsForRoom(lab: DriverLab, { isAdoptable }: DriverTraits): void {
@@ -166,8 +172,8 @@ function waitsForRoom(lab: DriverLab, { isAdoptable }: DriverTraits): void {
     let bytes = 0;
     const launch: TaskLaunch = {
       ...lab.launch(sh(`head -c ${written} /dev/zero`)),
-      onOutput: (_stream, piece) => {
-        bytes += piece.length;
+      onOutput: (_stream, chunk) => {
+        bytes += chunk.length;
         room ??= Bun.sleep(heldMillis);
         return room;
       },
@@ -285,7 +291,7 @@ function limitsMemory(lab: DriverLab): void {
 
 const ESCAPES = [
   ["write to the root", "echo x >/x"],
-  ["write to a system folder", "echo x >/usr/x || echo x >/bin/x"],
+  ["write to a system directory", "echo x >/usr/x || echo x >/bin/x"],
   ["change a setting of the kernel", ": >>/proc/sys/kernel/core_pattern"],
   ["trigger the kernel", ": >>/proc/sysrq-trigger"],
   ["mount", "mount -t tmpfs none /tmp"],
@@ -360,7 +366,7 @@ function findsNoServer(lab: DriverLab, isSandbox: boolean): void {
   });
 }
 
-function isAdopted(lab: DriverLab, create: (folder: string) => TaskDriver): void {
+function isAdopted(lab: DriverLab, create: (directory: string) => TaskDriver): void {
   test("another driver of the same host goes on with a task, output and all", async () => {
     const started = await lab.start(sh("echo one; echo two >&2; sleep 1; echo three; exit 5"));
     await firstOutput(started);
@@ -369,10 +375,11 @@ function isAdopted(lab: DriverLab, create: (folder: string) => TaskDriver): void
     const onOutput = (stream: OutputStream, bytes: Uint8Array) =>
       void later.push(`${stream}:${Buffer.from(bytes)}`);
 
-    const adopted = await create(lab.folder).adopt(
+    const adopted = await create(lab.directory).adopt(
       { ...started.launch, onOutput },
       {
-        ...{ delivered: { stdout: 4, stderr: 4 }, lastOutputAt: Date.now() },
+        delivered: { stdout: 4, stderr: 4 },
+        lastOutputAt: Date.now(),
         isOfAnotherBoot: false,
       },
     );

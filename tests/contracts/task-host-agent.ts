@@ -1,8 +1,8 @@
-import type { AttemptId } from "../../engine/lib/ids.ts";
-import { SPEC_DEFAULTS } from "../../engine/lib/job-spec.ts";
-import { NO_PERMISSIONS } from "../../engine/lib/permissions.ts";
-import { bootMillis } from "../../engine/task-host/boot-clock.ts";
-import { TaskHostClient } from "../../engine/task-host/task-host-client.ts";
+import type { AttemptId } from "../../engine/model/ids.ts";
+import { SPEC_DEFAULTS } from "../../engine/model/job-spec.ts";
+import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
+import { TaskHostClient } from "../../engine/task-host/client/task-host-client.ts";
+import { bootMillis } from "../../engine/task-host/lease/boot-clock.ts";
 
 /**
  * An agent as a process of its own, to be killed: `DIR ATTEMPT SCRIPT`. Starts one task in a task

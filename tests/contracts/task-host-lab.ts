@@ -1,18 +1,18 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { DriverChoice } from "../../engine/lib/job-spec.ts";
-import { NO_PERMISSIONS } from "../../engine/lib/permissions.ts";
-import { bootMillis } from "../../engine/task-host/boot-clock.ts";
-import type { HostSettings } from "../../engine/task-host/host-settings.ts";
-import { TaskHostClient } from "../../engine/task-host/task-host-client.ts";
+import type { DriverChoice } from "../../engine/model/job-spec.ts";
+import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
+import { TaskHostClient } from "../../engine/task-host/client/task-host-client.ts";
+import { bootMillis } from "../../engine/task-host/lease/boot-clock.ts";
+import type { HostSettings } from "../../engine/task-host/server/host-settings.ts";
 import type { TaskHostWorld } from "./task-host.ts";
 
 const UNTIL_MILLIS = 50_000;
 
-/** Real task hosts, each in a process and a folder of its own. */
+/** Real task hosts, each in a process and a directory of its own. */
 export class HostLab implements TaskHostWorld {
-  readonly folder: string;
+  readonly directory: string;
   readonly runsOn = ["sleep", "600"];
   readonly #clients: TaskHostClient[] = [];
   readonly #driver: DriverChoice;
@@ -23,12 +23,12 @@ export class HostLab implements TaskHostWorld {
     driver: DriverChoice,
     options: {
       readonly parent?: string;
-      readonly folderName?: string;
+      readonly directoryName?: string;
       readonly idleMillis?: number;
     } = {},
   ) {
     const parent = options.parent ?? mkdtempSync(join(tmpdir(), "nl-host-"));
-    this.folder = join(parent, options.folderName ?? "tasks");
+    this.directory = join(parent, options.directoryName ?? "tasks");
     this.#driver = driver;
     this.idleMillis = options.idleMillis ?? 60_000;
   }
@@ -36,9 +36,9 @@ export class HostLab implements TaskHostWorld {
   connect(settings?: HostSettings): TaskHostClient {
     const client = new TaskHostClient({
       ...(settings === undefined ? {} : { settings }),
-      directory: this.folder,
-      command: this.commandFor(this.folder),
-      // Tasks leave their traces in folders of the test's.
+      directory: this.directory,
+      command: this.commandFor(this.directory),
+      // Tasks leave their traces in directories of the test's.
       permissions: { ...NO_PERMISSIONS, plainAsRoot: true },
       logger: { log: () => undefined },
     });
@@ -46,10 +46,10 @@ export class HostLab implements TaskHostWorld {
     return client;
   }
 
-  /** Starts a host that serves this folder. */
-  commandFor(folder: string): readonly string[] {
+  /** Starts a host that serves this directory. */
+  commandFor(directory: string): readonly string[] {
     const script = join(import.meta.dir, "task-host-process.ts");
-    return [process.execPath, script, folder, this.#driver, `${this.idleMillis}`];
+    return [process.execPath, script, directory, this.#driver, `${this.idleMillis}`];
   }
 
   exits(code: number): readonly string[] {
@@ -68,7 +68,7 @@ export class HostLab implements TaskHostWorld {
     }
   }
 
-  /** Null: no host serves the folder. */
+  /** Null: no host serves the directory. */
   hostPid(): number | null {
     const [pid] = /(?<="pid":)\d+/.exec(this.#pidFile()) ?? [];
     return pid !== undefined && isAlive(Number(pid)) ? Number(pid) : null;
@@ -77,7 +77,7 @@ export class HostLab implements TaskHostWorld {
   /** A host that ends may take it away at any moment. */
   #pidFile(): string {
     try {
-      return readFileSync(join(this.folder, "task-host.pid"), "utf8");
+      return readFileSync(join(this.directory, "task-host.pid"), "utf8");
     } catch {
       return "";
     }
@@ -98,7 +98,7 @@ export class HostLab implements TaskHostWorld {
       process.kill(pid, "SIGTERM");
       await this.until(() => !isAlive(pid));
     }
-    rmSync(join(this.folder, ".."), { recursive: true, force: true });
+    rmSync(join(this.directory, ".."), { recursive: true, force: true });
   }
 }
 

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import type { AttemptId } from "../../engine/lib/ids.ts";
-import type { DriverChoice } from "../../engine/lib/job-spec.ts";
+import type { AttemptId } from "../../engine/model/ids.ts";
+import type { DriverChoice } from "../../engine/model/job-spec.ts";
 import type { OutputChunk, OutputReader } from "../../engine/platform/output-reader.ts";
 import type { DriverStatus } from "../../engine/platform/task-host.ts";
 import { isMissing } from "../support/requirements.ts";
@@ -78,7 +78,7 @@ const isRunning = (sleep: string): boolean => commandLines().some((line) => line
 
 /** What the agent has sent last has arrived. */
 const holdsLease = (lab: HostLab, termAfterMillis: number): boolean =>
-  readFileSync(join(lab.folder, "lease.json"), "utf8").includes(
+  readFileSync(join(lab.directory, "lease.json"), "utf8").includes(
     `"termAfterMillis":${termAfterMillis}`,
   );
 
@@ -89,7 +89,7 @@ describe("an agent that is killed", () => {
     const id = "agentkilled0.1" as AttemptId;
     const script = "for i in 1 2 3 4 5 6 7 8; do echo line $i; sleep 0.1; done; exit 6";
     const agentScript = join(import.meta.dir, "task-host-agent.ts");
-    const killed = Bun.spawn([process.execPath, agentScript, lab.folder, id, script], {
+    const killed = Bun.spawn([process.execPath, agentScript, lab.directory, id, script], {
       stdout: "pipe",
       stderr: "inherit",
     });
@@ -256,7 +256,8 @@ if (!isMissing("docker")) {
     test("an image that is not there ends the attempt with the way to get it", async () => {
       const { agent } = await world("docker");
       const request = taskRequest(["true"], {
-        ...{ image: "nl-test/no-such-image:1", pull: "never" },
+        image: "nl-test/no-such-image:1",
+        pull: "never",
       });
       await agent.start(request);
 
@@ -322,8 +323,11 @@ describe("a task host", () => {
     const [output, skipped] = [text(chunks), chunks.reduce((sum, it) => sum + it.skippedBytes, 0)];
     expect([output.slice(0, 6), output.slice(-4)]).toEqual(["begin\n", "end\n"]);
     expect(output.length + skipped).toBe(200_000_010);
-    const folder = join(lab.folder, "tasks", request.attemptId, "output");
-    const kept = readdirSync(folder).reduce((sum, it) => sum + statSync(join(folder, it)).size, 0);
+    const directory = join(lab.directory, "tasks", request.attemptId, "output");
+    const kept = readdirSync(directory).reduce(
+      (sum, it) => sum + statSync(join(directory, it)).size,
+      0,
+    );
     expect(kept).toBeLessThan(1024 * 1024);
     const memory = readFileSync(`/proc/${lab.hostPid()}/status`, "latin1");
     const peakKib = Number(/^VmHWM:\s+(\d+)/m.exec(memory)?.[1]);
@@ -336,8 +340,8 @@ describe("a task host", () => {
     expect(readAll(client, "nobodyknows0.1" as AttemptId)).rejects.toThrow("no output");
   });
 
-  test("serves a folder whose path is longer than a socket's may be", async () => {
-    const { lab, agent } = await world("process", { folderName: "long-".repeat(30) });
+  test("serves a directory whose path is longer than a socket's may be", async () => {
+    const { lab, agent } = await world("process", { directoryName: "long-".repeat(30) });
     const request = taskRequest(lab.exits(0));
 
     await agent.start(request);
@@ -350,17 +354,17 @@ describe("a task host", () => {
 
     const mode = (path: string) => (statSync(path).mode & 0o777).toString(8);
 
-    expect(mode(lab.folder)).toBe("700");
-    expect(mode(join(lab.folder, "task-host.sock"))).toBe("600");
-    expect(mode(join(lab.folder, "task-host.lock"))).toBe("600");
+    expect(mode(lab.directory)).toBe("700");
+    expect(mode(join(lab.directory, "task-host.sock"))).toBe("600");
+    expect(mode(join(lab.directory, "task-host.lock"))).toBe("600");
   });
 
-  test("a second one for the same folder goes away", async () => {
+  test("a second one for the same directory goes away", async () => {
     const { lab } = await world();
     const first = lab.hostPid();
     const script = join(import.meta.dir, "task-host-process.ts");
 
-    const second = Bun.spawn([process.execPath, script, lab.folder, "process", "60000"]);
+    const second = Bun.spawn([process.execPath, script, lab.directory, "process", "60000"]);
 
     expect(await second.exited).toBe(0);
     expect(lab.hostPid()).toBe(first);

@@ -1,5 +1,5 @@
-import type { DriverChoice } from "../../engine/lib/job-spec.ts";
-import { runTaskHost } from "../../engine/task-host/run-task-host.ts";
+import type { DriverChoice } from "../../engine/model/job-spec.ts";
+import { runTaskHost } from "../../engine/task-host/server/run-task-host.ts";
 
 /** A task host as a process of its own, for tests: `DIR DRIVER IDLE_MILLIS`. */
 const [directory = "", driver = "plain", idleMillis = "60000"] = process.argv.slice(2);

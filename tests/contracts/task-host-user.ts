@@ -1,8 +1,8 @@
-import { bubblewrapSandbox } from "../../engine/task-host/drivers/bubblewrap.ts";
-import { Cgroups } from "../../engine/task-host/drivers/cgroups.ts";
-import { plainSandbox } from "../../engine/task-host/drivers/plain.ts";
-import { ProcessDriver } from "../../engine/task-host/drivers/process-driver.ts";
-import { unshareSandbox } from "../../engine/task-host/drivers/unshare.ts";
+import { bubblewrapSandbox } from "../../engine/task-host/drivers/process/bubblewrap.ts";
+import { Cgroups } from "../../engine/task-host/drivers/process/cgroups.ts";
+import { plainSandbox } from "../../engine/task-host/drivers/process/plain.ts";
+import { ProcessDriver } from "../../engine/task-host/drivers/process/process-driver.ts";
+import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.ts";
 import { DriverLab, firstOutput } from "./driver-lab.ts";
 
 /**
@@ -11,10 +11,10 @@ import { DriverLab, firstOutput } from "./driver-lab.ts";
  */
 const [sandboxName = "", pids = "", ...scripts] = process.argv.slice(2);
 const cgroups = Cgroups.open("never");
-const lab = new DriverLab((hostFolder) => {
-  const sandboxes = [bubblewrapSandbox(hostFolder), unshareSandbox(), plainSandbox()];
+const lab = new DriverLab((hostDirectory) => {
+  const sandboxes = [bubblewrapSandbox(hostDirectory), unshareSandbox(), plainSandbox()];
   const sandbox = sandboxes.find(({ name }) => name === sandboxName) ?? plainSandbox();
-  return new ProcessDriver({ sandbox, cgroups, hostFolder });
+  return new ProcessDriver({ sandbox, cgroups, hostDirectory });
 });
 const resources = { cpuMillis: 500, memoryBytes: 64 * 1024 * 1024, pids: Number(pids) };
 

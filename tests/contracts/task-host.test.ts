@@ -1,5 +1,5 @@
 import { setDefaultTimeout } from "bun:test";
-import type { NodeId } from "../../engine/lib/ids.ts";
+import type { NodeId } from "../../engine/model/ids.ts";
 import { scriptCommand } from "../sim/node/sim-task.ts";
 import { SimTaskHost } from "../sim/node/sim-task-host.ts";
 import { SimClock, SimProcess } from "../sim/world/sim-process.ts";

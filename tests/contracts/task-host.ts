@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
-import { type AttemptId, attemptId, type JobId } from "../../engine/lib/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../engine/lib/job-spec.ts";
 import type { Result } from "../../engine/lib/result.ts";
+import { type AttemptId, attemptId, type JobId } from "../../engine/model/ids.ts";
+import { type JobSpec, SPEC_DEFAULTS } from "../../engine/model/job-spec.ts";
 import type {
   Lease,
   StopReason,
@@ -68,7 +68,10 @@ export class Agent {
   renew(lease: Partial<Lease> = {}): void {
     const sentAtBootMillis = this.#world.bootMillis();
     this.#host.renewLease({
-      ...{ sentAtBootMillis, termAfterMillis: 120_000, killAfterMillis: 130_000, servers: [] },
+      sentAtBootMillis,
+      termAfterMillis: 120_000,
+      killAfterMillis: 130_000,
+      servers: [],
       ...lease,
     });
   }

@@ -1,6 +1,6 @@
 import { expect, setDefaultTimeout, test } from "bun:test";
-import type { AttemptId } from "../../engine/lib/ids.ts";
-import type { TaskHosts } from "../../engine/task-host/task-hosts.ts";
+import type { AttemptId } from "../../engine/model/ids.ts";
+import type { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import { Agent, taskRequest } from "./task-host.ts";
 import { UpgradedNode } from "./upgraded-node.ts";
 

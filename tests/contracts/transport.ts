@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from "bun:test";
-import type { Index, NodeId, PeerId, Term } from "../../engine/lib/ids.ts";
+import type { Index, NodeId, PeerId, Term } from "../../engine/model/ids.ts";
 import type { PeerAddress, Transport, TransportEvent } from "../../engine/platform/transport.ts";
 import type { Entry, Message } from "../../engine/raft/types.ts";
 

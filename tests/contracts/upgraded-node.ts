@@ -1,16 +1,19 @@
 import { dirname } from "node:path";
-import { hostFolder } from "../../engine/lib/host-folders.ts";
-import { NO_PERMISSIONS } from "../../engine/lib/permissions.ts";
-import { TaskHosts } from "../../engine/task-host/task-hosts.ts";
+import { hostDirectory } from "../../engine/model/node/host-directories.ts";
+import { NO_PERMISSIONS } from "../../engine/model/permissions.ts";
+import { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import { Agent, type TaskHostWorld } from "./task-host.ts";
 import { HostLab } from "./task-host-lab.ts";
 
-/** A node on which an older nl has run: its host still serves the first folder. */
+/** A node on which an older nl has run: its host still serves the first directory. */
 export class UpgradedNode implements TaskHostWorld {
-  readonly older = new HostLab("process", { folderName: hostFolder(1) });
+  readonly older = new HostLab("process", { directoryName: hostDirectory(1) });
   readonly runsOn = this.older.runsOn;
-  readonly #directory = dirname(this.older.folder);
-  readonly #own = new HostLab("process", { parent: this.#directory, folderName: hostFolder() });
+  readonly #directory = dirname(this.older.directory);
+  readonly #own = new HostLab("process", {
+    parent: this.#directory,
+    directoryName: hostDirectory(),
+  });
   readonly #hosts: TaskHosts[] = [];
 
   /** Both have run: the older nl, and the agent of this one after it. */
@@ -23,7 +26,7 @@ export class UpgradedNode implements TaskHostWorld {
   connect(): TaskHosts {
     const hosts = new TaskHosts({
       directory: this.#directory,
-      command: (folder) => this.older.commandFor(folder),
+      command: (directory) => this.older.commandFor(directory),
       permissions: NO_PERMISSIONS,
       logger: { log: () => undefined },
       restMillis: 300,

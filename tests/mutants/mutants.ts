@@ -5,7 +5,7 @@ import { OWN_MUTANTS } from "./own-mutants.ts";
 import { TABLE_MUTANTS } from "./table-mutants.ts";
 
 /**
- * Deliberate bugs: each replaces pieces of the source. A mutant whose piece is gone fails loudly:
+ * Deliberate bugs: each replaces chunks of the source. A mutant whose chunk is gone fails loudly:
  * then the source has moved on, and the mutant must follow.
  */
 export const MUTANTS: readonly Mutant[] = [

@@ -37,7 +37,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     replace: "(grant) => grant.commitIndex <= applied || true)",
   }),
   node("N6", "an attempt that is over takes another report", {
-    file: "engine/state/commands/report-attempts.ts",
+    file: "engine/state/jobs/attempts/report-attempts.ts",
     find: "return mayBecome(attempt.state, report.phase) ||",
     replace: "return true ||",
   }),
@@ -48,12 +48,12 @@ export const NODE_MUTANTS: readonly Mutant[] = [
       'proposal.done({ ok: true, value: { index, term, outcomes: [{ kind: "ok", index, existed: false }] } });',
   }),
   node("N8", "an assignment is not checked again at apply", {
-    file: "engine/state/commands/assign-attempts.ts",
+    file: "engine/state/jobs/attempts/assign-attempts.ts",
     find: "&& holds(job, node, assignment)) {",
     replace: ") {",
   }),
   node("N9", "a job that is being cancelled may still complete", {
-    file: "engine/state/settle-job.ts",
+    file: "engine/state/jobs/attempts/settle-job.ts",
     find: "isCancelling: run.cancelRequestedAt !== null,",
     replace: "isCancelling: false,",
   }),
@@ -68,7 +68,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     replace: "if (this.#claim !== undefined) return null;",
   }),
   node("N12", "what waits for a node goes on waiting when that node is removed", {
-    file: "engine/state/commands/forget-node.ts",
+    file: "engine/state/cluster/forget-node.ts",
     find: "  endAttempts(applying, node);",
     replace: "",
   }),
@@ -88,7 +88,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
         replace: "",
       },
       {
-        file: "engine/state/commands/fire-schedule.ts",
+        file: "engine/state/schedules/fire-schedule.ts",
         find: "? instant > schedule.lastAt",
         replace: "? true",
       },
@@ -103,7 +103,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     return [{ kind: "decline", attempt }];`,
   }),
   node("N16", "an on_lost: fail task outlives the lease", {
-    file: "engine/state/task-spec.ts",
+    file: "engine/state/jobs/task-spec.ts",
     find: 'spec.onLost === "fail" ?',
     replace: "false ?",
   }),
@@ -113,7 +113,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     replace: "of [])",
   }),
   tested("N18", "a worker leaves a delayed start pending after its lease expires", "far-executor", {
-    file: "engine/executor/far-executor.ts",
+    file: "engine/executor/remote-executor.ts",
     find: "if (!this.isLed) this.#withdrawStarts();",
     replace: "",
   }),
@@ -123,7 +123,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     replace: "",
   }),
   tested("N20", "a worker obeys a delayed order to start what it has given up", "far-executor", {
-    file: "engine/executor/far-executor.ts",
+    file: "engine/executor/remote-executor.ts",
     find: "sentAtMillis < this.#gaveUpAtMillis ? [] : starts",
     replace: "starts",
   }),

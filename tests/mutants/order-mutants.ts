@@ -10,53 +10,53 @@ const order = (id: string, what: string, edit: Edit): Mutant => ({
 /** Left to the unit tests: what they need stands a few entries apart in the log, or not at all. */
 const inUnits = (...mutant: Parameters<typeof order>): Mutant => ({
   ...order(...mutant),
-  noticedBy: { tests: "engine/state/related-jobs.test.ts" },
+  noticedBy: { tests: "engine/state/flows/related-jobs.test.ts" },
 });
 
 /** Bugs of the rules by which jobs wait for others: flows, arrays, keys and holds. */
 export const ORDER_MUTANTS: readonly Mutant[] = [
   order("F1", "a job begins whatever end came to those that it waits for", {
-    file: "engine/state/follow-jobs.ts",
+    file: "engine/state/flows/follow-jobs.ts",
     find: "else if (!suits(dependency, end)) return",
     replace: "else if (end === null) return",
   }),
   order("F2", "who waits for a job is not told of its end", {
-    file: "engine/state/follow-jobs.ts",
-    find: "  addNotices(applying, job);\n  followDependents(applying, job);\n",
-    replace: "  addNotices(applying, job);\n",
+    file: "engine/state/flows/follow-jobs.ts",
+    find: "  addNotifications(applying, job);\n  followDependents(applying, job);\n",
+    replace: "  addNotifications(applying, job);\n",
   }),
   order("F3", "an array makes as many elements as there are", {
-    file: "engine/state/arrays.ts",
+    file: "engine/state/flows/arrays.ts",
     find: "liveOf(elements) < (array.maxParallel || Number.POSITIVE_INFINITY) &&",
     replace: "",
   }),
   order("F4", "an array is over before its last element", {
-    file: "engine/state/arrays.ts",
+    file: "engine/state/flows/arrays.ts",
     find: "liveOf(elementsOf(next)) === 0",
     replace: "liveOf(elementsOf(next)) <= 1",
   }),
   order("F5", "a key that is taken keeps nobody", {
-    file: "engine/state/follow-jobs.ts",
+    file: "engine/state/flows/follow-jobs.ts",
     find: "(key !== undefined && state.relations.holderOf(key) !== null)",
     replace: "key === null",
   }),
   order("F6", "a key is not passed on", {
-    file: "engine/state/follow-jobs.ts",
+    file: "engine/state/flows/follow-jobs.ts",
     find: "    if (job.spec.relates) passKeyOn(applying, job);\n",
     replace: "",
   }),
   order("F7", "what is held is in the queue like every other", {
-    file: "engine/state/pending-queue.ts",
+    file: "engine/state/store/pending-queue.ts",
     find: 'reason === "held" || reason === "blocked"',
     replace: 'reason === "blocked"',
   }),
   inUnits("F8", "a plan from before a hold starts the job", {
-    file: "engine/state/commands/assign-attempts.ts",
+    file: "engine/state/jobs/attempts/assign-attempts.ts",
     find: "  !isParked(job) &&\n",
     replace: "",
   }),
   inUnits("F9", "a loaded node does not know the place of the next job", {
-    file: "engine/state/state-walk.ts",
+    file: "engine/state/snapshot/state-walk.ts",
     find: "      this.#writeOrdinal(this.#records.nextOrdinal, this.#nextOrdinal);\n",
     replace: "",
   }),

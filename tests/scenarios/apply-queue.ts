@@ -1,4 +1,4 @@
-import type { Index } from "../../engine/lib/ids.ts";
+import type { Index } from "../../engine/model/ids.ts";
 import type { Entry } from "../../engine/raft/types.ts";
 import { wireBytes } from "./etcd-text.ts";
 

@@ -6,7 +6,7 @@ export function logAfter(log: readonly Entry[], job: PersistJob): readonly Entry
   return [...log.filter(({ index }) => index < from), ...job.entries];
 }
 
-/** What etcd calls one Ready is one piece of work, however often we took. */
+/** What etcd calls one Ready is one chunk of work, however often we took. */
 export function mergeJobs(first: PersistJob | null, second: PersistJob): PersistJob {
   if (first === null) return second;
   return {

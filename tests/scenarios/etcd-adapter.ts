@@ -1,4 +1,4 @@
-import type { Index, PeerId } from "../../engine/lib/ids.ts";
+import type { Index, PeerId } from "../../engine/model/ids.ts";
 import { EMPTY_CONF } from "../../engine/raft/conf.ts";
 import type { ConfChange } from "../../engine/raft/types.ts";
 import { type Command, flag, numberOption, numbers, parseCommand } from "./command.ts";
@@ -164,8 +164,8 @@ export class Scenario {
   #finish(node: ScenarioNode, done: Done | null): void {
     if (done === null) return;
     this.#send(done.replies.map(letter));
-    for (const notice of done.notices) {
-      this.#mail.post({ kind: "notice", to: node.core.id, ...notice });
+    for (const notification of done.notifications) {
+      this.#mail.post({ kind: "notice", to: node.core.id, ...notification });
     }
   }
 

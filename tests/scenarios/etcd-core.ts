@@ -1,4 +1,4 @@
-import { following, type Index, NOBODY, type PeerId, type Term } from "../../engine/lib/ids.ts";
+import { following, type Index, NOBODY, type PeerId, type Term } from "../../engine/model/ids.ts";
 import { advanceCommit } from "../../engine/raft/commit.ts";
 import { allVoters, EMPTY_CONF, isMember, isVoter } from "../../engine/raft/conf.ts";
 import { confAfter } from "../../engine/raft/conf-after.ts";
@@ -26,7 +26,7 @@ import type {
 import { ApplyQueue } from "./apply-queue.ts";
 import { elapsedBeforeTick, onlyCounts } from "./election-timer.ts";
 import { NOBODY_AT_ALL } from "./etcd-text.ts";
-import { hearFirst, isNewMatch, isRefusalOfOldAppend, isVoteForLeader } from "./hearing.ts";
+import { hearFirst, isNewMatch, isRejectionOfOldAppend, isVoteForLeader } from "./hearing.ts";
 import { KnownLog, type Proof } from "./known-log.ts";
 import { byHaste, isAnswer, type Proposal } from "./mail.ts";
 import { ask, askWhoLags, hearOnce, operate, trustSnapshot, withLastAsConf } from "./operate.ts";
@@ -421,7 +421,7 @@ export class EtcdCore {
     if (message.kind === "timeout-now") {
       return this.status.role !== "follower" || this.#hasConfToApply();
     }
-    if (this.#unreachable.has(message.from)) return isRefusalOfOldAppend(this.status, message);
+    if (this.#unreachable.has(message.from)) return isRejectionOfOldAppend(this.status, message);
     const hearsLeader = this.#ticksSinceLeader < this.#config.electionTicks;
     const isTied = this.#config.checkQuorum === true && hearsLeader;
     return isTied && isVoteForLeader(this.status, message);

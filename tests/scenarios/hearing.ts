@@ -1,4 +1,4 @@
-import { NOBODY } from "../../engine/lib/ids.ts";
+import { NOBODY } from "../../engine/model/ids.ts";
 import type { Core } from "../../engine/raft/core.ts";
 import { onSnapshot } from "../../engine/raft/snapshot.ts";
 import type { Message, Status } from "../../engine/raft/types.ts";
@@ -12,7 +12,7 @@ export function isNewMatch({ progress }: Status, message: Message): boolean {
 }
 
 /** Since a member was reported unreachable, only the refusal of a probe counts. */
-export function isRefusalOfOldAppend({ progress, term }: Status, message: Message): boolean {
+export function isRejectionOfOldAppend({ progress, term }: Status, message: Message): boolean {
   if (message.kind !== "append-reply" || !message.reject || message.term > term) return false;
   return progress.some(({ id, match }) => id === message.from && match !== message.index);
 }

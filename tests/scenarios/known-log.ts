@@ -1,4 +1,4 @@
-import type { Index, Term } from "../../engine/lib/ids.ts";
+import type { Index, Term } from "../../engine/model/ids.ts";
 import type { Entry, PersistJob } from "../../engine/raft/types.ts";
 import { logAfter } from "./disk-log.ts";
 

@@ -1,4 +1,4 @@
-import type { PeerId, Term } from "../../engine/lib/ids.ts";
+import type { PeerId, Term } from "../../engine/model/ids.ts";
 import type { ConfChange, Message } from "../../engine/raft/types.ts";
 import { messageType } from "./etcd-text.ts";
 
@@ -19,10 +19,10 @@ export type Mail =
       readonly proposal: Proposal;
     }
   /** A thread of a node tells the node itself what it has finished. Never lost. */
-  | ({ readonly kind: "notice"; readonly to: PeerId } & Notice);
+  | ({ readonly kind: "notice"; readonly to: PeerId } & Notification);
 
 /** With the name etcd gives the message that says so. */
-export type Notice = { readonly type: string; readonly tell: () => void };
+export type Notification = { readonly type: string; readonly tell: () => void };
 
 export type Meant = { readonly id: number; readonly type: string | null; readonly drop: boolean };
 

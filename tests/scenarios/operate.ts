@@ -1,4 +1,4 @@
-import type { PeerId } from "../../engine/lib/ids.ts";
+import type { PeerId } from "../../engine/model/ids.ts";
 import { type Core, type CoreImage, coreFromImage, imageOf } from "../../engine/raft/core.ts";
 import { checkedOptions } from "../../engine/raft/options.ts";
 import { lesser } from "../../engine/raft/positions.ts";

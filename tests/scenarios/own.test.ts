@@ -3,9 +3,9 @@ import { COMMANDS, parseCommand } from "./command.ts";
 import { runScenario } from "./etcd-adapter.ts";
 import { unnoticed } from "./flips.ts";
 import { ELECTIONS } from "./own/election.ts";
-import { MANNERS } from "./own/manners.ts";
 import { MEMBERSHIP } from "./own/membership.ts";
 import { MOMENTS } from "./own/moments.ts";
+import { CAPABILITIES } from "./own/peer-behaviour.ts";
 import { REPLICATION } from "./own/replication.ts";
 import { SNAPSHOTS } from "./own/snapshots.ts";
 import { STORAGE } from "./own/storage.ts";
@@ -17,7 +17,7 @@ const FAMILIES: Readonly<Record<string, Readonly<Record<string, readonly Block[]
   snapshots: SNAPSHOTS,
   membership: MEMBERSHIP,
   storage: STORAGE,
-  "where etcd acts otherwise": MANNERS,
+  "where etcd acts otherwise": CAPABILITIES,
   "when etcd acts": MOMENTS,
 };
 

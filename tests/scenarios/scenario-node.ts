@@ -1,10 +1,10 @@
-import type { Index } from "../../engine/lib/ids.ts";
+import type { Index } from "../../engine/model/ids.ts";
 import type { Entry, Message, PersistJob, RoleChange } from "../../engine/raft/types.ts";
 import { logAfter } from "./disk-log.ts";
 import { type CoreOptions, EtcdCore } from "./etcd-core.ts";
 import { entryText, hardStateText, roleText } from "./etcd-text.ts";
 import type { Proof } from "./known-log.ts";
-import { letter, type Mail, type Notice } from "./mail.ts";
+import { letter, type Mail, type Notification } from "./mail.ts";
 import type { EntryText, HardStateText, SoftState } from "./scenario.ts";
 
 /** What a node did during one command, in etcd's words. */
@@ -16,7 +16,10 @@ export type Observed = {
 };
 
 /** What a thread did: what leaves now, and what the node itself is told when mail is delivered. */
-export type Done = { readonly replies: readonly Message[]; readonly notices: readonly Notice[] };
+export type Done = {
+  readonly replies: readonly Message[];
+  readonly notifications: readonly Notification[];
+};
 
 type AppendWork = {
   readonly job: PersistJob | null;
@@ -97,10 +100,10 @@ export class ScenarioNode {
       if (job !== null) this.core.persisted(job);
       if (own === "MsgPreVoteResp") this.core.countOwnPreVote();
     };
-    const notices = [{ type: own, tell: answer }];
-    if (proof === null) return { replies, notices };
+    const notifications = [{ type: own, tell: answer }];
+    if (proof === null) return { replies, notifications };
     const prove = { type: "MsgStorageAppendResp", tell: () => this.core.noteStable(proof) };
-    return { replies, notices: [...notices, prove] };
+    return { replies, notifications: [...notifications, prove] };
   }
 
   processApplyThread(): Done | null {
@@ -108,7 +111,7 @@ export class ScenarioNode {
     if (batch === undefined) return null;
     for (const entry of batch) this.core.noteApplied(entry);
     const tell = (): void => this.core.reportApplied(batch);
-    return { replies: [], notices: [{ type: "MsgStorageApplyResp", tell }] };
+    return { replies: [], notifications: [{ type: "MsgStorageApplyResp", tell }] };
   }
 
   /** Drops the log up to and including `index`. */
@@ -121,7 +124,8 @@ export class ScenarioNode {
   #finish(): readonly Message[] {
     const written = this.processAppendThread();
     const applied = this.processApplyThread();
-    for (const { tell } of [...(written?.notices ?? []), ...(applied?.notices ?? [])]) tell();
+    for (const { tell } of [...(written?.notifications ?? []), ...(applied?.notifications ?? [])])
+      tell();
     return written?.replies ?? [];
   }
 

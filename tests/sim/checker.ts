@@ -1,7 +1,7 @@
-import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/lib/ids.ts";
+import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/model/ids.ts";
 import type { ConfState, Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
 import type { AttemptState, Job, JobState } from "../../engine/state/cluster-state.ts";
-import type { Schedule } from "../../engine/state/kinds/schedule.ts";
+import type { Schedule } from "../../engine/state/schedules/schedule.ts";
 import type { SimDisk } from "./world/disk.ts";
 import type { ChainedJob } from "./world/log-image.ts";
 

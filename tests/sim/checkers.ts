@@ -1,43 +1,43 @@
-import type { UnixMillis } from "../../engine/lib/ids.ts";
+import type { UnixMillis } from "../../engine/model/ids.ts";
 import type { ConfState } from "../../engine/raft/types.ts";
 import type { Checker, Membership } from "./checker.ts";
-import { ackedEntriesDurable } from "./checkers/acked-entries-durable.ts";
-import { applyOnce } from "./checkers/apply-once.ts";
-import { arraysKeepTheirLimit } from "./checkers/arrays-keep-their-limit.ts";
-import { attemptsDoNotOverlap } from "./checkers/attempts-do-not-overlap.ts";
-import { attemptsStartOnce } from "./checkers/attempts-start-once.ts";
-import { CommittedLog } from "./checkers/committed-log.ts";
-import { committedOnQuorum } from "./checkers/committed-on-quorum.ts";
-import { confOneAtATime } from "./checkers/conf-one-at-a-time.ts";
-import { damagedHoldBack } from "./checkers/damaged-hold-back.ts";
-import { durableBeforeSent } from "./checkers/durable-before-sent.ts";
-import { electionSafety } from "./checkers/election-safety.ts";
-import { featureLevels } from "./checkers/feature-levels.ts";
-import { freshReads } from "./checkers/fresh-reads.ts";
-import { heldJobsWait } from "./checkers/held-jobs-wait.ts";
-import { jobsWaitForOthers } from "./checkers/jobs-wait-for-others.ts";
-import { keysAreForOne } from "./checkers/keys-are-for-one.ts";
-import { leaderAppendOnly } from "./checkers/leader-append-only.ts";
-import { leaderCompleteness } from "./checkers/leader-completeness.ts";
-import { type LeaderTiming, leadersAreAnswered } from "./checkers/leaders-are-answered.ts";
-import { logMatching } from "./checkers/log-matching.ts";
-import { monotonic } from "./checkers/monotonic.ts";
-import { progressSane } from "./checkers/progress-sane.ts";
-import { resultsFinal } from "./checkers/results-final.ts";
-import { schedulesFireOnce } from "./checkers/schedules-fire-once.ts";
-import { stateMachineSafety } from "./checkers/state-machine-safety.ts";
-import { tasksEndFirst } from "./checkers/tasks-end-first.ts";
-import { tasksKeepLimits } from "./checkers/tasks-keep-limits.ts";
-import { transfersEnd } from "./checkers/transfers-end.ts";
-import { truncationAboveCommit } from "./checkers/truncation-above-commit.ts";
+import { arraysKeepTheirLimit } from "./checkers/jobs/arrays-keep-their-limit.ts";
+import { attemptsDoNotOverlap } from "./checkers/jobs/attempts-do-not-overlap.ts";
+import { attemptsStartOnce } from "./checkers/jobs/attempts-start-once.ts";
+import { featureLevels } from "./checkers/jobs/feature-levels.ts";
+import { heldJobsWait } from "./checkers/jobs/held-jobs-wait.ts";
+import { jobsWaitForOthers } from "./checkers/jobs/jobs-wait-for-others.ts";
+import { keysAreForOne } from "./checkers/jobs/keys-are-for-one.ts";
+import { resultsFinal } from "./checkers/jobs/results-final.ts";
+import { schedulesFireOnce } from "./checkers/jobs/schedules-fire-once.ts";
+import { tasksEndFirst } from "./checkers/jobs/tasks-end-first.ts";
+import { tasksKeepLimits } from "./checkers/jobs/tasks-keep-limits.ts";
+import { ackedEntriesDurable } from "./checkers/raft/acked-entries-durable.ts";
+import { applyOnce } from "./checkers/raft/apply-once.ts";
+import { CommittedLog } from "./checkers/raft/committed-log.ts";
+import { committedOnQuorum } from "./checkers/raft/committed-on-quorum.ts";
+import { confOneAtATime } from "./checkers/raft/conf-one-at-a-time.ts";
+import { damagedHoldBack } from "./checkers/raft/damaged-hold-back.ts";
+import { durableBeforeSent } from "./checkers/raft/durable-before-sent.ts";
+import { electionSafety } from "./checkers/raft/election-safety.ts";
+import { freshReads } from "./checkers/raft/fresh-reads.ts";
+import { leaderAppendOnly } from "./checkers/raft/leader-append-only.ts";
+import { leaderCompleteness } from "./checkers/raft/leader-completeness.ts";
+import { type LeaderTiming, leadersAreAnswered } from "./checkers/raft/leaders-are-answered.ts";
+import { logMatching } from "./checkers/raft/log-matching.ts";
+import { monotonic } from "./checkers/raft/monotonic.ts";
+import { progressSane } from "./checkers/raft/progress-sane.ts";
+import { stateMachineSafety } from "./checkers/raft/state-machine-safety.ts";
+import { transfersEnd } from "./checkers/raft/transfers-end.ts";
+import { truncationAboveCommit } from "./checkers/raft/truncation-above-commit.ts";
 
 /** What Raft alone has to show. */
 export function raftCheckers(
   members: Membership,
-  founding: ConfState,
+  bootstrap: ConfState,
   timing: LeaderTiming,
 ): readonly Checker[] {
-  const committed = new CommittedLog(founding);
+  const committed = new CommittedLog(bootstrap);
   return [
     committed,
     electionSafety(),

@@ -1,4 +1,4 @@
-import type { PeerId } from "../../engine/lib/ids.ts";
+import type { PeerId } from "../../engine/model/ids.ts";
 import type { Status } from "../../engine/raft/types.ts";
 import type { Member } from "./checker.ts";
 import type { Observer } from "./observer.ts";

@@ -1,9 +1,9 @@
-import type { Index, NodeId, PeerId, Term, UnixMillis } from "../../engine/lib/ids.ts";
+import type { Index, NodeId, PeerId, Term, UnixMillis } from "../../engine/model/ids.ts";
 import type { SnapshotMeta } from "../../engine/raft/types.ts";
 import { createState } from "../../engine/state/create-state.ts";
 import { FEATURE_LEVEL_FIRST } from "../../engine/state/feature-level.ts";
-import { encodeState } from "../../engine/state/state-walk.ts";
-import { digestOf } from "../../engine/storage/snapshot-bytes.ts";
+import { encodeState } from "../../engine/state/snapshot/state-walk.ts";
+import { digestOf } from "../../engine/storage/snapshots/snapshot-bytes.ts";
 import { EPOCH_MILLIS } from "./world/sim-process.ts";
 
 export const CLUSTER_ID = "sim";
@@ -13,13 +13,13 @@ export const rpcAddressOf = (nodeId: NodeId): string => `${nodeId}:7171`;
 export const httpAddressOf = (nodeId: NodeId): string => `${nodeId}:7181`;
 
 /** The snapshot at index 1 that every node of a run starts from: all of them vote. */
-export function foundingMeta(nodeCount: number, featureLevel?: number): SnapshotMeta {
-  const digest = digestOf(foundingBytes(nodeCount, featureLevel));
-  return foundingOf(nodeCount, { bytes: digest.bytes, sha256: digest.sha256() });
+export function bootstrapMeta(nodeCount: number, featureLevel?: number): SnapshotMeta {
+  const digest = digestOf(bootstrapBytes(nodeCount, featureLevel));
+  return bootstrapOf(nodeCount, { bytes: digest.bytes, sha256: digest.sha256() });
 }
 
 /** The same for a state machine of another kind. */
-export const foundingOf = (
+export const bootstrapOf = (
   nodeCount: number,
   file: Pick<SnapshotMeta, "bytes" | "sha256">,
 ): SnapshotMeta => ({
@@ -42,18 +42,18 @@ const peersTo = (nodeCount: number): readonly PeerId[] =>
 const bytesByCount = new Map<string, Uint8Array>();
 
 /** What that snapshot says. Never written to, so that all runs share it. */
-export function foundingBytes(nodeCount: number, featureLevel = FEATURE_LEVEL_FIRST): Uint8Array {
+export function bootstrapBytes(nodeCount: number, featureLevel = FEATURE_LEVEL_FIRST): Uint8Array {
   const key = `${nodeCount} ${featureLevel}`;
   const known = bytesByCount.get(key);
   if (known !== undefined) return known;
   const nodeIds = peersTo(nodeCount).map((peerId) => `n${peerId}` as NodeId);
-  const bytes = encodeFounding(nodeIds, featureLevel);
+  const bytes = encodeBootstrap(nodeIds, featureLevel);
   bytesByCount.set(key, bytes);
   return bytes;
 }
 
-function encodeFounding(nodeIds: readonly NodeId[], featureLevel: number): Uint8Array {
-  const founding = createState({
+function encodeBootstrap(nodeIds: readonly NodeId[], featureLevel: number): Uint8Array {
+  const bootstrap = createState({
     featureLevel,
     clusterId: CLUSTER_ID,
     clusterName: CLUSTER_ID,
@@ -66,5 +66,5 @@ function encodeFounding(nodeIds: readonly NodeId[], featureLevel: number): Uint8
       httpAddress: httpAddressOf(nodeId),
     })),
   });
-  return encodeState(founding);
+  return encodeState(bootstrap);
 }

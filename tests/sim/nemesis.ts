@@ -1,4 +1,4 @@
-import type { PeerId } from "../../engine/lib/ids.ts";
+import type { PeerId } from "../../engine/model/ids.ts";
 import type { AnyCluster } from "./cluster.ts";
 import type { Fault } from "./fault.ts";
 import { DiskFaults } from "./faults/disk-faults.ts";
@@ -58,7 +58,9 @@ export class Nemesis {
     const menu = options.menu.filter(() => options.random.chance(options.menuShare));
     this.#menu = menu.length === 0 ? options.menu : menu;
     const nature: Nature = {
-      ...{ cluster: options.cluster, random: options.random, options },
+      cluster: options.cluster,
+      random: options.random,
+      options,
       later: (millis, act) => this.#later(millis, act),
       outageMillis: () => this.#outageMillis(),
     };

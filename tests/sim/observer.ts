@@ -1,4 +1,4 @@
-import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/lib/ids.ts";
+import type { AttemptId, Index, JobId, NodeId, PeerId, Term } from "../../engine/model/ids.ts";
 import type { Message, SnapshotMeta, Status } from "../../engine/raft/types.ts";
 import type {
   Attempt,
@@ -8,9 +8,9 @@ import type {
   NodeRecord,
 } from "../../engine/state/cluster-state.ts";
 import type { Fact } from "../../engine/state/fact.ts";
-import { isElement } from "../../engine/state/job-relations.ts";
-import { SCHEDULE } from "../../engine/state/kinds/schedule.ts";
-import { specOf } from "../../engine/state/spec-of.ts";
+import { isElement } from "../../engine/state/flows/job-relations.ts";
+import { specOf } from "../../engine/state/jobs/spec-of.ts";
+import { SCHEDULE } from "../../engine/state/schedules/schedule.ts";
 import {
   type Acked,
   broadcast,
@@ -26,7 +26,7 @@ import type { Fault } from "./fault.ts";
 import { isSameStatus } from "./same-status.ts";
 import { type DiskProfile, SimDisk } from "./world/disk.ts";
 import type { DiskBacking } from "./world/disk-backing.ts";
-import { FOUNDING_CHAIN, type SnapshotChains } from "./world/log-image.ts";
+import { BOOTSTRAP_CHAIN, type SnapshotChains } from "./world/log-image.ts";
 import { mixInto, SimRandom } from "./world/sim-random.ts";
 import type { VirtualTime } from "./world/virtual-time.ts";
 
@@ -58,7 +58,7 @@ export class Observer {
     readonly time: VirtualTime;
     readonly nodeCount: number;
     readonly disk: DiskProfile;
-    readonly founding: SnapshotMeta;
+    readonly bootstrap: SnapshotMeta;
     readonly backingOf?: (peer: PeerId) => DiskBacking | null;
     readonly trace: ((line: string) => void) | null;
   }) {
@@ -67,18 +67,18 @@ export class Observer {
     this.#seed = options.seed;
     this.#disk = options.disk;
     this.#backingOf = options.backingOf ?? (() => null);
-    this.#chains = new Map([[options.founding.id, FOUNDING_CHAIN]]);
+    this.#chains = new Map([[options.bootstrap.id, BOOTSTRAP_CHAIN]]);
     this.members = this.#watched;
-    for (let i = 0; i < options.nodeCount; i++) this.enlist(options.founding);
+    for (let i = 0; i < options.nodeCount; i++) this.enlist(options.bootstrap);
   }
 
   /** One more node: a founder, or with null one that has an empty disk. */
-  enlist(founding: SnapshotMeta | null): Member {
+  enlist(bootstrap: SnapshotMeta | null): Member {
     const peerId = (this.#watched.length + 1) as PeerId;
     const member: Watched = {
       peerId,
       nodeId: `n${peerId}` as NodeId,
-      disk: this.#newDisk(peerId, 1, founding),
+      disk: this.#newDisk(peerId, 1, bootstrap),
       store: 1,
       isLost: false,
       life: 0,
@@ -326,14 +326,14 @@ export class Observer {
     this.#hash = mixInto(hash, e);
   }
 
-  #newDisk(peer: PeerId, store: number, founding: SnapshotMeta | null): SimDisk {
+  #newDisk(peer: PeerId, store: number, bootstrap: SnapshotMeta | null): SimDisk {
     return new SimDisk({
       time: this.#time,
       random: new SimRandom(this.#seed, `disk ${peer} store ${store}`),
       profile: this.#disk,
-      founding,
+      bootstrap,
       chains: this.#chains,
-      backing: founding === null ? null : this.#backingOf(peer),
+      backing: bootstrap === null ? null : this.#backingOf(peer),
       listener: {
         onWrite: (job) => this.#call.onWrite(this.#of(peer), job),
         onDurable: () => this.#call.onDurable(this.#of(peer)),

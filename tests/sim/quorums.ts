@@ -1,4 +1,4 @@
-import type { PeerId } from "../../engine/lib/ids.ts";
+import type { PeerId } from "../../engine/model/ids.ts";
 import { allMembers } from "../../engine/raft/conf.ts";
 import { confAfter } from "../../engine/raft/conf-after.ts";
 import type { ConfState } from "../../engine/raft/types.ts";

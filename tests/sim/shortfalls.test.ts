@@ -7,13 +7,16 @@ const eventful = {
   ...(Object.fromEntries(Object.keys(noCoverage()).map((what) => [what, MUCH])) as ReturnType<
     typeof noCoverage
   >),
-  ...{ undecided: 0, stranded: 0 },
+  undecided: 0,
+  stranded: 0,
 };
 
 /** A full batch whose seeds all saw the same. */
 const batchOf = (coverage: Partial<typeof eventful>) =>
   Array.from({ length: FULL_BATCH_SEEDS }, (_, seed) => ({
-    ...{ seed, hash: 1, millis: 10_000 },
+    seed,
+    hash: 1,
+    millis: 10_000,
     coverage: { ...eventful, ...coverage },
   }));
 

@@ -1,5 +1,5 @@
 import { expect, setDefaultTimeout, test } from "bun:test";
-import type { UnixMillis } from "../../engine/lib/ids.ts";
+import type { UnixMillis } from "../../engine/model/ids.ts";
 import type { Message } from "../../engine/raft/types.ts";
 import { decodeFrame, encodeBatch } from "../../engine/transport/frame-codec.ts";
 import { fromNewerVersion } from "../support/newer-version.ts";

@@ -64,7 +64,7 @@ export async function administer(options: ConnectOptions) {
   value(await client.revokeJoinToken(token.tokenId));
   value(await client.drainNode({ nodeId, deadlineMillis: 1_000, message: "" }));
   value(await client.undrainNode(nodeId));
-  const refusals = [
+  const rejections = [
     await client.transferLeader("n9"),
     await client.promoteMember("n9"),
     await client.removeMember({ nodeId: "n9", deadlineMillis: 0 }),
@@ -76,7 +76,7 @@ export async function administer(options: ConnectOptions) {
   ];
   const saved = (await Array.fromAsync(client.saveSnapshot(signal), value)).length > 1;
   client.close();
-  return { refusals, counts, saved };
+  return { rejections, counts, saved };
 }
 
 /** The exports below `connect`. */

@@ -1,5 +1,5 @@
 import type { ArgsDef, CommandDef } from "citty";
-import type { NlCommand, NlGroup } from "../../cmd/command.ts";
+import type { NlCommand, NlGroup } from "../../cmd/cli/command.ts";
 import { tree } from "../../cmd/tree.ts";
 
 export type TreeEntry = {

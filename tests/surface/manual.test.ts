@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { dispatch } from "../../cmd/front.ts";
+import { dispatch } from "../../cmd/cli/dispatch.ts";
 import { COMMAND_OPERATIONS, LOCAL_COMMANDS, roleTable } from "../../cmd/help/roles.ts";
 import { tree } from "../../cmd/tree.ts";
 import { TABLE } from "../../engine/security/roles.ts";

@@ -1,7 +1,7 @@
 import { afterAll, expect, test } from "bun:test";
 import { LiveCluster, value } from "../../engine/api/testing/live-cluster.ts";
-import { attemptId, type JobId, type UnixMillis } from "../../engine/lib/ids.ts";
-import { issueClientCertificate } from "../../engine/security/certificates.ts";
+import { attemptId, type JobId, type UnixMillis } from "../../engine/model/ids.ts";
+import { issueClientCertificate } from "../../engine/security/certificates/certificates.ts";
 import { until } from "../cluster/harness/until.ts";
 import * as first from "./client-0f29857.ts";
 import * as second from "./client-a5f305d4.ts";
@@ -40,7 +40,7 @@ test("a program written against the client of 0f29857 keeps working", async () =
   });
   expect(await first.usePool(options)).toEqual({ nodeId: "n1", output: "hello", saved: true });
   expect(await first.administer(options)).toEqual({
-    refusals: [true, true, true],
+    rejections: [true, true, true],
     counts: [1, 1, 1],
     saved: true,
   });

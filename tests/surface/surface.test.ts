@@ -1,8 +1,8 @@
 import { describe, test } from "bun:test";
 import { join } from "node:path";
 import type { ArgsDef } from "citty";
-import { GLOBAL_ARGS } from "../../cmd/command.ts";
-import { ROUTES } from "../../engine/api/http/routes/routes.ts";
+import { GLOBAL_ARGS } from "../../cmd/cli/command.ts";
+import { ROUTES } from "../../engine/api/http/routes.ts";
 import { TABLE } from "../../engine/security/roles.ts";
 import { expectGolden } from "../support/golden-file.ts";
 import { listCommands, type TreeEntry } from "./command-tree.ts";

@@ -1,5 +1,5 @@
 import { PassThrough, Writable } from "node:stream";
-import type { Size } from "../../engine/view/line.ts";
+import type { Size } from "../../engine/ui/view/line.ts";
 
 const END_OF_FRAME = "\u001b[?2026l";
 

@@ -3,15 +3,20 @@ import {
   SchedulerServiceService,
   StreamJobsRequest,
 } from "../../../proto/gen/compat/nomad_lite.ts";
-import type { CompatSettings } from "../../config/node-config.ts";
+import type { CompatSettings } from "../../model/node/node-config.ts";
 import type { Principal } from "../../security/identity.ts";
 import { inBytes } from "../grpc/register-api.ts";
 import { serve } from "../grpc/streams.ts";
-import { drainNode, getClusterStatus, getRaftLogEntries, transferLeadership } from "./cluster.ts";
-import { registerConductor } from "./conductor-grpc.ts";
-import { cancelJob, getJobStatus, submitJob } from "./jobs.ts";
-import { listJobs, streamJobs } from "./list-jobs.ts";
-import { asking, type CompatOptions, translated } from "./translated.ts";
+import { registerConductor } from "./conductor/grpc.ts";
+import {
+  drainNode,
+  getClusterStatus,
+  getRaftLogEntries,
+  transferLeadership,
+} from "./nomad-lite/cluster.ts";
+import { cancelJob, getJobStatus, submitJob } from "./nomad-lite/jobs.ts";
+import { listJobs, streamJobs } from "./nomad-lite/list-jobs.ts";
+import { type CompatOptions, compatCall, translated } from "./translated.ts";
 
 /** Serves the clients of nomad-lite: each of their calls is one or a few of nl's own. */
 function registerNomadLite(server: Server, options: CompatOptions): void {
@@ -24,7 +29,7 @@ function registerNomadLite(server: Server, options: CompatOptions): void {
     streamJobs: (call: ServerWritableStream<Buffer, Uint8Array>) =>
       serve(options, call, {
         codec: StreamJobsRequest,
-        open: (caller, request) => streamJobs(asking(options, caller), request),
+        open: (caller, request) => streamJobs(compatCall(options, caller), request),
         serialize: rpc.streamJobs.responseSerialize,
       }),
     getClusterStatus: translated(options, rpc.getClusterStatus, getClusterStatus),

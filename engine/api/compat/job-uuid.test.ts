@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { type JobId, mintJobId } from "../../lib/ids.ts";
+import { type JobId, mintJobId } from "../../model/ids.ts";
 import { jobIdOf, uuidOf } from "./job-uuid.ts";
 
 const STRICT = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;

@@ -1,7 +1,7 @@
-import type { NlError } from "../../lib/error-code.ts";
-import { nlError } from "../../lib/error-code.ts";
-import { BASE32, type JobId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { nlError } from "../../model/error-code.ts";
+import { BASE32, type JobId } from "../../model/ids.ts";
 
 /** The clients of nomad-lite know jobs by UUIDs. Of these, 60 bits are the job's id; the rest never changes. */
 const REST = "80006e6c00000000";

@@ -1,5 +1,5 @@
 import { type Job, ReadOutputRequest } from "../../../proto/gen/nl/v1/jobs.ts";
-import type { Asking } from "./asking.ts";
+import type { CompatCall } from "./call-api.ts";
 
 /** A client of nomad-lite takes 4 MiB; text that is no UTF-8 may become three times as long. */
 const OUTPUT_BYTES_MAX = 1024 * 1024;
@@ -8,25 +8,25 @@ const OUTPUT_MILLIS_MAX = 5_000;
 
 const STDERR = 2;
 
-type Pieces = { readonly output: Buffer; readonly error: string };
+type Chunks = { readonly output: Buffer; readonly error: string };
 type Both = { readonly output: string; readonly error: string };
 
 /** What a job has written so far, its end if that is long; of a failed one also why. */
 export async function readBoth(
-  asking: Asking,
+  compatCall: CompatCall,
   job: Job,
   tailBytes = OUTPUT_BYTES_MAX,
 ): Promise<Both> {
-  const { output, error } = await readBytes(asking, job, tailBytes);
+  const { output, error } = await readBytes(compatCall, job, tailBytes);
   return { output: output.toString("utf8"), error };
 }
 
 /** Standard output as it is. */
 export async function readBytes(
-  { api, caller }: Asking,
+  { api, caller }: CompatCall,
   job: Job,
   tailBytes = OUTPUT_BYTES_MAX,
-): Promise<Pieces> {
+): Promise<Chunks> {
   if (job.startedAt === 0) return { output: Buffer.alloc(0), error: job.detail };
   const request = ReadOutputRequest.fromPartial({ jobId: job.id, tailBytes });
   const signal = AbortSignal.timeout(OUTPUT_MILLIS_MAX);
@@ -34,9 +34,9 @@ export async function readBytes(
   const errors: Uint8Array[] = [];
   let end = 0;
   let missing = 0;
-  for await (const piece of api.readOutput({ ...caller, signal }, request)) {
-    if (!piece.ok) return { output: Buffer.concat(output), error: piece.error.message };
-    const { stream, data, offset, skippedBytes } = piece.value;
+  for await (const chunk of api.readOutput({ ...caller, signal }, request)) {
+    if (!chunk.ok) return { output: Buffer.concat(output), error: chunk.error.message };
+    const { stream, data, offset, skippedBytes } = chunk.value;
     missing += Math.max(offset - end, skippedBytes);
     end = offset + data.length;
     (stream === STDERR ? errors : output).push(data);
@@ -45,7 +45,7 @@ export async function readBytes(
   return { output: Buffer.concat(output), error: notes.filter(Boolean).join("\n") };
 }
 
-const text = (pieces: readonly Uint8Array[]): string => Buffer.concat(pieces).toString("utf8");
+const text = (chunks: readonly Uint8Array[]): string => Buffer.concat(chunks).toString("utf8");
 
 const reason = ({ detail, exitCode }: Job): string =>
   detail || `exit code ${exitCode ?? "unknown"}`;

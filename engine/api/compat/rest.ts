@@ -2,25 +2,25 @@ import type { Context, Hono } from "hono";
 import { z } from "zod";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { JobsService, ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
-import type { CompatSettings } from "../../config/node-config.ts";
-import { ERROR_CODES, type NlError } from "../../lib/error-code.ts";
 import { ok, type Result } from "../../lib/result.ts";
-import type { Caller } from "../caller.ts";
+import { ERROR_CODES, type NlError } from "../../model/error-code.ts";
+import type { CompatSettings } from "../../model/node/node-config.ts";
 import { DEADLINE_MILLIS, identify } from "../http/identify.ts";
-import { readDocument, understand } from "../http/input.ts";
+import { readDocument, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import type { Arrival } from "../http/web-app.ts";
 import type { WebDeps } from "../http/web-deps.ts";
-import { type Asking, ask, askNumbers } from "./asking.ts";
-import { getClusterStatus } from "./cluster.ts";
-import { serveConductor } from "./conductor-rest.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import { type CompatCall, callApi, callForNumbers } from "./call-api.ts";
+import { serveConductor } from "./conductor/rest.ts";
 import { plainCaller } from "./grpc.ts";
-import { jobInfo } from "./job-info.ts";
-import { cancelJob, submitJob } from "./jobs.ts";
+import { getClusterStatus } from "./nomad-lite/cluster.ts";
+import { jobInfo } from "./nomad-lite/job-info.ts";
+import { cancelJob, submitJob } from "./nomad-lite/jobs.ts";
 import { readBoth } from "./output.ts";
 
 export type Bound = { Bindings: Arrival };
-type Answer = (asking: Asking, context: Context<Bound>) => Promise<Response>;
+type Answer = (compatCall: CompatCall, context: Context<Bound>) => Promise<Response>;
 /** A path whose answer is told who asks. */
 export type Answering = (answer: Answer) => (context: Context<Bound>) => Promise<Response>;
 
@@ -59,17 +59,17 @@ async function callerOf(
   return ok({ principal, shown: null, deadlineMillis, signal: req.raw.signal, forwarded: false });
 }
 
-async function showCluster(asking: Asking): Promise<Response> {
-  const status = await ask(asking, ClusterService.getStatus, {});
+async function showCluster(compatCall: CompatCall): Promise<Response> {
+  const status = await callApi(compatCall, ClusterService.getStatus, {});
   if (!status.ok) return problemResponse(status.error);
-  const cluster = await getClusterStatus(asking);
+  const cluster = await getClusterStatus(compatCall);
   if (!cluster.ok) return problemResponse(cluster.error);
-  const numbers = await askNumbers(asking);
+  const numbers = await callForNumbers(compatCall);
   if (!numbers.ok) return problemResponse(numbers.error);
   const { role, commitIndex, appliedIndex, firstIndex, lastIndex } = status.value;
   const { currentTerm, leaderId, nodes } = cluster.value;
   return Response.json({
-    node_id: numbers.value.of(asking.nodeId),
+    node_id: numbers.value.of(compatCall.nodeId),
     role,
     current_term: currentTerm,
     leader_id: leaderId === 0 ? null : leaderId,
@@ -88,15 +88,15 @@ async function showCluster(asking: Asking): Promise<Response> {
 const JOBS_SHOWN = 100;
 const OUTPUT_SHOWN_BYTES = 4 * 1024;
 
-async function showJobs(asking: Asking): Promise<Response> {
+async function showJobs(compatCall: CompatCall): Promise<Response> {
   const all = ListJobsRequest.fromPartial({ limit: JOBS_SHOWN });
-  const listed = await ask(asking, JobsService.listJobs, all);
+  const listed = await callApi(compatCall, JobsService.listJobs, all);
   if (!listed.ok) return problemResponse(listed.error);
-  const numbers = await askNumbers(asking);
+  const numbers = await callForNumbers(compatCall);
   if (!numbers.ok) return problemResponse(numbers.error);
   const jobs = listed.value.jobs.map(async (job) => {
     const info = jobInfo(job, numbers.value);
-    const { output, error } = await readBoth(asking, job, OUTPUT_SHOWN_BYTES);
+    const { output, error } = await readBoth(compatCall, job, OUTPUT_SHOWN_BYTES);
     return {
       id: info.jobId,
       command: info.command,
@@ -114,19 +114,19 @@ async function showJobs(asking: Asking): Promise<Response> {
 const BODY_BYTES_MAX = 16 * 1024;
 const SUBMISSION = z.looseObject({ command: z.string(), image: z.string().nullish() });
 
-async function submit(asking: Asking, { req }: Context<Bound>): Promise<Response> {
+async function submit(compatCall: CompatCall, { req }: Context<Bound>): Promise<Response> {
   const document = await readDocument(req.raw, BODY_BYTES_MAX);
-  const asked = document.ok ? understand(SUBMISSION, document.value) : document;
+  const asked = document.ok ? validate(SUBMISSION, document.value) : document;
   if (!asked.ok) return refused(asked.error);
   const { command, image } = asked.value;
-  const submitted = await submitJob(asking, { command, image: image ?? undefined });
+  const submitted = await submitJob(compatCall, { command, image: image ?? undefined });
   if (!submitted.ok) return refused(submitted.error);
   const { jobId } = submitted.value;
   return Response.json({ success: true, job_id: jobId, status: "pending", error: null });
 }
 
-async function cancel(asking: Asking, { req }: Context<Bound>): Promise<Response> {
-  const cancelled = await cancelJob(asking, { jobId: req.param("id") ?? "" });
+async function cancel(compatCall: CompatCall, { req }: Context<Bound>): Promise<Response> {
+  const cancelled = await cancelJob(compatCall, { jobId: req.param("id") ?? "" });
   if (cancelled.ok) return Response.json({ success: true, error: null });
   return refused(cancelled.error, cancelled.error.code === "already_over" ? 400 : undefined);
 }

@@ -1,12 +1,12 @@
 import type { handleUnaryCall, Metadata } from "@grpc/grpc-js";
-import { type NlError, nlError } from "../../lib/error-code.ts";
-import type { NodeId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
 import type { Random } from "../../platform/random.ts";
-import type { Access } from "../../security/access.ts";
-import type { Caller } from "../caller.ts";
+import type { Access } from "../../security/tokens/access.ts";
 import { type GrpcApiOptions, handleUnary } from "../grpc/register-api.ts";
-import type { Asking } from "./asking.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { CompatCall } from "./call-api.ts";
 
 export type CompatOptions = GrpcApiOptions & {
   readonly nodeId: NodeId;
@@ -14,8 +14,13 @@ export type CompatOptions = GrpcApiOptions & {
   readonly access: Pick<Access, "verify">;
 };
 
-export const asking = ({ api, nodeId, clock, random }: CompatOptions, caller: Caller): Asking => ({
-  ...{ api, nodeId, caller },
+export const compatCall = (
+  { api, nodeId, clock, random }: CompatOptions,
+  caller: Caller,
+): CompatCall => ({
+  api,
+  nodeId,
+  caller,
   platform: { clock, random },
 });
 
@@ -28,14 +33,14 @@ type Rpc<Req, Res> = {
 export const translated = <Req, Res>(
   options: CompatOptions,
   rpc: Rpc<Req, Res>,
-  operation: (asking: Asking, request: Req) => Promise<Result<Res, NlError>>,
+  operation: (compatCall: CompatCall, request: Req) => Promise<Result<Res, NlError>>,
 ): handleUnaryCall<Buffer, Uint8Array> =>
   handleUnary(options, async (call, caller) => {
     const named = await byToken(options, call.metadata, caller);
     if (!named.ok) return named;
     const request = decode(rpc, call.request);
     if (!request.ok) return request;
-    const answer = await operation(asking(options, named.value), request.value);
+    const answer = await operation(compatCall(options, named.value), request.value);
     return answer.ok ? ok(rpc.responseSerialize(answer.value)) : answer;
   });
 

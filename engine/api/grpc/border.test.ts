@@ -5,12 +5,12 @@ import { Failure, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec } from "../../../proto/gen/nl/v1/spec.ts";
 import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
-import type { NodeId, UnixMillis } from "../../lib/ids.ts";
+import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import {
   issueClientCertificate,
   issueNodeCertificate,
   type KeyedCertificate,
-} from "../../security/certificates.ts";
+} from "../../security/certificates/certificates.ts";
 import { LiveCluster, newJobId, value } from "../testing/live-cluster.ts";
 
 const now = Date.now() as UnixMillis;
@@ -149,9 +149,19 @@ describe("the border of the API", () => {
 
   test("lets no worker make a server of itself, which could then relay for every user", async () => {
     const asServer = WorkerService.register.requestSerialize({
-      ...{ nodeId: "w1", peerId: 77, storeId: "store-w1", roles: ["server", "worker"] },
-      ...{ rpcAddress: "127.0.0.1:1", httpAddress: "", cpuMillis: 1, memoryBytes: 1, slots: 1 },
-      ...{ drivers: [], labels: {}, featureLevel: 1, version: "test" },
+      nodeId: "w1",
+      peerId: 77,
+      storeId: "store-w1",
+      roles: ["server", "worker"],
+      rpcAddress: "127.0.0.1:1",
+      httpAddress: "",
+      cpuMillis: 1,
+      memoryBytes: 1,
+      slots: 1,
+      drivers: [],
+      labels: {},
+      featureLevel: 1,
+      version: "test",
     });
 
     expect(await call(worker, WorkerService.register.path, asServer)).toBe("forbidden");

@@ -1,10 +1,10 @@
 import type { ServerUnaryCall } from "@grpc/grpc-js";
-import { type NlError, nlError } from "../../lib/error-code.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { type IdentityError, identifyCaller, type Principal } from "../../security/identity.ts";
-import { certificateShown } from "../../security/shown.ts";
-import type { Caller } from "../caller.ts";
+import { presentedCertificate } from "../../security/presented-credential.ts";
+import type { Caller } from "../pipeline/caller.ts";
 
 /** A call without a deadline gets this one; nobody gets more than the longest. */
 const DEADLINE_MILLIS_DEFAULT = 30_000;
@@ -38,7 +38,7 @@ function identityOf(
   const principal = identified.value;
   const raw = auth.sslPeerCertificate?.raw;
   const isUser = principal.kind === "user" && raw !== undefined;
-  return ok({ principal, shown: isUser ? certificateShown(raw, principal.role) : null });
+  return ok({ principal, shown: isUser ? presentedCertificate(raw, principal.role) : null });
 }
 
 function patience(call: AnyCall, clock: Clock): number {

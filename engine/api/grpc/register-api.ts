@@ -25,11 +25,11 @@ import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
-import type { NlError } from "../../lib/error-code.ts";
 import type { Result } from "../../lib/result.ts";
-import type { Api } from "../api.ts";
-import type { Caller } from "../caller.ts";
-import { METHODS } from "../operations/methods.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { Api } from "../pipeline/api.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import { METHODS } from "../pipeline/methods.ts";
 import { callerOf, type IdentifyingNode } from "./grpc-caller.ts";
 import { internalError, statusOf } from "./status.ts";
 import {

@@ -1,6 +1,6 @@
 import { Metadata, type StatusObject } from "@grpc/grpc-js";
 import { Failure } from "../../../proto/gen/nl/v1/jobs.ts";
-import { ERROR_CODES, type NlError, nlError } from "../../lib/error-code.ts";
+import { ERROR_CODES, type NlError, nlError } from "../../model/error-code.ts";
 
 /** The trailer that carries a refusal in full; the gRPC status alone is only its kind. */
 const FAILURE_TRAILER = "nl-failure-bin";

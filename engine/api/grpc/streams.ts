@@ -7,13 +7,13 @@ import {
   ReadOutputRequest,
 } from "../../../proto/gen/nl/v1/jobs.ts";
 import { WatchRequest } from "../../../proto/gen/nl/v1/watch.ts";
-import { type NlError, nlError } from "../../lib/error-code.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { withDataBytes } from "../../lib/with-data-bytes.ts";
-import type { Caller } from "../caller.ts";
-import { readStreamRequest } from "../messages/submission.ts";
-import { CALL_BYTES_MAX } from "../operations/method.ts";
-import type { SubmitPipe } from "../operations/submit-stream.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { readStreamRequest } from "../jobs/submit/submission.ts";
+import type { SubmitPipe } from "../jobs/submit/submit-stream.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import { CALL_BYTES_MAX } from "../pipeline/method.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";
 import { callerOf } from "./grpc-caller.ts";
 import type { GrpcApiOptions } from "./register-api.ts";
@@ -88,13 +88,13 @@ async function send<Res>(
   for await (const item of items) {
     if (call.cancelled) return;
     if (!item.ok) return fail(call, item.error);
-    const hasRoom = call.write(serialize(item.value));
-    if (!hasRoom) await roomOrGone(call);
+    const hasCapacity = call.write(serialize(item.value));
+    if (!hasCapacity) await drainedOrClosed(call);
   }
   call.end();
 }
 
-const roomOrGone = (call: Outgoing): Promise<void> =>
+const drainedOrClosed = (call: Outgoing): Promise<void> =>
   new Promise((resolve) => {
     if (call.cancelled) return resolve();
     const finish = (): void => {

@@ -1,12 +1,12 @@
-import type { NlError } from "../../lib/error-code.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
 import type { Call } from "./route.ts";
 
 /** Longer than it takes to find a job, and to see that the caller may not read it. */
 const REFUSED_WITHIN_MILLIS = 500;
 
 /**
- * The items of an answer that comes piece by piece. A refusal is an answer with its own status, not
+ * The items of an answer that comes chunk by chunk. A refusal is an answer with its own status, not
  * half a stream: it is waited for a little. What is silent at first must not keep its reader waiting
  * for the beginning of the answer.
  */
@@ -16,7 +16,7 @@ export async function begin<T>(
 ): Promise<Result<AsyncGenerator<Result<T, NlError>>, NlError>> {
   const iterator = items[Symbol.asyncIterator]();
   const first = iterator.next();
-  // Also when the reader has left before the first piece: a generator that nobody began ends nothing.
+  // Also when the reader has left before the first chunk: a generator that nobody began ends nothing.
   const end = (): void => {
     iterator.return?.().catch(deps.onBug);
   };

@@ -1,8 +1,8 @@
-import { idFromKey, KEY_LENGTH_MAX } from "../../config/id-from-key.ts";
-import type { NlError } from "../../lib/error-code.ts";
-import { type JobId, mintJobId } from "../../lib/ids.ts";
+import { idFromKey, KEY_LENGTH_MAX } from "../../documents/jobs/id-from-key.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { authorOf } from "../caller.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { type JobId, mintJobId } from "../../model/ids.ts";
+import { authorOf } from "../pipeline/caller.ts";
 import type { WebCaller } from "./identify.ts";
 import { invalid } from "./input.ts";
 import type { WebDeps } from "./web-deps.ts";

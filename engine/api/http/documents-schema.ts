@@ -1,8 +1,8 @@
 import { z } from "zod";
-import { FIELD_WORDS } from "../../config/field-words.ts";
-import { SCHEDULE_WORDS } from "../../config/schedule-words.ts";
+import { FIELD_DESCRIPTIONS } from "../../documents/jobs/field-descriptions.ts";
+import { SCHEDULE_DESCRIPTIONS } from "../../documents/schedules/field-descriptions.ts";
 
-/** What people send as documents, for its description; `engine/config` judges them. */
+/** What people send as documents, for its description; `engine/documents` judges them. */
 
 const TYPE_WORDS = {
   type: "Template that supplies the fields that are not set here",
@@ -17,9 +17,13 @@ const fields = (words: Readonly<Record<string, string>>) =>
     ),
   );
 
-export const jobDocument = fields({ ...FIELD_WORDS, ...TYPE_WORDS });
+export const jobDocument = fields({ ...FIELD_DESCRIPTIONS, ...TYPE_WORDS });
 
-export const scheduleDocument = fields({ ...SCHEDULE_WORDS, ...FIELD_WORDS, ...TYPE_WORDS });
+export const scheduleDocument = fields({
+  ...SCHEDULE_DESCRIPTIONS,
+  ...FIELD_DESCRIPTIONS,
+  ...TYPE_WORDS,
+});
 
 export const flowDocument = z.looseObject({
   name: z.string().optional(),

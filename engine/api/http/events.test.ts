@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import type { AttemptId } from "../../lib/ids.ts";
+import type { AttemptId } from "../../model/ids.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 /** Events and streams of two nodes, over their plain ports. */
@@ -23,7 +23,7 @@ afterAll(() => cluster.stop());
 
 type SentEvent = { readonly id: string; readonly name: string; readonly data: string };
 
-const ask = (node: number, path: string, headers: Record<string, string> = {}) =>
+const callApi = (node: number, path: string, headers: Record<string, string> = {}) =>
   fetch(`${addresses[node]}${path}`, { headers: { authorization, ...headers } });
 
 /** The events up to the first for which `isLast` holds; then the connection is closed. */
@@ -34,8 +34,8 @@ async function eventsOf(
   const events: SentEvent[] = [];
   let text = "";
   const decoder = new TextDecoder();
-  for await (const piece of response.body ?? []) {
-    const blocks = (text + decoder.decode(piece, { stream: true })).split("\n\n");
+  for await (const chunk of response.body ?? []) {
+    const blocks = (text + decoder.decode(chunk, { stream: true })).split("\n\n");
     text = blocks.pop() ?? "";
     for (const block of blocks) {
       const field = (name: string) => new RegExp(`^${name}: (.*)$`, "m").exec(block)?.[1] ?? "";
@@ -56,14 +56,14 @@ async function submit(...command: string[]) {
 describe("events", () => {
   test("of a watch go on at another node after the last one that was seen (S13)", async () => {
     const first = await submit("exit", "0");
-    const begun = await eventsOf(await ask(0, "/v1/watch?status=0"), ({ data }) =>
+    const begun = await eventsOf(await callApi(0, "/v1/watch?status=0"), ({ data }) =>
       data.includes(first),
     );
     const lastId = begun.findLast(({ id }) => id !== "")?.id ?? "";
     const second = await submit("exit", "0");
 
     const resumed = await eventsOf(
-      await ask(1, "/v1/watch?status=0&events", { "last-event-id": lastId }),
+      await callApi(1, "/v1/watch?status=0&events", { "last-event-id": lastId }),
       ({ data }) => data.includes(`"id":"${second}","what":"completed"`),
     );
 
@@ -85,13 +85,16 @@ describe("events", () => {
     const accept = "text/event-stream";
 
     tasks?.write(attempt, "one ");
-    const begun = await eventsOf(await ask(0, path, { accept }), ({ name }) => name === "output");
+    const begun = await eventsOf(
+      await callApi(0, path, { accept }),
+      ({ name }) => name === "output",
+    );
     tasks?.write(attempt, "two");
     tasks?.exit(attempt, 0);
     value(await client.waitJob(jobId, AbortSignal.timeout(50_000)));
     const headers = { accept, "last-event-id": begun.at(-1)?.id ?? "" };
-    const rest = await eventsOf(await ask(1, path, headers), ({ name }) => name === "end");
-    const late = await ask(1, path, { accept, "last-event-id": rest.at(-1)?.id ?? "" });
+    const rest = await eventsOf(await callApi(1, path, headers), ({ name }) => name === "end");
+    const late = await callApi(1, path, { accept, "last-event-id": rest.at(-1)?.id ?? "" });
 
     const texts = [...begun, ...rest].flatMap(({ name, data }) =>
       name === "output" ? [Buffer.from((JSON.parse(data) as { data: string }).data, "base64")] : [],

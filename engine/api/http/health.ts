@@ -1,8 +1,8 @@
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
-import { nlError } from "../../lib/error-code.ts";
-import { noLeader } from "../refusals.ts";
+import { nlError } from "../../model/error-code.ts";
+import { noLeader } from "../pipeline/errors.ts";
 import { problemResponse } from "./problem.ts";
-import { ask } from "./route.ts";
+import { callApi } from "./route.ts";
 import type { WebDeps } from "./web-deps.ts";
 
 /** Whether this node can serve: for load balancers and supervisors, who show no token. */
@@ -14,7 +14,7 @@ export async function health(deps: WebDeps): Promise<Response> {
     signal: new AbortController().signal,
     forwarded: false,
   };
-  const status = await ask({ deps, caller }, ClusterService.getStatus, {});
+  const status = await callApi({ deps, caller }, ClusterService.getStatus, {});
   if (!status.ok) return problemResponse(status.error);
   if (status.value.leaderId === "") return problemResponse(noLeader());
   if (status.value.ready) return new Response("READY\n");

@@ -1,6 +1,6 @@
-import { type NlError, nlError } from "../../lib/error-code.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import type { Caller } from "../caller.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { Caller } from "../pipeline/caller.ts";
 import type { WebDeps } from "./web-deps.ts";
 
 export type WebCaller = Caller & { readonly signal: AbortSignal };

@@ -1,19 +1,19 @@
 import { isUtf8 } from "node:buffer";
 import { z } from "zod";
 import {
-  type DocumentFault,
-  faultSentence,
+  type DocumentError,
+  describeDocumentError,
   type SpecDocument,
-} from "../../config/document-fault.ts";
-import { parseDuration } from "../../config/durations.ts";
-import { firstIssue } from "../../config/job-spec-schema.ts";
-import { parseSince } from "../../config/since.ts";
-import { parseSpecDocument } from "../../config/spec-document.ts";
-import type { SpecError } from "../../config/spec-error.ts";
-import { type NlError, nlError } from "../../lib/error-code.ts";
-import { isJobId, JOB_ID_LENGTH } from "../../lib/ids.ts";
+} from "../../documents/document-error.ts";
+import { parseDuration } from "../../documents/durations.ts";
+import { firstIssue } from "../../documents/jobs/job-spec-schema.ts";
+import { parseSpecDocument } from "../../documents/jobs/spec-document.ts";
+import type { SpecError } from "../../documents/jobs/spec-error.ts";
+import { parseSince } from "../../documents/since.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { isJobId, JOB_ID_LENGTH } from "../../model/ids.ts";
 
 /** What people write in a query or a small body, and what it means. */
 
@@ -65,7 +65,7 @@ export const since = z.string().transform((text, context) => {
 });
 
 /** A value as its schema understands it; an error names the first field that is wrong. */
-export function understand<Schema extends z.ZodType>(
+export function validate<Schema extends z.ZodType>(
   schema: Schema,
   value: unknown,
 ): Result<z.output<Schema>, NlError> {
@@ -91,7 +91,7 @@ export function knownFields(schema: z.ZodType): string {
 }
 
 /** URL parsing would replace such bytes with U+FFFD, and a job would get another value. */
-export function refuseInvalidUtf8({ url, method }: Request): NlError | null {
+export function rejectInvalidUtf8({ url, method }: Request): NlError | null {
   const runs = url.match(/(?:%[0-9a-f]{2})+/gi) ?? [];
   const wrong = runs.find((run) => {
     const bytes = Buffer.from(run.replaceAll("%", ""), "hex");
@@ -132,8 +132,8 @@ export async function readSpecDocument(
   return parsed.ok ? parsed : err(badDocument(parsed.error));
 }
 
-export const badDocument = (fault: DocumentFault): NlError =>
-  nlError("invalid_spec", faultSentence(fault), fault.suggestion);
+export const badDocument = (fault: DocumentError): NlError =>
+  nlError("invalid_spec", describeDocumentError(fault), fault.suggestion);
 
 export const badSpec = ({ field, message, suggestion }: SpecError): NlError =>
   nlError("invalid_spec", `${field === "" ? "" : `${field}: `}${message}`, suggestion);
@@ -153,18 +153,18 @@ export async function readBytes(
   request: Request,
   maxBytes: number,
 ): Promise<Result<Buffer, NlError>> {
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   let bytes = 0;
   const giveUpAt = performance.now() + BODY_MILLIS_MAX;
-  for await (const piece of request.body ?? []) {
-    pieces.push(piece);
-    bytes += piece.length;
+  for await (const chunk of request.body ?? []) {
+    chunks.push(chunk);
+    bytes += chunk.length;
     if (bytes > maxBytes) {
       return err(nlError("too_large", `the body is larger than ${maxBytes} bytes`, "send less"));
     }
     if (performance.now() > giveUpAt) return err(nlError("timed_out", "the body came too slowly"));
   }
-  return ok(Buffer.concat(pieces));
+  return ok(Buffer.concat(chunks));
 }
 
 export const invalid = (sentence: string, hint = ""): NlError =>

@@ -1,17 +1,17 @@
 import type { IncomingMessage } from "node:http";
 import { ClusterService, JoinRequest, JoinResponse } from "../../../proto/gen/nl/v1/cluster.ts";
-import { ERROR_CODES, type NlError, nlError } from "../../lib/error-code.ts";
 import { hostOf } from "../../lib/host-of.ts";
-import type { NodeId } from "../../lib/ids.ts";
 import { err, ok } from "../../lib/result.ts";
+import { ERROR_CODES, type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Logger } from "../../platform/logger.ts";
-import { certificatesIn, type TlsIdentity } from "../../security/certificate-files.ts";
-import { certifyNode } from "../../security/certificates.ts";
-import type { LoadAuthorities } from "../../security/held-certificates.ts";
-import { hashJoinSecret } from "../../security/join-token.ts";
-import type { Api } from "../api.ts";
-import { Gate } from "../gate.ts";
+import { certificatesIn, type TlsIdentity } from "../../security/certificates/certificate-files.ts";
+import { certifyNode } from "../../security/certificates/certificates.ts";
+import type { LoadAuthorities } from "../../security/certificates/held-certificates.ts";
+import { hashJoinSecret } from "../../security/tokens/join-token.ts";
+import type { Api } from "../pipeline/api.ts";
+import { Gate } from "../pipeline/gate.ts";
 
 export type JoinsOptions = {
   readonly api: Pick<Api, "call">;
@@ -150,14 +150,14 @@ const failed = ({ code, message, hint, retryAfterMillis }: NlError): Answer =>
 
 async function readJson(request: IncomingMessage): Promise<unknown> {
   try {
-    const pieces: Uint8Array[] = [];
+    const chunks: Uint8Array[] = [];
     let bytes = 0;
-    for await (const piece of request as AsyncIterable<Uint8Array>) {
-      pieces.push(piece);
-      bytes += piece.length;
+    for await (const chunk of request as AsyncIterable<Uint8Array>) {
+      chunks.push(chunk);
+      bytes += chunk.length;
       if (bytes > BODY_BYTES_MAX) return null;
     }
-    return JSON.parse(Buffer.concat(pieces).toString("utf8"));
+    return JSON.parse(Buffer.concat(chunks).toString("utf8"));
   } catch {
     return null; // Whoever sends this is told that it makes no sense.
   }

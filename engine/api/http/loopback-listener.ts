@@ -1,6 +1,6 @@
-import { nlError } from "../../lib/error-code.ts";
-import { Gate } from "../gate.ts";
-import { overloaded } from "../refusals.ts";
+import { nlError } from "../../model/error-code.ts";
+import { overloaded } from "../pipeline/errors.ts";
+import { Gate } from "../pipeline/gate.ts";
 import { problemResponse } from "./problem.ts";
 import type { WebApp } from "./web-app.ts";
 
@@ -45,7 +45,10 @@ function tryServe(port: number, loadApp: () => Promise<WebApp>) {
   const gate = new Gate(REQUESTS_MAX);
   try {
     return Bun.serve({
-      ...{ port, hostname: HOST, development: false, idleTimeout: SILENCE_SECONDS_MAX },
+      port,
+      hostname: HOST,
+      development: false,
+      idleTimeout: SILENCE_SECONDS_MAX,
       // Said, because outside of development Bun would share the port with another cluster.
       reusePort: false,
       maxRequestBodySize: Number.MAX_SAFE_INTEGER,

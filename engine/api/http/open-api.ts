@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { ERROR_CODES } from "../../lib/error-code.ts";
+import { ERROR_CODES } from "../../model/error-code.ts";
 import type { Contents, Route } from "./route.ts";
-import { ROUTES } from "./routes/routes.ts";
+import { ROUTES } from "./routes.ts";
 
 /** The description of everything under `/v1`, out of the same table that serves it (OpenAPI 3.1). */
 export function openApi() {
@@ -36,10 +36,15 @@ const problem = z
 function operationOf({ summary, path, query, header, body, answer }: Route): object {
   const names = ["id", "path"].filter((name) => path.includes(`{${name}}`));
   const inPath = names.map((name) => ({
-    ...{ name, in: "path", required: true, schema: { type: "string" } },
+    name,
+    in: "path",
+    required: true,
+    schema: { type: "string" },
   }));
   const inQuery = Object.entries(query.shape).map(([name, schema]) => ({
-    ...{ name, in: "query", required: false },
+    name,
+    in: "query",
+    required: false,
     schema: schemaOf(schema as z.ZodType, "input"),
   }));
   const inHeader =

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { nlError } from "../../lib/error-code.ts";
+import { nlError } from "../../model/error-code.ts";
 import { problemResponse } from "./problem.ts";
 
 test("S12: who is refused for now is told when to come again, in whole seconds", async () => {

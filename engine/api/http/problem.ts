@@ -1,4 +1,4 @@
-import { ERROR_CODES, type NlError } from "../../lib/error-code.ts";
+import { ERROR_CODES, type NlError } from "../../model/error-code.ts";
 
 /** A refusal as RFC 9457 has it, with nl's own code and hint beside. */
 export const problemOf = ({ code, message, hint, retryAfterMillis }: NlError) => ({

@@ -1,12 +1,12 @@
 import { z } from "zod";
 import { asBuffer } from "../../lib/as-buffer.ts";
-import type { NlError } from "../../lib/error-code.ts";
-import type { JobId } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
 import { versioned } from "../../records/versioned.ts";
 import { chosenId } from "./chosen-id.ts";
 import { DEADLINE_MILLIS, type WebCaller } from "./identify.ts";
-import { invalid, knownFields, queryOf, readDocument, understand } from "./input.ts";
+import { invalid, knownFields, queryOf, readDocument, validate } from "./input.ts";
 import { problemResponse } from "./problem.ts";
 import type { WebDeps } from "./web-deps.ts";
 
@@ -60,7 +60,7 @@ export type Rpc<Req, Res> = {
 };
 
 /** Asks the API of this very process, as the caller. */
-export async function ask<Req, Res>(
+export async function callApi<Req, Res>(
   { deps, caller }: Pick<Call, "deps" | "caller">,
   rpc: Rpc<Req, Res>,
   request: Req,
@@ -102,7 +102,7 @@ export function translated<
   const query = row.query ?? NOTHING;
   const handle = async (call: Call): Promise<Response> => {
     const { id, request } = call;
-    const asked = understand(query, queryOf(request.url));
+    const asked = validate(query, queryOf(request.url));
     if (!asked.ok) return problemResponse(asked.error);
     const body = await readBody(request, row.body);
     if (!body.ok) return problemResponse(body.error);
@@ -110,11 +110,15 @@ export function translated<
     if (!newId.ok) return problemResponse(newId.error);
     // The defaults of both generics are the one schema that stands in for them.
     const input = { query: asked.value as z.output<Query>, body: body.value as z.output<Body> };
-    const response = await ask(call, rpc, row.request({ id, newId: newId.value, ...input }));
+    const response = await callApi(call, rpc, row.request({ id, newId: newId.value, ...input }));
     return response.ok ? json(show(response.value)) : problemResponse(response.error);
   };
   return {
-    ...{ verb, path, summary, query, handle },
+    verb,
+    path,
+    summary,
+    query,
+    handle,
     ...(header === undefined ? {} : { header }),
     serves: [rpc.path],
     body: row.body === undefined ? {} : { "application/json": row.body },
@@ -129,10 +133,10 @@ async function readBody(
 ): Promise<Result<unknown, NlError>> {
   if (schema === undefined) return ok({});
   if (request.body === null || request.headers.get("content-length") === "0") {
-    return understand(schema, {});
+    return validate(schema, {});
   }
   const document = await readDocument(request, SMALL_BODY_BYTES);
-  if (document.ok) return understand(schema, document.value);
+  if (document.ok) return validate(schema, document.value);
   const { code, message } = document.error;
   return code === "invalid_spec" ? err(invalid(message, knownFields(schema))) : document;
 }

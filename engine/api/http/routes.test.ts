@@ -17,7 +17,7 @@ import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { openApi } from "./open-api.ts";
-import { ROUTES } from "./routes/routes.ts";
+import { ROUTES } from "./routes.ts";
 
 /** gRPC methods that have no route, and why. */
 const WITHOUT_ROUTE: Readonly<Record<string, string>> = {

@@ -1,4 +1,4 @@
-import { type NlError, nlError } from "../../lib/error-code.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
 
 const LOOPBACK = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d{1,5})?$/i;
 
@@ -7,7 +7,7 @@ const LOOPBACK = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d{1,5})?$/i;
  * this machine (rebinding) is refused by the Host that the browser shows; a page of another origin,
  * also one of another port here, by its Origin. Programs send neither.
  */
-export function refuseOtherSites(
+export function rejectOtherSites(
   request: Request,
   { onLoopback }: { readonly onLoopback: boolean },
 ): NlError | null {

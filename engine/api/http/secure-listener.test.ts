@@ -8,12 +8,12 @@ import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { JoinResponse } from "../../../proto/gen/nl/v1/cluster.ts";
 import { LoopbackLab, value } from "../../../tests/contracts/loopback-lab.ts";
-import { bunClock } from "../../bun-platform.ts";
-import { nlError } from "../../lib/error-code.ts";
-import type { NodeId } from "../../lib/ids.ts";
 import { err, ok } from "../../lib/result.ts";
-import { createKeyRequest } from "../../security/certificates.ts";
-import { OwnCertificate } from "../../security/own-certificate.ts";
+import { nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import { bunClock } from "../../node/bun-platform.ts";
+import { createKeyRequest } from "../../security/certificates/certificates.ts";
+import { OwnCertificate } from "../../security/certificates/own-certificate.ts";
 import { listenSecurely } from "./secure-listener.ts";
 import { streamOf } from "./stream-of.ts";
 import type { Arrival } from "./web-app.ts";
@@ -34,15 +34,15 @@ describe("the port that nodes join at", () => {
   test("gives the CA's certificate to everybody, and says what else it is for", async () => {
     const port = await start();
 
-    expect(await ask(port, "/v1/ca")).toEqual({ status: 200, text: tls.caPem });
-    expect(await ask(port, "/")).toMatchObject({ status: 404 });
+    expect(await callApi(port, "/v1/ca")).toEqual({ status: 200, text: tls.caPem });
+    expect(await callApi(port, "/")).toMatchObject({ status: 404 });
   });
 
   test("answers what is no request to join, and what is too long for one", async () => {
     const port = await start();
 
     for (const body of ["no json", "{}", "x".repeat(100_000)]) {
-      const { status, text } = await ask(port, "/v1/join", body);
+      const { status, text } = await callApi(port, "/v1/join", body);
       expect([status, JSON.parse(text).code]).toEqual([400, "invalid_argument"]);
     }
   });
@@ -52,7 +52,7 @@ describe("the port that nodes join at", () => {
 
     for (const role of ["server", "worker"]) {
       const port = await start(lettingIn(role));
-      const { status, text } = await ask(port, "/v1/join", wishWith("token", requestPem));
+      const { status, text } = await callApi(port, "/v1/join", wishWith("token", requestPem));
       expect([status, "caKeyPem" in JSON.parse(text)]).toEqual([200, role === "server"]);
     }
   });
@@ -70,7 +70,7 @@ describe("the port that nodes join at", () => {
     );
 
     await refused.promise;
-    const other = await ask(port, "/v1/ca", undefined, "127.0.0.2");
+    const other = await callApi(port, "/v1/ca", undefined, "127.0.0.2");
     const refusedMeanwhile = refusedCount;
     for (const socket of sockets) socket.destroy();
 
@@ -88,7 +88,7 @@ describe("the port that nodes join at", () => {
     const said: unknown[] = [];
     const port = await start({ ...KNOWS_NO_TOKEN, logger: { log: (...line) => said.push(line) } });
 
-    const answer = await ask(port, "/v1/join", wishWith("x".repeat(9_000)));
+    const answer = await callApi(port, "/v1/join", wishWith("x".repeat(9_000)));
 
     expect(answer).toMatchObject({ status: 403 });
     expect(said).toHaveLength(1);
@@ -102,10 +102,10 @@ describe("the port that nodes join at", () => {
     });
     const statuses: number[] = [];
     for (let i = 0; i < 21; i++) {
-      statuses.push((await ask(port, "/v1/join", wishWith("guess"))).status);
+      statuses.push((await callApi(port, "/v1/join", wishWith("guess"))).status);
     }
 
-    const other = await ask(port, "/v1/join", wishWith("token"), "127.0.0.2");
+    const other = await callApi(port, "/v1/join", wishWith("token"), "127.0.0.2");
 
     expect(statuses).toEqual([...new Array(20).fill(403), 429]);
     expect(other.status).toBe(403);
@@ -120,8 +120,8 @@ describe("the port that nodes join at", () => {
     };
 
     for (let i = 0; i < 4; i++) await Promise.all(Array.from({ length: 25 }, holdOne));
-    const refused = await ask(port, "/v1/ca").catch(() => "refused");
-    const other = await ask(port, "/v1/ca", undefined, "127.0.0.2");
+    const refused = await callApi(port, "/v1/ca").catch(() => "refused");
+    const other = await callApi(port, "/v1/ca", undefined, "127.0.0.2");
 
     expect(refused).toBe("refused");
     expect(other.status).toBe(200);
@@ -155,17 +155,20 @@ describe("the port that nodes join at", () => {
     const stranger = await start({ connectionMillis: 1_000, loadApp: answer(false) });
 
     const answers = await Promise.all([
-      ask(known, "/v1/watch"),
-      ask(stranger, "/v1/watch").catch(() => "cut"),
+      callApi(known, "/v1/watch"),
+      callApi(stranger, "/v1/watch").catch(() => "cut"),
     ]);
 
     expect(answers).toEqual([{ status: 200, text: "first and last" }, "cut"]);
   });
 
   test("shows a certificate of its owner's to whoever asks for another name than the cluster's", async () => {
-    const folder = await mkdtemp(join(tmpdir(), "nl-https-"));
-    cleanups.push(() => rmSync(folder, { recursive: true }));
-    const paths = { certificate: join(folder, "fullchain.pem"), key: join(folder, "key.pem") };
+    const directory = await mkdtemp(join(tmpdir(), "nl-https-"));
+    cleanups.push(() => rmSync(directory, { recursive: true }));
+    const paths = {
+      certificate: join(directory, "fullchain.pem"),
+      key: join(directory, "key.pem"),
+    };
     const renew = async (cluster: string) => {
       const { certificatePem, keyPem } = await lab.node(cluster, "n1" as NodeId);
       await writeFile(paths.certificate, `\uFEFF${certificatePem.replaceAll("\n", "\r\n")}`);
@@ -201,17 +204,20 @@ describe("the port that nodes join at", () => {
 
     for (const cleanup of cleanups.splice(0)) cleanup();
 
-    expect(await ask(port, "/v1/ca").catch(({ code }) => code)).toBe("ECONNREFUSED");
+    expect(await callApi(port, "/v1/ca").catch(({ code }) => code)).toBe("ECONNREFUSED");
   });
 });
 
 type Options = Parameters<typeof listenSecurely>[1];
 
 const options = (special: Partial<Options> = {}): Options => ({
-  ...{ nodeId: "n1" as NodeId, tls, clock: bunClock() },
+  nodeId: "n1" as NodeId,
+  tls,
+  clock: bunClock(),
   api: { call: () => Promise.reject(new Error("nobody joins here")) },
   authorities: () => Promise.resolve(err({ kind: "unreadable", path: "", cause: null })),
-  ...{ ownCertificate: null, issuer: () => null },
+  ownCertificate: null,
+  issuer: () => null,
   logger: { log: () => {} },
   loadApp: async () => async () => new Response("no page", { status: 404 }),
   ...special,
@@ -240,8 +246,16 @@ function lettingIn(role: string): Partial<Options> {
 
 const wishWith = (tokenId: string, requestPem = ""): string =>
   JSON.stringify({
-    ...{ tokenId, secret: "", requestPem, name: "", storeId: "", version: "" },
-    ...{ rpcAddress: "", httpAddress: "", learner: false, featureLevel: 1 },
+    tokenId,
+    secret: "",
+    requestPem,
+    name: "",
+    storeId: "",
+    version: "",
+    rpcAddress: "",
+    httpAddress: "",
+    learner: false,
+    featureLevel: 1,
   });
 
 async function start(special?: Partial<Options>): Promise<number> {
@@ -250,7 +264,7 @@ async function start(special?: Partial<Options>): Promise<number> {
   return listener.port;
 }
 
-function ask(
+function callApi(
   port: number,
   path: string,
   body?: string,
@@ -295,7 +309,7 @@ function silentSocket(port: number, onClosed: () => void): Promise<Socket> {
 
 /** The listener learns of the end of other connections in its own time. */
 async function untilServed(port: number): Promise<void> {
-  while ((await ask(port, "/v1/ca").catch(() => null))?.status !== 200) await Bun.sleep(5);
+  while ((await callApi(port, "/v1/ca").catch(() => null))?.status !== 200) await Bun.sleep(5);
 }
 
 function lastedMillis(socket: Socket): Promise<number> {

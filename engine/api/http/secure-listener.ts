@@ -5,12 +5,12 @@ import {
   type ServerResponse,
 } from "node:http";
 import { createServer, type SecureContext, type TLSSocket } from "node:tls";
-import { type NlError, nlError } from "../../lib/error-code.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { OwnCertificate } from "../../security/certificates/own-certificate.ts";
+import { isServerNameOfCluster } from "../../security/certificates/server-name.ts";
 import { HANDSHAKE_MILLIS, HandshakeGuard } from "../../security/handshake-guard.ts";
 import { HandshakeLimits } from "../../security/handshake-limits.ts";
-import type { OwnCertificate } from "../../security/own-certificate.ts";
-import { isServerNameOfCluster } from "../../security/server-name.ts";
 import { ANSWER_MILLIS, type Answer, Joins, type JoinsOptions } from "./joins.ts";
 import { serveIncoming } from "./serve-incoming.ts";
 import type { WebApp } from "./web-app.ts";

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Readable } from "node:stream";
-import { nlError } from "../../lib/error-code.ts";
+import { nlError } from "../../model/error-code.ts";
 import { problemResponse } from "./problem.ts";
 import type { Arrival, WebApp } from "./web-app.ts";
 
@@ -18,8 +18,8 @@ export async function serveIncoming(
   outgoing.writeHead(response.status, Object.fromEntries(response.headers));
   const reader = response.body?.getReader();
   for (let next = await reader?.read(); next?.done === false; next = await reader?.read()) {
-    const hasRoom = outgoing.write(next.value);
-    if (!hasRoom) await roomOrGone(outgoing, gone.signal);
+    const hasCapacity = outgoing.write(next.value);
+    if (!hasCapacity) await drainedOrClosed(outgoing, gone.signal);
     if (gone.signal.aborted) return reader?.cancel();
   }
   outgoing.end();
@@ -33,13 +33,14 @@ function requestOf(incoming: IncomingMessage, signal: AbortSignal): Request | nu
   if (address === null) return null;
   const hasBody = method !== "GET" && method !== "HEAD";
   return new Request(address.href, {
-    ...{ method, signal },
+    method,
+    signal,
     headers: new Headers(Object.entries(headers).map(([name, value]) => [name, String(value)])),
     ...(hasBody ? { body: Readable.toWeb(incoming) as ReadableStream } : {}),
   });
 }
 
-const roomOrGone = (outgoing: ServerResponse, gone: AbortSignal): Promise<void> =>
+const drainedOrClosed = (outgoing: ServerResponse, gone: AbortSignal): Promise<void> =>
   new Promise((resolve) => {
     const finish = (): void => {
       outgoing.off("drain", finish);

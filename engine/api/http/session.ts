@@ -1,8 +1,8 @@
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
-import { type NlError, nlError } from "../../lib/error-code.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
 import { identify, sessionCookie } from "./identify.ts";
 import { problemResponse } from "./problem.ts";
-import { ask } from "./route.ts";
+import { callApi } from "./route.ts";
 import type { WebDeps } from "./web-deps.ts";
 
 /** Exchanges the code that `nl ui` made for a session, which is a token that scripts cannot read. */
@@ -38,7 +38,7 @@ async function revokeSession(deps: WebDeps, request: Request): Promise<NlError |
   const headers = { cookie: request.headers.get("cookie") ?? "" };
   const caller = await identify(deps, new Request(request.url, { headers }));
   const revoked = caller.ok
-    ? await ask({ deps, caller: caller.value }, AccessService.revokeCredential, {
+    ? await callApi({ deps, caller: caller.value }, AccessService.revokeCredential, {
         id: caller.value.shown?.endsWith ?? "",
       })
     : caller;
@@ -54,7 +54,8 @@ const turnTo = (setCookie?: string): Response =>
   new Response(null, {
     status: 303,
     headers: {
-      ...{ location: "/", "cache-control": "no-store" },
+      location: "/",
+      "cache-control": "no-store",
       ...(setCookie === undefined ? {} : { "set-cookie": setCookie }),
     },
   });

@@ -4,7 +4,7 @@ import { streamOf } from "./stream-of.ts";
 test("a body is produced no further ahead of its reader than it may wait", async () => {
   const { promise: isFull, resolve } = Promise.withResolvers<void>();
   let made = 0;
-  const pieces = async function* (): AsyncGenerator<string> {
+  const chunks = async function* (): AsyncGenerator<string> {
     for (;;) {
       made += 1;
       if (made === 10) setImmediate(resolve);
@@ -12,9 +12,9 @@ test("a body is produced no further ahead of its reader than it may wait", async
     }
   };
 
-  const lazy = streamOf(pieces());
+  const lazy = streamOf(chunks());
   const unread = made;
-  const eager = streamOf(pieces(), 100);
+  const eager = streamOf(chunks(), 100);
   await isFull;
 
   expect([unread, made]).toEqual([0, 10]);

@@ -1,17 +1,17 @@
 import { type Context, Hono } from "hono";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
-import { nlError } from "../../lib/error-code.ts";
+import { nlError } from "../../model/error-code.ts";
 import { serveCompat } from "../compat/rest.ts";
 import { internalError } from "../grpc/status.ts";
 import { health } from "./health.ts";
 import { identify } from "./identify.ts";
-import { refuseInvalidUtf8 } from "./input.ts";
+import { rejectInvalidUtf8 } from "./input.ts";
 import { openApi } from "./open-api.ts";
 import { servePages } from "./pages.ts";
 import { problemResponse } from "./problem.ts";
 import type { Route } from "./route.ts";
-import { ROUTES } from "./routes/routes.ts";
-import { refuseOtherSites } from "./same-site.ts";
+import { ROUTES } from "./routes.ts";
+import { rejectOtherSites } from "./same-site.ts";
 import { endSession, login } from "./session.ts";
 import type { WebDeps } from "./web-deps.ts";
 
@@ -29,8 +29,8 @@ export type WebApp = (request: Request, arrival: Arrival) => Promise<Response>;
 export function createWebApp(deps: WebDeps): WebApp {
   const app = new Hono<{ Bindings: Arrival }>({ strict: false });
   app.use(async ({ req, env }, next) => {
-    const refusal = refuseOtherSites(req.raw, env) ?? refuseInvalidUtf8(req.raw);
-    return refusal === null ? next() : problemResponse(refusal);
+    const rejection = rejectOtherSites(req.raw, env) ?? rejectInvalidUtf8(req.raw);
+    return rejection === null ? next() : problemResponse(rejection);
   });
   for (const path of ["/health/live", "/health"]) app.get(path, () => new Response("OK\n"));
   for (const path of ["/health/ready", "/ready"]) app.get(path, () => health(deps));
@@ -64,12 +64,12 @@ function nothingFor(verb: string, path: string): Response {
   const hint = "what there is: /v1/openapi.json";
   if (verbs.length === 0) return problemResponse(nlError("not_found", "nothing is here", hint));
   const allowed = verbs.join(", ");
-  const refusal = nlError(
+  const rejection = nlError(
     "method_not_allowed",
     `${verb} is not for this address`,
     `try ${allowed}`,
   );
-  const response = problemResponse(refusal);
+  const response = problemResponse(rejection);
   response.headers.set("allow", allowed);
   return response;
 }
@@ -82,8 +82,8 @@ async function metrics(deps: WebDeps, request: Request, env: Arrival): Promise<R
   if (!env.onLoopback) {
     const caller = await identify(deps, request);
     if (!caller.ok) return problemResponse(caller.error);
-    const refusal = await deps.api.refuse(caller.value, ClusterService.getStatus.path);
-    if (refusal !== null) return problemResponse(refusal);
+    const rejection = await deps.api.refuse(caller.value, ClusterService.getStatus.path);
+    if (rejection !== null) return problemResponse(rejection);
   }
   const headers = { "content-type": "text/plain; version=0.0.4; charset=utf-8" };
   return new Response(await deps.metrics.text(), { headers });
@@ -100,12 +100,16 @@ async function answer(
   env.identified();
   // Before anything is read of what they send; the operations look again.
   for (const method of route.serves) {
-    const refusal = await deps.api.refuse(caller.value, method);
-    if (refusal !== null) return problemResponse(refusal);
+    const rejection = await deps.api.refuse(caller.value, method);
+    if (rejection !== null) return problemResponse(rejection);
   }
   const { id = "", path = "" } = req.param() as Readonly<Record<string, string>>;
   return route.handle({
-    ...{ deps, id, path, request: req.raw, caller: caller.value },
+    deps,
+    id,
+    path,
+    request: req.raw,
+    caller: caller.value,
     lastsLong: env.lastsLong,
   });
 }

@@ -1,10 +1,10 @@
-import type { CompatSettings } from "../../config/node-config.ts";
-import type { NodeId } from "../../lib/ids.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { CompatSettings } from "../../model/node/node-config.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
 import type { Timers } from "../../platform/timers.ts";
-import type { Access } from "../../security/access.ts";
-import type { Api } from "../api.ts";
+import type { Access } from "../../security/tokens/access.ts";
+import type { Api } from "../pipeline/api.ts";
 import type { Assets } from "./pages.ts";
 
 /** What the web pages and REST of a node work with. */

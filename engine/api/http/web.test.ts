@@ -21,7 +21,7 @@ async function tokenOf(role: Role = "admin", user = "alice"): Promise<string> {
   return value(await client.createToken({ user: "", role: "", lifetimeMillis: 0 })).token;
 }
 
-async function ask(path: string, { role, user, ...init }: Asked = {}): Promise<Response> {
+async function callApi(path: string, { role, user, ...init }: Asked = {}): Promise<Response> {
   const headers = { authorization: `Bearer ${await tokenOf(role, user)}`, ...init.headers };
   return fetch(`${address}${path}`, { ...init, headers });
 }
@@ -39,7 +39,7 @@ const read = async (response: Response): Promise<Answer> => (await response.json
 const post = (body: unknown): RequestInit => ({ method: "POST", body: JSON.stringify(body) });
 
 async function submitted(command: readonly string[], more: Asked = {}): Promise<string> {
-  const response = await ask("/v1/jobs", { ...post({ command }), ...more });
+  const response = await callApi("/v1/jobs", { ...post({ command }), ...more });
   expect(response.status).toBe(201);
   return (await read(response)).id;
 }
@@ -48,8 +48,8 @@ describe("REST", () => {
   test("takes a job, waits for it and gives its output", async () => {
     const id = await submitted(["echo", "hello"]);
 
-    const { job } = await read(await ask(`/v1/jobs/${id}/wait`));
-    const output = await (await ask(`/v1/jobs/${id}/output`)).text();
+    const { job } = await read(await callApi(`/v1/jobs/${id}/wait`));
+    const output = await (await callApi(`/v1/jobs/${id}/output`)).text();
 
     expect(job).toMatchObject({ id, state: "completed", exitCode: 0, by: "user/alice" });
     expect(output).toContain("hello");
@@ -57,19 +57,19 @@ describe("REST", () => {
 
   test("serves output as a download that no browser renders", async () => {
     const id = await submitted(["echo", "<script>"]);
-    await ask(`/v1/jobs/${id}/wait`);
+    await callApi(`/v1/jobs/${id}/wait`);
 
-    const { headers } = await ask(`/v1/jobs/${id}/output`);
+    const { headers } = await callApi(`/v1/jobs/${id}/output`);
 
     expect(headers.get("x-content-type-options")).toBe("nosniff");
     expect(headers.get("content-disposition")).toStartWith("attachment;");
   });
 
   test("rejects a query that is not UTF-8", async () => {
-    const latin = await ask("/v1/jobs?name=%A7");
-    const valid = await ask("/v1/jobs?name=%C2%A7");
+    const latin = await callApi("/v1/jobs?name=%A7");
+    const valid = await callApi("/v1/jobs?name=%C2%A7");
 
-    const replaced = await ask("/v1/templates/custom/jobs?a=%EF%BF%BD", { method: "POST" });
+    const replaced = await callApi("/v1/templates/custom/jobs?a=%EF%BF%BD", { method: "POST" });
 
     expect([latin.status, valid.status]).toEqual([400, 200]);
     expect((await read(replaced)).detail).toContain("not UTF-8");
@@ -77,11 +77,11 @@ describe("REST", () => {
 
   test("removes a job that is over; who waits for it still learns how it ended", async () => {
     const id = await submitted(["exit", "3"]);
-    await ask(`/v1/jobs/${id}/wait`);
+    await callApi(`/v1/jobs/${id}/wait`);
 
-    const removed = await ask(`/v1/jobs/${id}`, { method: "DELETE" });
-    const gone = await ask(`/v1/jobs/${id}`);
-    const { job } = await read(await ask(`/v1/jobs/${id}/wait`));
+    const removed = await callApi(`/v1/jobs/${id}`, { method: "DELETE" });
+    const gone = await callApi(`/v1/jobs/${id}`);
+    const { job } = await read(await callApi(`/v1/jobs/${id}/wait`));
 
     expect([removed.status, gone.status]).toEqual([200, 410]);
     expect(await gone.json()).toMatchObject({ code: "expired" });
@@ -93,7 +93,7 @@ describe("REST", () => {
 
     const answers: Answer[] = [];
     for (const user of ["alice", "alice", "bob"]) {
-      answers.push(await read(await ask("/v1/jobs", { ...keyed, user })));
+      answers.push(await read(await callApi("/v1/jobs", { ...keyed, user })));
     }
 
     const [first, again, other] = answers;
@@ -102,9 +102,9 @@ describe("REST", () => {
   });
 
   test("a refusal is a problem with a code and a way out", async () => {
-    const unknown = await ask(`/v1/jobs/${newJobId()}`);
-    const badSpec = await ask("/v1/jobs", post({ command: ["true"], priorty: 1 }));
-    const badQuery = await ask("/v1/jobs?limit=many");
+    const unknown = await callApi(`/v1/jobs/${newJobId()}`);
+    const badSpec = await callApi("/v1/jobs", post({ command: ["true"], priorty: 1 }));
+    const badQuery = await callApi("/v1/jobs?limit=many");
 
     expect(unknown.headers.get("content-type")).toBe("application/problem+json");
     expect(await unknown.json()).toMatchObject({ status: 404, code: "not_found" });
@@ -119,12 +119,12 @@ describe("REST", () => {
     const lines = `${JSON.stringify({ run: "a" })}\n${JSON.stringify({ run: "b" })}`;
 
     const answers = await Promise.all([
-      ask("/v1/nodes/n1/drain", post({ deadlineMillis: 5 })),
-      ask("/v1/nodes/n1/drain", { method: "POST", body: "deadline=5m" }),
-      ask("/v1/users/bob", post({ role: "boss" })),
-      ask("/v1/jobs", { method: "POST", body: lines }),
-      ask("/v1/join-tokens", post({ uses: 5e9 })),
-      ask("/v1/jobs", { method: "PUT" }),
+      callApi("/v1/nodes/n1/drain", post({ deadlineMillis: 5 })),
+      callApi("/v1/nodes/n1/drain", { method: "POST", body: "deadline=5m" }),
+      callApi("/v1/users/bob", post({ role: "boss" })),
+      callApi("/v1/jobs", { method: "POST", body: lines }),
+      callApi("/v1/join-tokens", post({ uses: 5e9 })),
+      callApi("/v1/jobs", { method: "PUT" }),
     ]);
 
     const problems = await Promise.all(answers.map((answer) => answer.json()));
@@ -141,9 +141,9 @@ describe("REST", () => {
 
   test("runs a job again without more words, once for the same key", async () => {
     const id = await submitted(["exit", "0"]);
-    await ask(`/v1/jobs/${id}/wait`);
+    await callApi(`/v1/jobs/${id}/wait`);
     const again = async (init: RequestInit): Promise<Answer> =>
-      read(await ask(`/v1/jobs/${id}/rerun`, { method: "POST", ...init }));
+      read(await callApi(`/v1/jobs/${id}/rerun`, { method: "POST", ...init }));
     const headers = { "idempotency-key": "once" };
 
     const [plain, first, second] = [
@@ -161,13 +161,15 @@ describe("REST", () => {
     const lines = { ...post(typed), headers: { "content-type": "application/jsonl" } };
     const jobs = { first: typed, second: { command: ["true"], after: "first" } };
 
-    const one = await read(await ask("/v1/jobs", post(typed)));
-    const line = await read(await ask("/v1/jobs", lines));
-    const flow = await read(await ask("/v1/flows", post({ jobs })));
-    await ask("/v1/schedules/naps", post({ every: "1h", ...typed }));
+    const one = await read(await callApi("/v1/jobs", post(typed)));
+    const line = await read(await callApi("/v1/jobs", lines));
+    const flow = await read(await callApi("/v1/flows", post({ jobs })));
+    await callApi("/v1/schedules/naps", post({ every: "1h", ...typed }));
 
     const paths = [`jobs/${one.id}`, `jobs/${line.id}`, `flows/${flow.id}`, "schedules/naps"];
-    const found = await Promise.all(paths.map(async (path) => (await ask(`/v1/${path}`)).json()));
+    const found = await Promise.all(
+      paths.map(async (path) => (await callApi(`/v1/${path}`)).json()),
+    );
     const sleeps = (name: string) => ({ name, spec: { command: ["sleep", "100"] } });
     expect(found).toMatchObject([
       { job: sleeps("test_sleep") },
@@ -175,19 +177,19 @@ describe("REST", () => {
       { steps: [{ job: sleeps("first") }, { job: { name: "second" } }] },
       { jobs: [sleeps("naps")] },
     ]);
-    const cancelled = await ask(`/v1/flows/${flow.id}/cancel`, { method: "POST" });
-    for (const { id } of [one, line]) await ask(`/v1/jobs/${id}/cancel`, { method: "POST" });
+    const cancelled = await callApi(`/v1/flows/${flow.id}/cancel`, { method: "POST" });
+    for (const { id } of [one, line]) await callApi(`/v1/jobs/${id}/cancel`, { method: "POST" });
     expect(await cancelled.json()).toMatchObject({ jobs: [{ name: "second" }, { name: "first" }] });
   });
 
   test("submits a job that reads, and sends it its input", async () => {
-    const { id } = await read(await ask("/v1/jobs?interactive", post({ command: ["cat"] })));
+    const { id } = await read(await callApi("/v1/jobs?interactive", post({ command: ["cat"] })));
 
-    const sent = await ask(`/v1/jobs/${id}/input`, { method: "POST", body: "by curl" });
-    await ask(`/v1/jobs/${id}/wait`);
+    const sent = await callApi(`/v1/jobs/${id}/input`, { method: "POST", body: "by curl" });
+    await callApi(`/v1/jobs/${id}/wait`);
 
     expect(await sent.json()).toMatchObject({ offset: 7 });
-    expect(await (await ask(`/v1/jobs/${id}/output`)).text()).toBe("by curl");
+    expect(await (await callApi(`/v1/jobs/${id}/output`)).text()).toBe("by curl");
   });
 });
 
@@ -220,9 +222,9 @@ describe("who may do what", () => {
   test("a submitter reads and cancels its own jobs, not those of others", async () => {
     const id = await submitted(["hold"], { role: "submitter", user: "bob" });
     const cancel = (user: string) =>
-      ask(`/v1/jobs/${id}/cancel`, { method: "POST", role: "submitter", user });
+      callApi(`/v1/jobs/${id}/cancel`, { method: "POST", role: "submitter", user });
 
-    const spied = await ask(`/v1/jobs/${id}/output`, { role: "submitter", user: "eve" });
+    const spied = await callApi(`/v1/jobs/${id}/output`, { role: "submitter", user: "eve" });
 
     expect([spied.status, (await cancel("eve")).status, (await cancel("bob")).status]).toEqual([
       403, 403, 200,
@@ -277,8 +279,8 @@ describe("browsers", () => {
     ];
 
     for (const headers of foreign) {
-      expect([headers, (await ask("/v1/status", { headers })).status]).toEqual([headers, 403]);
+      expect([headers, (await callApi("/v1/status", { headers })).status]).toEqual([headers, 403]);
     }
-    expect((await ask("/v1/status", { headers: { origin: address } })).status).toBe(200);
+    expect((await callApi("/v1/status", { headers: { origin: address } })).status).toBe(200);
   });
 });

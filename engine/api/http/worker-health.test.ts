@@ -5,13 +5,16 @@ test("a node that only works is ready while a leader answers it, and has no page
   let isLed = true;
   const app = workerHealth(() => isLed);
   const arrival = { onLoopback: true, identified: () => {}, lastsLong: () => {} };
-  const ask = async (path: string) =>
+  const callApi = async (path: string) =>
     (await app(new Request(`http://127.0.0.1${path}`), arrival)).status;
-  const before = await ask("/health/ready");
+  const before = await callApi("/health/ready");
 
   isLed = false;
 
-  expect([before, await ask("/ready"), await ask("/health"), await ask("/metrics")]).toEqual([
-    ...[200, 503, 200, 404],
-  ]);
+  expect([
+    before,
+    await callApi("/ready"),
+    await callApi("/health"),
+    await callApi("/metrics"),
+  ]).toEqual([...[200, 503, 200, 404]]);
 });

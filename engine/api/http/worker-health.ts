@@ -1,4 +1,4 @@
-import { nlError } from "../../lib/error-code.ts";
+import { nlError } from "../../model/error-code.ts";
 import { problemResponse } from "./problem.ts";
 import type { WebApp } from "./web-app.ts";
 

@@ -1,23 +1,23 @@
-import { type NlError, nlError } from "../../lib/error-code.ts";
-import type { JobId, NodeId, PeerId, UnixMillis } from "../../lib/ids.ts";
-import { NO_NOTICES } from "../../lib/notice-settings.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { JobId, NodeId, PeerId, UnixMillis } from "../../model/ids.ts";
+import { NO_NOTIFICATIONS } from "../../model/notification-settings.ts";
 import type { ForwardedCall } from "../../platform/leader-link.ts";
 import type { ReplicaOptions } from "../../replica/replica.ts";
 import { FakeCluster } from "../../replica/testing/fake-cluster.ts";
-import { Access } from "../../security/access.ts";
-import { HeldCertificates } from "../../security/held-certificates.ts";
-import { Vault } from "../../security/vault.ts";
+import { HeldCertificates } from "../../security/certificates/held-certificates.ts";
+import { Vault } from "../../security/secrets/vault.ts";
+import { Access } from "../../security/tokens/access.ts";
 import type { CommandBody } from "../../state/command.ts";
-import { encodeSpec } from "../../state/spec-codec.ts";
-import { CallRates } from "../call-rates.ts";
-import type { Caller } from "../caller.ts";
-import type { ApiContext, ApiDeps } from "../context.ts";
-import { DigestCache } from "../digest-cache.ts";
-import { Gate } from "../gate.ts";
-import { JobChanges } from "../job-changes.ts";
-import { Leadership } from "../leadership.ts";
-import { Turns } from "../turns.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { DigestCache } from "../cluster/digest-cache.ts";
+import { JobChanges } from "../jobs/job-changes.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext, ApiDeps } from "../pipeline/context.ts";
+import { Gate } from "../pipeline/gate.ts";
+import { KeyedQueue } from "../pipeline/keyed-queue.ts";
+import { Leadership } from "../pipeline/leadership.ts";
+import { CallRates } from "../pipeline/rate-limits.ts";
 import { specOf } from "./live-cluster.ts";
 
 type Answer = (call: ForwardedCall) => Result<Uint8Array, NlError>;
@@ -90,11 +90,13 @@ export class FakeNode {
       outputReader: { read: () => none() },
       artifactReader: { readArtifacts: () => none() },
       copies: {
-        ...{ keep: async () => {}, remove: async () => {} },
-        ...{ find: async () => null, list: async () => [] },
+        keep: async () => {},
+        remove: async () => {},
+        find: async () => null,
+        list: async () => [],
       },
       uploads: { ...NO_UPLOADS },
-      notices: NO_NOTICES,
+      notifications: NO_NOTIFICATIONS,
       ...NO_TASKS,
       platform: { clock, timers, random, logger: { log: () => {} } },
       certificates: certificatesOf(options.caPem ?? ""),
@@ -105,7 +107,9 @@ export class FakeNode {
       warnings: () => [],
       callsPerSecond: () => 100_000,
       reloadSettings: async () => ok({ changed: [], waiting: [] }),
-      ...{ onRefused: () => {}, onProgram: () => {}, onRateLimited: () => {} },
+      onRefused: () => {},
+      onProgram: () => {},
+      onRateLimited: () => {},
       onBug: (bug) => {
         throw bug;
       },
@@ -118,7 +122,7 @@ export class FakeNode {
       jobChanges: new JobChanges(),
       removals: new Gate(1),
       rotations: new Gate(1),
-      turns: new Turns(),
+      turns: new KeyedQueue(),
       gatheredFor: new Map(),
       rates: new CallRates(deps.callsPerSecond, clock),
       startedAtMillis: clock.monotonicMillis(),

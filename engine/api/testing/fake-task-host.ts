@@ -1,10 +1,11 @@
-import { type AttemptId, parseAttemptId, type UnixMillis } from "../../lib/ids.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
-import { NOTHING_RAN } from "../../lib/run-facts.ts";
-import type { TaskSignal } from "../../lib/task-signals.ts";
+import { type AttemptId, parseAttemptId, type UnixMillis } from "../../model/ids.ts";
+import { NOTHING_RAN } from "../../model/run-facts.ts";
+import type { TaskSignal } from "../../model/task-signals.ts";
 import type { ArtifactReader } from "../../platform/artifact-reader.ts";
-import type { InputPiece, InputTaken, InputWriter } from "../../platform/input-writer.ts";
+import type { InputChunk, InputTaken, InputWriter } from "../../platform/input-writer.ts";
 import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
+import type { ExecCall, ExecUpdate, TaskExec } from "../../platform/task-exec.ts";
 import type {
   TaskHost,
   TaskHostError,
@@ -13,10 +14,9 @@ import type {
   TaskSecret,
   TaskStatus,
 } from "../../platform/task-host.ts";
-import type { ProgramCall, ProgramNews, TaskPrograms } from "../../platform/task-programs.ts";
 import type { TaskSignaller } from "../../platform/task-signaller.ts";
-import { Programs } from "../../task-host/programs.ts";
-import type { ProgramLaunch, RunningProgram } from "../../task-host/task-driver.ts";
+import type { ExecLaunch, RunningExec } from "../../task-host/drivers/task-driver.ts";
+import { ExecSessions } from "../../task-host/exec/exec-sessions.ts";
 
 type FakeTask = {
   status: TaskStatus;
@@ -29,11 +29,11 @@ type FakeTask = {
  * told to write or to end, `cat` writes what it is given.
  */
 export class FakeTaskHost
-  implements TaskHost, OutputReader, ArtifactReader, InputWriter, TaskSignaller, TaskPrograms
+  implements TaskHost, OutputReader, ArtifactReader, InputWriter, TaskSignaller, TaskExec
 {
   readonly #tasks = new Map<AttemptId, FakeTask>();
   readonly #secrets = new Map<string, readonly TaskSecret[]>();
-  readonly #programs = new Programs();
+  readonly #programs = new ExecSessions();
   #onEvent: (event: TaskHostEvent) => void = () => {};
 
   start(onEvent: (event: TaskHostEvent) => void): void {
@@ -110,7 +110,7 @@ export class FakeTaskHost
     offset,
     data,
     end,
-  }: InputPiece): Promise<Result<InputTaken, string>> {
+  }: InputChunk): Promise<Result<InputTaken, string>> {
     const task = this.#task(attemptId);
     const taken = task.output.length;
     if (offset > taken) return err(`the input before byte ${offset} is lost`);
@@ -126,7 +126,7 @@ export class FakeTaskHost
   }
 
   /** Programs beside a task say what they read, and end with it. */
-  exchange(call: ProgramCall): Promise<Result<ProgramNews, TaskHostError>> {
+  exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
     const isRunning = this.running.includes(call.attemptId);
     return this.#programs.exchange(call, isRunning ? runEcho : null);
   }
@@ -138,9 +138,9 @@ export class FakeTaskHost
     const task = this.#task(attemptId);
     let offset = request.offset;
     for (;;) {
-      const isOver = task.status.phase === "exited";
+      const isFinished = task.status.phase === "exited";
       const data = task.output.subarray(offset);
-      const complete = isOver || !follow;
+      const complete = isFinished || !follow;
       yield { offset, stream: "stdout", data, skippedBytes: 0, skippedCause: "", complete };
       offset += data.length;
       if (complete || signal.aborted) return;
@@ -189,10 +189,10 @@ export class FakeTaskHost
   }
 }
 
-async function runEcho(program: ProgramLaunch): Promise<Result<RunningProgram, string>> {
+async function runEcho(program: ExecLaunch): Promise<Result<RunningExec, string>> {
   const said = async (): Promise<number> => {
     await program.onOutput("stderr", Buffer.from(`${program.command.join(" ")}\n`));
-    for await (const piece of program.stdin) await program.onOutput("stdout", piece);
+    for await (const chunk of program.stdin) await program.onOutput("stdout", chunk);
     return 7;
   };
   return ok({ exited: said(), resize: async () => {}, kill: async () => {} });

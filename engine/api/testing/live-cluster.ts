@@ -2,30 +2,39 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { bunRandom, bunTimers } from "../../bun-platform.ts";
 import { connect, type GrpcClient } from "../../client/grpc-client.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import {
+  type JobId,
+  mintJobId,
+  type NodeId,
+  type PeerId,
+  type UnixMillis,
+} from "../../model/ids.ts";
+import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
 import {
   type CompatSettings,
   defaultNodeConfig,
   type NodeConfig,
-} from "../../config/node-config.ts";
-import { type JobId, mintJobId, type NodeId, type PeerId, type UnixMillis } from "../../lib/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../lib/job-spec.ts";
-import { ok, type Result } from "../../lib/result.ts";
-import { newNodes } from "../../new-cluster.ts";
-import { type RunningNode, startNode } from "../../node.ts";
-import { certificateDirectory, saveAuthority } from "../../security/certificate-files.ts";
+} from "../../model/node/node-config.ts";
+import { bunRandom, bunTimers } from "../../node/bun-platform.ts";
+import { newNodes } from "../../node/create-cluster.ts";
+import { type RunningNode, startNode } from "../../node/server.ts";
+import {
+  certificateDirectory,
+  saveAuthority,
+} from "../../security/certificates/certificate-files.ts";
 import {
   type Authority,
   createAuthority,
   issueClientCertificate,
   issueNodeCertificate,
-} from "../../security/certificates.ts";
+} from "../../security/certificates/certificates.ts";
 import type { Role } from "../../security/identity.ts";
 import { FEATURE_LEVEL } from "../../state/feature-level.ts";
-import { AMPLE_DISK } from "../../storage/disk-watch.ts";
+import { AMPLE_DISK } from "../../storage/disk/disk-watch.ts";
 import { MemoryLogStore } from "../../storage/memory-log-store.ts";
-import { MemorySnapshots, snapshotMemory } from "../../storage/memory-snapshots.ts";
+import { MemorySnapshots, snapshotMemory } from "../../storage/snapshots/memory-snapshots.ts";
 import { FakeTaskHost } from "./fake-task-host.ts";
 
 const CLUSTER_ID = "live-cluster";
@@ -72,14 +81,14 @@ export class LiveCluster {
       rpcAddress: `127.0.0.1:${ports[at * 2]}`,
       httpAddress: `127.0.0.1:${ports[at * 2 + 1]}`,
     }));
-    const founding = {
+    const bootstrap = {
       clusterId: CLUSTER_ID,
       clusterName: "live",
       at: now,
       featureLevel: config.node?.holdLevel ?? FEATURE_LEVEL,
       members,
     };
-    for (const [at, fresh] of newNodes(founding).entries()) {
+    for (const [at, fresh] of newNodes(bootstrap).entries()) {
       const member = members[at];
       if (member === undefined) throw new Error("a member for each node");
       const { nodeId } = member;

@@ -8,9 +8,9 @@ import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
-import type { JobSpec } from "../../lib/job-spec.ts";
-import { scheduleToMessage } from "../../lib/schedule-message.ts";
-import { specToMessage } from "../../lib/spec-message.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { Role } from "../../security/identity.ts";
 import { newJobId } from "./live-cluster.ts";
 import { type Objects, PRIVATE_SPEC, scheduleOf } from "./user-objects.ts";
@@ -114,7 +114,7 @@ const SPEC_FIELDS: readonly {
       notify: [{ to: "command", when: "failure", secret: await named.secret() }],
     }),
   },
-  // Anyone may wait for any job. Files and results pass only within one owner (`bring-goods.ts`).
+  // Anyone may wait for any job. Files and results pass only within one owner (`stage-inputs.ts`).
   {
     field: "after.job",
     others: "submitter",

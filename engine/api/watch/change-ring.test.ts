@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import type { Index, NodeId, UnixMillis } from "../../lib/ids.ts";
+import type { Index, NodeId, UnixMillis } from "../../model/ids.ts";
 import { type Change, ChangeRing } from "./change-ring.ts";
 import { endOf, formatRevision, isAfter, parseRevision } from "./revision.ts";
 

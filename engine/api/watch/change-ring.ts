@@ -1,4 +1,4 @@
-import type { UnixMillis } from "../../lib/ids.ts";
+import type { UnixMillis } from "../../model/ids.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isAfter, type Revision } from "./revision.ts";
 

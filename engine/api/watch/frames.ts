@@ -1,10 +1,10 @@
 import { type ClusterEvent, type WatchDelta, WatchFrame } from "../../../proto/gen/nl/v1/watch.ts";
-import type { JobId, NodeId } from "../../lib/ids.ts";
+import type { JobId, NodeId } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
-import type { NodeHearing } from "../leader-duties.ts";
-import { jobMessage, jobSummaryMessage, withoutSecrets } from "../messages/job-message.ts";
-import { nodeMessage } from "../messages/node-message.ts";
+import { jobMessage, jobSummaryMessage, withoutSecrets } from "../jobs/job-message.ts";
+import { nodeMessage } from "../nodes/node-message.ts";
+import type { NodeContact } from "../pipeline/leader-duties.ts";
 import type { Change } from "./change-ring.ts";
 import type { PendingChanges } from "./pending-changes.ts";
 import { formatRevision, parseRevision, type Revision } from "./revision.ts";
@@ -30,7 +30,7 @@ export class SharedFrame {
 /** Where rows come from. */
 export type RowSource = {
   readonly view: ClusterView;
-  readonly hearings: ReadonlyMap<NodeId, NodeHearing>;
+  readonly hearings: ReadonlyMap<NodeId, NodeContact>;
   /** Jobs that have no row are left out. */
   readonly shows: (job: Job) => boolean;
   /** True: rows carry attempts and the whole spec, but for what only some readers may see. */

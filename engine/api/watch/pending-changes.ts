@@ -1,7 +1,7 @@
-import type { JobId, NodeId } from "../../lib/ids.ts";
+import type { JobId, NodeId } from "../../model/ids.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import type { Fact } from "../../state/fact.ts";
-import { jobOf } from "../job-changes.ts";
+import { jobOf } from "../jobs/job-changes.ts";
 import type { Change } from "./change-ring.ts";
 import type { Revision } from "./revision.ts";
 

@@ -1,8 +1,8 @@
 import type { WatchSnapshot } from "../../../proto/gen/nl/v1/watch.ts";
-import type { JobId, NodeId } from "../../lib/ids.ts";
+import type { JobId, NodeId } from "../../model/ids.ts";
 import type { ClusterView, Job, JobCounts } from "../../state/cluster-state.ts";
-import { specOf } from "../../state/spec-of.ts";
-import { isOver } from "../operations/get-job.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { isOver } from "../jobs/get-job.ts";
 import { FRAME_ROWS_MAX, jobRow, nodeRow, type RowSource, SharedFrame } from "./frames.ts";
 import { isShown, type WatchFilter } from "./pending-changes.ts";
 import type { Revision } from "./revision.ts";

@@ -1,4 +1,4 @@
-import type { NlError } from "../../lib/error-code.ts";
+import type { NlError } from "../../model/error-code.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { deltaFrames, type RowSource, SharedFrame } from "./frames.ts";
 import { PendingChanges, type WatchFilter } from "./pending-changes.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import type { WatchFrame, WatchSnapshot } from "../../../proto/gen/nl/v1/watch.ts";
-import type { NlError } from "../../lib/error-code.ts";
-import type { JobId } from "../../lib/ids.ts";
-import { elementId } from "../../state/element-id.ts";
-import { encodeSpec } from "../../state/spec-codec.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
+import { elementId } from "../../state/flows/element-id.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { specOf } from "../testing/live-cluster.ts";
 import type { SharedFrame } from "./frames.ts";

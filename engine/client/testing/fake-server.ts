@@ -19,16 +19,16 @@ import {
   type WatchRequest,
   WatchService,
 } from "../../../proto/gen/nl/v1/watch.ts";
-import { bunTimers } from "../../bun-platform.ts";
-import { ERROR_CODES, type NlError } from "../../lib/error-code.ts";
-import type { NodeId, UnixMillis } from "../../lib/ids.ts";
+import { ERROR_CODES, type NlError } from "../../model/error-code.ts";
+import type { NodeId, UnixMillis } from "../../model/ids.ts";
+import { bunTimers } from "../../node/bun-platform.ts";
 import {
   type Authority,
   createAuthority,
   issueClientCertificate,
   issueNodeCertificate,
-} from "../../security/certificates.ts";
-import { GrpcServer } from "../../transport/grpc-server.ts";
+} from "../../security/certificates/certificates.ts";
+import { GrpcServer } from "../../transport/grpc/grpc-server.ts";
 import type { Credentials } from "../diagnose-dial.ts";
 import { connect, type GrpcClient } from "../grpc-client.ts";
 
@@ -68,22 +68,22 @@ export class FakeServers {
     const leaf = must(await issueNodeCertificate(authority, node));
     const tls = { ...leaf, caPem: authority.certificatePem };
     const server = new GrpcServer({ tls, timers: bunTimers() });
-    const answer = unaryHandler(behaviour.unary ?? (() => refusal));
-    const refuse = (call: { emit(event: "error", error: object): boolean }): void => {
-      call.emit("error", statusOf(refusal));
+    const answer = unaryHandler(behaviour.unary ?? (() => rejection));
+    const reject = (call: { emit(event: "error", error: object): boolean }): void => {
+      call.emit("error", statusOf(rejection));
     };
     const names = Object.keys(JobsService);
     server.server.addService(JobsService, {
       ...Object.fromEntries(names.map((name) => [name, answer])),
-      readOutput: handler(behaviour.readOutput ?? refuse),
-      readArtifacts: handler(behaviour.readArtifacts ?? refuse),
-      submitStream: handler(behaviour.submitStream ?? refuse),
+      readOutput: handler(behaviour.readOutput ?? reject),
+      readArtifacts: handler(behaviour.readArtifacts ?? reject),
+      submitStream: handler(behaviour.submitStream ?? reject),
     });
     server.server.addService(
       ClusterService,
       Object.fromEntries(Object.keys(ClusterService).map((name) => [name, answer])),
     );
-    server.server.addService(WatchService, { watch: handler(behaviour.watch ?? refuse) });
+    server.server.addService(WatchService, { watch: handler(behaviour.watch ?? reject) });
     const port = must(await server.listen({ host: "127.0.0.1", port: 0 }));
     const kill = () => server.stop(0);
     this.#closing.push(kill);
@@ -115,7 +115,7 @@ export class FakeServers {
 const handler = <Call>(handle: (call: Call) => void): UntypedHandleCall =>
   handle as unknown as UntypedHandleCall;
 
-const refusal: NlError = { code: "internal", message: "not here", hint: "", retryAfterMillis: 0 };
+const rejection: NlError = { code: "internal", message: "not here", hint: "", retryAfterMillis: 0 };
 
 const unaryHandler =
   (answer: Unary) =>

@@ -1,5 +1,5 @@
-import type { JobId } from "../../lib/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../lib/job-spec.ts";
+import type { JobId } from "../../model/ids.ts";
+import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
 
 /** What the tests of the client submit. */
 export const jobId = "aaaaaaaaaaaa" as JobId;

@@ -1,6 +1,6 @@
-import type { AttemptId, UnixMillis } from "../../lib/ids.ts";
 import { ok } from "../../lib/result.ts";
-import { NOTHING_RAN } from "../../lib/run-facts.ts";
+import type { AttemptId, UnixMillis } from "../../model/ids.ts";
+import { NOTHING_RAN } from "../../model/run-facts.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Done } from "../../platform/completion.ts";
 import type {
@@ -17,14 +17,14 @@ import type { Timers } from "../../platform/timers.ts";
 
 /** A status with everything that a test does not care about. */
 export function taskStatus(attemptId: string, phase: TaskPhase): TaskStatus {
-  const isOver = phase === "exited";
+  const isFinished = phase === "exited";
   return {
     attemptId: attemptId as AttemptId,
     fence: 7,
     phase,
     ...NOTHING_RAN,
-    end: isOver ? "exited" : null,
-    exitCode: isOver ? 0 : null,
+    end: isFinished ? "exited" : null,
+    exitCode: isFinished ? 0 : null,
     driver: "plain",
   };
 }

@@ -1,15 +1,15 @@
 import { createLeaderDuties, type LeaderDuties } from "../../leader/leader-duties.ts";
 import { LEADER_DEFAULTS } from "../../leader/settings.ts";
-import { nlError } from "../../lib/error-code.ts";
-import type { AttemptId, JobId, NodeId } from "../../lib/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../lib/job-spec.ts";
 import { err } from "../../lib/result.ts";
+import { nlError } from "../../model/error-code.ts";
+import type { AttemptId, JobId, NodeId } from "../../model/ids.ts";
+import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
 import type { ControlLink } from "../../platform/control-link.ts";
 import type { Replica, ReplicaOptions } from "../../replica/replica.ts";
 import { FakeCluster, type FakeNode } from "../../replica/testing/fake-cluster.ts";
 import type { Attempt, Job } from "../../state/cluster-state.ts";
-import { encodeSpec } from "../../state/spec-codec.ts";
-import { specOf } from "../../state/spec-of.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
 import { createExecutor, type Executor } from "../executor.ts";
 import { EXECUTOR_DEFAULTS, type ExecutorSettings } from "../settings.ts";
 import { FakeTaskHost } from "./fake-task-host.ts";
@@ -158,7 +158,9 @@ export class WorkCluster extends FakeCluster {
         throw new Error(`${nodeId} has another state than the others`);
       },
       settings: this.#settings,
-      ...{ clock, timers, random },
+      clock,
+      timers,
+      random,
     });
   }
 

@@ -1,4 +1,4 @@
-import type { JobId, NodeId } from "../../lib/ids.ts";
+import type { JobId, NodeId } from "../../model/ids.ts";
 import { FakeCluster, type FakeNode } from "../../replica/testing/fake-cluster.ts";
 import type { RegisterNode } from "../../state/command.ts";
 import { createLeaderDuties, type LeaderDuties } from "../leader-duties.ts";

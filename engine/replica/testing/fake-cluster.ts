@@ -1,10 +1,10 @@
-import type { NodeId, PeerId, UnixMillis } from "../../lib/ids.ts";
 import { err } from "../../lib/result.ts";
+import type { NodeId, PeerId, UnixMillis } from "../../model/ids.ts";
 import type { Logger } from "../../platform/logger.ts";
 import type { SnapshotWriter } from "../../platform/snapshot-store.ts";
 import type { Timers } from "../../platform/timers.ts";
-import type { Founding } from "../../state/command.ts";
-import { MemorySnapshots } from "../../storage/memory-snapshots.ts";
+import type { Bootstrap } from "../../state/command.ts";
+import { MemorySnapshots } from "../../storage/snapshots/memory-snapshots.ts";
 import { createReplica } from "../create-replica.ts";
 import type { Replica, ReplicaOptions } from "../replica.ts";
 import { FakeLogStore } from "./fake-log-store.ts";
@@ -34,7 +34,7 @@ export class FakeCluster {
     stallMillis: 1_000,
     isReachable: (from, to) => this.network.isReachable(from, to),
   });
-  readonly #founding: Founding;
+  readonly #bootstrap: Bootstrap;
   readonly #optionsOf: (nodeId: NodeId) => Partial<ReplicaOptions>;
 
   /** The first `voters` of them vote; the others know the cluster, and wait to be added. */
@@ -43,10 +43,10 @@ export class FakeCluster {
     optionsOf: (nodeId: NodeId) => Partial<ReplicaOptions> = () => ({}),
     voters = size,
   ) {
-    this.#founding = foundingOf(size);
+    this.#bootstrap = bootstrapOf(size);
     this.#optionsOf = optionsOf;
-    for (const { nodeId, peerId } of this.#founding.members) {
-      const begin = { founding: this.#founding, voterCount: voters };
+    for (const { nodeId, peerId } of this.#bootstrap.members) {
+      const begin = { bootstrap: this.#bootstrap, voterCount: voters };
       const store = new FakeLogStore(this.world, begin);
       this.nodes.push(this.#create({ nodeId, peerId, store }));
     }
@@ -97,7 +97,7 @@ export class FakeCluster {
     const replica = createReplica({
       nodeId,
       peerId,
-      clusterId: this.#founding.clusterId,
+      clusterId: this.#bootstrap.clusterId,
       tickMillis: 100,
       electionTicks: 10,
       heartbeatTicks: 1,
@@ -120,7 +120,7 @@ export class FakeCluster {
   }
 }
 
-function foundingOf(size: number): Founding {
+function bootstrapOf(size: number): Bootstrap {
   const members = Array.from({ length: size }, (_, at) => ({
     nodeId: `n${at + 1}` as NodeId,
     peerId: (at + 1) as PeerId,

@@ -1,17 +1,17 @@
 import { assert } from "../../lib/assert.ts";
-import type { Index, Term } from "../../lib/ids.ts";
 import { err, ok } from "../../lib/result.ts";
+import type { Index, Term } from "../../model/ids.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { LogStore, StorageError } from "../../platform/log-store.ts";
 import type { Boot, Entry, HardState, PersistJob, SnapshotMeta } from "../../raft/types.ts";
-import type { Founding } from "../../state/command.ts";
+import type { Bootstrap } from "../../state/command.ts";
 import { createState } from "../../state/create-state.ts";
-import { encodeState } from "../../state/state-walk.ts";
-import { type SnapshotMemory, snapshotMemory } from "../../storage/memory-snapshots.ts";
-import { digestOf } from "../../storage/snapshot-bytes.ts";
+import { encodeState } from "../../state/snapshot/state-walk.ts";
+import { type SnapshotMemory, snapshotMemory } from "../../storage/snapshots/memory-snapshots.ts";
+import { digestOf } from "../../storage/snapshots/snapshot-bytes.ts";
 import type { FakeWorld } from "./fake-world.ts";
 
-type FakeFounding = { readonly founding: Founding; readonly voterCount: number };
+type FakeBootstrap = { readonly bootstrap: Bootstrap; readonly voterCount: number };
 
 /** A log in memory that survives `close`; begins with a founding snapshot, or with nothing. */
 export class FakeLogStore implements LogStore {
@@ -33,14 +33,14 @@ export class FakeLogStore implements LogStore {
   isFull = false;
 
   /** `begin` null: the log of a node that has joined. */
-  constructor(world: FakeWorld, begin: FakeFounding | null) {
+  constructor(world: FakeWorld, begin: FakeBootstrap | null) {
     this.#world = world;
     this.snapshots = snapshotMemory([]);
     if (begin === null) return;
-    const { founding, voterCount } = begin;
-    const bytes = encodeState(createState(founding));
+    const { bootstrap, voterCount } = begin;
+    const bytes = encodeState(createState(bootstrap));
     this.snapshots = snapshotMemory([["founding", bytes]]);
-    const voters = founding.members.slice(0, voterCount).map(({ peerId }) => peerId);
+    const voters = bootstrap.members.slice(0, voterCount).map(({ peerId }) => peerId);
     const conf = {
       voters,
       votersOutgoing: [],

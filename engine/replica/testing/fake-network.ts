@@ -1,4 +1,4 @@
-import type { PeerId, UnixMillis } from "../../lib/ids.ts";
+import type { PeerId, UnixMillis } from "../../model/ids.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { PeerAddress, Transport, TransportEvent } from "../../platform/transport.ts";
 import type { Message } from "../../raft/types.ts";

@@ -1,4 +1,4 @@
-import type { PeerId } from "../../lib/ids.ts";
+import type { PeerId } from "../../model/ids.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { StorageError } from "../../platform/log-store.ts";
 import type {
@@ -122,7 +122,7 @@ class FakeSnapshotLink implements SnapshotLink {
     this.#receiving.set(from.#self, sending);
     this.#store.received(
       sending.message.snapshot,
-      this.#orRefuse(sending, from, (offset) => {
+      this.#orReject(sending, from, (offset) => {
         this.#answer(sending, from, () => from.#sendFrom(offset, sending));
       }),
     );
@@ -155,7 +155,7 @@ class FakeSnapshotLink implements SnapshotLink {
       sending.message.snapshot,
       offset,
       data,
-      this.#orRefuse(sending, from, () => {
+      this.#orReject(sending, from, () => {
         this.#answer(sending, from, () => from.#sendFrom(offset + data.length, sending));
       }),
     );
@@ -165,7 +165,7 @@ class FakeSnapshotLink implements SnapshotLink {
     if (this.#receiving.get(from.#self) !== sending) return;
     this.#store.verify(
       sending.message.snapshot,
-      this.#orRefuse(sending, from, () => {
+      this.#orReject(sending, from, () => {
         this.#receiving.delete(from.#self);
         this.#answer(sending, from, () => from.#end(sending, true));
         this.#events?.onArrived(sending.message);
@@ -174,7 +174,7 @@ class FakeSnapshotLink implements SnapshotLink {
   }
 
   /** An error in the receiver's store ends the transfer, unless it was already replaced. */
-  #orRefuse<T>(
+  #orReject<T>(
     sending: Sending,
     from: FakeSnapshotLink,
     then: (value: T) => void,

@@ -1,4 +1,4 @@
-import type { UnixMillis } from "../../lib/ids.ts";
+import type { UnixMillis } from "../../model/ids.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Random } from "../../platform/random.ts";
 import type { Timers } from "../../platform/timers.ts";

@@ -3,7 +3,7 @@ export const ARTIFACTS_INDEX = "artifacts.json";
 
 export type ArtifactFile = {
   readonly file: string;
-  /** Relative to the folder where the job started, or absolute. */
+  /** Relative to the directory where the job started, or absolute. */
   readonly path: string;
   readonly sizeBytes: number;
   readonly executable: boolean;

@@ -2,26 +2,31 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { linkSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { type JobSpec, SPEC_DEFAULTS } from "../../lib/job-spec.ts";
-import { makeArtifactFolders } from "./artifact-folders.ts";
+import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { makeArtifactDirectories } from "./artifact-directories.ts";
 import { collectArtifacts } from "./collect-artifacts.ts";
 import { readArtifacts } from "./read-artifacts.ts";
 
-let folder = "";
+let directory = "";
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "nl-artifacts-"));
-  mkdirSync(join(folder, "output"));
+  directory = mkdtempSync(join(tmpdir(), "nl-artifacts-"));
+  mkdirSync(join(directory, "output"));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const specOf = (spec: Partial<JobSpec>): JobSpec => ({
-  ...{ ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} },
+  ...SPEC_DEFAULTS,
+  name: "",
+  command: ["x"],
+  image: "",
+  env: {},
+  labels: {},
   ...spec,
 });
 
 /** Writes files as the task would, by the paths that it sees. */
 function leave(spec: JobSpec, paths: readonly string[]): void {
-  const places = makeArtifactFolders(spec, folder);
+  const places = makeArtifactDirectories(spec, directory);
   for (const path of paths) {
     const place = places.find(({ target }) => path.startsWith(`${target}/`));
     if (place === undefined) throw new Error(`${path} is on no disk`);
@@ -33,16 +38,16 @@ function leave(spec: JobSpec, paths: readonly string[]): void {
 
 async function kept(path = ""): Promise<Record<string, string>> {
   const found: Record<string, string> = {};
-  for await (const piece of readArtifacts(join(folder, "output"), { path, list: false })) {
-    found[piece.path] = `${found[piece.path] ?? ""}${Buffer.from(piece.data).toString()}`;
+  for await (const chunk of readArtifacts(join(directory, "output"), { path, list: false })) {
+    found[chunk.path] = `${found[chunk.path] ?? ""}${Buffer.from(chunk.data).toString()}`;
   }
   return found;
 }
 
 const collect = (spec: JobSpec): Promise<string> =>
-  collectArtifacts(spec, { folder, target: join(folder, "output") });
+  collectArtifacts(spec, { directory, target: join(directory, "output") });
 
-test("keeps what matches by the names that the job gave, folders whole, and says what matched nothing", async () => {
+test("keeps what matches by the names that the job gave, directories whole, and says what matched nothing", async () => {
   const spec = specOf({ artifacts: ["*.csv", "out", "/tmp/r-*/x", "none/*"] });
   const wanted = ["/work/a b.csv", "/work/out/deep/é", "/tmp/r-1/x"];
   leave(spec, [...wanted, "/work/deep/b.csv", "/tmp/other"]);
@@ -67,13 +72,13 @@ test("names are relative to the workdir", async () => {
   expect(await kept()).toEqual({ "out/a": "/work/src/out/a" });
 });
 
-test("follows no link, to a file or to a folder", async () => {
+test("follows no link, to a file or to a directory", async () => {
   const spec = specOf({ artifacts: ["**"] });
   leave(spec, ["/work/real"]);
-  const secrets = join(folder, "secrets");
+  const secrets = join(directory, "secrets");
   mkdirSync(secrets);
   writeFileSync(join(secrets, "key"), "secret");
-  const work = makeArtifactFolders(spec, folder)[0]?.source ?? "";
+  const work = makeArtifactDirectories(spec, directory)[0]?.source ?? "";
   symlinkSync(join(secrets, "key"), join(work, "file"));
   symlinkSync(secrets, join(work, "folder"));
 
@@ -85,7 +90,7 @@ test("follows no link, to a file or to a folder", async () => {
 test("what is over the limit is left out, and said", async () => {
   const spec = specOf({ artifacts: ["*"] });
   leave(spec, ["/work/small"]);
-  const work = makeArtifactFolders(spec, folder)[0]?.source ?? "";
+  const work = makeArtifactDirectories(spec, directory)[0]?.source ?? "";
 
   Bun.spawnSync(["truncate", "-s", "1025M", join(work, "large")]);
   linkSync(join(work, "small"), join(work, "same"));
@@ -100,6 +105,6 @@ test("what lies in a volume stays there", async () => {
   const volumes = [{ source: "/srv/data", target: "/work/", readOnly: false }];
   const spec = specOf({ volumes, artifacts: ["x"] });
 
-  expect(makeArtifactFolders(spec, folder)).toEqual([]);
+  expect(makeArtifactDirectories(spec, directory)).toEqual([]);
   expect(await collect(spec)).toBe("artifacts: nothing matches x");
 });

@@ -1,21 +1,21 @@
 import { isUtf8 } from "node:buffer";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { artifactPattern, WORK_FOLDER } from "../../lib/artifact-places.ts";
-import type { JobSpec } from "../../lib/job-spec.ts";
-import { plainPath } from "../../lib/place-needs.ts";
-import { type FoundEntry, JobDirectory } from "../job-directory.ts";
-import { artifactFolders } from "./artifact-folders.ts";
+import { artifactPattern, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
+import { plainPath } from "../../model/constraints.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { type FoundEntry, JobDirectory } from "../files/job-directory.ts";
+import { artifactDirectories } from "./artifact-directories.ts";
 import { ARTIFACTS_INDEX, type ArtifactFile } from "./artifact-index.ts";
 
 const BYTES_MAX = 1024 ** 3;
 const FILES_MAX = 10_000;
-/** Of all that lies in the folders, so that no task can keep its host busy. */
+/** Of all that lies in the directories, so that no task can keep its host busy. */
 const LOOKED_AT_MAX = 1_000_000;
 
-type Folders = {
+type Directories = {
   /** Of the task. */
-  readonly folder: string;
+  readonly directory: string;
   /** Of its output, whose room bounds the artifacts as well. */
   readonly target: string;
 };
@@ -24,11 +24,11 @@ type Folders = {
  * Moves the artifacts of a task to its output, once nothing of the task runs. Answers with a
  * sentence about what is missing, or nothing: the job's result stays what it is.
  */
-export async function collectArtifacts(spec: JobSpec, folders: Folders): Promise<string> {
+export async function collectArtifacts(spec: JobSpec, directories: Directories): Promise<string> {
   if (spec.artifacts.length === 0) return "";
   try {
-    const missing = await collect(spec, folders);
-    for (const { source } of artifactFolders(spec, folders.folder)) {
+    const missing = await collect(spec, directories);
+    for (const { source } of artifactDirectories(spec, directories.directory)) {
       // What else the task left there is of no use to anybody; the rest goes with the task.
       await JobDirectory.remove(source).catch(() => undefined);
     }
@@ -38,13 +38,13 @@ export async function collectArtifacts(spec: JobSpec, folders: Folders): Promise
   }
 }
 
-async function collect(spec: JobSpec, { folder, target }: Folders): Promise<string> {
+async function collect(spec: JobSpec, { directory, target }: Directories): Promise<string> {
   const globs = spec.artifacts.map((glob) => ({ glob, ...matcherOf(glob, spec), isUsed: false }));
   const kept: ArtifactFile[] = [];
   let bytes = 0;
   let leftOut = 0;
   let unsearched = 0;
-  for await (const { entry, path } of entriesIn(spec, folder)) {
+  for await (const { entry, path } of entriesIn(spec, directory)) {
     if (entry.kind !== "file") {
       unsearched += 1;
       continue;
@@ -78,7 +78,7 @@ function whatIsMissing(
   return said.join("; ");
 }
 
-/** A folder that matches comes with all that is in it. */
+/** A directory that matches comes with all that is in it. */
 function matcherOf(glob: string, { workdir }: JobSpec) {
   const pattern = artifactPattern(glob, workdir);
   const [whole, below] = [new Bun.Glob(pattern), new Bun.Glob(`${pattern}/**`)];
@@ -89,7 +89,7 @@ type Found = { readonly entry: FoundEntry; readonly path: string };
 
 /** `path` is as the task sees it. Links are skipped: one might lead to what the task could not read. */
 async function* entriesIn(spec: JobSpec, folder: string): AsyncGenerator<Found> {
-  for (const { source, target } of artifactFolders(spec, folder)) {
+  for (const { source, target } of artifactDirectories(spec, folder)) {
     using directory = JobDirectory.open(source);
     for await (const entry of directory.files(LOOKED_AT_MAX)) {
       yield { entry, path: `${target}/${entry.path}` };
@@ -97,8 +97,8 @@ async function* entriesIn(spec: JobSpec, folder: string): AsyncGenerator<Found> 
   }
 }
 
-/** Short below the folder where the job started. */
+/** Short below the directory where the job started. */
 function nameOf(path: string, { workdir }: JobSpec): string {
-  const start = `${plainPath(workdir || WORK_FOLDER)}/`;
+  const start = `${plainPath(workdir || WORK_DIRECTORY)}/`;
   return path.startsWith(start) ? path.slice(start.length) : path;
 }

@@ -2,45 +2,45 @@ import { existsSync } from "node:fs";
 import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
-  type ArtifactPiece,
+  type ArtifactChunk,
   type ArtifactRequest,
   isWithin,
 } from "../../platform/artifact-reader.ts";
 import { isTrimmed } from "../output/trim-output.ts";
 import { ARTIFACTS_INDEX, type ArtifactFile } from "./artifact-index.ts";
 
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 
-/** Out of the folder of an output, by name. Throws when it had some that are gone. */
+/** Out of the directory of an output, by name. Throws when it had some that are gone. */
 export async function* readArtifacts(
-  folder: string,
+  directory: string,
   { path, list }: Omit<ArtifactRequest, "attemptId">,
-): AsyncGenerator<ArtifactPiece> {
-  for (const { file, ...head } of await indexOf(folder)) {
+): AsyncGenerator<ArtifactChunk> {
+  for (const { file, ...head } of await indexOf(directory)) {
     if (!isWithin(head.path, path)) continue;
     if (list || head.sizeBytes === 0) yield { ...head, offset: 0, data: new Uint8Array() };
-    else yield* piecesOf(join(folder, file), head);
+    else yield* chunksOf(join(directory, file), head);
   }
 }
 
-async function indexOf(folder: string): Promise<readonly ArtifactFile[]> {
-  const index = join(folder, ARTIFACTS_INDEX);
+async function indexOf(directory: string): Promise<readonly ArtifactFile[]> {
+  const index = join(directory, ARTIFACTS_INDEX);
   if (!existsSync(index)) {
-    if (isTrimmed(folder)) throw new Error("their room on this node was needed");
+    if (isTrimmed(directory)) throw new Error("their room on this node was needed");
     return [];
   }
   const files: ArtifactFile[] = JSON.parse(await readFile(index, "utf8"));
   return files.sort((one, other) => (one.path < other.path ? -1 : 1));
 }
 
-async function* piecesOf(
+async function* chunksOf(
   file: string,
   head: Omit<ArtifactFile, "file">,
-): AsyncGenerator<ArtifactPiece> {
+): AsyncGenerator<ArtifactChunk> {
   const handle = await open(file, "r");
   try {
     for (let offset = 0; offset < head.sizeBytes; ) {
-      const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(PIECE_BYTES));
+      const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(CHUNK_BYTES));
       if (bytesRead === 0) throw new Error(`${head.path} is shorter than it was`);
       yield { ...head, offset, data: buffer.subarray(0, bytesRead) };
       offset += bytesRead;

@@ -18,7 +18,7 @@ export class EarlyOutput {
     this.#held.push(bytes);
   }
 
-  /** It is little: the next piece waits for whoever takes it. */
+  /** It is little: the next chunk waits for whoever takes it. */
   release(): void {
     for (const bytes of this.#held ?? []) void this.#output(bytes);
     this.#held = null;

@@ -1,4 +1,4 @@
-/** Lets at most `count` pieces of work run at a time; the others wait in order. */
+/** Lets at most `count` chunks of work run at a time; the others wait in order. */
 export class Slots {
   #free: number;
   readonly #waiting = new Set<() => void>();

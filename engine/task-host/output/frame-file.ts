@@ -11,9 +11,9 @@ import {
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { assert } from "../../lib/assert.ts";
 import { crc32c } from "../../lib/crc32c.ts";
-import type { OutputStream } from "../task-driver.ts";
+import type { OutputStream } from "../drivers/task-driver.ts";
 
-/** A piece of output as it lies in a file: a checked header, then the bytes. */
+/** A chunk of output as it lies in a file: a checked header, then the bytes. */
 export type Frame = {
   readonly stream: OutputStream;
   /** Position of the first byte in the attempt's one sequence. */
@@ -95,12 +95,12 @@ export class FrameFile {
    * the frame before, which holds until a mark says otherwise.
    */
   frameAt(position: number, writtenAt = 0): Found | null {
-    const found = this.#pieceAt(position, writtenAt);
+    const found = this.#chunkAt(position, writtenAt);
     if (found === null || found.frame.data.length > 0) return found;
     return this.frameAt(found.next, found.frame.streamOffset);
   }
 
-  #pieceAt(position: number, writtenAt: number): Found | null {
+  #chunkAt(position: number, writtenAt: number): Found | null {
     if (position + HEADER_BYTES > this.size) return null;
     const header = this.#read(position, HEADER_BYTES);
     if (header === null) return null;

@@ -28,30 +28,30 @@ export class FrameReader {
     return isLoss && this.#usualCause !== "quota" ? "disk-full" : this.#usualCause;
   }
 
-  /** The next piece; null when there is nothing more now. */
+  /** The next chunk; null when there is nothing more now. */
   next(): OutputChunk | null {
     const from = this.#position;
     const cursor = earliest(this.#cursors, from);
     const frame = cursor?.peek(from) ?? null;
     if (cursor === null || frame === null) return null;
     const offset = Math.max(from, frame.offset);
-    const piece: Piece = {
+    const chunk: Chunk = {
       parts: [frame.data.subarray(offset - frame.offset)],
       written: frame.writtenAt === 0 ? [] : [{ offset, at: frame.writtenAt }],
     };
     cursor.skip();
-    this.#position = gather(cursor, piece, endOf(frame));
+    this.#position = gather(cursor, chunk, endOf(frame));
     const skippedBytes = offset - from;
     const cause = this.causeOfGap(frame.followsLoss);
     const skippedCause = skippedBytes === 0 ? "" : cause;
-    return chunkOf({ offset, stream: frame.stream, skippedBytes, skippedCause }, piece);
+    return chunkOf({ offset, stream: frame.stream, skippedBytes, skippedCause }, chunk);
   }
 }
 
-type Piece = { readonly parts: Uint8Array[]; readonly written: WrittenAt[] };
+type Chunk = { readonly parts: Uint8Array[]; readonly written: WrittenAt[] };
 
-/** Many small writes of one stream travel as one piece. Returns the position after them. */
-function gather(cursor: StreamCursor, { parts, written }: Piece, from: number): number {
+/** Many small writes of one stream travel as one chunk. Returns the position after them. */
+function gather(cursor: StreamCursor, { parts, written }: Chunk, from: number): number {
   let position = from;
   let bytes = parts[0]?.length ?? 0;
   for (;;) {
@@ -69,7 +69,7 @@ function gather(cursor: StreamCursor, { parts, written }: Piece, from: number): 
 
 function chunkOf(
   place: Omit<OutputChunk, "data" | "complete" | "written">,
-  { parts, written }: Piece,
+  { parts, written }: Chunk,
 ): OutputChunk {
   const [only] = parts;
   const data = parts.length === 1 && only !== undefined ? only : Buffer.concat(parts);

@@ -7,16 +7,16 @@ const GOES_ON_AT = 3 / 4;
 /** On the way to the reader, in buffers of every connection between: lost when one of them breaks. */
 const ON_THE_WAY_BYTES = 8 * 1024 * 1024;
 /** The task waits this long for a reader that has not come yet, or has lost its connection. */
-const PATIENCE_MILLIS = 30_000;
+const TIMEOUT_MILLIS = 30_000;
 
 const LIMITS = {
   unreadBytes: UNREAD_BYTES_MAX,
   onTheWayBytes: ON_THE_WAY_BYTES,
-  patienceMillis: PATIENCE_MILLIS,
+  patienceMillis: TIMEOUT_MILLIS,
 };
 
 /** A reader's place in the output that is kept for it. */
-export type HeldPlace = {
+export type HeldPosition = {
   /** Everything before `position` was sent. */
   moveTo(position: number): void;
   leave(): void;
@@ -26,7 +26,7 @@ export type HeldPlace = {
 export class ReaderHold {
   readonly #limits: typeof LIMITS;
   #readTo = 0;
-  #place: HeldPlace | null = null;
+  #place: HeldPosition | null = null;
   #isReleased = false;
   #cancelRelease: (() => void) | null = null;
   #waiting: (() => void)[] = [];
@@ -50,8 +50,8 @@ export class ReaderHold {
   }
 
   /** The reader that comes last is the one: who lost a connection reads on through another. */
-  enter(position: number): HeldPlace {
-    const place: HeldPlace = {
+  enter(position: number): HeldPosition {
+    const place: HeldPosition = {
       moveTo: (next) => {
         if (this.#place === place) this.#moveTo(next);
       },

@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { OutputStream } from "../task-driver.ts";
+import type { OutputStream } from "../drivers/task-driver.ts";
 import { FRAME_BYTES_MAX, type Frame, FrameFile } from "./frame-file.ts";
 
 /** While a reader is behind, a file of the end grows up to this before another one is begun. */
@@ -25,7 +25,7 @@ export class StreamFiles {
   readonly stream: OutputStream;
   /** Bytes the task has written to this stream, kept or not. */
   totalBytes = 0;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #disk: OutputDisk;
   readonly #head: FrameFile;
   /** Oldest first; the last one is being filled. */
@@ -33,11 +33,11 @@ export class StreamFiles {
   #lastFill = 0;
   #lastName = 0;
 
-  constructor(folder: string, stream: OutputStream, disk: OutputDisk) {
+  constructor(directory: string, stream: OutputStream, disk: OutputDisk) {
     this.stream = stream;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#disk = disk;
-    this.#head = new FrameFile(join(folder, `${stream}.head`), 0);
+    this.#head = new FrameFile(join(directory, `${stream}.head`), 0);
   }
 
   /** `offset`: position of the first byte in the attempt's one sequence. `writtenAt`: Unix milliseconds. */
@@ -48,7 +48,7 @@ export class StreamFiles {
     this.totalBytes += bytes.length;
   }
 
-  /** Writes a piece of another output of this stream, from its place there. */
+  /** Writes a chunk of another output of this stream, from its place there. */
   copy(frame: Frame): void {
     this.#disk.lost = frame.followsLoss;
     this.totalBytes = frame.streamOffset;
@@ -78,9 +78,9 @@ export class StreamFiles {
     this.#head.find();
     const prefix = `${this.stream}.tail-`;
     const found: { readonly file: FrameFile; readonly offset: number }[] = [];
-    for (const name of readdirSync(this.#folder)) {
+    for (const name of readdirSync(this.#directory)) {
       if (!name.startsWith(prefix)) continue;
-      const file = new FrameFile(join(this.#folder, name), 0);
+      const file = new FrameFile(join(this.#directory, name), 0);
       found.push({ file, offset: file.find()?.offset ?? -1 });
       this.#lastName = Math.max(this.#lastName, Number(name.slice(prefix.length)));
     }
@@ -139,7 +139,7 @@ export class StreamFiles {
 
   #create(): FrameFile {
     const name = `${this.stream}.tail-${++this.#lastName}`;
-    return new FrameFile(join(this.#folder, name), ++this.#lastFill);
+    return new FrameFile(join(this.#directory, name), ++this.#lastFill);
   }
 }
 

@@ -17,11 +17,11 @@ import { ReaderHold } from "./reader-hold.ts";
 import { TaskOutput } from "./task-output.ts";
 import { trimOutput } from "./trim-output.ts";
 
-let folder = "";
+let directory = "";
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "nl-output-"));
+  directory = mkdtempSync(join(tmpdir(), "nl-output-"));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const all = {
@@ -39,13 +39,13 @@ async function collect(chunks: AsyncIterable<OutputChunk>): Promise<OutputChunk[
 }
 
 const sizeOnDisk = () =>
-  readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0);
+  readdirSync(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
 
 const text = (chunks: readonly OutputChunk[]) =>
   chunks.map(({ stream, data }) => `${stream}:${new TextDecoder().decode(data)}`);
 
 test("keeps both streams in the order they were written", async () => {
-  const output = new TaskOutput(folder, { keepBytes: 1024 });
+  const output = new TaskOutput(directory, { keepBytes: 1024 });
 
   void output.write("stdout", bytes("one "));
   void output.write("stderr", bytes("two "));
@@ -63,7 +63,7 @@ test("keeps both streams in the order they were written", async () => {
 test("says when each piece was written, also when its ends are all that is left", async () => {
   let time = 1_000;
   const now = () => time;
-  const output = new TaskOutput(folder, { keepBytes: 64, now });
+  const output = new TaskOutput(directory, { keepBytes: 64, now });
   for (const [at, word] of [
     [1_000, "a"],
     [1_000, "b"],
@@ -83,20 +83,20 @@ test("says when each piece was written, also when its ends are all that is left"
   // From the middle on, the time is that of what lies before it in the file.
   expect((await collect(output.read({ ...all, offset: 1 })))[0]?.written?.[0]?.at).toBe(1_000);
 
-  trimOutput(folder, 64);
-  const found = new TaskOutput(folder, { keepBytes: 64 });
+  trimOutput(directory, 64);
+  const found = new TaskOutput(directory, { keepBytes: 64 });
   found.find(4);
 
   expect((await collect(found.read(all)))[0]?.written).toEqual(times);
 });
 
 test("output of a host that kept no times opens, and goes on with them", async () => {
-  const before = new TaskOutput(folder, { keepBytes: 64, now: () => 0 });
+  const before = new TaskOutput(directory, { keepBytes: 64, now: () => 0 });
   void before.write("stdout", bytes("old "));
   // A frame and no mark: as that version wrote it.
   expect(sizeOnDisk()).toBe(20 + 4);
 
-  const output = new TaskOutput(folder, { keepBytes: 64, now: () => 5_000 });
+  const output = new TaskOutput(directory, { keepBytes: 64, now: () => 5_000 });
   output.recover();
   void output.write("stdout", bytes("new"));
   output.complete();
@@ -107,7 +107,7 @@ test("output of a host that kept no times opens, and goes on with them", async (
 });
 
 test("keeps the first and the last bytes of each stream and says how many are missing", async () => {
-  const output = new TaskOutput(folder, { keepBytes: 10 });
+  const output = new TaskOutput(directory, { keepBytes: 10 });
   for (let i = 0; i < 100; i++) void output.write("stdout", bytes(`${i}`.padStart(3, "0")));
   void output.write("stderr", bytes("end"));
   output.complete();
@@ -123,7 +123,7 @@ test("keeps the first and the last bytes of each stream and says how many are mi
 });
 
 test("a flood on one stream does not push out the other's end", async () => {
-  const output = new TaskOutput(folder, { keepBytes: 1000 });
+  const output = new TaskOutput(directory, { keepBytes: 1000 });
   void output.write("stderr", bytes("the reason"));
   for (let i = 0; i < 1000; i++) void output.write("stdout", bytes("y".repeat(1000)));
   output.complete();
@@ -135,7 +135,7 @@ test("a flood on one stream does not push out the other's end", async () => {
 });
 
 test("reads only the tail, from inside a piece", async () => {
-  const output = new TaskOutput(folder, { keepBytes: 1024 });
+  const output = new TaskOutput(directory, { keepBytes: 1024 });
   void output.write("stdout", bytes("0123456789"));
 
   const chunks = await collect(output.read({ ...all, tailBytes: 4 }));
@@ -145,7 +145,7 @@ test("reads only the tail, from inside a piece", async () => {
 });
 
 test("a follower sees what is written later, and the end", async () => {
-  const output = new TaskOutput(folder, { keepBytes: 1024 });
+  const output = new TaskOutput(directory, { keepBytes: 1024 });
   void output.write("stdout", bytes("a"));
   const following = output.read({ ...all, follow: true });
 
@@ -161,7 +161,7 @@ test("a follower sees what is written later, and the end", async () => {
 });
 
 test("a follower that is overtaken goes on with the oldest that is left", async () => {
-  const output = new TaskOutput(folder, { keepBytes: 10 });
+  const output = new TaskOutput(directory, { keepBytes: 10 });
   void output.write("stdout", bytes("0123456789abcde"));
   const following = output.read({ ...all, follow: true });
   const first: OutputChunk = (await following.next()).value;
@@ -176,12 +176,12 @@ test("a follower that is overtaken goes on with the oldest that is left", async 
 });
 
 test("counts what a disk without room does not keep, and says so", async () => {
-  let hasRoom = true;
-  const output = new TaskOutput(folder, { keepBytes: 100, hasRoom: () => hasRoom });
+  let hasCapacity = true;
+  const output = new TaskOutput(directory, { keepBytes: 100, hasRoom: () => hasCapacity });
   void output.write("stdout", bytes("kept "));
-  hasRoom = false;
+  hasCapacity = false;
   void output.write("stdout", bytes("lost "));
-  hasRoom = true;
+  hasCapacity = true;
   void output.write("stdout", bytes("kept again"));
   output.complete();
 
@@ -194,10 +194,10 @@ test("counts what a disk without room does not keep, and says so", async () => {
 });
 
 test("a disk that was full until the end is the cause of what is missing there", async () => {
-  let hasRoom = true;
-  const output = new TaskOutput(folder, { keepBytes: 100, hasRoom: () => hasRoom });
+  let hasCapacity = true;
+  const output = new TaskOutput(directory, { keepBytes: 100, hasRoom: () => hasCapacity });
   void output.write("stdout", bytes("kept "));
-  hasRoom = false;
+  hasCapacity = false;
   void output.write("stdout", bytes("lost"));
   output.complete();
 
@@ -207,9 +207,9 @@ test("a disk that was full until the end is the cause of what is missing there",
 });
 
 describe("a task that is held for its reader", () => {
-  const piece = bytes("0123456789");
+  const chunk = bytes("0123456789");
   const held = (limits: { readonly unreadBytes?: number; readonly patienceMillis?: number }) =>
-    new TaskOutput(folder, {
+    new TaskOutput(directory, {
       keepBytes: 20,
       hold: new ReaderHold({
         unreadBytes: 200,
@@ -220,10 +220,10 @@ describe("a task that is held for its reader", () => {
     });
   const wholeReader = { ...all, follow: true, holds: true };
 
-  /** How many pieces are taken before the task has to wait, at most `count`. */
+  /** How many chunks are taken before the task has to wait, at most `count`. */
   function writeUntilHeld(output: TaskOutput, count: number): number {
     for (let written = 1; written <= count; written++) {
-      if (output.write("stdout", piece) !== undefined) return written;
+      if (output.write("stdout", chunk) !== undefined) return written;
     }
     return count;
   }
@@ -234,7 +234,7 @@ describe("a task that is held for its reader", () => {
       return skippedBytes === 0 ? data.length : Number.NaN;
     });
 
-    for (let i = 0; i < 1000; i++) await output.write("stdout", piece);
+    for (let i = 0; i < 1000; i++) await output.write("stdout", chunk);
     output.complete();
 
     expect((await reading).reduce((sum, length) => sum + length, 0)).toBe(10_000);
@@ -247,7 +247,7 @@ describe("a task that is held for its reader", () => {
     const written = writeUntilHeld(output, 100);
     await other.next();
 
-    const room = output.write("stdout", piece);
+    const room = output.write("stdout", chunk);
 
     expect(written).toBe(20);
     expect(room).toBeInstanceOf(Promise);
@@ -259,23 +259,23 @@ describe("a task that is held for its reader", () => {
   test("goes on without a reader that has left and does not come back", async () => {
     const output = held({ patienceMillis: 1 });
     const reader = output.read(wholeReader);
-    void output.write("stdout", piece);
+    void output.write("stdout", chunk);
     await reader.next();
     expect(writeUntilHeld(output, 100)).toBeLessThan(100);
 
     await reader.return(undefined);
-    await output.write("stdout", piece);
+    await output.write("stdout", chunk);
 
     expect(writeUntilHeld(output, 100)).toBe(100);
   });
 });
 
 test("what the disk refuses to read counts as not kept, and ends no host", async () => {
-  const output = new TaskOutput(folder, { keepBytes: 1024 });
+  const output = new TaskOutput(directory, { keepBytes: 1024 });
   void output.write("stdout", bytes("one "));
   void output.write("stderr", bytes("two"));
   output.complete();
-  const unreadable = join(folder, "stderr.head");
+  const unreadable = join(directory, "stderr.head");
   rmSync(unreadable);
   mkdirSync(unreadable);
 
@@ -286,7 +286,7 @@ test("what the disk refuses to read counts as not kept, and ends no host", async
 });
 
 test("ends silently when the reader gives up", async () => {
-  const output = new TaskOutput(folder, { keepBytes: 10 });
+  const output = new TaskOutput(directory, { keepBytes: 10 });
   const abort = new AbortController();
   const following = collect(output.read({ ...all, follow: true, signal: abort.signal }));
 
@@ -296,11 +296,11 @@ test("ends silently when the reader gives up", async () => {
 });
 
 test("a host that follows finds the output and goes on counting", async () => {
-  const before = new TaskOutput(folder, { keepBytes: 10 });
+  const before = new TaskOutput(directory, { keepBytes: 10 });
   for (let i = 0; i < 10; i++) void before.write("stdout", bytes("0123456789"));
   void before.write("stderr", bytes("x"));
 
-  const after = new TaskOutput(folder, { keepBytes: 10 });
+  const after = new TaskOutput(directory, { keepBytes: 10 });
   after.recover();
   void after.write("stdout", bytes("later"));
   after.complete();
@@ -312,7 +312,7 @@ test("a host that follows finds the output and goes on counting", async () => {
 });
 
 test("bytes stay bytes", async () => {
-  const output = new TaskOutput(folder, { keepBytes: 1024 });
+  const output = new TaskOutput(directory, { keepBytes: 1024 });
   const raw = new Uint8Array([0xff, 0x00, 0xc3, 0x28]);
 
   void output.write("stdout", raw);
@@ -322,7 +322,7 @@ test("bytes stay bytes", async () => {
 });
 
 test("keeps nothing when asked to, and still counts", async () => {
-  const output = new TaskOutput(folder, { keepBytes: 0 });
+  const output = new TaskOutput(directory, { keepBytes: 0 });
   void output.write("stdout", bytes("gone"));
   output.complete();
 
@@ -336,7 +336,7 @@ const FLIPS = 200;
 test(`passes nothing else for what was written over ${FLIPS} flipped bits, and says what is missing`, async () => {
   const written = outputInFiles();
   const whole = await recovered(written.length);
-  const files = readdirSync(folder).map((name) => join(folder, name));
+  const files = readdirSync(directory).map((name) => join(directory, name));
   const draw = seeded(20_261_128);
   for (const path of files) {
     const original = new Uint8Array(readFileSync(path));
@@ -357,13 +357,13 @@ test(`passes nothing else for what was written over ${FLIPS} flipped bits, and s
 
 /** What was written, byte by byte: the two streams use different letters. */
 function outputInFiles(): string {
-  const output = new TaskOutput(folder, { keepBytes: 60 });
+  const output = new TaskOutput(directory, { keepBytes: 60 });
   let written = "";
   for (let line = 0; line < 60; line++) {
-    const [stream, piece] =
+    const [stream, chunk] =
       line % 3 === 0 ? (["stderr", `E${line} `] as const) : (["stdout", `o${line} `] as const);
-    void output.write(stream, bytes(piece));
-    written += piece;
+    void output.write(stream, bytes(chunk));
+    written += chunk;
   }
   output.complete();
   return written;
@@ -371,7 +371,7 @@ function outputInFiles(): string {
 
 /** As the next host reads it. */
 async function recovered(writtenBytes: number): Promise<readonly OutputChunk[]> {
-  const output = new TaskOutput(folder, { keepBytes: 0 });
+  const output = new TaskOutput(directory, { keepBytes: 0 });
   output.find(writtenBytes);
   return await collect(output.read(all));
 }
@@ -384,10 +384,10 @@ function findWrong(written: string, chunks: readonly OutputChunk[]): string {
   let position = 0;
   for (const { offset, skippedBytes, data, stream } of chunks) {
     if (offset !== position + skippedBytes) return `${offset} follows ${position}`;
-    const piece = new TextDecoder().decode(data);
-    if (written.slice(offset, offset + data.length) !== piece) return `"${piece}" at ${offset}`;
-    if (stream !== "none" && /E/.test(piece) !== (stream === "stderr"))
-      return `${stream}: ${piece}`;
+    const chunk = new TextDecoder().decode(data);
+    if (written.slice(offset, offset + data.length) !== chunk) return `"${chunk}" at ${offset}`;
+    if (stream !== "none" && /E/.test(chunk) !== (stream === "stderr"))
+      return `${stream}: ${chunk}`;
     position = offset + data.length;
   }
   return position === written.length ? "" : `ends at ${position}`;

@@ -1,8 +1,8 @@
 import { mkdirSync } from "node:fs";
 import type { OutputChunk, SkipCause } from "../../platform/output-reader.ts";
-import type { OutputStream } from "../task-driver.ts";
+import type { OutputStream } from "../drivers/task-driver.ts";
 import { FrameReader } from "./read-frames.ts";
-import type { HeldPlace, ReaderHold } from "./reader-hold.ts";
+import type { HeldPosition, ReaderHold } from "./reader-hold.ts";
 import { type OutputDisk, StreamFiles } from "./stream-files.ts";
 import { isTrimmed } from "./trim-output.ts";
 
@@ -29,7 +29,7 @@ export type OutputOptions = {
 /** The output of one attempt on this machine's disk: written once, read by any number at a time. */
 export class TaskOutput {
   readonly #streams: { readonly stdout: StreamFiles; readonly stderr: StreamFiles };
-  readonly folder: string;
+  readonly directory: string;
   readonly #hold: ReaderHold | null;
   readonly #now: () => number;
   /** Why more is missing than a full disk explains. */
@@ -39,17 +39,17 @@ export class TaskOutput {
   #readers = 0;
   #waiting: (() => void)[] = [];
 
-  constructor(folder: string, options: OutputOptions) {
-    const { keepBytes, hasRoom = () => true, hold = null, now = Date.now } = options;
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    this.folder = folder;
+  constructor(directory: string, options: OutputOptions) {
+    const { keepBytes, hasRoom: hasCapacity = () => true, hold = null, now = Date.now } = options;
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    this.directory = directory;
     this.#hold = hold;
     this.#now = now;
     const unreadFrom = hold?.unreadFrom ?? (() => Number.POSITIVE_INFINITY);
-    const disk: OutputDisk = { keepBytes, hasRoom, unreadFrom, lost: false };
+    const disk: OutputDisk = { keepBytes, hasRoom: hasCapacity, unreadFrom, lost: false };
     this.#streams = {
-      stdout: new StreamFiles(folder, "stdout", disk),
-      stderr: new StreamFiles(folder, "stderr", disk),
+      stdout: new StreamFiles(directory, "stdout", disk),
+      stderr: new StreamFiles(directory, "stderr", disk),
     };
   }
 
@@ -68,7 +68,7 @@ export class TaskOutput {
 
   /** Finds the output of a task that has ended, after it wrote `totalBytes`. */
   find(totalBytes: number): void {
-    if (isTrimmed(this.folder)) this.#usualCause = "quota";
+    if (isTrimmed(this.directory)) this.#usualCause = "quota";
     this.#streams.stdout.find();
     this.#streams.stderr.find();
     this.#totalBytes = totalBytes;
@@ -98,7 +98,7 @@ export class TaskOutput {
    */
   async *read(request: ReadRequest): AsyncGenerator<OutputChunk> {
     this.#readers += 1;
-    let place: HeldPlace | null = null;
+    let place: HeldPosition | null = null;
     try {
       const { stdout, stderr } = this.#streams;
       const from = Math.max(request.offset, this.#firstOfTail(request.tailBytes));

@@ -1,4 +1,4 @@
-import { StateHash } from "../../../engine/state/state-hash.ts";
+import { StateHash } from "../../../engine/state/snapshot/state-hash.ts";
 
 /** Loaded before nl: its state loses a record, as if a bit had changed in memory. */
 const LOST_AT = 50;

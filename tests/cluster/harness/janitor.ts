@@ -1,8 +1,8 @@
 import { readFileSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { AttemptId } from "../../../engine/lib/ids.ts";
-import { plainSandbox } from "../../../engine/task-host/drivers/plain.ts";
-import { hostKeyOf } from "../../../engine/task-host/host-key.ts";
+import type { AttemptId } from "../../../engine/model/ids.ts";
+import { plainSandbox } from "../../../engine/task-host/drivers/process/plain.ts";
+import { hostKeyOf } from "../../../engine/task-host/server/host-key.ts";
 import { isAlive, processesNaming, send } from "./processes.ts";
 
 /**
@@ -51,11 +51,11 @@ async function removeHomes(journal: string): Promise<void> {
 /** Empty ones, of a task host that had no time to remove them. */
 function removeCgroups(hostKey: string): void {
   const groups = [...new Bun.Glob(`*/nl/${hostKey}/**/cgroup.procs`).scanSync("/sys/fs/cgroup")];
-  const folders = groups.map((file) => dirname(join("/sys/fs/cgroup", file)));
+  const directories = groups.map((file) => dirname(join("/sys/fs/cgroup", file)));
   // The innermost first.
-  for (const folder of folders.sort((a, b) => b.length - a.length)) {
+  for (const directory of directories.sort((a, b) => b.length - a.length)) {
     try {
-      rmdirSync(folder);
+      rmdirSync(directory);
     } catch {
       // Not root, or in use again: an empty group left behind costs nothing.
     }

@@ -1,7 +1,7 @@
-import { bunRandom } from "../../../engine/bun-platform.ts";
 import type { Submission } from "../../../engine/client/client.ts";
-import { parseJobSpec } from "../../../engine/config/job-spec-schema.ts";
-import { mintJobId } from "../../../engine/lib/ids.ts";
+import { parseJobSpec } from "../../../engine/documents/jobs/job-spec-schema.ts";
+import { mintJobId } from "../../../engine/model/ids.ts";
+import { bunRandom } from "../../../engine/node/bun-platform.ts";
 
 /** A new job, from the fields of a spec file. */
 export function newJob(fields: Readonly<Record<string, unknown>>): Submission {

@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { clusterFile, readClusterFile } from "../../../cmd/local/cluster-file.ts";
-import { agentPid, logTail, startAgent } from "../../../cmd/local/node-process.ts";
-import { findFreeRow } from "../../../cmd/local/ports.ts";
-import { bunClock, bunRandom } from "../../../engine/bun-platform.ts";
+import { clusterFile, readClusterFile } from "../../../cmd/dev-cluster/cluster-file.ts";
+import { agentPid, logTail, startAgent } from "../../../cmd/dev-cluster/processes/node-process.ts";
+import { findFreeRow } from "../../../cmd/dev-cluster/processes/ports.ts";
 import { connect, type GrpcClient } from "../../../engine/client/grpc-client.ts";
-import type { NodeId } from "../../../engine/lib/ids.ts";
-import { createCluster } from "../../../engine/new-cluster.ts";
+import type { NodeId } from "../../../engine/model/ids.ts";
+import { bunClock, bunRandom } from "../../../engine/node/bun-platform.ts";
+import { createCluster } from "../../../engine/node/create-cluster.ts";
 import type { Lab } from "./lab.ts";
 import { allProcesses, argvOf, isAlive, send } from "./processes.ts";
 import { program as currentProgram } from "./program.ts";

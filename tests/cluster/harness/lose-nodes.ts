@@ -37,7 +37,7 @@ export async function loseNodes(cluster: LocalCluster, witness: Witness): Promis
   const [dead = "", headless = ""] = cluster.nodeIds.filter((id) => id !== leader);
   const isAffected = ({ nodeId }: Job) => nodeId === dead || nodeId === headless;
   const affected = before.filter(isAffected);
-  await makeRoom(
+  await evictOldest(
     client,
     before.filter((job) => !isAffected(job)),
   );
@@ -76,7 +76,7 @@ async function fillNodes(
 }
 
 /** On one core the jobs fill every node: the others could take nothing over. */
-async function makeRoom(client: GrpcClient, jobs: readonly Job[]): Promise<void> {
+async function evictOldest(client: GrpcClient, jobs: readonly Job[]): Promise<void> {
   for (const { id } of jobs) await client.cancelJob(id);
   await until("the other nodes are empty", async () => {
     const found = await Promise.all(jobs.map(({ id }) => client.getJob(id)));

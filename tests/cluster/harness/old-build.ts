@@ -9,27 +9,27 @@ const repository = join(import.meta.dir, "..", "..", "..");
 
 /** That nl, made in the lab from this repository's history: the argv that it is started with. */
 export async function oldBuild(lab: Lab): Promise<readonly string[]> {
-  const folder = lab.path("old-nl");
-  mkdirSync(folder);
+  const directory = lab.path("old-nl");
+  mkdirSync(directory);
   const inHistory = await run(["git", "cat-file", "-e", `${COMMIT}^{commit}`], repository);
   if (!inHistory.ok) {
     throw new Error(`this clone lacks commit ${COMMIT}: git fetch --unshallow (${inHistory.said})`);
   }
-  const archive = join(folder, "nl.tar");
+  const archive = join(directory, "nl.tar");
   await must(["git", "archive", "--output", archive, COMMIT], repository);
-  await must(["tar", "-xf", archive], folder);
-  await addDependencies(folder);
-  const config = `--config=${join(folder, "bunfig.toml")}`;
-  return [process.execPath, config, "--no-env-file", join(folder, "cmd", "nl.ts")];
+  await must(["tar", "-xf", archive], directory);
+  await addDependencies(directory);
+  const config = `--config=${join(directory, "bunfig.toml")}`;
+  return [process.execPath, config, "--no-env-file", join(directory, "cmd", "nl.ts")];
 }
 
 /** Ours are the same while the lock file is; else its own. */
-async function addDependencies(folder: string): Promise<void> {
+async function addDependencies(directory: string): Promise<void> {
   const lockOf = (root: string): string => readFileSync(join(root, "bun.lock"), "utf8");
-  if (lockOf(folder) === lockOf(repository)) {
-    symlinkSync(join(repository, "node_modules"), join(folder, "node_modules"));
+  if (lockOf(directory) === lockOf(repository)) {
+    symlinkSync(join(repository, "node_modules"), join(directory, "node_modules"));
   } else {
-    await must([process.execPath, "install", "--frozen-lockfile"], folder);
+    await must([process.execPath, "install", "--frozen-lockfile"], directory);
   }
 }
 

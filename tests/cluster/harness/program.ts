@@ -1,6 +1,6 @@
 import { copyFileSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { selfCommand } from "../../../cmd/local/self-command.ts";
+import { selfCommand } from "../../../cmd/cli/process/self-command.ts";
 
 /** What `scripts/test` has built for all files: it starts in a fifth of the time of the source. */
 const built = process.env["NL_TEST_PROGRAM"];

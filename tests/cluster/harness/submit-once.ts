@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { type Client, credentials, Client as GrpcClient, type Metadata } from "@grpc/grpc-js";
 import type { Submission } from "../../../engine/client/client.ts";
 import { SUBMIT_JOB, submissionBytes } from "../../../engine/client/submission-bytes.ts";
-import { CLUSTER_SERVER_NAME } from "../../../engine/security/server-name.ts";
+import { CLUSTER_SERVER_NAME } from "../../../engine/security/certificates/server-name.ts";
 import { Failure } from "../../../proto/gen/nl/v1/jobs.ts";
 
 /** What one call, made once, was answered: `ok`, or the code of nl's failure. */

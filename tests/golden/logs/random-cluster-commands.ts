@@ -1,5 +1,5 @@
-import type { UnixMillis } from "../../../engine/lib/ids.ts";
-import { node, nodeInfo } from "../../../engine/state/state-fixture.ts";
+import type { UnixMillis } from "../../../engine/model/ids.ts";
+import { node, nodeInfo } from "../../../engine/state/testing/test-cluster.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
 import type { Generator } from "./random-job-commands.ts";
 import { SECRET_NAMES } from "./random-spec.ts";

@@ -1,14 +1,14 @@
-import { type JobId, mintJobId, type UnixMillis } from "../../../engine/lib/ids.ts";
-import { secretsOf, WHENS } from "../../../engine/lib/job-spec.ts";
-import type { AttemptEnd } from "../../../engine/lib/run-facts.ts";
-import { OVERLAPS } from "../../../engine/lib/schedule.ts";
-import { bindFlow } from "../../../engine/state/bind-flow.ts";
+import { type JobId, mintJobId, type UnixMillis } from "../../../engine/model/ids.ts";
+import { secretsOf, WHENS } from "../../../engine/model/job-spec.ts";
+import type { AttemptEnd } from "../../../engine/model/run-facts.ts";
+import { OVERLAPS } from "../../../engine/model/schedule.ts";
 import type { CommandBody, SubmittedJob } from "../../../engine/state/command.ts";
-import { NOTICE } from "../../../engine/state/kinds/notice.ts";
-import { SCHEDULE } from "../../../engine/state/kinds/schedule.ts";
-import { firingIds } from "../../../engine/state/schedule-command.ts";
-import { encodeSpec } from "../../../engine/state/spec-codec.ts";
-import { node, reportOf, type TestCluster } from "../../../engine/state/state-fixture.ts";
+import { bindFlow } from "../../../engine/state/flows/bind-flow.ts";
+import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
+import { NOTIFICATION } from "../../../engine/state/notifications/notification.ts";
+import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
+import { firingIds } from "../../../engine/state/schedules/schedule-command.ts";
+import { node, reportOf, type TestCluster } from "../../../engine/state/testing/test-cluster.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
 import { randomSpec } from "./random-spec.ts";
 
@@ -166,7 +166,7 @@ export const JOB_GENERATORS: readonly (readonly [number, Generator])[] = [
     1,
     (_, { state }) => ({
       kind: "drop-notices",
-      ids: [...state.records(NOTICE).keys()].slice(0, 3),
+      ids: [...state.records(NOTIFICATION).keys()].slice(0, 3),
     }),
   ],
   [

@@ -1,6 +1,6 @@
-import type { JobId } from "../../../engine/lib/ids.ts";
-import { type JobSpec, ON_LOST, OVERLAPS, WHENS } from "../../../engine/lib/job-spec.ts";
-import { specWith } from "../../../engine/state/state-fixture.ts";
+import type { JobId } from "../../../engine/model/ids.ts";
+import { type JobSpec, ON_LOST, OVERLAPS, WHENS } from "../../../engine/model/job-spec.ts";
+import { specWith } from "../../../engine/state/testing/test-cluster.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
 
 export const SECRET_NAMES = ["db", "api", "signing"];

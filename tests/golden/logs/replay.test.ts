@@ -1,11 +1,11 @@
 import { describe, expect, test } from "bun:test";
 import { assert } from "../../../engine/lib/assert.ts";
-import { following } from "../../../engine/lib/ids.ts";
+import { following } from "../../../engine/model/ids.ts";
 import { apply } from "../../../engine/state/apply.ts";
 import { decodeCommand, encodeCommand } from "../../../engine/state/command-codec.ts";
 import type { ClusterState } from "../../../engine/state/create-state.ts";
-import { decodeState } from "../../../engine/state/state-loader.ts";
-import { encodeState } from "../../../engine/state/state-walk.ts";
+import { decodeState } from "../../../engine/state/snapshot/state-loader.ts";
+import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";
 import { describeOutcomes, readGoldenLog } from "./golden-log.ts";
 
 function load(snapshot: string): ClusterState {

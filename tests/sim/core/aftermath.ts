@@ -1,4 +1,4 @@
-import type { PeerId } from "../../../engine/lib/ids.ts";
+import type { PeerId } from "../../../engine/model/ids.ts";
 import { allMembers, isJoint } from "../../../engine/raft/conf.ts";
 import type { Status } from "../../../engine/raft/types.ts";
 import { type Member, must } from "../checker.ts";

@@ -1,4 +1,4 @@
-import type { PeerId } from "../../../engine/lib/ids.ts";
+import type { PeerId } from "../../../engine/model/ids.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import type { Op } from "./register.ts";
 

@@ -1,5 +1,5 @@
-import type { PeerId } from "../../../engine/lib/ids.ts";
-import type { Operation } from "../checkers/linearizable.ts";
+import type { PeerId } from "../../../engine/model/ids.ts";
+import type { Operation } from "../checkers/raft/linearizable.ts";
 import type { SimCluster } from "../cluster.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import { encodeCommand, filler } from "./commands.ts";
@@ -12,7 +12,7 @@ import type { Op } from "./register.ts";
 const FIRST_JOB_KEY = 100;
 const JOB_KEYS_MAX = 100;
 const CALL_LOSS = 0.03;
-const PATIENCE_MILLIS = [300, 1_200] as const;
+const TIMEOUT_MILLIS = [300, 1_200] as const;
 const TRIES_MAX = 6;
 const CALM_PAUSES = 5;
 
@@ -169,7 +169,7 @@ export class CoreClients {
     settles: (answer: A) => boolean,
   ): void {
     const { time, observer } = this.#cluster;
-    let isOver = false;
+    let isFinished = false;
     let tries = 0;
     let cancel = (): void => {};
     const again = (millis: number): void => {
@@ -177,19 +177,19 @@ export class CoreClients {
       cancel = time.after(millis, attempt);
     };
     const hear = (answer: A): void => {
-      if (isOver) observer.coverage.lostAnswers += 1;
-      else isOver = settles(answer);
-      if (!isOver) again(this.#random.between(10, 150));
+      if (isFinished) observer.coverage.lostAnswers += 1;
+      else isFinished = settles(answer);
+      if (!isFinished) again(this.#random.between(10, 150));
     };
     const attempt = (): void => {
-      if (isOver) return;
+      if (isFinished) return;
       tries += 1;
-      isOver = tries > TRIES_MAX && !call.isPersistent;
-      if (isOver) {
+      isFinished = tries > TRIES_MAX && !call.isPersistent;
+      if (isFinished) {
         call.giveUp();
         return;
       }
-      again(this.#random.between(...PATIENCE_MILLIS));
+      again(this.#random.between(...TIMEOUT_MILLIS));
       for (let copies = this.#random.chance(0.1) ? 2 : 1; copies > 0; copies--) call.ask(hear);
     };
     attempt();
@@ -197,7 +197,12 @@ export class CoreClients {
 
   #begin(client: number, key: number, op: Op): Operation {
     const operation: Operation = {
-      ...{ client, key, op, calledAt: this.#order++, answeredAt: null, result: 0 },
+      client,
+      key,
+      op,
+      calledAt: this.#order++,
+      answeredAt: null,
+      result: 0,
       closedAt: Number.POSITIVE_INFINITY,
     };
     this.#open += 1;

@@ -1,5 +1,5 @@
-import type { Index, PeerId, Term } from "../../../engine/lib/ids.ts";
-import { NOBODY } from "../../../engine/lib/ids.ts";
+import type { Index, PeerId, Term } from "../../../engine/model/ids.ts";
+import { NOBODY } from "../../../engine/model/ids.ts";
 import type { StorageError } from "../../../engine/platform/log-store.ts";
 import type { Transport, TransportEvent } from "../../../engine/platform/transport.ts";
 import { createRaft } from "../../../engine/raft/raft.ts";
@@ -142,8 +142,13 @@ export class CoreDriver {
     const { maxMsgBytes, maxInflightMsgs, maxInflightBytes, maxUncommittedBytes } = profile;
     const { maxApplyEntries, maxApplyLag, learnerPromoteLag } = profile;
     const limits = {
-      ...{ maxMsgBytes, maxInflightMsgs, maxInflightBytes, maxUncommittedBytes },
-      ...{ maxApplyEntries, maxApplyLag, learnerPromoteLag },
+      maxMsgBytes,
+      maxInflightMsgs,
+      maxInflightBytes,
+      maxUncommittedBytes,
+      maxApplyEntries,
+      maxApplyLag,
+      learnerPromoteLag,
     };
     const { heartbeatTicks, reluctant } = profile;
     const campaigns = peerId !== reluctant;

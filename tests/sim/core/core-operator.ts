@@ -1,4 +1,4 @@
-import type { PeerId } from "../../../engine/lib/ids.ts";
+import type { PeerId } from "../../../engine/model/ids.ts";
 import { allMembers, applyConfChange, isJoint } from "../../../engine/raft/conf.ts";
 import { encodeConfChange } from "../../../engine/raft/conf-codec.ts";
 import type { ConfChange, ConfOp, ConfState } from "../../../engine/raft/types.ts";
@@ -8,7 +8,7 @@ import { keepsQuorum, type Quorums } from "../quorums.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import { decodeStores, encodeStores, filler } from "./commands.ts";
 import type { CoreDriver } from "./core-driver.ts";
-import { MEMBERS_MAX, someWish } from "./core-wishes.ts";
+import { MEMBERS_MAX, someWish } from "./core-membership-changes.ts";
 
 const IN_CALM_MILLIS = 150;
 

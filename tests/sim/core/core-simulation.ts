@@ -1,14 +1,14 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import type { Index, PeerId } from "../../../engine/lib/ids.ts";
+import type { Index, PeerId } from "../../../engine/model/ids.ts";
 import { EMPTY_CONF } from "../../../engine/raft/conf.ts";
-import { digestOf } from "../../../engine/storage/snapshot-bytes.ts";
+import { digestOf } from "../../../engine/storage/snapshots/snapshot-bytes.ts";
 import { type Member, must } from "../checker.ts";
-import { droppedIsGone } from "../checkers/dropped-is-gone.ts";
-import { mustBeLinearizable } from "../checkers/linearizable.ts";
-import { loyalFollowers } from "../checkers/loyal-followers.ts";
+import { droppedIsGone } from "../checkers/raft/dropped-is-gone.ts";
+import { mustBeLinearizable } from "../checkers/raft/linearizable.ts";
+import { loyalFollowers } from "../checkers/raft/loyal-followers.ts";
 import { raftCheckers } from "../checkers.ts";
 import { SimCluster } from "../cluster.ts";
-import { foundingOf } from "../founding.ts";
+import { bootstrapOf } from "../founding.ts";
 import { Nemesis } from "../nemesis.ts";
 import { Observer } from "../observer.ts";
 import { Quorums } from "../quorums.ts";
@@ -36,8 +36,8 @@ const ELECTIONS_MAX = 10;
 /** Messages of one entry on a slow network may need this long to repair a whole log. */
 const CALM_MILLIS_MAX = 120_000;
 const STEP_MILLIS = 200;
-const FOUNDING_BYTES = new Uint8Array(CHUNK_BYTES);
-const FOUNDING_FILE = { bytes: CHUNK_BYTES, sha256: digestOf(FOUNDING_BYTES).sha256() };
+const BOOTSTRAP_BYTES = new Uint8Array(CHUNK_BYTES);
+const BOOTSTRAP_FILE = { bytes: CHUNK_BYTES, sha256: digestOf(BOOTSTRAP_BYTES).sha256() };
 
 /** The Raft core alone, on a bad disk and a bad network, with processes that die. */
 export class CoreSimulation implements World {
@@ -111,11 +111,17 @@ export class CoreSimulation implements World {
     this.#aftermath = new Aftermath(this.#cluster, new SimRandom(seed, "aftermath"));
     const random = new SimRandom(seed, "nemesis");
     this.#faults = new CoreFaults({
-      ...{ cluster: this.#cluster, random, transfers: this.#transfers },
-      ...{ operator: this.#operator, quorums: this.#quorums },
+      cluster: this.#cluster,
+      random,
+      transfers: this.#transfers,
+      operator: this.#operator,
+      quorums: this.#quorums,
     });
     this.#nemesis = new Nemesis({
-      ...{ cluster: this.#cluster, random, menu, limits },
+      cluster: this.#cluster,
+      random,
+      menu,
+      limits,
       menuShare: 0.4,
       firstFaultMillis: [50, 1_500],
       pauseMillisMax: 1_500,
@@ -192,11 +198,16 @@ export class CoreSimulation implements World {
 
   #observe(trace: Trace): Observer {
     const { founderCount, disk, tickMillis, tickDrift } = this.#profile;
-    const founding = foundingOf(founderCount, FOUNDING_FILE);
-    const file = { meta: founding, bytes: FOUNDING_BYTES };
+    const bootstrap = bootstrapOf(founderCount, BOOTSTRAP_FILE);
+    const file = { meta: bootstrap, bytes: BOOTSTRAP_BYTES };
     const observer = new Observer({
       backingOf: (peer) => this.#directories?.open(peer, file, () => this.#time.now) ?? null,
-      ...{ seed: this.#seed, time: this.#time, nodeCount: founderCount, disk, founding, trace },
+      seed: this.#seed,
+      time: this.#time,
+      nodeCount: founderCount,
+      disk,
+      bootstrap,
+      trace,
     });
     const now = (): number => this.#time.now;
     const timing = {
@@ -208,7 +219,7 @@ export class CoreSimulation implements World {
     };
     const electionMillis = ((ELECTION_TICKS - 1) * tickMillis) / tickDrift;
     observer.use([
-      ...raftCheckers(observer.members, founding.conf, timing),
+      ...raftCheckers(observer.members, bootstrap.conf, timing),
       loyalFollowers({ now, electionMillis }),
       droppedIsGone(),
     ]);
@@ -227,7 +238,11 @@ export class CoreSimulation implements World {
     const { tickMillis, tickDrift } = this.#profile;
     const { observer } = this;
     return new CoreDriver({
-      ...{ peerId, store, process, profile: this.#profile, coverage: observer.coverage },
+      peerId,
+      store,
+      process,
+      profile: this.#profile,
+      coverage: observer.coverage,
       random: new SimRandom(this.#seed, `node ${peerId} life ${life}`),
       tickMillis: tickMillis * this.#ticks.between(1 / tickDrift, tickDrift),
       logStore: disk.open(process),
@@ -252,9 +267,9 @@ export class CoreSimulation implements World {
     const known = this.#shelves.get(key);
     if (known !== undefined) return known;
     const shelf = new SnapshotShelf(Registers.at(0 as Index, EMPTY_CONF));
-    const founding = foundingOf(this.#profile.founderCount, FOUNDING_FILE);
+    const bootstrap = bootstrapOf(this.#profile.founderCount, BOOTSTRAP_FILE);
     const isFounder = member.store === 1 && peer <= this.#profile.founderCount;
-    if (isFounder) shelf.put(founding.id, Registers.at(founding.index, founding.conf));
+    if (isFounder) shelf.put(bootstrap.id, Registers.at(bootstrap.index, bootstrap.conf));
     this.#shelves.set(key, shelf);
     return shelf;
   }

@@ -1,5 +1,5 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import type { Index, PeerId } from "../../../engine/lib/ids.ts";
+import type { Index, PeerId } from "../../../engine/model/ids.ts";
 import type { StorageError } from "../../../engine/platform/log-store.ts";
 import type { SnapshotCreated, SnapshotMeta, Status } from "../../../engine/raft/types.ts";
 import type { SimLogStore } from "../world/disk.ts";

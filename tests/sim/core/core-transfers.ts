@@ -1,4 +1,4 @@
-import type { PeerId } from "../../../engine/lib/ids.ts";
+import type { PeerId } from "../../../engine/model/ids.ts";
 import type { Coverage } from "../coverage.ts";
 import type { SimNetwork } from "../world/network.ts";
 import type { CoreDriver, SnapshotMessage } from "./core-driver.ts";

@@ -1,4 +1,4 @@
-import type { Index, Term } from "../../../engine/lib/ids.ts";
+import type { Index, Term } from "../../../engine/model/ids.ts";
 import type { Entry } from "../../../engine/raft/types.ts";
 
 /** What became of a proposal. Only `done` and `refused` are certain. */

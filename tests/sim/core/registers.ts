@@ -1,5 +1,5 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import type { Index, PeerId } from "../../../engine/lib/ids.ts";
+import type { Index, PeerId } from "../../../engine/model/ids.ts";
 import { allMembers } from "../../../engine/raft/conf.ts";
 import { confAfter } from "../../../engine/raft/conf-after.ts";
 import { decodeConfChange } from "../../../engine/raft/conf-codec.ts";

@@ -1,4 +1,4 @@
-import type { PeerId } from "../../../engine/lib/ids.ts";
+import type { PeerId } from "../../../engine/model/ids.ts";
 import type { DiskFault } from "../fault.ts";
 import type { Nature } from "../nemesis.ts";
 import type { ProcessFaults } from "./process-faults.ts";

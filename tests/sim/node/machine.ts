@@ -1,6 +1,9 @@
-import type { NodeId } from "../../../engine/lib/ids.ts";
+import type { NodeId } from "../../../engine/model/ids.ts";
 import type { AttemptReport } from "../../../engine/state/command.ts";
-import { type SnapshotMemory, snapshotMemory } from "../../../engine/storage/memory-snapshots.ts";
+import {
+  type SnapshotMemory,
+  snapshotMemory,
+} from "../../../engine/storage/snapshots/memory-snapshots.ts";
 import { SimClock } from "../world/sim-process.ts";
 import { SimTaskHost, type SimTaskHostOptions } from "./sim-task-host.ts";
 
@@ -15,12 +18,12 @@ export class Machine {
 
   /** Without a founding snapshot its disk is empty. */
   constructor(
-    options: Omit<SimTaskHostOptions, "clock"> & { readonly founding: Uint8Array | null },
+    options: Omit<SimTaskHostOptions, "clock"> & { readonly bootstrap: Uint8Array | null },
   ) {
-    const { founding } = options;
+    const { bootstrap } = options;
     this.nodeId = options.nodeId;
     this.clock = new SimClock(options.time, options.random);
-    this.snapshots = snapshotMemory(founding === null ? [] : [["founding", founding]]);
+    this.snapshots = snapshotMemory(bootstrap === null ? [] : [["founding", bootstrap]]);
     this.host = new SimTaskHost({ ...options, clock: this.clock });
   }
 }

@@ -1,4 +1,4 @@
-import type { PeerId } from "../../../engine/lib/ids.ts";
+import type { PeerId } from "../../../engine/model/ids.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";
 import type { SimCluster } from "../cluster.ts";
 import type { Fault } from "../fault.ts";

@@ -1,6 +1,6 @@
-import type { NodeId, PeerId } from "../../../engine/lib/ids.ts";
+import type { NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { ClusterView, NodeRecord } from "../../../engine/state/cluster-state.ts";
-import type { GivenSeat } from "../../../engine/state/command.ts";
+import type { AssignableRaftRole } from "../../../engine/state/command.ts";
 import { type Member, must } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";
 import { httpAddressOf, rpcAddressOf, storeIdOf } from "../founding.ts";
@@ -71,7 +71,7 @@ export class NodeOperator {
     const conf =
       leader === null ? undefined : this.#cluster.driver(leader)?.replica.status().raft.conf;
     if (conf === undefined) return "nobody leads";
-    const seated = (seat: GivenSeat): string => String(idsOf(nodes.values(), seat));
+    const seated = (seat: AssignableRaftRole): string => String(idsOf(nodes.values(), seat));
     const isReached =
       String(conf.voters) === seated("voter") &&
       String(conf.learners) === seated("learner") &&
@@ -141,7 +141,7 @@ export class NodeOperator {
   }
 }
 
-const idsOf = (nodes: Iterable<NodeRecord>, seat: GivenSeat): readonly PeerId[] =>
+const idsOf = (nodes: Iterable<NodeRecord>, seat: AssignableRaftRole): readonly PeerId[] =>
   [...nodes]
     .filter((node) => node.seat === seat)
     .map(({ peerId }) => peerId)

@@ -1,17 +1,17 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import type { Index, NodeId, PeerId, UnixMillis } from "../../../engine/lib/ids.ts";
+import type { Index, NodeId, PeerId, UnixMillis } from "../../../engine/model/ids.ts";
 import type { HostLink } from "../../../engine/platform/host-link.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
 import { FakeSnapshotNetwork } from "../../../engine/replica/testing/fake-snapshot-network.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { FEATURE_LEVEL_FIRST } from "../../../engine/state/feature-level.ts";
-import { SCHEDULE } from "../../../engine/state/kinds/schedule.ts";
+import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { type Member, must } from "../checker.ts";
-import { whatStays } from "../checkers/jobs-end.ts";
+import { whatStays } from "../checkers/jobs/jobs-end.ts";
 import { jobCheckers, raftCheckers } from "../checkers.ts";
 import { SimCluster } from "../cluster.ts";
-import { foundingBytes, foundingMeta } from "../founding.ts";
+import { bootstrapBytes, bootstrapMeta } from "../founding.ts";
 import { Nemesis } from "../nemesis.ts";
 import { Observer } from "../observer.ts";
 import { Quorums } from "../quorums.ts";
@@ -64,8 +64,8 @@ export class NodeSimulation implements World {
     this.#faultyMillis = Math.min(FAULTY_MILLIS, limits.untilMillis ?? FAULTY_MILLIS);
     this.#profile = nodeProfile(new SimRandom(seed, "profile"));
     this.observer = this.#observe(trace);
-    const founding = foundingBytes(this.#profile.nodeCount, this.#profile.featureLevel);
-    this.#machines = this.observer.members.map((member) => this.#machine(member, founding));
+    const bootstrap = bootstrapBytes(this.#profile.nodeCount, this.#profile.featureLevel);
+    this.#machines = this.observer.members.map((member) => this.#machine(member, bootstrap));
     this.#cluster = new SimCluster({
       time: this.#time,
       observer: this.observer,
@@ -84,7 +84,9 @@ export class NodeSimulation implements World {
     this.#operator = this.#operatorOf(new SimRandom(seed, "operator"));
     const random = new SimRandom(seed, "nemesis");
     const { act, calm, onHalted } = nodeFaults({
-      ...{ cluster: this.#cluster, machines: this.#machines, random },
+      cluster: this.#cluster,
+      machines: this.#machines,
+      random,
       operator: this.#operator,
     });
     this.#calm = calm;
@@ -137,19 +139,22 @@ export class NodeSimulation implements World {
 
   #observe(trace: Trace): Observer {
     const { nodeCount, disk, tickMillis, heartbeatTicks, featureLevel } = this.#profile;
-    const founding = foundingMeta(nodeCount, featureLevel);
+    const bootstrap = bootstrapMeta(nodeCount, featureLevel);
     const [seed, time] = [this.#seed, this.#time];
-    const observer = new Observer({ seed, time, nodeCount, disk, founding, trace });
+    const observer = new Observer({ seed, time, nodeCount, disk, bootstrap, trace });
     const now = (): number => this.#time.now;
     const clock = (): UnixMillis => (EPOCH_MILLIS + this.#time.now) as UnixMillis;
     const latestMillis = latestMillisOf(this.#profile.network);
     const ticks = { electionTicks: ELECTION_TICKS, heartbeatTicks, tickMillis };
     const timing = { now, ...ticks, latestMillis };
-    observer.use([...raftCheckers(observer.members, founding.conf, timing), ...jobCheckers(clock)]);
+    observer.use([
+      ...raftCheckers(observer.members, bootstrap.conf, timing),
+      ...jobCheckers(clock),
+    ]);
     return observer;
   }
 
-  /** Beside the Raft stream: slower, in pieces, and cut where the network is cut. */
+  /** Beside the Raft stream: slower, in chunks, and cut where the network is cut. */
   #snapshots(random: SimRandom): FakeSnapshotNetwork {
     const { network } = this.#cluster;
     return new FakeSnapshotNetwork({
@@ -164,7 +169,10 @@ export class NodeSimulation implements World {
     const { changeMillisMax, isUpgraded, featureLevel } = this.#profile;
     if (changeMillisMax === null) return null;
     return new NodeOperator({
-      ...{ cluster: this.#cluster, quorums: this.#quorums, random, changeMillisMax },
+      cluster: this.#cluster,
+      quorums: this.#quorums,
+      random,
+      changeMillisMax,
       featureLevel: featureLevel + (isUpgraded ? 1 : 0),
       addMachine: () => this.#addMachine(),
     });
@@ -177,14 +185,14 @@ export class NodeSimulation implements World {
     return member.peerId;
   }
 
-  #machine({ nodeId, peerId }: Member, founding: Uint8Array | null): Machine {
+  #machine({ nodeId, peerId }: Member, bootstrap: Uint8Array | null): Machine {
     const random = new SimRandom(this.#seed, `host ${nodeId}`);
     const link: HostLink = {
       holdTasks: (...asked) => simHostLink(this.#cluster, peerId, random).holdTasks(...asked),
     };
     return new Machine({
       nodeId,
-      founding,
+      bootstrap,
       link: this.#profile.hostsStandIn ? link : null,
       time: this.#time,
       random: new SimRandom(this.#seed, `machine ${nodeId}`),

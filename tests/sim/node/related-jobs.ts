@@ -1,10 +1,10 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import { type JobId, mintJobId } from "../../../engine/lib/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS, WHENS } from "../../../engine/lib/job-spec.ts";
-import { bindFlow } from "../../../engine/state/bind-flow.ts";
+import { type JobId, mintJobId } from "../../../engine/model/ids.ts";
+import { type JobSpec, SPEC_DEFAULTS, WHENS } from "../../../engine/model/job-spec.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";
-import { encodeSpec } from "../../../engine/state/spec-codec.ts";
-import { PROJECT_QUOTA } from "../checkers/tasks-keep-limits.ts";
+import { bindFlow } from "../../../engine/state/flows/bind-flow.ts";
+import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
+import { PROJECT_QUOTA } from "../checkers/jobs/tasks-keep-limits.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import { scriptCommand } from "./sim-task.ts";
 
@@ -96,7 +96,12 @@ function shortSpec(random: SimRandom): JobSpec {
     obeysTerm: true,
   };
   return {
-    ...{ ...SPEC_DEFAULTS, name: "related", image: "", env: {}, labels: {}, driver: "plain" },
+    ...SPEC_DEFAULTS,
+    name: "related",
+    image: "",
+    env: {},
+    labels: {},
+    driver: "plain",
     command: scriptCommand(script),
     killGraceMillis: 50,
   };

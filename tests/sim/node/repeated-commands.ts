@@ -1,4 +1,4 @@
-import type { Index } from "../../../engine/lib/ids.ts";
+import type { Index } from "../../../engine/model/ids.ts";
 import type { CommandBody, Outcome } from "../../../engine/state/command.ts";
 import type { SimCluster } from "../cluster.ts";
 import type { SimRandom } from "../world/sim-random.ts";

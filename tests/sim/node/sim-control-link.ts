@@ -1,7 +1,7 @@
 import type { LeaderDuties } from "../../../engine/leader/leader-duties.ts";
-import { type NlError, nlError } from "../../../engine/lib/error-code.ts";
-import { NOBODY, type PeerId } from "../../../engine/lib/ids.ts";
 import { err, type Result } from "../../../engine/lib/result.ts";
+import { type NlError, nlError } from "../../../engine/model/error-code.ts";
+import { NOBODY, type PeerId } from "../../../engine/model/ids.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { ControlLink } from "../../../engine/platform/control-link.ts";
 import type { SimCluster } from "../cluster.ts";

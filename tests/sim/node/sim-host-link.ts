@@ -1,6 +1,6 @@
-import { nlError } from "../../../engine/lib/error-code.ts";
-import { NOBODY, type PeerId } from "../../../engine/lib/ids.ts";
 import { err, ok } from "../../../engine/lib/result.ts";
+import { nlError } from "../../../engine/model/error-code.ts";
+import { NOBODY, type PeerId } from "../../../engine/model/ids.ts";
 import type { HostBeat, HostLink, HostOrders } from "../../../engine/platform/host-link.ts";
 import type { SimCluster } from "../cluster.ts";
 import type { SimRandom } from "../world/sim-random.ts";

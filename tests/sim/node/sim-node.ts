@@ -2,7 +2,7 @@ import { createExecutor, type Executor } from "../../../engine/executor/executor
 import { EXECUTOR_DEFAULTS } from "../../../engine/executor/settings.ts";
 import { createLeaderDuties, type LeaderDuties } from "../../../engine/leader/leader-duties.ts";
 import { LEADER_DEFAULTS } from "../../../engine/leader/settings.ts";
-import type { NodeId, PeerId } from "../../../engine/lib/ids.ts";
+import type { NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { Clock } from "../../../engine/platform/clock.ts";
 import type { ControlLink } from "../../../engine/platform/control-link.ts";
 import type { LogStore, StorageError } from "../../../engine/platform/log-store.ts";
@@ -17,8 +17,11 @@ import type { Replica, SnapshotPolicy } from "../../../engine/replica/replica.ts
 import type { FakeSnapshotNetwork } from "../../../engine/replica/testing/fake-snapshot-network.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
-import { specOf } from "../../../engine/state/spec-of.ts";
-import { MemorySnapshots, type SnapshotMemory } from "../../../engine/storage/memory-snapshots.ts";
+import { specOf } from "../../../engine/state/jobs/spec-of.ts";
+import {
+  MemorySnapshots,
+  type SnapshotMemory,
+} from "../../../engine/storage/snapshots/memory-snapshots.ts";
 import type { Driver } from "../cluster.ts";
 import { CLUSTER_ID, httpAddressOf, rpcAddressOf, storeIdOf } from "../founding.ts";
 
@@ -73,7 +76,13 @@ export class SimNode implements Driver {
       commitWaitMillis: 1_000,
       snapshots: options.snapshotPolicy,
       platform: {
-        ...{ clock, random, logStore, snapshots, snapshotLink, transport, logger },
+        clock,
+        random,
+        logStore,
+        snapshots,
+        snapshotLink,
+        transport,
+        logger,
         timers: this.#noticing(timers),
       },
     });
@@ -86,7 +95,10 @@ export class SimNode implements Driver {
       nodeId,
       version: VERSION,
       replica: this.replica,
-      ...{ clock, timers, random, logger },
+      clock,
+      timers,
+      random,
+      logger,
       settings: { ...tenth(LEADER_DEFAULTS), reportBatchMillis: 5, ...SOON_GONE },
       leaderLink: { greet: (_node, done) => timers.soon(done) },
       notifier: { send: () => {} },
@@ -146,7 +158,12 @@ function executorOf(options: SimNodeOptions, replica: Replica): Executor {
       subscribe: (listener) => replica.listen(listener),
     },
     specOf,
-    ...{ taskHost, controlLink, clock, timers, random, logger },
+    taskHost,
+    controlLink,
+    clock,
+    timers,
+    random,
+    logger,
     stats: () => ({ memoryUsedBytes: 0, cpuUsedMillis: 0 }),
     onOutvoted: () => {
       throw new Error(`${nodeId} has another state than the others`);

@@ -1,6 +1,6 @@
-import type { AttemptId, NodeId } from "../../../engine/lib/ids.ts";
 import { err, ok } from "../../../engine/lib/result.ts";
-import { NOTHING_RAN } from "../../../engine/lib/run-facts.ts";
+import type { AttemptId, NodeId } from "../../../engine/model/ids.ts";
+import { NOTHING_RAN } from "../../../engine/model/run-facts.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { HostLink } from "../../../engine/platform/host-link.ts";
 import type {
@@ -13,7 +13,7 @@ import type {
   TaskRequest,
   TaskStatus,
 } from "../../../engine/platform/task-host.ts";
-import { StandIn } from "../../../engine/task-host/stand-in.ts";
+import { LeaseProxy } from "../../../engine/task-host/lease/lease-proxy.ts";
 import type { TaskEvent } from "../checker.ts";
 import type { SimClock, SimProcess } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
@@ -50,7 +50,7 @@ export class SimTaskHost {
   readonly #options: SimTaskHostOptions;
   readonly #tasks = new Map<AttemptId, SimTask>();
   readonly #declined = new Map<AttemptId, TaskStatus>();
-  readonly #standIn: StandIn | null;
+  readonly #standIn: LeaseProxy | null;
   #lease: Lease | null = null;
   #agent: Agent | null = null;
   #isUp = true;
@@ -151,10 +151,10 @@ export class SimTaskHost {
   }
 
   /** The real one, on this machine's clock. */
-  #createStandIn(): StandIn | null {
+  #createStandIn(): LeaseProxy | null {
     const { nodeId, link, time, clock } = this.#options;
     if (link === null) return null;
-    return new StandIn({
+    return new LeaseProxy({
       nodeId,
       link,
       tasks: {

@@ -1,8 +1,8 @@
-import { type JobId, mintJobId, type UnixMillis } from "../../../engine/lib/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../../engine/lib/job-spec.ts";
-import { OVERLAPS } from "../../../engine/lib/schedule.ts";
+import { type JobId, mintJobId, type UnixMillis } from "../../../engine/model/ids.ts";
+import { type JobSpec, SPEC_DEFAULTS } from "../../../engine/model/job-spec.ts";
+import { OVERLAPS } from "../../../engine/model/schedule.ts";
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
-import { encodeSpec } from "../../../engine/state/spec-codec.ts";
+import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { PropertyViolated } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";
 import { EPOCH_MILLIS } from "../world/sim-process.ts";
@@ -101,10 +101,15 @@ export class Workload {
     const bytes = encodeSpec({ ...spec, driver: "plain", command, onLost, killGraceMillis: 50 });
     this.#commands.until(
       {
-        ...{ kind: "put-schedule", name: SCHEDULE_NAME, paused: null, mayUseAll: true },
+        kind: "put-schedule",
+        name: SCHEDULE_NAME,
+        paused: null,
+        mayUseAll: true,
         nextAt: (startsAt + everyMillis) as UnixMillis,
         order: {
-          ...{ when: { kind: "every", everyMillis }, timezone: "UTC", startsAt },
+          when: { kind: "every", everyMillis },
+          timezone: "UTC",
+          startsAt,
           overlap: random.pick(OVERLAPS),
           catchUpMax: random.pick([0, 1, 5]),
           jitterMillis: random.pick([0, 100]),
@@ -147,7 +152,10 @@ export class Workload {
     }
     this.#commands.until(body, (outcome, index) => {
       if (outcome.kind === "refused") {
-        throw new PropertyViolated("submissions", `${jobIds} is refused: ${outcome.refusal.kind}`);
+        throw new PropertyViolated(
+          "submissions",
+          `${jobIds} is refused: ${outcome.rejection.kind}`,
+        );
       }
       for (const jobId of jobIds) {
         this.#acked.push(jobId);

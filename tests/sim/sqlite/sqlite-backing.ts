@@ -1,8 +1,8 @@
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Index, NodeId, PeerId } from "../../../engine/lib/ids.ts";
 import type { Result } from "../../../engine/lib/result.ts";
+import type { Index, NodeId, PeerId } from "../../../engine/model/ids.ts";
 import type { StorageError } from "../../../engine/platform/log-store.ts";
 import type { Boot, Entry, SnapshotMeta } from "../../../engine/raft/types.ts";
 import { initDataDirectory } from "../../../engine/storage/data-directory.ts";
@@ -13,17 +13,17 @@ import type { DiskBacking, DiskOp } from "../world/disk-backing.ts";
 
 const NAME = "the real log store";
 
-/** The data directories of one run, in a folder of their own. */
+/** The data directories of one run, in a directory of their own. */
 export class SqliteDirectories {
   readonly #root = mkdtempSync(join(tmpdir(), "nl-sim-"));
   readonly #backings: SqliteBacking[] = [];
 
   open(
     peer: PeerId,
-    founding: { readonly meta: SnapshotMeta; readonly bytes: Uint8Array },
+    bootstrap: { readonly meta: SnapshotMeta; readonly bytes: Uint8Array },
     now: () => number,
   ): SqliteBacking {
-    const backing = new SqliteBacking({ root: this.#root, peer, founding, now });
+    const backing = new SqliteBacking({ root: this.#root, peer, bootstrap, now });
     this.#backings.push(backing);
     return backing;
   }
@@ -50,7 +50,7 @@ export class SqliteBacking implements DiskBacking {
   constructor(options: {
     readonly root: string;
     readonly peer: PeerId;
-    readonly founding: { readonly meta: SnapshotMeta; readonly bytes: Uint8Array };
+    readonly bootstrap: { readonly meta: SnapshotMeta; readonly bytes: Uint8Array };
     readonly now: () => number;
   }) {
     this.#root = options.root;
@@ -59,8 +59,12 @@ export class SqliteBacking implements DiskBacking {
     const nodeId = `n${options.peer}` as NodeId;
     this.#done(
       initDataDirectory({
-        ...{ clusterId: "sim", nodeId, peerId: options.peer, storeId: storeIdOf(nodeId) },
-        ...{ snapshot: options.founding.meta, snapshotBytes: options.founding.bytes },
+        clusterId: "sim",
+        nodeId,
+        peerId: options.peer,
+        storeId: storeIdOf(nodeId),
+        snapshot: options.bootstrap.meta,
+        snapshotBytes: options.bootstrap.bytes,
         directory: this.#directory,
       }),
     );
@@ -68,7 +72,9 @@ export class SqliteBacking implements DiskBacking {
 
   boot(): Boot {
     const log = new SqliteLog({
-      ...{ directory: this.#directory, expected: null, monotonicMillis: this.#now },
+      directory: this.#directory,
+      expected: null,
+      monotonicMillis: this.#now,
     });
     this.#log = log;
     return this.#done(log.boot());
@@ -121,7 +127,7 @@ export class SqliteBacking implements DiskBacking {
 
   #tend(log: SqliteLog): void {
     while (this.#done(log.tend()) === 0) {
-      // A piece of a truncation each time.
+      // A chunk of a truncation each time.
     }
   }
 

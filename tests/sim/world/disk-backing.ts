@@ -1,4 +1,4 @@
-import type { Index } from "../../../engine/lib/ids.ts";
+import type { Index } from "../../../engine/model/ids.ts";
 import type { Boot, Entry, SnapshotMeta } from "../../../engine/raft/types.ts";
 import { must } from "../checker.ts";
 import type { ChainedJob } from "./log-image.ts";

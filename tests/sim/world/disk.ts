@@ -1,6 +1,6 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import type { Index, Term } from "../../../engine/lib/ids.ts";
 import { err, ok } from "../../../engine/lib/result.ts";
+import type { Index, Term } from "../../../engine/model/ids.ts";
 import type { Done } from "../../../engine/platform/completion.ts";
 import type { LogStore, StorageError } from "../../../engine/platform/log-store.ts";
 import type { Boot, Entry, PersistJob, SnapshotMeta } from "../../../engine/raft/types.ts";
@@ -68,7 +68,7 @@ export class SimDisk {
     readonly random: SimRandom;
     readonly profile: DiskProfile;
     /** Null: the empty disk of a node that is to join. */
-    readonly founding: SnapshotMeta | null;
+    readonly bootstrap: SnapshotMeta | null;
     readonly chains: SnapshotChains;
     /** Null: what is durable is known to the image alone. */
     readonly backing: DiskBacking | null;
@@ -80,8 +80,8 @@ export class SimDisk {
     this.#random = options.random;
     this.#profile = options.profile;
     this.#listener = options.listener;
-    this.written = new LogImage(options.founding, options.chains);
-    this.durable = new LogImage(options.founding, options.chains);
+    this.written = new LogImage(options.bootstrap, options.chains);
+    this.durable = new LogImage(options.bootstrap, options.chains);
   }
 
   /** The store that one life of the node's process opens. */

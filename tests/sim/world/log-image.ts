@@ -1,5 +1,5 @@
 import { assert } from "../../../engine/lib/assert.ts";
-import type { Index, Term } from "../../../engine/lib/ids.ts";
+import type { Index, Term } from "../../../engine/model/ids.ts";
 import type {
   Boot,
   Entry,
@@ -26,7 +26,7 @@ export type ChainedJob = {
 export type SnapshotChains = Map<string, number>;
 
 const NOTHING_CHAIN = 0;
-export const FOUNDING_CHAIN = 1;
+export const BOOTSTRAP_CHAIN = 1;
 
 /** The last position before the first kept entry. */
 type Base = { readonly index: Index; readonly term: Term; readonly chain: number };
@@ -44,10 +44,10 @@ export class LogImage {
   #confs: Index[] = [];
 
   /** Null: the disk of a node that was never a member. */
-  constructor(founding: SnapshotMeta | null, chains: SnapshotChains) {
+  constructor(bootstrap: SnapshotMeta | null, chains: SnapshotChains) {
     this.#chains = chains;
-    this.#snapshot = founding;
-    this.#base = founding === null ? EMPTY : this.#positionOf(founding);
+    this.#snapshot = bootstrap;
+    this.#base = bootstrap === null ? EMPTY : this.#positionOf(bootstrap);
   }
 
   /** What a process that starts here recovers its state machine from. */

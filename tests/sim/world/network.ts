@@ -1,4 +1,4 @@
-import type { PeerId, UnixMillis } from "../../../engine/lib/ids.ts";
+import type { PeerId, UnixMillis } from "../../../engine/model/ids.ts";
 import type { Clock } from "../../../engine/platform/clock.ts";
 import type { Transport, TransportEvent } from "../../../engine/platform/transport.ts";
 import type { Message } from "../../../engine/raft/types.ts";
@@ -111,7 +111,7 @@ export class SimNetwork {
       setPeers: (peers, nextPeerId) => {
         const known = new Set([self, ...peers.map(({ peerId }) => peerId)]);
         this.#removed.set(self, (peer) => peer < nextPeerId && !known.has(peer));
-        for (const other of this.#endpoints.keys()) this.#refuse(self, other);
+        for (const other of this.#endpoints.keys()) this.#reject(self, other);
       },
       send: (messages) => {
         for (const message of messages) {
@@ -224,7 +224,7 @@ export class SimNetwork {
       if (other === self) continue;
       this.#notify({ from: self, to: other }, (receiver) => this.#connect(receiver, self));
       this.#notify({ from: other, to: self }, (receiver) => this.#connect(receiver, other));
-      this.#refuse(other, self);
+      this.#reject(other, self);
     }
   }
 
@@ -280,7 +280,7 @@ export class SimNetwork {
   }
 
   /** Who was removed and does not know it dials, and hears of it, as long as both are there. */
-  #refuse(by: PeerId, peer: PeerId): void {
+  #reject(by: PeerId, peer: PeerId): void {
     const dials = (): boolean => this.#hasRemoved(by, peer) && !this.#hasRemoved(peer, by);
     const link = linkKey(by, peer);
     if (!dials() || this.#refused.has(link)) return;
@@ -294,7 +294,7 @@ export class SimNetwork {
         const event = { kind: "removed-by", peer: by, detail: `peer ${peer} was removed` } as const;
         dialer.process.run(() => dialer.onEvent(event));
       }
-      this.#refuse(by, peer);
+      this.#reject(by, peer);
     });
   }
 

@@ -1,4 +1,4 @@
-import type { UnixMillis } from "../../../engine/lib/ids.ts";
+import type { UnixMillis } from "../../../engine/model/ids.ts";
 import type { Clock } from "../../../engine/platform/clock.ts";
 import type { Timers } from "../../../engine/platform/timers.ts";
 import type { SimRandom } from "./sim-random.ts";

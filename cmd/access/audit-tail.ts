@@ -1,0 +1,123 @@
+import { type AuditRecord, readLine } from "../../engine/security/audit/audit-chain.ts";
+import { auditFilesOf } from "../../engine/security/audit/audit-file.ts";
+import { command } from "../cli/command.ts";
+import { limitOf } from "../cli/input/wait-timeout.ts";
+import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
+import { formatOf, PrintedList, type Printing } from "../print/print.ts";
+import { auditFiles, DIR_FLAG, type NodeAudit } from "./audit-files.ts";
+import { GrowingLines } from "./growing-lines.ts";
+
+const LINES = 20;
+const LINES_MAX = 100_000;
+/** Nodes write their audit log once a second. */
+const POLL_MILLIS = 500;
+
+export const auditTail = command({
+  name: "tail",
+  summary: "Show the audit log of the nodes on this machine",
+  examples: ["nl audit tail", "nl audit tail -f", "nl audit tail -n 100 -o jsonl"],
+  args: {
+    lines: {
+      type: "string",
+      alias: ["n"],
+      valueHint: "N",
+      description: `Number of most recent entries to show (default ${LINES})`,
+    },
+    follow: { type: "boolean", alias: ["f"], description: "Keep printing new entries" },
+    dir: DIR_FLAG,
+  },
+  run: async (invocation, world) => {
+    const audit = new Audit(auditFiles(invocation, world));
+    const count = invocation.integer("lines", 1, LINES_MAX) ?? LINES;
+    const list = new PrintedList(PRINTING, formatOf(invocation), world);
+    list.add((await audit.next(count)).slice(-count));
+    const { signal, within } = limitOf(world.interrupted);
+    while (invocation.isSet("follow") && !signal.aborted) {
+      await within(Bun.sleep(POLL_MILLIS));
+      list.add(await audit.next(LINES_MAX));
+    }
+    list.end();
+    await audit.close();
+    return signal.aborted ? EXIT_INTERRUPTED : 0;
+  },
+});
+
+/** The audit logs of this machine's nodes, merged into one list. */
+class Audit {
+  readonly #applied: readonly GrowingLines[];
+  readonly #refused: readonly GrowingLines[];
+  /** Index of the last Raft log entry that was shown. */
+  #index = 0;
+
+  constructor(nodes: readonly NodeAudit[]) {
+    this.#applied = nodes.map(({ applied }) => linesOf(applied));
+    this.#refused = nodes.map(({ refused }) => linesOf(refused));
+  }
+
+  /** Returns the records since the last call in time order, at most the newest `most` per node. */
+  async next(most: number): Promise<readonly AuditRecord[]> {
+    const newest = (file: GrowingLines) => newestOf(file, most);
+    const applied = await Promise.all(this.#applied.map(newest));
+    const refused = await Promise.all(this.#refused.map(newest));
+    // All nodes record the same cluster events, so the most advanced node has the most.
+    const furthest = applied.reduce((best, one) => (lastIndex(one) > lastIndex(best) ? one : best));
+    const known = furthest.findLastIndex((one) => indexOf(one) > 0 && indexOf(one) <= this.#index);
+    this.#index = Math.max(this.#index, lastIndex(furthest));
+    return [furthest.slice(known + 1), ...refused]
+      .flatMap(inTime)
+      .sort((a, b) => a.time.localeCompare(b.time))
+      .map(({ record }) => record);
+  }
+
+  async close(): Promise<void> {
+    for (const file of [...this.#applied, ...this.#refused]) await file.close();
+  }
+}
+
+/** A gap has no timestamp: it sorts after the line before it. */
+function inTime(records: readonly AuditRecord[]) {
+  let time = "";
+  return records
+    .filter(({ kind }) => kind !== "begin")
+    .map((record) => {
+      time = timeOf(record) || time;
+      return { record, time };
+    });
+}
+
+const textOf = (record: AuditRecord, field: string): string => String(record[field] ?? "");
+const timeOf = (record: AuditRecord): string => textOf(record, "at");
+const indexOf = (record: AuditRecord): number => Number(record["index"] ?? 0);
+const lastIndex = (records: readonly AuditRecord[]): number => indexOf(records.at(-1) ?? {});
+
+/** Includes the previous file's lines, because the log may have just been rotated. */
+const linesOf = (path: string): GrowingLines => new GrowingLines(path, auditFilesOf(path).at(-2));
+
+const newestOf = async (file: GrowingLines, most: number): Promise<readonly AuditRecord[]> =>
+  (await file.next())
+    // One of the lines may be a file header.
+    .slice(-most - 1)
+    .map((line) => readLine(line)?.record)
+    .filter((record) => record !== undefined);
+
+const whatOf = (record: AuditRecord): string =>
+  record["kind"] === "gap"
+    ? `(${textOf(record, "from")}–${textOf(record, "to")}: ${textOf(record, "why")})`
+    : textOf(record, "what");
+
+function outcomeOf(record: AuditRecord): string {
+  const count = Number(record["count"] ?? 1);
+  return count > 1 ? `${textOf(record, "outcome")} ×${count}` : textOf(record, "outcome");
+}
+
+const PRINTING: Printing<AuditRecord> = {
+  columns: [
+    { title: "TIME", value: (one) => timeOf(one).slice(0, 19).replace("T", " ") },
+    { title: "INDEX", value: (one) => textOf(one, "index"), alignRight: true },
+    { title: "BY", value: (one) => textOf(one, "by").replace("user/", "") },
+    { title: "WHAT", value: whatOf, givesWay: true },
+    { title: "OUTCOME", value: outcomeOf },
+  ],
+  data: (one) => one,
+  name: (one) => textOf(one, "index"),
+};

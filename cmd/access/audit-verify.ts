@@ -1,0 +1,42 @@
+import { existsSync } from "node:fs";
+import { nlError } from "../../engine/model/error-code.ts";
+import { verifyAuditFile } from "../../engine/security/audit/audit-chain.ts";
+import { auditFilesOf } from "../../engine/security/audit/audit-file.ts";
+import { command } from "../cli/command.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { auditFiles, DIR_FLAG } from "./audit-files.ts";
+
+export const auditVerify = command({
+  name: "verify",
+  summary: "Verify that no audit log entry was changed or removed",
+  examples: ["nl audit verify", "nl audit verify /var/lib/nl/n1/audit/applied.jsonl"],
+  args: { dir: DIR_FLAG },
+  positionals: { name: "FILE", min: 0, max: 1 },
+  run: async (invocation, world) => {
+    const [file] = invocation.positionals;
+    const chains =
+      file === undefined
+        ? auditFiles(invocation, world).flatMap(({ applied, refused }) => [applied, refused])
+        : [file];
+    for (const chain of chains) {
+      let last: string | null = null;
+      const parts = file === undefined ? auditFilesOf(chain) : [chain];
+      for (const path of parts.filter((one) => existsSync(one) || one === file)) {
+        const found = await verifyAuditFile(path, last);
+        if (found.kind === "broken") throw broken(path, found.line);
+        world.out(`${path}: ${found.lines} lines verified\n`);
+        last = found.last;
+      }
+    }
+    return 0;
+  },
+});
+
+const broken = (path: string, line: number): NlFailure =>
+  new NlFailure(
+    nlError(
+      "refused",
+      `${path}: line ${line} was modified, or a line before it is missing`,
+      "each node has its own audit log: compare this one with another node's",
+    ),
+  );

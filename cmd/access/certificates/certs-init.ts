@@ -1,0 +1,69 @@
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { nlError } from "../../../engine/model/error-code.ts";
+import type { NodeId } from "../../../engine/model/ids.ts";
+import { bunClock } from "../../../engine/node/bun-platform.ts";
+import { command } from "../../cli/command.ts";
+import { NlFailure, orFail } from "../../cli/nl-failure.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+
+export const certsInit = command({
+  name: "init",
+  summary: "Create a CA and certificates for nodes and one administrator",
+  examples: ["nl certs init --cluster prod --node n1=10.0.0.1 --node n2=10.0.0.2 ./certs"],
+  args: {
+    cluster: {
+      type: "string",
+      valueHint: "ID",
+      description: "Cluster id to issue the certificates for",
+    },
+    node: {
+      type: "string",
+      valueHint: "ID=HOST",
+      description: "Node id and its address; may be repeated",
+    },
+    user: {
+      type: "string",
+      valueHint: "NAME",
+      description: "Name of the administrator (default admin)",
+    },
+  },
+  repeat: ["node"],
+  positionals: { name: "DIR", min: 1, max: 1 },
+  async run(invocation, world) {
+    const directory = resolve(invocation.first());
+    const clusterId = invocation.text("cluster");
+    if (clusterId === null)
+      throw new UsageError("--cluster is missing", "see: nl certs init --help");
+    if (existsSync(join(directory, "ca.pem"))) {
+      throw new NlFailure(
+        nlError(
+          "wrong_state",
+          `${directory} already contains a CA`,
+          "nothing was changed; specify another directory",
+        ),
+      );
+    }
+    const { certificateSet } = await import("../../connection/certificate-set.ts");
+    orFail(
+      await certificateSet({
+        directory,
+        clusterId,
+        nodes: invocation.list("node").map(parseNode),
+        user: invocation.text("user") ?? "admin",
+        now: bunClock().now(),
+      }),
+    );
+    world.err(`created a CA for "${clusterId}" in ${directory}\n`);
+    world.out(`${directory}\n`);
+    return 0;
+  },
+});
+
+function parseNode(text: string): { readonly id: NodeId; readonly host: string } {
+  const [id, host, ...more] = text.split("=");
+  if (id === undefined || id === "" || host === undefined || host === "" || more.length > 0) {
+    throw new UsageError(`"${text}" is not ID=HOST`, "for example: --node n1=10.0.0.1");
+  }
+  return { id: id as NodeId, host };
+}

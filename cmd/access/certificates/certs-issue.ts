@@ -1,0 +1,84 @@
+import { existsSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { nlError } from "../../../engine/model/error-code.ts";
+import { ROLES } from "../../../engine/security/identity.ts";
+import { command } from "../../cli/command.ts";
+import { NlFailure, orFail } from "../../cli/nl-failure.ts";
+import { programName } from "../../cli/program-name.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import { withClient } from "../../connection/with-client.ts";
+
+export const certsIssue = command({
+  name: "issue",
+  summary: "Issue a user certificate; the private key is generated locally",
+  examples: [
+    "nl certs issue --user alice --role operator",
+    "nl certs issue --user ci --role submitter --out ci-certs --note 'build server'",
+  ],
+  args: {
+    user: { type: "string", valueHint: "NAME", description: "User to issue the certificate for" },
+    role: { type: "string", valueHint: "ROLE", description: `Role: ${ROLES.join(", ")}` },
+    out: {
+      type: "string",
+      valueHint: "DIR",
+      description: "Output directory (default: the user's name)",
+    },
+    note: {
+      type: "string",
+      valueHint: "TEXT",
+      description: "Description of the certificate's purpose",
+    },
+  },
+  run: async (invocation, world) => {
+    const user = invocation.text("user");
+    const role = invocation.text("role");
+    if (user === null) throw new UsageError("--user is missing", "see: nl certs issue --help");
+    if (role === null) throw new UsageError("--role is missing", "see: nl help roles");
+    const directory = resolve(invocation.text("out") ?? user);
+    if (existsSync(join(directory, "client.pem"))) throw taken(directory);
+    const { createKeyRequest } = await import(
+      "../../../engine/security/certificates/certificates.ts"
+    );
+    const { saveIdentity } = await import(
+      "../../../engine/security/certificates/certificate-files.ts"
+    );
+    // Create the directory first, so that no certificate is issued that cannot be saved.
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    const { requestPem, keyPem } = await createKeyRequest();
+    return withClient({ invocation, world }, async (client) => {
+      const note = invocation.text("note") ?? "";
+      const issued = orFail(await client.issueCertificate({ user, role, requestPem, note }));
+      const { certificatePem, caPem, serial, expiresAt } = issued;
+      const saved = await saveIdentity(directory, "client", { certificatePem, keyPem, caPem });
+      if (!saved.ok) throw unsaved(saved.error.path);
+      world.out(`${directory}\n`);
+      const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
+      world.err(
+        `${user} (${role}), serial ${serial}, expires ${end} UTC.\n` +
+          "Give this directory to the user, who can then run:\n" +
+          "  export NL_CA=DIR/ca.pem NL_CERT=DIR/client.pem NL_KEY=DIR/client-key.pem\n" +
+          `  ${programName(world.env)} --addr HOST:PORT whoami\n`,
+      );
+      return 0;
+    });
+  },
+});
+
+const taken = (directory: string): NlFailure =>
+  new NlFailure(
+    nlError(
+      "wrong_state",
+      `${directory} already contains a certificate`,
+      "specify another directory: --out DIR",
+    ),
+  );
+
+const unsaved = (path: string): NlFailure =>
+  new NlFailure(
+    nlError(
+      "refused",
+      `cannot write ${path}`,
+      "free some disk space, then issue a new certificate: --out DIR",
+    ),
+  );

@@ -1,0 +1,119 @@
+import { X509Certificate } from "node:crypto";
+import type { Client } from "../../../engine/client/client.ts";
+import { nlError } from "../../../engine/model/error-code.ts";
+import { command } from "../../cli/command.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { NlFailure, orFail } from "../../cli/nl-failure.ts";
+import { asTyped } from "../../cli/program-name.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import type { World } from "../../cli/world.ts";
+import { credentialPaths, readPem } from "../../connection/connect.ts";
+import { withClient } from "../../connection/with-client.ts";
+import { dataRoot } from "../../dev-cluster/data-root.ts";
+import { type Printing, printRows } from "../../print/print.ts";
+
+export const certsRotate = command({
+  name: "rotate",
+  summary: "Rotate your certificate, a node's certificate, or the CA",
+  examples: [
+    "nl certs rotate",
+    "nl certs rotate --node n1 --node n2",
+    "nl certs rotate --authority",
+    "nl certs rotate --authority --finish",
+  ],
+  args: {
+    node: {
+      type: "string",
+      valueHint: "ID",
+      description: "Rotate this node's certificate without a restart; may be repeated",
+    },
+    authority: {
+      type: "boolean",
+      description: "Start a CA rotation; both CAs are trusted until --finish",
+    },
+    finish: {
+      type: "boolean",
+      description: "With --authority: finish the rotation and stop trusting the old CA",
+    },
+  },
+  repeat: ["node"],
+  run: (invocation, world) => {
+    const nodes = invocation.list("node");
+    const [isForAll, finish] = [invocation.isSet("authority"), invocation.isSet("finish")];
+    if (finish && !isForAll) throw new UsageError("--finish needs --authority");
+    if (isForAll && nodes.length > 0)
+      throw new UsageError("--authority applies to all nodes and cannot be used with --node");
+    return withClient({ invocation, world }, async (client) => {
+      const rows = isForAll ? [await rotateAuthority(client, { finish, world })] : [];
+      for (const id of nodes) {
+        const { nodeId, serial, expiresAt } = orFail(await client.renewNode(id));
+        rows.push({ holder: `node/${nodeId}`, id: serial, expiresAt });
+      }
+      // Also rotate the caller's certificate with the CA, or they would be locked out first.
+      if (nodes.length === 0) rows.push(await rotateOwn(client, invocation, world));
+      printRows(rows, PRINTING, { invocation, world });
+      return 0;
+    });
+  },
+});
+
+type Row = { readonly holder: string; readonly id: string; readonly expiresAt: number };
+
+const PRINTING: Printing<Row> = {
+  columns: [
+    { title: "HOLDER", value: ({ holder }) => holder },
+    { title: "UNTIL", value: ({ expiresAt }) => new Date(expiresAt).toISOString().slice(0, 10) },
+    { title: "ID", value: ({ id }) => id },
+  ],
+  data: ({ expiresAt, ...row }) => ({ ...row, expiresAt: new Date(expiresAt).toISOString() }),
+  name: ({ id }) => id,
+};
+
+async function rotateAuthority(
+  client: Client,
+  { finish, world }: { readonly finish: boolean; readonly world: World },
+): Promise<Row> {
+  const { fingerprint, expiresAt, ending } = orFail(await client.rotateAuthority({ finish }));
+  const next = asTyped("nl certs rotate --authority --finish", world.env);
+  if (finish)
+    world.err("the old CA was removed: credentials issued under it are no longer valid\n");
+  else {
+    const once = asTyped("nl certs rotate", world.env);
+    world.err(`both CAs are now trusted. Each user must run: ${once}\n`);
+    for (const { id, user } of ending)
+      world.err(`  stops working when the old CA is removed: ${id} (${user})\n`);
+    world.err(`Then remove the old CA: ${next}\n`);
+  }
+  return { holder: "authority", id: fingerprint, expiresAt };
+}
+
+/** Overwrites the credential files that were used for the request. */
+async function rotateOwn(client: Client, invocation: Invocation, world: World): Promise<Row> {
+  const root = dataRoot(invocation.text("data"), world.env);
+  const { ca, cert: certificate, key } = credentialPaths(invocation, world, root);
+  const before = new X509Certificate(await readPem(certificate)).serialNumber.toLowerCase();
+  const { createKeyRequest } = await import(
+    "../../../engine/security/certificates/certificates.ts"
+  );
+  const files = await import("../../../engine/security/certificates/certificate-files.ts");
+  const { requestPem, keyPem } = await createKeyRequest();
+  const { certificatePem, caPem, serial, expiresAt } = orFail(
+    await client.renewCertificate(requestPem),
+  );
+  const trusted = await files.saveFile(ca, caPem);
+  const saved = trusted.ok
+    ? await files.saveKeyedCertificate({ certificate, key }, { certificatePem, keyPem })
+    : trusted;
+  if (!saved.ok) {
+    const sentence = `cannot write ${saved.error.path}: the existing certificate is unchanged`;
+    throw new NlFailure(
+      nlError("refused", sentence, "free some disk space, then run the command again"),
+    );
+  }
+  if (!invocation.isSet("authority")) {
+    const revoke = asTyped(`nl certs revoke ${before}`, world.env);
+    world.err(`the previous certificate remains valid until you run: ${revoke}\n`);
+  }
+  const { user } = orFail(await client.whoAmI());
+  return { holder: `user/${user}`, id: serial, expiresAt };
+}

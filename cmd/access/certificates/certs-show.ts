@@ -1,0 +1,58 @@
+import { X509Certificate } from "node:crypto";
+import { nlError } from "../../../engine/model/error-code.ts";
+import { identify } from "../../../engine/security/identity.ts";
+import { datesOf } from "../../../engine/security/presented-credential.ts";
+import { caFingerprint } from "../../../engine/security/tokens/join-token.ts";
+import { command } from "../../cli/command.ts";
+import { NlFailure } from "../../cli/nl-failure.ts";
+import { credentialPaths, readPem } from "../../connection/connect.ts";
+import { dataRoot } from "../../dev-cluster/data-root.ts";
+import { printRecord } from "../../print/print.ts";
+
+export const certsShow = command({
+  name: "show",
+  summary: "Show the identity and expiry of your client certificate",
+  examples: ["nl certs show", "nl certs show --cert alice/client.pem"],
+  run: async (invocation, world) => {
+    const { cert: file, ca } = credentialPaths(
+      invocation,
+      world,
+      dataRoot(invocation.text("data"), world.env),
+    );
+    const { certificate, clusterId } = parse(file, await readPem(file));
+    const named = identify(certificate.raw, clusterId);
+    if (!named.ok || named.value.kind !== "user") throw notAUser(file);
+    const { name: user, role } = named.value;
+    const { id: serial, expiresAt } = datesOf(certificate);
+    const until = new Date(expiresAt).toISOString();
+    // A new user needs the fingerprint to verify this cluster.
+    const fingerprint = caFingerprint(await readPem(ca));
+    const data = { fingerprint, user, role, cluster: clusterId, serial, expiresAt: until, file };
+    const fields = [
+      ...[["user", user] as const, ["role", role] as const, ["cluster", clusterId] as const],
+      ...[["until", until.slice(0, 10)] as const, ["serial", serial] as const],
+      ...[["authority", fingerprint] as const, ["file", file] as const],
+    ];
+    printRecord({ fields, data, name: serial }, { invocation, world });
+    return 0;
+  },
+});
+
+function parse(file: string, pem: string) {
+  try {
+    const certificate = new X509Certificate(pem);
+    const clusterId = /^O=(.+)$/m.exec(certificate.subject)?.[1] ?? "";
+    return { certificate, clusterId };
+  } catch {
+    throw notAUser(file);
+  }
+}
+
+const notAUser = (file: string): NlFailure =>
+  new NlFailure(
+    nlError(
+      "unauthenticated",
+      `${file} is not a user certificate`,
+      "specify one with --cert, or ask an administrator to run: nl certs issue",
+    ),
+  );

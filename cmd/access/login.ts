@@ -1,0 +1,99 @@
+import { createReadStream } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { nlError } from "../../engine/model/error-code.ts";
+import { command } from "../cli/command.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { programName } from "../cli/program-name.ts";
+import type { World } from "../cli/world.ts";
+import { loginDirectory, rememberRemote } from "../connection/remote-cluster.ts";
+import { readClusterFile } from "../dev-cluster/cluster-file.ts";
+import { dataRoot, forPeople } from "../dev-cluster/data-root.ts";
+
+const HTTPS_PORT = 7181;
+const TOKEN_BYTES_MAX = 16 * 1024;
+
+export const login = command({
+  name: "login",
+  summary: "Log in for 12 hours with single sign-on (OIDC) or a token file",
+  examples: [
+    "nl login nl.example.com",
+    "nl login 10.0.0.1:7181 --fingerprint FXBwKcAIMUAH9DqhTg4UDPUduoCanYJ41cSaKjYrCmc",
+    "nl login nl.example.com token.txt",
+  ],
+  args: {
+    fingerprint: {
+      type: "string",
+      valueHint: "TEXT",
+      description:
+        "Fingerprint of the cluster's CA, if its HTTPS certificate is not publicly trusted",
+    },
+  },
+  positionals: { name: "ADDRESS [FILE]", min: 1, max: 2 },
+  run: async (invocation, world) => {
+    const [typed = "", file] = invocation.positionals;
+    const named = typed.replace(/^https:\/\/|\/+$/g, "");
+    const address = /:\d+$/.test(named) ? named : `${named}:${HTTPS_PORT}`;
+    const root = dataRoot(invocation.text("data"), world.env);
+    if (orFail(readClusterFile(root)) !== null) throw ownCluster(forPeople(root, world.env));
+    const { logIn, loginPlace, trustNode } = await import("../../engine/client/log-in.ts");
+    const trust = orFail(await trustNode(address, invocation.text("fingerprint")));
+    const token =
+      file === undefined
+        ? await askIssuer(orFail(await loginPlace(address, trust)), world)
+        : await readToken(file, world);
+    const { createKeyRequest } = await import("../../engine/security/certificates/certificates.ts");
+    const { saveIdentity } = await import(
+      "../../engine/security/certificates/certificate-files.ts"
+    );
+    const { requestPem, keyPem } = await createKeyRequest();
+    const found = orFail(await logIn(address, { trust, token, requestPem }));
+    const { certificatePem, caPem, addresses, expiresAt, user, role } = found;
+    const directory = loginDirectory(root);
+    await mkdir(directory, { recursive: true, mode: 0o700 });
+    const saved = await saveIdentity(directory, "client", { certificatePem, keyPem, caPem });
+    if (!saved.ok) throw new NlFailure(nlError("refused", `cannot write ${saved.error.path}`));
+    rememberRemote(root, { format: 1, at: address, addresses, expiresAt });
+    const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
+    world.err(`${user} (${role}), expires ${end} UTC; next: ${programName(world.env)} status\n`);
+    return 0;
+  },
+});
+
+async function askIssuer(
+  place: { readonly issuer: string; readonly audience: string },
+  world: World,
+): Promise<string> {
+  const { deviceToken } = await import("../../engine/client/device-token.ts");
+  const token = await deviceToken(place, { show: world.err, signal: world.interrupted });
+  if (world.interrupted.aborted) throw new Interrupted("the login was not completed");
+  return orFail(token);
+}
+
+async function readToken(file: string, world: World): Promise<string> {
+  const parts: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const part of file === "-" ? world.input() : createReadStream(file)) {
+    parts.push(part);
+    bytes += part.length;
+    if (bytes > TOKEN_BYTES_MAX) break;
+  }
+  const token = Buffer.concat(parts)
+    .toString("utf8")
+    .replace(/^\uFEFF/, "")
+    .trim();
+  if (/^[\w-]+\.[\w-]+\.[\w-]+$/.test(token)) return token;
+  const sentence = `${file === "-" ? "standard input" : file} does not contain a token`;
+  throw new NlFailure(
+    nlError("invalid_argument", sentence, "expected a JWT: three parts separated by dots"),
+  );
+}
+
+const ownCluster = (root: string): NlFailure =>
+  new NlFailure(
+    nlError(
+      "wrong_state",
+      `${root} already contains a local cluster`,
+      "use another directory for the remote cluster: NL_DATA_DIR or --data",
+    ),
+  );

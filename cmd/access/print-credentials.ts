@@ -1,0 +1,44 @@
+import type { Client, Credential } from "../../engine/client/client.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { type Printing, printRows } from "../print/print.ts";
+
+/** The tokens, or the certificates, that were given out and have not expired. */
+export async function printCredentials(
+  client: Client,
+  kind: "token" | "certificate",
+  at: { readonly invocation: Invocation; readonly world: World },
+): Promise<void> {
+  const { credentials } = orFail(await client.listCredentials());
+  const shown = credentials.filter(({ id }) => id.startsWith(`${kind}/`));
+  printRows(shown, PRINTING, at);
+}
+
+const nameOf = ({ id }: Credential): string => id.slice(id.indexOf("/") + 1);
+const timeOf = (at: number): string => new Date(at).toISOString();
+const shortTime = (at: number): string => timeOf(at).slice(0, 16).replace("T", " ");
+
+const PRINTING: Printing<Credential> = {
+  columns: [
+    { title: "ID", value: nameOf },
+    { title: "USER", value: ({ user }) => user || "?" },
+    { title: "ROLE", value: ({ role }) => role || "?" },
+    { title: "STATE", value: ({ revoked }) => (revoked ? "revoked" : "valid") },
+    { title: "UNTIL", value: ({ expiresAt }) => shortTime(expiresAt) },
+    { title: "MADE", value: ({ createdAt }) => shortTime(createdAt), isWide: true },
+    { title: "BY", value: ({ principal }) => principal.replace("user/", ""), isWide: true },
+    { title: "NOTE", value: ({ note }) => note, givesWay: true },
+  ],
+  data: (one) => ({
+    id: nameOf(one),
+    user: one.user,
+    role: one.role,
+    revoked: one.revoked,
+    createdAt: timeOf(one.createdAt),
+    expiresAt: timeOf(one.expiresAt),
+    by: one.principal,
+    note: one.note,
+  }),
+  name: nameOf,
+};

@@ -1,0 +1,61 @@
+import { ROLES } from "../../engine/security/identity.ts";
+import { command } from "../cli/command.ts";
+import { durationFlag } from "../cli/input/duration-flag.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { withClient } from "../connection/with-client.ts";
+import { printValue } from "../print/print-value.ts";
+
+export const tokenCreate = command({
+  name: "create",
+  summary: "Create an API token and print it; it cannot be shown again",
+  examples: [
+    "nl token create",
+    "nl token create --role viewer --ttl 30d",
+    "nl token create --user ci --role submitter",
+  ],
+  args: {
+    role: {
+      type: "string",
+      valueHint: "ROLE",
+      description: `Role of the token: ${ROLES.join(", ")} (default: your own)`,
+    },
+    ttl: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Lifetime (default 12h); never longer than your login",
+    },
+    note: {
+      type: "string",
+      valueHint: "TEXT",
+      description: "Description of the token's purpose, shown by nl token ls",
+    },
+    user: {
+      type: "string",
+      valueHint: "NAME",
+      description: "User to create the token for (default: you)",
+    },
+  },
+  run: async (invocation, world) => {
+    const lifetimeMillis = durationFlag("ttl", invocation.text("ttl") ?? "12h");
+    if (lifetimeMillis === 0) throw new UsageError("--ttl must be greater than zero", "12h");
+    const request = {
+      user: invocation.text("user") ?? "",
+      role: invocation.text("role") ?? "",
+      lifetimeMillis,
+      note: invocation.text("note") ?? "",
+    };
+    return withClient({ invocation, world }, async (client) => {
+      const made = orFail(await client.createToken(request));
+      const { token, user, role, expiresAt } = made;
+      const until = new Date(expiresAt).toISOString();
+      const data = { token, id: made.tokenId, user, role, expiresAt: until };
+      printValue(token, data, { invocation, world });
+      const end = until.slice(0, 16).replace("T", " ");
+      const revoke = asTyped(`nl token revoke ${made.tokenId}`, world.env);
+      world.err(`${user} (${role}), expires ${end} UTC; to revoke it: ${revoke}\n`);
+      return 0;
+    });
+  },
+});

@@ -1,0 +1,14 @@
+import { command } from "../cli/command.ts";
+import { withClient } from "../connection/with-client.ts";
+import { printCredentials } from "./print-credentials.ts";
+
+export const tokenLs = command({
+  name: "ls",
+  summary: "List your tokens (secrets are not shown); an administrator sees all",
+  examples: ["nl token ls", "nl token ls -o wide"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      await printCredentials(client, "token", { invocation, world });
+      return 0;
+    }),
+});

@@ -1,0 +1,37 @@
+import type { User } from "../../engine/client/client.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+import { type Printing, printRows } from "../print/print.ts";
+
+export const userLs = command({
+  name: "ls",
+  summary: "List users with a stored role; others have the role in their credential",
+  examples: ["nl user ls", "nl user ls -o json"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const { users } = orFail(await client.listUsers());
+      printRows(users, PRINTING, { invocation, world });
+      return 0;
+    }),
+});
+
+const timeOf = ({ updatedAt }: User): string => new Date(updatedAt).toISOString();
+
+const PRINTING: Printing<User> = {
+  columns: [
+    { title: "USER", value: ({ name }) => name },
+    { title: "ROLE", value: ({ role }) => role || "(as shown)" },
+    { title: "STATE", value: ({ disabled }) => (disabled ? "disabled" : "enabled") },
+    { title: "CHANGED", value: (user) => timeOf(user).slice(0, 16).replace("T", " ") },
+    { title: "BY", value: ({ principal }) => principal.replace("user/", "") },
+  ],
+  data: (user) => ({
+    name: user.name,
+    role: user.role,
+    disabled: user.disabled,
+    updatedAt: timeOf(user),
+    by: user.principal,
+  }),
+  name: ({ name }) => name,
+};

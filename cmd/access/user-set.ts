@@ -1,0 +1,23 @@
+import { ROLES } from "../../engine/security/identity.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { withClient } from "../connection/with-client.ts";
+
+export const userSet = command({
+  name: "set",
+  summary: "Set a user's role, overriding the role in their certificates",
+  examples: ["nl user set alice --role operator"],
+  args: { role: { type: "string", valueHint: "ROLE", description: `Role: ${ROLES.join(", ")}` } },
+  positionals: { name: "NAME", min: 1, max: 1 },
+  run: async (invocation, world) => {
+    const role = invocation.text("role");
+    if (role === null) throw new UsageError("--role is missing", "see: nl help roles");
+    return withClient({ invocation, world }, async (client) => {
+      const name = invocation.first();
+      orFail(await client.setUser({ name, role }));
+      world.err(`${name} has the role ${role}; tokens created with a lower role keep that role\n`);
+      return 0;
+    });
+  },
+});

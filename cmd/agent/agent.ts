@@ -1,0 +1,217 @@
+import { writeSync } from "node:fs";
+import { join, resolve } from "node:path";
+import type { NodeConfig } from "../../engine/model/node/node-config.ts";
+import { isNodeEnvironment, nodeEnvironment } from "../../engine/model/node/runtime-environment.ts";
+import { bunLogger, type NodeLogger } from "../../engine/node/bun-platform.ts";
+import { isWorkerOnly } from "../../engine/node/known-servers.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { requireLinux } from "../cli/process/require-linux.ts";
+import { selfCommand } from "../cli/process/self-command.ts";
+import { EXIT_DISK, EXIT_FAILED } from "../cli/report-error.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { VERSION } from "../cli/version.ts";
+import type { World } from "../cli/world.ts";
+import { writeProcessFile } from "../dev-cluster/processes/process-file.ts";
+import { connectAsNode, untilShutdown } from "./drain-on-exit.ts";
+import { ephemeralDirectory } from "./ephemeral-directory.ts";
+import { joinedDirectory } from "./join-defaults.ts";
+import { hideJoinSecret, JOIN_ARGS, joinOrMove } from "./join-first.ts";
+import { rolesOf } from "./settings/node-config-of.ts";
+import { nodeSettings } from "./settings/node-settings.ts";
+import { withSealed } from "./settings/permission-flags.ts";
+import { type ReloadSettings, runningSettings } from "./settings/running-settings.ts";
+import { DIRECTORY_ARGS, SETTING_ARGS, SETTINGS_REPEAT } from "./settings/settings.ts";
+
+export const agent = command({
+  name: "agent",
+  ignoresContext: true,
+  summary: "Run a node in the foreground, for example under systemd",
+  examples: [
+    "nl agent --dir /var/lib/nl/n1",
+    "nl agent --join TOKEN --addr 10.0.0.1:7181",
+    "nl agent --join TOKEN --addr 10.0.0.1:7181 --dir /var/lib/nl/n2 --listen 10.0.0.2:7171",
+    "nl agent --dir /var/lib/nl/n1 --listen 10.1.0.1:7171 --addr 10.1.0.2:7171,10.1.0.3:7171",
+    "nl agent --config /etc/nl/node.yaml --profile production",
+    "nl agent --ephemeral",
+  ],
+  args: {
+    ...DIRECTORY_ARGS,
+    config: {
+      type: "string",
+      valueHint: "FILE",
+      description: "YAML configuration file (nl help config)",
+    },
+    ephemeral: {
+      type: "boolean",
+      description: "Keep all state in memory; it is lost when the node stops",
+    },
+    ...JOIN_ARGS,
+    ...SETTING_ARGS,
+  },
+  repeat: SETTINGS_REPEAT,
+  run: runAgent,
+});
+
+async function runAgent(typed: Invocation, world: World): Promise<number> {
+  requireLinux();
+  const started = await nodeSettings(typed, world);
+  const { invocation, warnings } = started;
+  const { config, reload } = runningSettings(typed, world, started);
+  const isEphemeral = invocation.isSet("ephemeral");
+  const joins = !isEphemeral && invocation.isGiven("join");
+  const named = invocation.text("dir") ?? (joins ? joinedDirectory(world.env) : null);
+  // Make the path absolute: the task host receives it and has another working directory.
+  const given = named === null ? null : resolve(named);
+  if (isEphemeral) rejectMember(invocation);
+  else if (given === null) {
+    throw new UsageError(
+      "--dir is missing",
+      "for a local cluster: nl up; for an in-memory node: nl agent --ephemeral",
+    );
+  }
+  const roles = rolesOf(invocation);
+  const logger = bunLogger({ level: () => config.logLevel, write: writeLog, fields: {} });
+  // The runtime reads its options only at startup. `nl up` sets them; systemd and users do not.
+  if (!isNodeEnvironment(world.env)) world.beginAgain(nodeEnvironment(world.env));
+  if (given !== null) await joinOrMove(given, invocation, world);
+  hideJoinSecret(invocation, world);
+  for (const warning of warnings) logger.log("warn", warning);
+  const place = given === null ? await ephemeralDirectory(world) : null;
+  const directory = given ?? place?.nodeDirectory ?? "";
+  try {
+    return await serve({ directory, isEphemeral, roles, config, reload, logger, world });
+  } finally {
+    await place?.remove();
+  }
+}
+
+/** A member that restarted with an empty log would break its Raft promises to the others. */
+function rejectMember(invocation: Invocation): void {
+  const named = ["dir", ...Object.keys(JOIN_ARGS)].find((flag) => invocation.isGiven(flag));
+  if (named === undefined) return;
+  throw new UsageError(
+    `--ephemeral cannot be used with --${named}: it creates its own temporary cluster`,
+    "remove one of the two flags",
+  );
+}
+
+/** If the log's reader is gone or too slow, lines are dropped and the node keeps serving. */
+function writeLog(line: string): void {
+  try {
+    writeSync(2, line);
+  } catch {
+    return;
+  }
+}
+
+type Serving = {
+  readonly directory: string;
+  readonly isEphemeral: boolean;
+  readonly roles: ReturnType<typeof rolesOf>;
+  readonly config: NodeConfig;
+  readonly reload: ReloadSettings;
+  readonly logger: NodeLogger;
+  readonly world: World;
+};
+
+async function serve(options: Serving): Promise<number> {
+  const { directory, isEphemeral, config, logger, world } = options;
+  const reload = telling(options.reload, logger);
+  const stopping = world.interrupted;
+  const start = isWorkerOnly(directory) ? startWorking : startServing;
+  const { node, opened } = await start({ ...options, reload });
+  writeProcessFile(join(directory, "agent.json"), process.pid);
+  // On a terminal, SIGHUP means that the window was closed, and the node should exit too.
+  if (!world.inIsTerminal) process.on("SIGHUP", () => void reload());
+  logger.log("info", "serving", { node: opened.identity.nodeId, address: opened.rpcAddress });
+  const connect = connectAsNode(opened, config);
+  const own = { nodeId: opened.identity.nodeId, directory, connect, logger };
+  const asked = untilShutdown(own, { config, stopping }).then(() => "asked" as const);
+  const end = await Promise.race([asked, node.failed, bug()]);
+  if (end === "asked") {
+    logger.log(
+      "info",
+      isEphemeral ? "stopping the node and its tasks" : "stopping; tasks keep running",
+    );
+    await node.stop();
+    return 0;
+  }
+  logger.log("error", end.reason);
+  world.err(`error: ${end.reason}\n`);
+  return end.error === null ? EXIT_FAILED : EXIT_DISK;
+}
+
+async function startServing(options: Serving) {
+  const { directory, isEphemeral, roles, config, reload, logger } = options;
+  if (roles === "worker") {
+    throw new UsageError(
+      `${directory} is not the data directory of a worker node`,
+      "to join as a worker node: --roles worker --join TOKEN (nl cluster join --worker)",
+    );
+  }
+  const [{ startNode }, { diskOf, openNode, openEphemeralNode }] = await Promise.all([
+    import("../../engine/node/server.ts"),
+    import("../../engine/node/open-node.ts"),
+  ]);
+  const opened = orFail(await (isEphemeral ? openEphemeralNode(directory) : openNode(directory)));
+  const worker = roles === "server" ? null : await taskHostsOf(options, opened.identity.nodeId);
+  const minFreeBytes = () => config.minFreeBytes;
+  const disk = diskOf({ directory: isEphemeral ? null : directory, minFreeBytes, logger });
+  const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };
+  return { opened, node: orFail(await startNode(parts)) };
+}
+
+/** Starts a worker node, whatever roles are configured: it has no Raft log. */
+async function startWorking(options: Serving) {
+  const { directory, config, reload, logger } = options;
+  const [{ startWorker }, { diskOf, openWorker }] = await Promise.all([
+    import("../../engine/node/worker.ts"),
+    import("../../engine/node/open-node.ts"),
+  ]);
+  const opened = orFail(await openWorker(directory));
+  const worker = await taskHostsOf(options, opened.identity.nodeId);
+  const disk = diskOf({ directory, minFreeBytes: () => config.minFreeBytes, logger });
+  const parts = { ...opened, disk, worker, config, reload, version: VERSION, logger };
+  return { opened, node: orFail(await startWorker(parts)) };
+}
+
+/** A signal has no reply, so the result is logged. */
+const telling =
+  (reload: ReloadSettings, logger: NodeLogger): ReloadSettings =>
+  async () => {
+    const reloaded = await reload();
+    if (reloaded.ok) {
+      const { changed, waiting } = reloaded.value;
+      const names = { changed: changed.join(" "), waitingForAStart: waiting.join(" ") };
+      logger.log("info", "reloaded the configuration", names);
+    } else logger.log("error", `the configuration was not reloaded: ${reloaded.error.message}`);
+    return reloaded;
+  };
+
+/** Reports an invariant violation in the loop. The node stops rather than guess. */
+function bug(): Promise<never> {
+  const { promise, reject } = Promise.withResolvers<never>();
+  process.once("uncaughtException", reject);
+  process.once("unhandledRejection", reject);
+  return promise;
+}
+
+async function taskHostsOf({ directory, config, logger }: Serving, nodeId: string) {
+  const { TaskHosts } = await import("../../engine/task-host/client/task-hosts.ts");
+  const { choice, plainFor } = config.drivers;
+  return new TaskHosts({
+    directory,
+    command: (directory) =>
+      selfCommand(
+        ...["task-host", "--dir", directory, "--node", nodeId, "--driver", choice],
+        ...["--min-free", String(config.minFreeBytes)],
+        // Narrower permissions reach the host in its settings file.
+        ...(plainFor === "everyone" ? ["--allow-plain"] : []),
+      ),
+    permissions: withSealed(config.permissions, directory),
+    settings: { ...config.drivers, minFreeBytes: config.minFreeBytes },
+    logger,
+  });
+}

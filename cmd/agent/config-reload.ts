@@ -1,0 +1,65 @@
+import type { Client } from "../../engine/client/client.ts";
+import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { EXIT_PARTLY_FAILED, reportError } from "../cli/report-error.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, type Printing, printRows } from "../print/print.ts";
+
+export const configReload = command({
+  name: "reload",
+  summary: "Reload the configuration of running nodes and report what needs a restart",
+  examples: ["nl config reload", "nl config reload n1"],
+  positionals: { name: "[NODE...]", min: 0, max: 64 },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const named = invocation.positionals;
+      const known = named.length > 0 ? [] : orFail(await client.listNodes()).nodes;
+      const away = known.filter(({ liveness }) => liveness !== "alive");
+      for (const { id } of away)
+        world.err(`! ${id} is unreachable: it will read its configuration when it starts\n`);
+      const there = known.filter((node) => !away.includes(node)).map(({ id }) => id);
+      return reloadEach(client, [...named, ...there], { invocation, world });
+    }),
+});
+
+/** Reloads every node, reports errors after the successful results, and returns the exit code. */
+export async function reloadEach(
+  client: Pick<Client, "reloadSettings">,
+  ids: readonly string[],
+  asked: { readonly invocation: Invocation; readonly world: World },
+): Promise<number> {
+  const rows: Row[] = [];
+  const faults: NlError[] = [];
+  for (const id of ids) {
+    const answer = await client.reloadSettings(id);
+    if (answer.ok) {
+      const { nodeId, changed, waiting } = answer.value;
+      rows.push({ node: nodeId, changed, waiting });
+    } else if (ids.length === 1) faults.push(answer.error);
+    else faults.push({ ...answer.error, message: `${id}: ${answer.error.message}` });
+  }
+  if (rows.length > 0 || faults.length === 0) printRows(rows, PRINTING, asked);
+  for (const fault of faults) reportError(fault, asked.world, formatOf(asked.invocation));
+  const [first] = faults;
+  if (first === undefined) return 0;
+  return rows.length > 0 ? EXIT_PARTLY_FAILED : ERROR_CODES[first.code].exit;
+}
+
+type Row = {
+  readonly node: string;
+  readonly changed: readonly string[];
+  readonly waiting: readonly string[];
+};
+
+const PRINTING: Printing<Row> = {
+  columns: [
+    { title: "NODE", value: ({ node }) => node },
+    { title: "CHANGED", value: ({ changed }) => changed.join(" ") || "-" },
+    { title: "AFTER A RESTART", value: ({ waiting }) => waiting.join(" ") || "-" },
+  ],
+  data: (row) => row,
+  name: ({ node }) => node,
+};

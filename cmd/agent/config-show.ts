@@ -1,0 +1,76 @@
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { readClusterFile } from "../dev-cluster/cluster-file.ts";
+import { dataRoot } from "../dev-cluster/data-root.ts";
+import { type SavedSettings, savedChoices } from "../dev-cluster/saved-settings.ts";
+import { type Printing, printRows } from "../print/print.ts";
+import { nodeSettings } from "./settings/node-settings.ts";
+import { ownerFlag } from "./settings/owner-flag.ts";
+import { SETTING_ARGS, SETTINGS, SETTINGS_REPEAT, variableOf } from "./settings/settings.ts";
+
+export const configShow = command({
+  name: "show",
+  summary: "Show the effective configuration of the local nodes or of nl agent",
+  examples: [
+    "nl config show --origin",
+    "nl config show --config /etc/nl/node.yaml --profile production",
+  ],
+  args: {
+    config: {
+      type: "string",
+      valueHint: "FILE",
+      description: "YAML configuration file (nl help config)",
+    },
+    origin: { type: "boolean", description: "Also show where each value comes from" },
+    ...SETTING_ARGS,
+  },
+  repeat: SETTINGS_REPEAT,
+  run: async (typed, world) => {
+    const kept = keptHere(typed, world);
+    const env = { ...kept, ...world.env };
+    const { givens, config } = await nodeSettings(typed, { ...world, env });
+    const rows = Object.entries(SETTINGS).map(([setting, { fallback }]): Row => {
+      const given = givens.get(setting);
+      if (given === undefined) return { setting, value: fallback?.(config) ?? "", origin: "" };
+      const { value, origin } = given;
+      const isKept = origin === variableOf(setting) && world.env[origin] === undefined;
+      return {
+        setting,
+        value: String(value),
+        origin: isKept ? `${origin}, kept by nl up` : origin,
+      };
+    });
+    printRows(rows, typed.isSet("origin") ? WITH_ORIGIN : PRINTING, { invocation: typed, world });
+    return 0;
+  },
+});
+
+const OWNER = variableOf("owner");
+
+/** A node with its own directory or configuration file does not belong to `nl up`. */
+function keptHere(typed: Invocation, world: World): SavedSettings {
+  if (typed.isGiven("dir") || typed.isGiven("config")) return {};
+  const root = dataRoot(typed.text("data"), world.env);
+  const cluster = orFail(readClusterFile(root));
+  if (cluster === null) return {};
+  const [, owner] = ownerFlag(root, cluster);
+  return { ...savedChoices(cluster), ...(owner === undefined ? {} : { [OWNER]: owner }) };
+}
+
+type Row = { readonly setting: string; readonly value: string; readonly origin: string };
+
+const PRINTING: Printing<Row> = {
+  columns: [
+    { title: "SETTING", value: ({ setting }) => setting },
+    { title: "VALUE", value: ({ value }) => value || "-" },
+  ],
+  data: (row) => row,
+  name: ({ setting }) => setting,
+};
+
+const WITH_ORIGIN: Printing<Row> = {
+  ...PRINTING,
+  columns: [...PRINTING.columns, { title: "ORIGIN", value: ({ origin }) => origin || "default" }],
+};

@@ -1,0 +1,39 @@
+import { command } from "../cli/command.ts";
+import type { World } from "../cli/world.ts";
+import { counted } from "../dev-cluster/start-report.ts";
+import { nodeSettings } from "./settings/node-settings.ts";
+import { SETTINGS, variableOf } from "./settings/settings.ts";
+
+export const configValidate = command({
+  name: "validate",
+  summary: "Validate a node's configuration file",
+  examples: [
+    "nl config validate /etc/nl/node.yaml",
+    "nl config validate node.yaml --profile production",
+  ],
+  args: {
+    profile: {
+      type: "string",
+      valueHint: "NAME",
+      description: "Validate against this profile instead of the one in the file",
+    },
+  },
+  positionals: { name: "FILE", min: 1, max: 1 },
+  run: async (invocation, world) => {
+    const file = invocation.first();
+    const typed = invocation.with(new Map([["config", file]]));
+    const { givens, warnings } = await nodeSettings(typed, { ...world, env: othersIn(world.env) });
+    for (const warning of warnings) world.err(`warning: ${warning}\n`);
+    const count = [...givens.values()].filter(({ origin }) => origin.startsWith(file)).length;
+    world.err(`${file}: ${counted(count, "setting")}, no errors\n`);
+    return 0;
+  },
+});
+
+/**
+ * Validates the file alone, ignoring this shell's settings. Its values may still use any variable.
+ */
+function othersIn(env: World["env"]): World["env"] {
+  const settings = new Set(Object.keys(SETTINGS).map(variableOf));
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !settings.has(name)));
+}

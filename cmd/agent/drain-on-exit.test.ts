@@ -1,0 +1,140 @@
+import { afterAll, expect, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Node } from "../../engine/client/client.ts";
+import { err, ok } from "../../engine/lib/result.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { type OwnNode, untilShutdown } from "./drain-on-exit.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "nl-exit-"));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+const HOUR = 3_600_000;
+const MINUTE = 60_000;
+
+/** One node of a cluster that knows nothing but its drain. */
+function createNode(name: string) {
+  const said: string[] = [];
+  const drains: { readonly deadlineMillis: number; readonly message: string }[] = [];
+  const state = { drain: undefined as Node["drain"], drainDeadlineAt: 0, running: 1 };
+  const listed = (): Node => {
+    const eligibility =
+      state.drain === undefined ? "ready" : state.running > 0 ? "draining" : "drained";
+    return { id: "n1", assigned: 0, eligibility, ...state } as Node;
+  };
+  const drain = (message: string, deadlineMillis: number): void => {
+    state.drain = { startedAt: 0, principal: "", message };
+    state.drainDeadlineAt = Date.now() + deadlineMillis;
+  };
+  const client: Awaited<ReturnType<OwnNode["connect"]>> = {
+    listNodes: async () => ok({ nodes: [listed()], index: 1 }),
+    drainNode: async ({ message, deadlineMillis }) => {
+      drains.push({ deadlineMillis, message });
+      drain(message, deadlineMillis);
+      // Its work ends once it has been asked for.
+      state.running = 0;
+      return ok({ index: 1 });
+    },
+    undrainNode: async () => {
+      state.drain = undefined;
+      return ok({ index: 1 });
+    },
+    close: () => {},
+  };
+  const directory = mkdtempSync(join(folder, name));
+  const logger: OwnNode["logger"] = { log: (_level, message) => void said.push(message) };
+  const own: OwnNode = { nodeId: "n1", directory, connect: async () => client, logger };
+  return { own, client, state, drain, drains, said };
+}
+
+/** From its start to its end, where `running` is what happens between. */
+async function live(own: OwnNode, drainOnExitMillis: number | null, running = async () => {}) {
+  const stopping = new AbortController();
+  const ended = untilShutdown(own, { config: { drainOnExitMillis }, stopping: stopping.signal });
+  await running();
+  stopping.abort();
+  await ended;
+}
+
+async function until(holds: () => boolean): Promise<void> {
+  while (!holds()) await Bun.sleep(1);
+}
+
+test("drains before it ends, and takes that back at its next start, whatever it is set to then", async () => {
+  const { own, state, drains, said } = createNode("own");
+
+  await live(own, 2 * MINUTE);
+  const left = state.drain?.message;
+  await live(own, null, () => until(() => state.drain === undefined));
+
+  expect(drains).toEqual([{ deadlineMillis: 105_000, message: left ?? "" }]);
+  expect(left).toContain("--drain-on-exit");
+  expect(said).toEqual(["drained", "undrained: it had drained before its last end"]);
+});
+
+test("without the setting nobody is asked, neither at the end nor at the start", async () => {
+  const { own } = createNode("off");
+  let asked = 0;
+  const connect: OwnNode["connect"] = (patience) => {
+    asked += 1;
+    return own.connect(patience);
+  };
+
+  await live({ ...own, connect }, null);
+  await live({ ...own, connect }, null);
+
+  expect(asked).toBe(0);
+});
+
+test("a drain that somebody else has begun stays theirs, and only ends sooner", async () => {
+  const { own, state, drain, drains } = createNode("other");
+  drain("new kernel", HOUR);
+
+  await live(own, 2 * MINUTE);
+  await live(own, 2 * MINUTE);
+
+  expect(drains).toEqual([{ deadlineMillis: 105_000, message: "new kernel" }]);
+  expect(state.drain?.message).toBe("new kernel");
+});
+
+test("a drain that was given another reason while the node was away is not taken back", async () => {
+  const { own, state, drain } = createNode("renamed");
+  await live(own, MINUTE);
+
+  drain("new kernel", HOUR);
+  await live(own, MINUTE);
+
+  expect(state.drain?.message).toBe("new kernel");
+});
+
+test("the end waits no longer than it was told to, also for a cluster that is silent", async () => {
+  const { own, client, said } = createNode("silent");
+  const silence = () => new Promise<never>(() => {});
+
+  await live({ ...own, connect: async () => ({ ...client, listNodes: silence }) }, 20);
+
+  expect(said).toEqual(["the time to drain is over, and the node is not empty"]);
+});
+
+test("jobs may finish also while one leader follows another", async () => {
+  const { own, client, said } = createNode("election");
+  let asked = 0;
+  const listNodes: typeof client.listNodes = async () => {
+    asked += 1;
+    return asked === 2 ? err(nlError("no_leader", "an election")) : client.listNodes();
+  };
+
+  await live({ ...own, connect: async () => ({ ...client, listNodes }) }, HOUR);
+
+  expect([asked, said]).toEqual([3, ["drained"]]);
+});
+
+test("a node that nobody can drain says why, and ends", async () => {
+  const { own, client, said } = createNode("leaderless");
+  const listNodes = async () => err(nlError("no_leader", "the cluster has no leader"));
+
+  await live({ ...own, connect: async () => ({ ...client, listNodes }) }, HOUR);
+
+  expect(said).toEqual(["no drain: the cluster has no leader"]);
+});

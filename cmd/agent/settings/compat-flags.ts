@@ -1,0 +1,44 @@
+import { COMPAT_CLIENTS, type CompatSettings } from "../../../engine/model/node/node-config.ts";
+import { ROLES } from "../../../engine/security/identity.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+
+/** Whose clients a node serves beside nl's own. */
+export const COMPAT_ARGS = {
+  compat: {
+    type: "string",
+    valueHint: "LIST",
+    description:
+      "Compatibility APIs to serve, comma-separated: nomad-lite, conductor (nl help NAME)",
+  },
+  "compat-port": {
+    type: "string",
+    valueHint: "PORT",
+    description: "Port for the compatibility APIs without TLS, on loopback only",
+  },
+  "compat-role": {
+    type: "string",
+    valueHint: "ROLE",
+    description: `Role of clients on --compat-port: ${ROLES.join(", ")} (default submitter)`,
+  },
+} as const;
+
+const KNOWN = COMPAT_CLIENTS.join(" or ");
+
+export function compatFlags(invocation: Invocation): CompatSettings | null {
+  const names = invocation.text("compat")?.split(",") ?? null;
+  const plainPort = invocation.integer("compat-port", 1, 65_535);
+  const given = invocation.text("compat-role");
+  const role = ROLES.find((one) => one === (given ?? "submitter"));
+  if (role === undefined) {
+    throw new UsageError(`--compat-role: unknown role "${given}"`, `one of: ${ROLES.join(", ")}`);
+  }
+  const clients = COMPAT_CLIENTS.filter((known) => names?.includes(known));
+  const strange = names?.find((name) => !clients.some((known) => known === name));
+  if (strange !== undefined) {
+    throw new UsageError(`--compat does not know "${strange}"`, `--compat ${KNOWN}`);
+  }
+  if (names !== null) return { clients, plainPort, role };
+  if (plainPort === null && given === null) return null;
+  throw new UsageError("--compat-port and --compat-role need --compat", `--compat ${KNOWN}`);
+}

@@ -1,0 +1,56 @@
+import type { NodeAddresses } from "../../../engine/node/node-addresses.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+
+/** The web port stands this far above the gRPC port, unless it is named. */
+export const HTTP_OFFSET = 10;
+const ADDRESS = /^(\[[0-9a-fA-F:]+\]|[A-Za-z0-9.-]+):(\d{1,5})$/;
+
+export const LISTEN_ARGS = {
+  listen: {
+    type: "string",
+    valueHint: "HOST:PORT",
+    description: "gRPC address of this node; a new value changes an existing node's address",
+  },
+  http: {
+    type: "string",
+    valueHint: "HOST:PORT",
+    description: "HTTPS address (default: the --listen port + 10)",
+  },
+} as const;
+
+/** Null when `--listen` is not given. */
+export function listenAddresses(invocation: Invocation): NodeAddresses | null {
+  const listen = invocation.text("listen");
+  const http = invocation.text("http");
+  if (listen === null) {
+    if (http !== null) throw new UsageError("--http needs --listen HOST:PORT");
+    return null;
+  }
+  const { host, port } = reachable("listen", listen);
+  const httpAddress = http ?? `${host}:${port + HTTP_OFFSET}`;
+  reachable("http", httpAddress);
+  return { rpcAddress: listen, httpAddress };
+}
+
+const ANY_ADDRESS = /^(0\.0\.0\.0|\[[0:]+\])$/;
+
+/** Members dial what stands here, and at "any address" each of them finds itself. */
+export function reachable(flag: string, text: string): ReturnType<typeof parseAddress> {
+  const address = parseAddress(flag, text);
+  if (!ANY_ADDRESS.test(address.host)) return address;
+  throw new UsageError(
+    `--${flag} ${text} is no address that others can reach`,
+    "write a name or an address of this machine, where the others look; --bind 0.0.0.0 listens on all",
+  );
+}
+
+export function parseAddress(
+  flag: string,
+  text: string,
+): { readonly host: string; readonly port: number } {
+  const [, host = "", digits = ""] = ADDRESS.exec(text) ?? [];
+  const port = Number(digits);
+  if (host !== "" && port > 0 && port < 65_536) return { host, port };
+  throw new UsageError(`--${flag} "${text}" is not an address`, "write HOST:PORT");
+}

@@ -1,0 +1,200 @@
+import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { nearest } from "../../../engine/lib/nearest.ts";
+import { Invocation } from "../../cli/invocation.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import type { World } from "../../cli/world.ts";
+import { readDocumentFile } from "../../jobs/submit/spec-file.ts";
+import { SETTINGS, SETTINGS_REPEAT, variableOf } from "./settings.ts";
+
+type Value = string | boolean | readonly string[];
+
+/** A setting, and who said so. */
+export type GivenSetting = {
+  readonly name: string;
+  readonly value: Value;
+  /** Such as `--slots`, `NL_SLOTS` or `node.yaml, line 3`. */
+  readonly origin: string;
+  /** What the setting is called there. */
+  readonly called: string;
+};
+
+export type MergedSettings = {
+  /** All flags, those that are no settings too, with what environment and file add to them. */
+  readonly invocation: Invocation;
+  readonly givens: ReadonlyMap<string, GivenSetting>;
+  readonly faults: readonly SettingError[];
+};
+
+/** One thing that is wrong, with its place. */
+export type SettingError = { readonly sentence: string; readonly hint: string };
+
+/** Flags win over the environment, and that over the file. */
+export async function mergeSettings(invocation: Invocation, world: World): Promise<MergedSettings> {
+  const flags = flagsOf(invocation);
+  const variables = variablesOf(world.env);
+  const file = invocation.text("config") ?? world.env["NL_CONFIG"] ?? "";
+  const { fields, faults } = file === "" ? NO_FILE : await fieldsOf(file, world);
+  const all = [...flags, ...variables, ...fields];
+  const givens = new Map(all.toReversed().map((given) => [given.name, given]));
+  return {
+    invocation: invocation.with(new Map([...givens].map(([name, { value }]) => [name, value]))),
+    givens,
+    faults: [...all.flatMap(faultsOf), ...faults].toSorted((a, b) => lineIn(a) - lineIn(b)),
+  };
+}
+
+/** Of the file, which comes last; the rest has no line. */
+const lineIn = ({ sentence }: SettingError): number =>
+  Number(/, line (\d+): /.exec(sentence)?.[1] ?? 0);
+
+/** Everything that is wrong is said, then the command ends. */
+export function failOnErrors(faults: readonly SettingError[], world: World): void {
+  const [first, ...others] = faults;
+  if (first === undefined) return;
+  if (others.length === 0) throw new UsageError(first.sentence, first.hint);
+  for (const { sentence } of faults) world.err(`${cleanLine(sentence)}\n`);
+  throw new UsageError(`${faults.length} settings are wrong`, HINT);
+}
+
+const HINT = "what can be set: nl help config";
+
+const flagsOf = (invocation: Invocation): readonly GivenSetting[] =>
+  Object.entries(SETTINGS).flatMap(([name, { type }]) => {
+    const called = `--${name}`;
+    const value = SETTINGS_REPEAT.includes(name)
+      ? invocation.list(name)
+      : type === "boolean"
+        ? invocation.isSet(name)
+        : invocation.text(name);
+    return invocation.isGiven(name) && value !== null
+      ? [{ name, value, origin: called, called }]
+      : [];
+  });
+
+const variablesOf = (env: World["env"]): readonly GivenSetting[] =>
+  Object.entries(SETTINGS).flatMap(([name, { type }]) => {
+    const called = variableOf(name);
+    const text = env[called] ?? "";
+    if (text === "") return [];
+    const value = SETTINGS_REPEAT.includes(name)
+      ? text.split(",")
+      : type === "boolean"
+        ? (SWITCHES[text.toLowerCase()] ?? text)
+        : text;
+    return [{ name, value, origin: called, called }];
+  });
+
+const SWITCHES: Readonly<Record<string, boolean>> = {
+  "1": true,
+  true: true,
+  yes: true,
+  on: true,
+  "0": false,
+  false: false,
+  no: false,
+  off: false,
+};
+
+type FileFields = {
+  readonly fields: readonly GivenSetting[];
+  readonly faults: readonly SettingError[];
+};
+const NO_FILE: FileFields = { fields: [], faults: [] };
+
+async function fieldsOf(file: string, world: World): Promise<FileFields> {
+  const { value, written, lineOf } = await readDocumentFile(file, world, "{}");
+  // Each of its lines may have been made a comment.
+  if (value === null) return NO_FILE;
+  if (typeof value !== "object" || Array.isArray(value)) {
+    const sentence = `${file}: must have a line for each setting, such as "slots: 4"`;
+    return { fields: [], faults: [{ sentence, hint: HINT }] };
+  }
+  const fields: GivenSetting[] = [];
+  const faults: SettingError[] = [];
+  for (const [name, content] of Object.entries(value)) {
+    const line = lineOf([name]);
+    const origin = line === 0 ? file : `${file}, line ${line}`;
+    const found = filled(
+      name,
+      read(name, content, (path) => written([name, ...path])),
+      world.env,
+    );
+    if ("fault" in found) faults.push({ sentence: `${origin}: ${found.fault}`, hint: HINT });
+    else fields.push({ name, value: found.value, origin, called: name });
+  }
+  return { fields, faults };
+}
+
+type Written = (path: readonly string[]) => string | null;
+type Read = { readonly value: Value } | { readonly fault: string };
+
+const VARIABLE = /\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}/g;
+/** A line for a shell, which has variables of its own. */
+const SHELL_LINE = "notify-command";
+
+/** `${NAME}` is that variable, and `${NAME:-text}` has a text for when it is not set. */
+function filled(name: string, found: Read, env: World["env"]): Read {
+  if ("fault" in found || typeof found.value === "boolean" || name === SHELL_LINE) return found;
+  const unset: string[] = [];
+  const fill = (text: string): string =>
+    text.replaceAll(VARIABLE, (_, variable: string, otherwise?: string) => {
+      const value = env[variable] || otherwise;
+      if (value === undefined) unset.push(variable);
+      return value ?? "";
+    });
+  const value = typeof found.value === "string" ? fill(found.value) : found.value.map(fill);
+  return unset.length === 0 ? { value } : { fault: `${name}: ${unset[0]} is not set` };
+}
+
+/** As it would stand on the command line: `08` and `1.10` stay what was written. */
+function read(name: string, content: unknown, written: Written): Read {
+  const setting = Object.hasOwn(SETTINGS, name) ? SETTINGS[name] : undefined;
+  if (setting === undefined) {
+    const meant = nearest(name, Object.keys(SETTINGS));
+    return { fault: `${name} is not known${meant === null ? "" : `: did you mean ${meant}?`}` };
+  }
+  if (setting.type === "boolean") {
+    return typeof content === "boolean" ? { value: content } : { fault: `${name}: true or false` };
+  }
+  const repeats = SETTINGS_REPEAT.includes(name);
+  // On a command line it has commas.
+  const isList = repeats || setting.valueHint === "LIST";
+  if (Array.isArray(content) && !isList) return { fault: `${name} takes one value` };
+  const texts = textsOf(content, written);
+  if (texts.includes(null)) return { fault: `${name} needs a value` };
+  const values = texts.filter((text) => text !== null);
+  return { value: repeats ? values : values.join() };
+}
+
+/** Null: no text, number or the like. */
+function textsOf(content: unknown, written: Written): readonly (string | null)[] {
+  const isList = Array.isArray(content);
+  const items: readonly unknown[] = isList ? content : [content];
+  return items.map((item, at) => {
+    if (typeof item === "string") return item;
+    if (item === null || typeof item === "object") return null;
+    return written(isList ? [`${at}`] : []) ?? String(item);
+  });
+}
+
+/** What its reader says against each of its values, in the words of the place where it was given. */
+function faultsOf({ name, value, origin, called }: GivenSetting): readonly SettingError[] {
+  const setting = SETTINGS[name];
+  if (setting?.type === "boolean" && typeof value !== "boolean") {
+    return [{ sentence: `${origin}: 1 or 0, not "${String(value)}"`, hint: HINT }];
+  }
+  const values: readonly Value[] = Array.isArray(value) ? value.map((one) => [one]) : [value];
+  return values.flatMap((one) => {
+    const flags = new Map<string, Value>(Object.entries(setting?.beside ?? {})).set(name, one);
+    try {
+      setting?.read(new Invocation({ flags, positionals: [], command: [] }));
+      return [];
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      const { message, hint } = error;
+      if (called.startsWith("--")) return [{ sentence: message, hint }];
+      const sentence = message.replaceAll(`--${name}`, called);
+      return [{ sentence: sentence.includes(origin) ? sentence : `${origin}: ${sentence}`, hint }];
+    }
+  });
+}

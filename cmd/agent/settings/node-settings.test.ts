@@ -1,0 +1,235 @@
+import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { NodeId } from "../../../engine/model/ids.ts";
+import { LoopbackLab } from "../../../tests/contracts/loopback-lab.ts";
+import { Invocation } from "../../cli/invocation.ts";
+import type { World } from "../../cli/world.ts";
+import { nodeSettings } from "./node-settings.ts";
+import { SETTINGS } from "./settings.ts";
+
+let directory: string;
+beforeAll(async () => {
+  directory = await mkdtemp(join(tmpdir(), "nl-settings-"));
+});
+afterAll(() => rm(directory, { recursive: true }));
+
+type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
+
+/** What a node is set to, or all that it says instead. */
+async function settled(given: { flags?: Flags; env?: World["env"]; file?: string }) {
+  const said: string[] = [];
+  const config = join(directory, "node.yaml");
+  if (given.file !== undefined) await writeFile(config, given.file);
+  const file = given.file === undefined ? {} : { config };
+  const flags = new Map(Object.entries({ ...given.flags, ...file }));
+  const typed = new Invocation({ flags, positionals: [], command: [] });
+  const world = { env: given.env ?? {}, err: (text: string) => said.push(text) };
+  try {
+    return { ...(await nodeSettings(typed, world as unknown as World)), said: "" };
+  } catch (error) {
+    said.push(String(error));
+    return {
+      config: null,
+      givens: null,
+      warnings: [],
+      said: said.join("").replaceAll(config, "F"),
+    };
+  }
+}
+
+test("a flag wins over the environment, that over the file, and that over the profile", async () => {
+  const file = "slots: 1\nmin-free: 1Gi\nkeep-jobs: 2h\nprofile: staging\nvolume:\n  - c=/srv/c\n";
+  const env = { NL_SLOTS: "2", NL_MIN_FREE: "3Gi", NL_NO_CAMPAIGN: "1" };
+
+  const { config, givens } = await settled({ file, env, flags: { slots: "3" } });
+
+  expect(config).toMatchObject({
+    profile: "staging",
+    slots: 3,
+    minFreeBytes: 3 * 2 ** 30,
+    keepJobsMillis: 7_200_000,
+    campaigns: false,
+    drivers: { plainFor: "nobody" },
+    permissions: { volumes: { c: "/srv/c" } },
+  });
+  expect(["slots", "min-free", "keep-jobs"].map((name) => givens?.get(name)?.origin)).toEqual([
+    ...["--slots", "NL_MIN_FREE", `${join(directory, "node.yaml")}, line 3`],
+  ]);
+});
+
+test("a variable switches on and off in the words of a shell, and in no others", async () => {
+  const campaigns = async (NL_NO_CAMPAIGN: string) => {
+    const { config, said } = await settled({ env: { NL_NO_CAMPAIGN } });
+    return config?.campaigns ?? said;
+  };
+
+  expect(await Promise.all(["yes", "True", "no", "OFF", ""].map(campaigns))).toEqual([
+    ...[false, false, true, true, true],
+  ]);
+  expect(await campaigns("maybe")).toContain('NL_NO_CAMPAIGN: 1 or 0, not "maybe"');
+});
+
+test("a file takes values from the environment, and says which one is missing", async () => {
+  const file =
+    "slots: ${CORES}\nlabel: ['zone=${ZONE:-a}', disk=ssd]\nnotify-command: 'echo ${ID}'\n";
+
+  const { config } = await settled({ file, env: { CORES: "6" } });
+  const { said } = await settled({ file });
+
+  expect(config).toMatchObject({ slots: 6, labels: { zone: "a", disk: "ssd" } });
+  expect(config?.notifications.command).toBe("echo ${ID}");
+  expect(said).toBe("Error: F, line 1: slots: CORES is not set");
+});
+
+test("a list may be one, whatever it is on the command line", async () => {
+  const { config, givens } = await settled({
+    file: "roles: [server]\ncompat: [nomad-lite, conductor]",
+  });
+
+  expect(givens?.get("roles")?.value).toBe("server");
+  expect(config?.compat?.clients).toEqual(["nomad-lite", "conductor"]);
+});
+
+test("a drain at the end is off by default and by 0, and lasts for a week at most", async () => {
+  const drains = async (text: string) => {
+    const { config, said } = await settled({ env: { NL_DRAIN_ON_EXIT: text } });
+    return config?.drainOnExitMillis ?? said;
+  };
+  const off = await settled({ file: "drain-on-exit: 10m", flags: { "drain-on-exit": "0" } });
+
+  expect(await drains("10m")).toBe(600_000);
+  expect([await drains(""), off.config?.drainOnExitMillis]).toEqual(["", null]);
+  expect(await drains("8d")).toBe('Error: NL_DRAIN_ON_EXIT "8d" is too long');
+});
+
+test("what misses another setting says so in the words of its place", async () => {
+  const file = await settled({ file: "slots: 2\noidc-issuer: https://id.example.com" });
+  const variable = await settled({ env: { NL_OIDC_ISSUER: "https://id.example.com" } });
+
+  expect(file.said).toBe("Error: F, line 2: oidc-issuer needs oidc-audience TEXT");
+  expect(variable.said).toBe("Error: NL_OIDC_ISSUER needs NL_OIDC_AUDIENCE TEXT");
+});
+
+test("a file in which nothing is set, or all of it is a comment, sets nothing", async () => {
+  for (const file of ["", "# slots: 4\n", "{}"]) {
+    expect(await settled({ file })).toMatchObject({ said: "", config: { profile: "development" } });
+  }
+});
+
+test("all that is wrong is said at once, each with its place", async () => {
+  const file =
+    "slots: many\nslot: 4\ndriver: dcoker\nallow: [gpus, moon]\nno-campaign: 7\nroles:\n";
+
+  const { said } = await settled({ file, env: { NL_SNAPSHOT_BYTES: "1Ki" }, flags: { web: "x" } });
+
+  expect(said.split("\n")).toEqual([
+    '--web takes a whole number from 1 to 65535, not "x"',
+    'NL_SNAPSHOT_BYTES takes a size of at least 64Ki, not "1Ki"',
+    'F, line 1: slots takes a whole number from 1 to 10000, not "many"',
+    "F, line 2: slot is not known: did you mean slots?",
+    'F, line 3: unknown driver "dcoker"',
+    'F, line 4: allow does not know "moon"',
+    "F, line 5: no-campaign: true or false",
+    "F, line 6: roles needs a value",
+    "Error: 8 settings are wrong",
+  ]);
+});
+
+test("production refuses what is unsafe, staging warns of it, development takes it", async () => {
+  const file = (profile: string) =>
+    [
+      ...[`profile: ${profile}`, "driver: plain", "allow: plain-as-root", "owner: alice"],
+      ...["compat: nomad-lite", "compat-port: 50051", ""],
+    ].join("\n");
+  const places = (text: string) => [...text.matchAll(/line (\d)/g)].map(([, line]) => Number(line));
+
+  const refused = await settled({ file: file("production") });
+  const warned = await settled({ file: file("staging") });
+  const taken = await settled({ file: file("development") });
+
+  expect(places(refused.said)).toEqual([2, 3, 4, 6]);
+  expect(places(warned.warnings.join("\n"))).toEqual([2, 3, 4, 6]);
+  expect([taken.said, taken.warnings]).toEqual(["", []]);
+});
+
+test("without a file or a variable a node is set as it always was", async () => {
+  const { config } = await settled({ env: { NL_SLOTS: "" } });
+
+  expect(config).toMatchObject({
+    profile: "development",
+    minFreeBytes: 512 * 2 ** 20,
+    webPort: "beside",
+    compat: null,
+    drivers: { choice: "auto", plainFor: "nobody" },
+  });
+});
+
+test.each([
+  ["", 0, "nobody"],
+  ["profile: staging", 0, "nobody"],
+  ["owner: alice", 0, "user/alice"],
+  ["owner: alice\ndriver: plain", 0, "user/alice"],
+  ["owner: alice\nallow: plain", 0, "everyone"],
+  ["driver: plain", 0, "everyone"],
+  ["allow: plain", 1000, "admins"],
+  ["allow: plain,plain-as-root", 0, "admins"],
+] as const)("with %j and uid %d, the plain driver is for %s", async (file, uid, plainFor) => {
+  const getuid = spyOn(process, "getuid").mockReturnValue(uid);
+
+  const { config } = await settled({ file: `slots: 1\n${file}\n` }).finally(() =>
+    getuid.mockRestore(),
+  );
+
+  expect(config?.drivers.plainFor).toBe(plainFor);
+});
+
+test("what the manual calls the default is the default", async () => {
+  const said = Object.entries(SETTINGS).flatMap(([name, { description, fallback }]) => {
+    const [, value] = /\(default ([\w.:]+)\)/.exec(description) ?? [];
+    return value === undefined || fallback === undefined ? [] : [[name, value] as const];
+  });
+
+  const unsaid = await settled({});
+  const named = await settled({ flags: Object.fromEntries(said) });
+
+  expect(said.map(([name]) => name)).toContain("keep-jobs");
+  expect(named.config).toEqual(unsaid.config);
+});
+
+test("a certificate for HTTPS that cannot be used is refused by its cause, before the node starts", async () => {
+  const certificate = join(directory, "fullchain.pem");
+  const key = join(directory, "privkey.pem");
+  const flags = { "https-cert": certificate, "https-key": key };
+  const lab = new LoopbackLab();
+  const one = await lab.node("green", "n1" as NodeId);
+  const other = await lab.node("green", "n2" as NodeId);
+
+  const missing = await settled({ flags });
+  await writeFile(certificate, one.certificatePem);
+  await writeFile(key, other.keyPem);
+  const mismatched = await settled({ flags });
+  await writeFile(key, one.certificatePem);
+  const swapped = await settled({ flags });
+  const alone = await settled({ flags: { "https-cert": certificate } });
+  await writeFile(key, one.keyPem);
+  const good = await settled({ flags });
+
+  expect([missing, mismatched, swapped, alone].map(({ said }) => said)).toEqual([
+    `Error: ${certificate} cannot be read`,
+    `Error: ${key} does not belong to the certificate`,
+    `Error: ${key} is no private key in PEM without a passphrase`,
+    "Error: --https-cert needs --https-key FILE",
+  ]);
+  expect(good.config?.ownCertificate).toEqual({ certificate, key });
+});
+
+test("a required claim needs a value and an issuer", async () => {
+  const issuer = { NL_OIDC_ISSUER: "https://id.example.com", NL_OIDC_AUDIENCE: "nl" };
+  const noValue = await settled({ env: { ...issuer, NL_OIDC_REQUIRE: "groups=" } });
+  const noIssuer = await settled({ env: { NL_OIDC_REQUIRE: "groups=ops" } });
+
+  expect(noValue.said).toContain('takes CLAIM=VALUE, not "groups="');
+  expect(noIssuer.said).toBe("Error: NL_OIDC_REQUIRE needs NL_OIDC_ISSUER URL");
+});

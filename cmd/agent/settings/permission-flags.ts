@@ -1,0 +1,117 @@
+import { existsSync } from "node:fs";
+import { dirname } from "node:path";
+import type { ArgsDef } from "citty";
+import { unreachable } from "../../../engine/lib/assert.ts";
+import { NO_PERMISSIONS, type Owner, type Permissions } from "../../../engine/model/permissions.ts";
+import { isName } from "../../../engine/security/identity.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import { clientDirectory } from "../../dev-cluster/cluster-file.ts";
+
+/** What jobs may have of this machine. */
+export const PERMISSION_ARGS = {
+  allow: {
+    type: "string",
+    valueHint: "LIST",
+    description:
+      "Privileges that jobs may use: root-user, host-network, device=/dev/NAME, gpus, plain, none",
+  },
+  volume: {
+    type: "string",
+    valueHint: "NAME=DIR",
+    description: "Named directory that jobs may mount; may be repeated",
+  },
+  folder: {
+    type: "string",
+    valueHint: "DIR[:ro]",
+    description: "Directory that jobs may mount; may be repeated",
+  },
+  owner: {
+    type: "string",
+    valueHint: "USER",
+    description:
+      "Owner of this machine; with the admin role, their jobs may mount any directory as nl's user",
+  },
+} as const satisfies ArgsDef;
+
+export const PERMISSION_REPEAT: readonly string[] = ["allow", "volume", "folder"];
+
+/** nobody: what root could do on this machine is not for jobs. */
+const NOBODY_ID = 65534;
+
+/** The words of `--allow`, each known. */
+export function allowFlag(invocation: Invocation): readonly string[] {
+  const words = invocation.list("allow").flatMap((list) => list.split(","));
+  words.reduce(allow, NO_PERMISSIONS);
+  return words;
+}
+
+export function permissionFlags(invocation: Invocation): Permissions {
+  return {
+    ...allowFlag(invocation).reduce(allow, NO_PERMISSIONS),
+    volumes: Object.fromEntries(invocation.list("volume").map(volumeOf)),
+    folders: invocation.list("folder").map((text) => {
+      const readOnly = text.endsWith(":ro");
+      return { path: absolute("folder", readOnly ? text.slice(0, -3) : text), readOnly };
+    }),
+    owner: ownerOf(invocation),
+  };
+}
+
+const ALLOWED = ["root-user", "host-network", "gpus", "plain", "plain-as-root", "none"] as const;
+
+function allow(permissions: Permissions, text: string): Permissions {
+  if (text.startsWith("device=/dev/")) {
+    return { ...permissions, devices: [...permissions.devices, text.slice("device=".length)] };
+  }
+  const known = ALLOWED.find((word) => word === text);
+  switch (known) {
+    case "root-user":
+      return { ...permissions, rootUser: true };
+    case "host-network":
+      return { ...permissions, hostNetwork: true };
+    case "gpus":
+      return { ...permissions, gpus: true };
+    case "plain":
+      return { ...permissions, plain: true };
+    case "plain-as-root":
+      return { ...permissions, plainAsRoot: true };
+    case "none":
+      return permissions;
+    case undefined:
+      throw new UsageError(
+        `--allow does not know "${text}"`,
+        `some of: ${ALLOWED.join(", ")}, device=/dev/NAME`,
+      );
+    default:
+      return unreachable(known);
+  }
+}
+
+function volumeOf(text: string): readonly [string, string] {
+  const [name = "", ...rest] = text.split("=");
+  if (!/^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/.test(name) || rest.length === 0) {
+    throw new UsageError(`"${text}" is not NAME=DIR`, "--volume cache=/srv/cache");
+  }
+  return [name, absolute("volume", rest.join("="))];
+}
+
+function absolute(flag: string, path: string): string {
+  if (path.startsWith("/")) return path;
+  throw new UsageError(`--${flag}: ${path} is not an absolute path`, `--${flag} takes /srv/data`);
+}
+
+function ownerOf(invocation: Invocation): Owner | null {
+  const name = invocation.text("owner");
+  if (name === null) return null;
+  if (!isName(name)) throw new UsageError(`--owner: "${name}" is not the name of a user`);
+  const uid = process.getuid?.() || NOBODY_ID;
+  return { principal: `user/${name}`, uid, gid: process.getgid?.() || NOBODY_ID };
+}
+
+/** The node's own directory, and all of a cluster that lives beside it with its certificates. */
+export function withSealed(permissions: Permissions, directory: string): Permissions {
+  const above = dirname(directory);
+  const isClusters = existsSync(clientDirectory(above));
+  return { ...permissions, sealed: isClusters ? [above] : [directory] };
+}

@@ -1,0 +1,40 @@
+import { expect, test } from "bun:test";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ok } from "../../../engine/lib/result.ts";
+import { Invocation } from "../../cli/invocation.ts";
+import type { World } from "../../cli/world.ts";
+import { nodeSettings } from "./node-settings.ts";
+import { runningSettings } from "./running-settings.ts";
+
+test("a running node takes up what it can, says what waits for a start, and refuses all of a wrong file", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "nl-reload-"));
+  const file = join(directory, "node.yaml");
+  const flags = new Map(Object.entries({ config: file, "keep-jobs": "3h" }));
+  const typed = new Invocation({ flags, positionals: [], command: [] });
+  const world = { env: {}, err: () => {} } as unknown as World;
+  await writeFile(file, "slots: 4\ndriver: plain\n");
+  const { config, reload } = runningSettings(typed, world, await nodeSettings(typed, world));
+  const told = (changed: string[], waiting: string[]) => ok({ changed, waiting });
+
+  await writeFile(file, "slots: 6\ncall-rate: 5\nkeep-jobs: 1h\nlog-level: debug\n");
+  expect(await reload()).toEqual(told(["slots", "call-rate", "log-level"], ["driver"]));
+  const after = { slots: 6, callsPerSecond: 5, keepJobsMillis: 10_800_000, logLevel: "debug" };
+  expect(config).toMatchObject({ ...after, drivers: { choice: "plain" } });
+  expect(await reload()).toEqual(told([], ["driver"]));
+
+  await writeFile(file, "slots: 8\ncall-rate: many\nlog-level: loud\n");
+  const refused = await reload();
+  expect(refused).toMatchObject({ ok: false, error: { code: "invalid_argument" } });
+  expect(JSON.stringify(refused)).toMatch(/line 2.*many.*line 3.*loud/);
+  expect(config).toMatchObject(after);
+
+  // The profile would have other defaults: what nobody has said stays as it is until a start.
+  await writeFile(file, "profile: production\n");
+  expect(await reload()).toMatchObject(
+    told(["slots", "call-rate", "log-level"], ["profile", "driver"]),
+  );
+  expect(config).toMatchObject({ profile: "development", minFreeBytes: 512 * 2 ** 20 });
+  await rm(directory, { recursive: true });
+});

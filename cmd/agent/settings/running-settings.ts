@@ -1,0 +1,69 @@
+import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { err, ok } from "../../../engine/lib/result.ts";
+import { nlError } from "../../../engine/model/error-code.ts";
+import type { NodeConfig } from "../../../engine/model/node/node-config.ts";
+import type { NodeParts } from "../../../engine/node/server.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { NlFailure } from "../../cli/nl-failure.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import type { World } from "../../cli/world.ts";
+import { logLevelOf } from "./node-config-of.ts";
+import { type NodeSettings, nodeSettings } from "./node-settings.ts";
+import { SETTINGS } from "./settings.ts";
+
+export type ReloadSettings = NodeParts["reload"];
+
+type Running = NodeConfig & { logLevel: ReturnType<typeof logLevelOf> };
+
+/** What a node is set to while it runs, and how that is read again, all at once or not at all. */
+export function runningSettings(
+  typed: Invocation,
+  world: World,
+  started: NodeSettings,
+): { readonly config: Running; readonly reload: ReloadSettings } {
+  const config = runningOf(started);
+  let known = started;
+  const reload: ReloadSettings = async () => {
+    const said: string[] = [];
+    const listening = { ...world, err: (text: string | Uint8Array) => void said.push(`${text}`) };
+    try {
+      const next = await nodeSettings(typed, listening);
+      const names = Object.keys(SETTINGS).filter(
+        (name) => givenAs(known, name) !== givenAs(next, name),
+      );
+      const changed = names.filter((name) => SETTINGS[name]?.reloads !== undefined);
+      const fields = new Set(changed.map((name) => SETTINGS[name]?.reloads));
+      const values = Object.entries(runningOf(next)).filter(([field]) =>
+        fields.has(field as never),
+      );
+      Object.assign(config, Object.fromEntries(values));
+      // What waits for a start is said each time until then.
+      const waiting = names.filter((name) => !changed.includes(name));
+      known = { ...next, givens: withOld(next, known, waiting) };
+      return ok({ changed, waiting });
+    } catch (error) {
+      if (!(error instanceof UsageError || error instanceof NlFailure)) throw error;
+      const sentences = [error.message, ...said.map((line) => cleanLine(line.trim()))];
+      return err(nlError("invalid_argument", sentences.join("; "), "the node goes on as it was"));
+    }
+  };
+  return { config, reload };
+}
+
+const runningOf = ({ config, invocation }: NodeSettings): Running => ({
+  ...config,
+  logLevel: logLevelOf(invocation),
+});
+
+const givenAs = ({ givens }: NodeSettings, name: string): string =>
+  JSON.stringify(givens.get(name)?.value ?? null);
+
+function withOld(next: NodeSettings, old: NodeSettings, names: readonly string[]) {
+  const givens = new Map(next.givens);
+  for (const name of names) {
+    const before = old.givens.get(name);
+    if (before === undefined) givens.delete(name);
+    else givens.set(name, before);
+  }
+  return givens;
+}

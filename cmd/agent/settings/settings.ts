@@ -1,0 +1,242 @@
+import type { ArgDef, ArgsDef } from "citty";
+import { DEFAULT_IMAGE, DRIVERS, PLACEMENTS } from "../../../engine/model/job-spec.ts";
+import { type NodeConfig, PROFILES } from "../../../engine/model/node/node-config.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { COMPAT_ARGS, compatFlags } from "./compat-flags.ts";
+import { ISSUER_ARGS, ISSUER_REPEAT, issuerFlags } from "./issuer-flags.ts";
+import { labelFlags } from "./label-flags.ts";
+import {
+  bindHostOf,
+  callRateOf,
+  drainOnExitOf,
+  driverOf,
+  holdLevelOf,
+  imageOf,
+  keepJobsOf,
+  logLevelOf,
+  minFreeOf,
+  ownCertificateOf,
+  placementOf,
+  profileOf,
+  recordOf,
+  rolesOf,
+  slotsOf,
+  webPortOf,
+} from "./node-config-of.ts";
+import { NOTIFICATION_ARGS, NOTIFICATION_REPEAT, notificationFlags } from "./notification-flags.ts";
+import { PERMISSION_ARGS, PERMISSION_REPEAT, permissionFlags } from "./permission-flags.ts";
+import { SNAPSHOT_ARGS, snapshotSettings } from "./snapshot-settings.ts";
+
+/** One thing that a node can be set to: a flag of `nl agent`, a field of its file and a variable. */
+export type Setting = {
+  readonly type: "string" | "boolean";
+  readonly valueHint?: string;
+  readonly description: string;
+  /** Throws a UsageError, in the words of the flag, for what it cannot be. */
+  readonly read: (given: Invocation) => unknown;
+  /** Without which the reader has another complaint. */
+  readonly beside?: Readonly<Record<string, string>>;
+  /** What of a running node changes with it (`nl config reload`); absent: it holds from a start on. */
+  readonly reloads?: Reloadable;
+  /** What it is when nobody says anything; absent: nothing. */
+  readonly fallback?: (base: NodeConfig) => string;
+};
+
+/** A field of the configuration, or the level of the log. */
+export type Reloadable = keyof NodeConfig | "logLevel";
+
+const sizeOf = (bytes: number): string => `${bytes / 2 ** 20}Mi`;
+const asGiven = (): null => null;
+
+export const DIRECTORY_ARGS = {
+  dir: { type: "string", valueHint: "DIR", description: "Data directory of the node" },
+} as const;
+
+/** In the order of the manual. */
+export const SETTINGS: Readonly<Record<string, Setting>> = {
+  ...rows(DIRECTORY_ARGS, asGiven),
+  profile: {
+    type: "string",
+    valueHint: "NAME",
+    read: profileOf,
+    description: `Security profile: ${PROFILES.join(", ")} (nl help config)`,
+    fallback: ({ profile }) => profile,
+  },
+  roles: {
+    type: "string",
+    valueHint: "LIST",
+    read: rolesOf,
+    fallback: () => "server,worker",
+    description: "Node roles: server,worker (default), server, or worker (no vote, no Raft log)",
+  },
+  bind: {
+    type: "string",
+    valueHint: "HOST",
+    read: bindHostOf,
+    description: "Address to bind to, such as 0.0.0.0, when --listen is a NAT address",
+  },
+  web: {
+    type: "string",
+    valueHint: "PORT|off",
+    read: webPortOf,
+    description: "Plain HTTP port, on loopback only (default: the --http port + 10)",
+  },
+  "https-cert": {
+    reloads: "ownCertificate",
+    type: "string",
+    valueHint: "FILE",
+    read: ownCertificateOf,
+    beside: { "https-key": "/" },
+    description: "Browser-trusted HTTPS certificate, with its chain (nl help rest-api)",
+  },
+  "https-key": {
+    reloads: "ownCertificate",
+    type: "string",
+    valueHint: "FILE",
+    read: ownCertificateOf,
+    beside: { "https-cert": "/" },
+    description: "Private key for --https-cert; renewed files are reloaded within a minute",
+  },
+  driver: {
+    type: "string",
+    valueHint: "NAME",
+    read: driverOf,
+    description: `Task driver: ${DRIVERS.join(", ")}`,
+    fallback: ({ drivers }) => drivers.choice,
+  },
+  image: {
+    type: "string",
+    valueHint: "IMAGE",
+    read: imageOf,
+    description: `Image for Docker jobs that do not specify one (default ${DEFAULT_IMAGE})`,
+    fallback: ({ drivers }) => drivers.defaultImage,
+  },
+  slots: {
+    reloads: "slots",
+    type: "string",
+    valueHint: "N",
+    read: slotsOf,
+    fallback: ({ slots }) => `${slots}`,
+    description: "Maximum concurrent tasks (default 2 per core)",
+  },
+  "min-free": {
+    reloads: "minFreeBytes",
+    type: "string",
+    valueHint: "SIZE",
+    read: minFreeOf,
+    description: "Minimum free disk space for accepting new jobs (default 512Mi)",
+    fallback: ({ minFreeBytes }) => sizeOf(minFreeBytes),
+  },
+  "drain-on-exit": {
+    reloads: "drainOnExitMillis",
+    type: "string",
+    valueHint: "TIME",
+    read: drainOnExitOf,
+    description: "On SIGTERM, drain for at most this time (default: no drain, tasks keep running)",
+  },
+  "keep-jobs": {
+    reloads: "keepJobsMillis",
+    type: "string",
+    valueHint: "TIME",
+    read: keepJobsOf,
+    description: "Retention of finished jobs and their output (default 7d); set on all nodes",
+    fallback: ({ keepJobsMillis }) => `${keepJobsMillis / 3_600_000}h`,
+  },
+  label: {
+    reloads: "labels",
+    type: "string",
+    valueHint: "KEY=VALUE",
+    read: labelFlags,
+    description: "Node label that jobs can select (nl run --require); may be repeated",
+  },
+  placement: {
+    reloads: "placement",
+    type: "string",
+    valueHint: "POLICY",
+    read: placementOf,
+    description: `Default placement policy: ${PLACEMENTS.join(", ")}; set on all nodes`,
+    fallback: ({ placement }) => placement,
+  },
+  "call-rate": {
+    reloads: "callsPerSecond",
+    type: "string",
+    valueHint: "N",
+    read: callRateOf,
+    description: "Maximum API calls per second for each user on this node (default 100000)",
+    fallback: ({ callsPerSecond }) => `${callsPerSecond}`,
+  },
+  "no-campaign": {
+    type: "boolean",
+    read: asGiven,
+    description:
+      "Do not start elections, except for a leadership transfer or to help another node win",
+  },
+  "hold-level": {
+    type: "string",
+    valueHint: "N",
+    read: holdLevelOf,
+    description: "Hold the cluster at this feature level (nl help upgrades)",
+  },
+  record: {
+    type: "string",
+    valueHint: "FILE",
+    read: asGiven,
+    description: "Record every input of the Raft core, for replay",
+  },
+  "record-bytes": {
+    type: "string",
+    valueHint: "SIZE",
+    read: recordOf,
+    beside: { record: "/" },
+    description: "Maximum size of the recording; the newest data is kept (default 256Mi)",
+  },
+  ...rows(PERMISSION_ARGS, permissionFlags),
+  ...rows(NOTIFICATION_ARGS, notificationFlags),
+  ...rows(SNAPSHOT_ARGS, (given) => snapshotSettings(given, NO_SNAPSHOTS)),
+  ...rows(ISSUER_ARGS, issuerFlags, {
+    beside: { "oidc-issuer": "https://-", "oidc-audience": "-" },
+    reloads: "issuer",
+  }),
+  ...rows(COMPAT_ARGS, compatFlags, { beside: { compat: "nomad-lite" } }),
+  "log-level": {
+    reloads: "logLevel",
+    type: "string",
+    valueHint: "LEVEL",
+    read: logLevelOf,
+    fallback: () => "info",
+    description: "Log level: debug, info, warn or error",
+  },
+};
+
+const NO_SNAPSHOTS = { entries: null, logBytes: null, keepEntries: 0 };
+
+/** Those that may be given more than once. */
+export const SETTINGS_REPEAT = [
+  "label",
+  ...PERMISSION_REPEAT,
+  ...NOTIFICATION_REPEAT,
+  ...ISSUER_REPEAT,
+];
+
+/** The same, as flags. */
+export const SETTING_ARGS: ArgsDef = Object.fromEntries(
+  Object.entries(SETTINGS).map(([name, { type, valueHint, description }]) => [
+    name,
+    { type, description, ...(valueHint === undefined ? {} : { valueHint }) } as ArgDef,
+  ]),
+);
+
+/** `min-free` → `NL_MIN_FREE`. */
+export const variableOf = (name: string): string => `NL_${name.toUpperCase().replaceAll("-", "_")}`;
+
+type Arg = Pick<Setting, "type" | "valueHint" | "description">;
+
+/** Settings that one reader makes sense of together. */
+function rows(
+  args: Readonly<Record<string, Arg>>,
+  read: Setting["read"],
+  more: Pick<Setting, "beside" | "reloads"> = {},
+): Readonly<Record<string, Setting>> {
+  const row = (arg: Arg): Setting => ({ ...arg, read, ...more });
+  return Object.fromEntries(Object.entries(args).map(([name, arg]) => [name, row(arg)]));
+}

@@ -1,0 +1,34 @@
+import { describe, expect, test } from "bun:test";
+import { defaultNodeConfig } from "../../../engine/model/node/node-config.ts";
+import { Invocation } from "../../cli/invocation.ts";
+import { snapshotSettings } from "./snapshot-settings.ts";
+
+const base = defaultNodeConfig({ cores: 2, profile: "development" }).snapshots;
+
+function settingsOf(flags: Record<string, string>) {
+  const parsed = { flags: new Map(Object.entries(flags)), positionals: [], command: [] };
+  return snapshotSettings(new Invocation(parsed), base);
+}
+
+describe("when a node makes snapshots", () => {
+  test("is the default when nothing is said", () => {
+    expect(settingsOf({})).toEqual(base);
+  });
+
+  test("is set by flags", () => {
+    const flags = { "snapshot-entries": "1000", "snapshot-bytes": "2Mi", "snapshot-keep": "7" };
+
+    expect(settingsOf(flags)).toEqual({ entries: 1_000, logBytes: 2 ** 21, keepEntries: 7 });
+  });
+
+  test("shortens the log as well when it is more often", () => {
+    expect(settingsOf({ "snapshot-entries": "1000" }).keepEntries).toBe(1_000);
+  });
+
+  test.each([
+    [{ "snapshot-entries": "99" }, "--snapshot-entries takes a whole number from 100"],
+    [{ "snapshot-bytes": "1" }, "--snapshot-bytes takes a size of at least 64Ki"],
+  ])("%j is refused with a sentence", (flags, words) => {
+    expect(() => settingsOf(flags as Record<string, string>)).toThrow(words);
+  });
+});

@@ -1,0 +1,49 @@
+import { DRIVERS } from "../../engine/model/job-spec.ts";
+import { command } from "../cli/command.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { VERSION } from "../cli/version.ts";
+
+export const taskHost = command({
+  name: "task-host",
+  ignoresContext: true,
+  summary: "Run the task host of a node (started by its agent)",
+  examples: [],
+  args: {
+    dir: { type: "string", valueHint: "DIR", description: "Directory for tasks and their output" },
+    node: { type: "string", valueHint: "NODE", description: "Id of the node" },
+    driver: {
+      type: "string",
+      valueHint: "NAME",
+      description: "Task driver: auto, docker, process or plain",
+    },
+    "min-free": {
+      type: "string",
+      valueHint: "BYTES",
+      description: "Stop storing output when free disk space is below this many bytes",
+    },
+    "allow-plain": { type: "boolean", description: "Allow jobs to run without a sandbox" },
+  },
+  hidden: true,
+  async run(invocation) {
+    const directory = invocation.text("dir");
+    const nodeId = invocation.text("node");
+    if (directory === null || nodeId === null)
+      throw new UsageError("--dir and --node are required");
+    const driver = DRIVERS.find((known) => known === (invocation.text("driver") ?? "auto"));
+    if (driver === undefined) throw new UsageError("unknown driver");
+    // Load everything now: by the time it is needed, another version may be on disk.
+    const [{ runTaskHost }, { linkOfHost }] = await Promise.all([
+      import("../../engine/task-host/server/run-task-host.ts"),
+      import("../../engine/node/host-link.ts"),
+    ]);
+    return runTaskHost({
+      directory,
+      nodeId,
+      driver,
+      minFreeBytes: invocation.integer("min-free", 0, Number.MAX_SAFE_INTEGER) ?? 0,
+      plainFor: invocation.isSet("allow-plain") ? "everyone" : "nobody",
+      version: VERSION,
+      link: (servers) => linkOfHost(directory, servers),
+    });
+  },
+});

@@ -1,0 +1,127 @@
+import type { Client } from "../../engine/client/client.ts";
+import { command } from "../cli/command.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, isForPeople, type Printing, printRows } from "../print/print.ts";
+import type { Change } from "./desired-resource.ts";
+import { type NamedResource, readDesiredResources } from "./read-file.ts";
+import { SECTIONS } from "./sections.ts";
+
+/** The planned change to one resource, and how to apply it. */
+type Step = Change & {
+  readonly kind: string;
+  readonly name: string;
+  readonly take: (client: Client) => Promise<void>;
+};
+
+export const apply = command({
+  name: "apply",
+  summary: "Create or update schedules and templates from a file",
+  examples: ["nl apply -f jobs.yaml", "nl apply -f jobs.yaml --dry-run"],
+  args: {
+    file: {
+      type: "string",
+      alias: ["f"],
+      valueHint: "FILE|-",
+      description: "YAML or JSON file to apply, or - for standard input (nl help schedules)",
+    },
+    "dry-run": { type: "boolean", description: "Show the changes without applying them" },
+    prune: { type: "boolean", description: "Remove your resources that are not in the file" },
+  },
+  positionals: { name: "FILE", min: 0, max: 1 },
+  run: async (invocation, world) => {
+    const [word = null] = invocation.positionals;
+    const file = invocation.text("file") ?? word;
+    if (word !== null && word !== file)
+      throw new UsageError("more than one file specified", "apply one file at a time");
+    if (file === null) throw new UsageError("no file specified", "nl apply -f jobs.yaml");
+    const format = formatOf(invocation);
+    const { resources, uploads } = await readDesiredResources(file, { invocation, world });
+    return withClient({ invocation, world }, async (client) => {
+      const steps = [
+        ...(await planned(client, resources)),
+        ...(invocation.isSet("prune") ? await pruned(client, resources) : []),
+      ];
+      const print = (rows: readonly Step[]) => printRows(rows, PRINTING, { invocation, world });
+      if (invocation.isSet("dry-run")) {
+        print(steps);
+        return 0;
+      }
+      // Send uploads even if nothing changes: the nodes that stored them may be gone.
+      await uploads.send(client);
+      await takeAll(client, steps, print);
+      const changes = steps.filter(({ change }) => change !== "same");
+      const done = changes.length === 0 ? "nothing to change" : `${changes.length} changed`;
+      if (isForPeople(format)) world.err(`${done}\n`);
+      return 0;
+    });
+  },
+});
+
+/** Prints only what has happened: the cluster may still reject a step that it accepted in the plan. */
+async function takeAll(
+  client: Client,
+  steps: readonly Step[],
+  print: (rows: readonly Step[]) => void,
+): Promise<void> {
+  const taken: Step[] = [];
+  try {
+    for (const step of steps) {
+      if (step.change !== "same") await step.take(client);
+      taken.push(step);
+    }
+  } catch (failure) {
+    if (taken.length > 0) print(taken);
+    throw failure;
+  }
+  print(taken);
+}
+
+/** The cluster validates every step before the first change is made. */
+async function planned(
+  client: Client,
+  resources: readonly NamedResource[],
+): Promise<readonly Step[]> {
+  const steps: Step[] = [];
+  for (const { section, name, resource } of resources) {
+    steps.push({
+      ...(await resource.plan(client)),
+      kind: section.noun,
+      name,
+      take: resource.apply,
+    });
+  }
+  return steps;
+}
+
+async function pruned(
+  client: Client,
+  resources: readonly NamedResource[],
+): Promise<readonly Step[]> {
+  const steps: Step[] = [];
+  for (const section of SECTIONS.values()) {
+    const wanted = new Set(
+      resources.filter((one) => one.section === section).map(({ name }) => name),
+    );
+    for (const name of await section.ownNames(client)) {
+      if (wanted.has(name)) continue;
+      const take = (): Promise<void> => section.remove(client, name);
+      steps.push({ change: "removed", fields: [], note: "", kind: section.noun, name, take });
+    }
+  }
+  return steps;
+}
+
+const PRINTING: Printing<Step> = {
+  columns: [
+    { title: "CHANGE", value: ({ change }) => (change === "same" ? "-" : change) },
+    { title: "KIND", value: ({ kind }) => kind },
+    { title: "NAME", value: ({ name }) => name },
+    {
+      title: "WHAT",
+      value: ({ fields, note }) => [fields.join(" "), note].filter(Boolean).join("; "),
+    },
+  ],
+  data: ({ kind, name, change, fields }) => ({ kind, name, change, fields }),
+  name: ({ name }) => name,
+};

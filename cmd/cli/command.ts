@@ -1,0 +1,174 @@
+import {
+  type ArgsDef,
+  type CommandDef,
+  defineCommand,
+  type ParsedArgs,
+  type Resolvable,
+} from "citty";
+import { assert } from "../../engine/lib/assert.ts";
+import { type FlagValue, Invocation } from "./invocation.ts";
+import type { World } from "./world.ts";
+
+export type Positionals = {
+  readonly name: string;
+  readonly min: number;
+  readonly max: number;
+  /** Flags that can be given instead of the positional arguments. */
+  readonly orFlags?: readonly string[];
+};
+
+export type CommandOptions = {
+  readonly name: string;
+  /** One line that starts with a verb. */
+  readonly summary: string;
+  readonly examples: readonly string[];
+  readonly args?: ArgsDef;
+  /** Flags of `args` that may be given more than once. */
+  readonly repeat?: readonly string[];
+  readonly positionals?: Positionals;
+  /** Short flags that mean a boolean flag unless an address follows: `-a` is `--all` in `nl ps`. */
+  readonly alone?: Readonly<Record<string, string>>;
+  /** Flags of other tools that this command rejects, each with a hint. */
+  readonly foreign?: Readonly<Record<string, string>>;
+  /** Words after `--` (or after the first positional) are a command to run. */
+  readonly takesCommand?: boolean;
+  readonly hidden?: boolean;
+  /** The command acts on this machine or selects its own cluster, so contexts do not apply. */
+  readonly ignoresContext?: boolean;
+  readonly run: (invocation: Invocation, world: World) => Promise<number>;
+};
+
+/** The parts of a declaration that citty has no field for. */
+export type Strictness = Required<
+  Pick<
+    CommandOptions,
+    "examples" | "repeat" | "alone" | "foreign" | "takesCommand" | "ignoresContext"
+  >
+> & {
+  readonly positionals: Positionals;
+};
+
+export type NlCommand = CommandDef & {
+  readonly args: ArgsDef;
+  readonly strict: Strictness;
+  readonly start: CommandOptions["run"];
+};
+
+/** The arguments of one command after `checkFlags`. */
+export type CheckedLine = {
+  /** Flags in a spelling that citty cannot misread, then `--` and the positional arguments. */
+  readonly rawArgs: string[];
+  /** Every value of each flag that was given. citty keeps only the last one. */
+  readonly occurrences: ReadonlyMap<string, readonly string[]>;
+  readonly positionals: readonly string[];
+  /** The job's command, which citty must not see. */
+  readonly command: readonly string[];
+};
+
+/** The `data` of citty's `runCommand`. */
+export type RunData = {
+  readonly line: CheckedLine;
+  readonly start: (command: NlCommand, invocation: Invocation) => Promise<number>;
+};
+
+const NO_POSITIONALS: Positionals = { name: "", min: 0, max: 0 };
+
+/** Defines a citty command that accepts the global flags as well as its own. */
+export function command(options: CommandOptions): NlCommand {
+  const args: ArgsDef = { ...options.args, ...GLOBAL_ARGS };
+  const definition = defineCommand({
+    meta: { name: options.name, description: options.summary, hidden: options.hidden ?? false },
+    args,
+    run(context) {
+      // Not `definition`: a command can be a copy of another with a different `start`.
+      const leaf = context.cmd as NlCommand;
+      const { line, start }: RunData = context.data;
+      return start(leaf, invocationOf(leaf, context.args, line));
+    },
+  });
+  const strict: Strictness = {
+    examples: options.examples,
+    repeat: options.repeat ?? [],
+    alone: options.alone ?? {},
+    foreign: options.foreign ?? {},
+    positionals: options.positionals ?? NO_POSITIONALS,
+    takesCommand: options.takesCommand ?? false,
+    ignoresContext: options.ignoresContext ?? false,
+  };
+  return { ...definition, args, strict, start: options.run };
+}
+
+/** Combines citty's result with what citty drops: repeated values and the job's command. */
+export function invocationOf(leaf: NlCommand, parsed: ParsedArgs, line: CheckedLine): Invocation {
+  const flags = new Map<string, FlagValue>();
+  for (const [name, values] of line.occurrences) {
+    const value: FlagValue | undefined = leaf.strict.repeat.includes(name) ? values : parsed[name];
+    assert(value !== undefined, "citty parses every flag that was checked");
+    flags.set(name, value);
+  }
+  return new Invocation({ flags, positionals: parsed._, command: line.command });
+}
+
+export const isLeaf = (definition: CommandDef): definition is NlCommand => "strict" in definition;
+
+/** Loads one of citty's lazy values, such as a subcommand. */
+export async function resolve<T>(value: Resolvable<T>): Promise<T> {
+  return typeof value === "function" ? (value as () => T | Promise<T>)() : value;
+}
+
+/** Other names for the subcommands of a group. */
+export type Synonyms = {
+  /** Accepted names: alias → subcommand. */
+  readonly aliases?: Readonly<Record<string, string>>;
+  /** Rejected names that get a suggestion: word → what to type instead. */
+  readonly guesses?: Readonly<Record<string, string>>;
+};
+
+export type NlGroup = CommandDef & { readonly words: Synonyms };
+
+/** Defines a command that only has subcommands. */
+export const group = (definition: CommandDef, words: Synonyms = {}): NlGroup => ({
+  ...defineCommand(definition),
+  words,
+});
+
+export const wordsOf = (definition: CommandDef): Synonyms =>
+  "words" in definition ? (definition as NlGroup).words : {};
+
+/** Accepted by every command, before or after its name. */
+export const GLOBAL_ARGS = {
+  addr: {
+    type: "string",
+    alias: ["a"],
+    valueHint: "LIST",
+    description: "Comma-separated node addresses (env NL_ADDR)",
+  },
+  context: {
+    type: "string",
+    valueHint: "NAME",
+    description: "Context to use; see nl context (env NL_CONTEXT)",
+  },
+  output: {
+    type: "string",
+    alias: ["o"],
+    valueHint: "FORMAT",
+    description: "Format: table, wide, json, jsonl, yaml or name",
+  },
+  quiet: { type: "boolean", alias: ["q"], description: "Print only ids" },
+  data: { type: "string", valueHint: "DIR", description: "Directory of the local cluster" },
+  "ca-cert": { type: "string", valueHint: "FILE", description: "The cluster's CA certificate" },
+  cert: { type: "string", valueHint: "FILE", description: "Client certificate" },
+  key: { type: "string", valueHint: "FILE", description: "Private key of the client certificate" },
+  "request-timeout": {
+    type: "string",
+    valueHint: "TIME",
+    description: "How long to retry a request (default 60s)",
+  },
+  color: {
+    type: "boolean",
+    negativeDescription: "Disable colour (env NO_COLOR)",
+    description: "Use colour",
+  },
+  yes: { type: "boolean", alias: ["y"], description: "Answer yes to all prompts" },
+  help: { type: "boolean", alias: ["h"], description: "Show this help" },
+} as const satisfies ArgsDef;

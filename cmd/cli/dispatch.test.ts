@@ -1,0 +1,176 @@
+import { expect, test } from "bun:test";
+import { command, group } from "./command.ts";
+import { dispatch } from "./dispatch.ts";
+
+const leaf = (name: string, more: object = {}) =>
+  command({
+    name,
+    summary: name,
+    examples: [],
+    args: {
+      image: { type: "string" },
+      env: { type: "string", alias: ["e"] },
+      follow: { type: "boolean", alias: ["f"] },
+    },
+    repeat: ["env"],
+    positionals: { name: "ID", min: 0, max: 1 },
+    run: () => Promise.resolve(0),
+    ...more,
+  });
+
+const RUN = { foreign: { "--rm": "leave it out" } };
+const root = group(
+  {
+    meta: { name: "nl" },
+    subCommands: {
+      logs: () => leaf("logs"),
+      run: () =>
+        leaf("run", { ...RUN, takesCommand: true, positionals: { name: "", min: 0, max: 0 } }),
+      cluster: () => group({ subCommands: { status: () => leaf("status") } }),
+      quota: () => group({ subCommands: { ls: () => leaf("ls"), set: () => leaf("set") } }),
+    },
+  },
+  { aliases: { output: "logs" }, guesses: { leader: "cluster status" } },
+);
+
+async function parse(...words: string[]) {
+  const found = await dispatch(root, words);
+  if (found.kind !== "run") throw new Error("not a command");
+  return found.invocation;
+}
+
+test("repeated flags repeat", async () => {
+  expect((await parse("logs", "-e", "A=1", "--env=B=2")).list("env")).toEqual(["A=1", "B=2"]);
+});
+
+test("letters share a dash, and the last of them may take a value", async () => {
+  const invocation = await parse("logs", "-fqe", "A=1", "x");
+
+  expect([invocation.isSet("follow"), invocation.isSet("quiet")]).toEqual([true, true]);
+  expect([invocation.list("env"), invocation.positionals]).toEqual([["A=1"], ["x"]]);
+  await expect(parse("logs", "-ef")).rejects.toThrow("unknown flag -ef");
+});
+
+test("words after -- belong to the job, dashes and all", async () => {
+  const invocation = await parse("run", "--image", "alpine", "--", "ls", "-l", "--", "x");
+
+  expect(invocation.text("image")).toBe("alpine");
+  expect(invocation.command).toEqual(["ls", "-l", "--", "x"]);
+});
+
+test("the first word that is no flag starts the command, as with docker run", async () => {
+  expect((await parse("run", "sh", "-c", "exit 7")).command).toEqual(["sh", "-c", "exit 7"]);
+});
+
+test("global flags are accepted before the command, too", async () => {
+  expect((await parse("-o", "json", "cluster", "status")).text("output")).toBe("json");
+});
+
+test("-a of ps lists all, and is an address where one follows", async () => {
+  const { ps } = await import("../jobs/ps.ts");
+  const parsePs = async (...words: string[]) => {
+    const found = await dispatch(group({ subCommands: { ps: () => ps } }), ["ps", ...words]);
+    if (found.kind !== "run") throw new Error("not a command");
+    const { invocation } = found;
+    return [invocation.isSet("all"), invocation.text("addr"), invocation.isSet("quiet")];
+  };
+
+  expect(await parsePs("-a")).toEqual([true, null, false]);
+  expect(await parsePs("-a", "-q")).toEqual([true, null, true]);
+  expect(await parsePs("-a", "n1:7171,n2:7171", "-q")).toEqual([false, "n1:7171,n2:7171", true]);
+  expect(await parsePs("-a=n1:7171")).toEqual([false, "n1:7171", false]);
+});
+
+test("a value may look like a flag", async () => {
+  const invocation = await parse("logs", "--image", "--no-follow", "-e", "-q", "--", "--no-color");
+
+  expect([invocation.text("image"), invocation.list("env")]).toEqual(["--no-follow", ["-q"]]);
+  expect([invocation.isGiven("follow"), invocation.isGiven("quiet")]).toEqual([false, false]);
+  expect(invocation.positionals).toEqual(["--no-color"]);
+});
+
+test("a flag whose name starts with no- is not a negation", async () => {
+  const agent = leaf("agent", { args: { "no-campaign": { type: "boolean" } } });
+
+  const found = await dispatch(group({ subCommands: { agent } }), ["agent", "--no-campaign"]);
+
+  expect(found.kind === "run" && found.invocation.toggle("no-campaign")).toBe(true);
+});
+
+test("citty runs the command with its arguments and returns its exit code", async () => {
+  const found = await dispatch(root, ["-o", "json", "run", "-e", "A=1", "-e", "B=2", "ls", "-l"]);
+  if (found.kind !== "run") throw new Error("not a command");
+  let seen: unknown;
+
+  const code = await found.run(async (leaf, invocation) => {
+    seen = [leaf, invocation.text("output"), invocation.list("env"), invocation.command];
+    return 7;
+  });
+
+  expect(code).toBe(7);
+  expect(seen).toEqual([found.command, "json", ["A=1", "B=2"], ["ls", "-l"]]);
+});
+
+test("a boolean can be switched off", async () => {
+  expect((await parse("logs", "--no-color")).toggle("color")).toBe(false);
+});
+
+test.each([
+  [["lgos"], 'unknown command "lgos"', 'did you mean "logs"?'],
+  [["cluster", "statsu"], 'unknown command "cluster statsu"', 'did you mean "status"?'],
+  [["logs", "--folow"], "unknown flag --folow", "did you mean --follow?"],
+  [["logs", "--caCert=x"], "unknown flag --caCert", "did you mean --ca-cert?"],
+  [["logs", "-ojson"], "unknown flag -ojson", "see --help"],
+  [["logs", "--no-image"], "unknown flag --no-image", "did you mean --image?"],
+  [["logs", "a", "b"], 'unexpected argument "b"', "see: nl logs --help"],
+  [["logs", "--image"], "--image needs a value", ""],
+  [["outptu"], 'unknown command "outptu"', 'did you mean "output"?'],
+  [["leader"], 'unknown command "leader"', 'did you mean "cluster status"?'],
+  [["laeder"], 'unknown command "laeder"', 'did you mean "cluster status"?'],
+  [["quota", "create"], 'unknown command "quota create"', 'did you mean "set"?'],
+  [["quota", "get"], 'unknown command "quota get"', 'did you mean "ls"?'],
+  [["logs", "--image="], "--image needs a value", ""],
+  [["logs", "--image", ""], "--image needs a value", ""],
+  [["-o"], "-o (--output) needs a value", ""],
+  [["logs", "-a"], "-a (--addr) needs a value", ""],
+  [["logs", "--follow=yes"], "--follow takes no value", ""],
+  [["logs", "--image=a", "--image=b"], "--image is given twice, with different values", ""],
+  [["run", "--imgae", "x", "--", "ls"], "unknown flag --imgae", "did you mean --image?"],
+  [["run", "-n", "x"], "unknown flag -n", "flags of your command go after --"],
+  [["run", "--rm", "x"], "unknown flag --rm", "leave it out"],
+  [["help", "jbos"], 'there is no page "jbos"', "nl help jobs"],
+  [["help", "lgos"], 'unknown command "lgos"', 'did you mean "logs"?'],
+  [["logs", "a\0b"], "an argument contains a NUL byte", ""],
+])("refuses %p in one sentence", async (words, message, hint) => {
+  const rejection = await dispatch(root, words).catch((error: unknown) => error);
+
+  expect(rejection).toMatchObject({ message, hint });
+});
+
+test("help on a command, a group, a topic and nothing is help", async () => {
+  expect(await dispatch(root, ["help", "logs"])).toMatchObject({
+    kind: "help",
+    path: ["nl", "logs"],
+  });
+  expect(await dispatch(root, ["help"])).toMatchObject({ kind: "help", path: ["nl"] });
+  expect(await dispatch(root, ["help", "cluster"])).toMatchObject({ path: ["nl", "cluster"] });
+  expect(await dispatch(root, ["help", "exit-codes"])).toEqual({
+    kind: "topic",
+    name: "exit-codes",
+  });
+});
+
+test("another word for a command is that command", async () => {
+  const found = await dispatch(root, ["output", "-f"]);
+
+  expect(found).toMatchObject({ kind: "run", command: { meta: { name: "logs" } } });
+});
+
+test("an entrypoint may be empty, as with docker run; any other flag needs a value", async () => {
+  const { submit } = await import("../jobs/submit.ts");
+  const root = group({ subCommands: { submit: () => submit } });
+  const given = await dispatch(root, ["submit", "--entrypoint", "", "--", "id"]);
+
+  expect(given.kind === "run" && given.invocation.text("entrypoint")).toBe("");
+  await expect(dispatch(root, ["submit", "--image", ""])).rejects.toThrow("--image needs a value");
+});

@@ -1,0 +1,40 @@
+import { isUtf8 } from "node:buffer";
+
+/**
+ * Text as editors and shells save it: UTF-8, or UTF-16 with a byte order mark. Each byte that is not
+ * UTF-8 becomes a lone surrogate (as in Python's surrogateescape), so that it is harmless in a comment,
+ * fails `isWellFormed` in a value, and can be restored by `bytesOf`.
+ */
+export function textOf(bytes: Uint8Array): string {
+  const decoder = decoderOf(bytes);
+  if (decoder.encoding !== "utf-8" || isUtf8(bytes)) return decoder.decode(bytes);
+  return Buffer.from(bytes)
+    .toString("latin1")
+    .replace(SEQUENCE, (sequence) => {
+      const chunk = Buffer.from(sequence, "latin1");
+      if (isUtf8(chunk)) return chunk.toString();
+      return String.fromCharCode(...[...chunk].map((byte) => ESCAPE_BASE + byte));
+    })
+    .replace(/^\uFEFF/, "");
+}
+
+const SEQUENCE =
+  /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff]/g;
+const ESCAPE_BASE = 0xdc00;
+
+/** UTF-8, with the bytes that `textOf` could not decode back in place. */
+export const bytesOf = (text: string): Buffer =>
+  Buffer.concat(
+    text
+      .split(/(\p{Cs})/u)
+      .map((part, at) =>
+        at % 2 === 0 ? Buffer.from(part) : Buffer.of(part.charCodeAt(0) - ESCAPE_BASE),
+      ),
+  );
+
+/** For bytes that begin like these. */
+export function decoderOf([first, second]: Uint8Array): TextDecoder {
+  if (first === 0xff && second === 0xfe) return new TextDecoder("utf-16le");
+  if (first === 0xfe && second === 0xff) return new TextDecoder("utf-16be");
+  return new TextDecoder();
+}

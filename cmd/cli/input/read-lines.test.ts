@@ -1,0 +1,41 @@
+import { expect, test } from "bun:test";
+import { textOf } from "./decode-text.ts";
+import { linesOf } from "./read-lines.ts";
+
+async function linesIn(text: string, chunkBytes: number): Promise<readonly string[]> {
+  const bytes = Buffer.from(text);
+  const chunks = async function* () {
+    for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
+  };
+  return Array.fromAsync(linesOf(chunks()));
+}
+
+test.each([1, 3, 1_000])(
+  "a line ends with a line feed and nothing else, read %d at a time",
+  async (size) => {
+    const spec = JSON.stringify({ command: ["echo", "a\u2028b\u2029é\u0085"] });
+
+    expect(await linesIn(`${spec}\r\n\n${spec}\rx\nlast`, size)).toEqual([
+      spec,
+      "",
+      `${spec}\rx`,
+      "last",
+    ]);
+    expect(await linesIn("", size)).toEqual([]);
+  },
+);
+
+test("lines that a Windows shell saved as UTF-16 are read as well", async () => {
+  const text = '\uFEFF{"run":"é"}\r\nlast\r\n';
+  const littleEndian = Buffer.from(text, "utf16le");
+  const bigEndian = Buffer.from(littleEndian).swap16();
+  const utf8 = Buffer.from(text);
+
+  for (const bytes of [littleEndian, bigEndian, utf8]) {
+    const chunks = async function* () {
+      for (let at = 0; at < bytes.length; at += 7) yield bytes.subarray(at, at + 7);
+    };
+    expect(await Array.fromAsync(linesOf(chunks()))).toEqual(['{"run":"é"}', "last"]);
+    expect(textOf(bytes)).toBe(text.slice(1));
+  }
+});

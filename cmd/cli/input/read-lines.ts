@@ -1,0 +1,23 @@
+import { decoderOf } from "./decode-text.ts";
+
+/**
+ * The lines of a text that comes in chunks. Only a line feed ends one: what else Unicode takes for
+ * the end of a line may stand inside of a JSON string.
+ */
+export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  let decoder: TextDecoder | null = null;
+  let begun = "";
+  for await (const chunk of chunks) {
+    decoder ??= decoderOf(chunk);
+    const [end = "", ...others] = decoder.decode(chunk, { stream: true }).split("\n");
+    begun += end;
+    for (const line of others) {
+      yield withoutReturn(begun);
+      begun = line;
+    }
+  }
+  begun += decoder?.decode() ?? "";
+  if (begun !== "") yield withoutReturn(begun);
+}
+
+const withoutReturn = (line: string): string => (line.endsWith("\r") ? line.slice(0, -1) : line);

@@ -1,0 +1,61 @@
+import { expect, test } from "bun:test";
+import { clusterLeave } from "../../cluster/cluster-leave.ts";
+import { clusterPromote } from "../../cluster/cluster-promote.ts";
+import { drain, watchDrain } from "../../nodes/drain.ts";
+import type { NlCommand } from "../command.ts";
+import { Interrupted } from "../interrupted.ts";
+import { Invocation } from "../invocation.ts";
+import { NlFailure } from "../nl-failure.ts";
+import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../report-error.ts";
+import { UsageError } from "../usage-error.ts";
+import type { World } from "../world.ts";
+import { answered, waitLimit } from "./wait-timeout.ts";
+
+const given = (flags: Readonly<Record<string, string>>) =>
+  new Invocation({ flags: new Map(Object.entries(flags)), positionals: ["n3"], command: [] });
+
+function createWorld() {
+  const interruption = new AbortController();
+  const world = { err: () => {}, env: {}, interrupted: interruption.signal } as unknown as World;
+  return { world, interruption };
+}
+
+const silence = () => new Promise<never>(() => {});
+
+test("a --timeout that is no time is refused before a node is asked to go", async () => {
+  const { world } = createWorld();
+  // There is no certificate here: who has a client by then fails with that.
+  const start = (command: NlCommand) =>
+    command
+      .start(given({ timeout: "soon", addr: "127.0.0.1:1", "ca-cert": "/none" }), world)
+      .catch((error) => error);
+
+  for (const command of [clusterLeave, clusterPromote, drain]) {
+    expect(await start(command)).toBeInstanceOf(UsageError);
+  }
+});
+
+test("a change that nobody answers ends with --timeout, and with an interrupt", async () => {
+  const { world, interruption } = createWorld();
+  const ask = (flags: Readonly<Record<string, string>>) =>
+    answered(silence(), { limit: waitLimit(given(flags), world), world }).catch((error) => error);
+
+  expect(await ask({ timeout: "10ms" })).toBeInstanceOf(NlFailure);
+  const asking = ask({});
+  interruption.abort();
+  expect(await asking).toBeInstanceOf(Interrupted);
+});
+
+test("watching a drain ends when it shall, also while the cluster does not answer", async () => {
+  const { world, interruption } = createWorld();
+  const watch = (flags: Readonly<Record<string, string>>) =>
+    watchDrain(
+      { listNodes: silence },
+      { nodeId: "n3", world, limit: waitLimit(given(flags), world) },
+    );
+
+  expect(await watch({ timeout: "10ms" })).toBe(EXIT_NOT_MET);
+  const watching = watch({});
+  interruption.abort();
+  expect(await watching).toBe(EXIT_INTERRUPTED);
+});

@@ -1,0 +1,20 @@
+import { afterEach, expect, test } from "bun:test";
+import { agent } from "../../agent/agent.ts";
+import { up } from "../../dev-cluster/up.ts";
+import { Invocation } from "../invocation.ts";
+import type { World } from "../world.ts";
+
+const { platform } = process;
+afterEach(() => Object.defineProperty(process, "platform", { value: platform }));
+
+test.each([up, agent])(
+  "$name is refused where a node cannot run, and makes nothing",
+  async (command) => {
+    Object.defineProperty(process, "platform", { value: "darwin" });
+    const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+
+    const starting = command.start(invocation, { env: {} } as unknown as World);
+
+    await expect(starting).rejects.toThrow("a node of nl runs on Linux only");
+  },
+);

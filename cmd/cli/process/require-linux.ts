@@ -1,0 +1,14 @@
+import { nlError } from "../../../engine/model/error-code.ts";
+import { NlFailure } from "../nl-failure.ts";
+
+/** A node needs what only Linux has: /proc, namespaces, cgroups. */
+export function requireLinux(): void {
+  if (process.platform === "linux") return;
+  throw new NlFailure(
+    nlError(
+      "refused",
+      "a node of nl runs on Linux only",
+      "here nl is a client: name a cluster with --addr, --ca-cert, --cert and --key (nl help environment)",
+    ),
+  );
+}

@@ -1,0 +1,252 @@
+import { existsSync, fstatSync, write as writeLater, writeSync } from "node:fs";
+import { asBuffer } from "../../engine/lib/as-buffer.ts";
+import { escapeControls } from "../../engine/lib/clean-text.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { type OutputTarget, positionInFile } from "../print/output-target.ts";
+import { textOf } from "./input/decode-text.ts";
+import { linesOf } from "./input/read-lines.ts";
+import { UNREAD } from "./interrupted.ts";
+import { NlFailure } from "./nl-failure.ts";
+import { reexec } from "./process/self-command.ts";
+import { EXIT_INTERRUPTED, EXIT_UNREAD } from "./report-error.ts";
+import type { PassedKeys, World } from "./world.ts";
+
+const STDIN = 0;
+const STDOUT = 1;
+const STDERR = 2;
+
+const COLUMNS_DEFAULT = 80;
+const ROWS_DEFAULT = 24;
+
+/**
+ * The terminal and the environment of this process. What costs a millisecond is looked up when it
+ * is asked for: `process.stdout` alone takes longer to make than Bun takes to start.
+ */
+export function realWorld(): World {
+  leaveMissingDirectory();
+  return {
+    out: (text) => write(STDOUT, text),
+    err: (text) => write(STDERR, text),
+    target: (stream) => targetOf(stream === "stdout" ? STDOUT : STDERR),
+    env: process.env,
+    get outIsTerminal() {
+      return isTerminal(STDOUT);
+    },
+    get errIsTerminal() {
+      return isTerminal(STDERR);
+    },
+    get inIsTerminal() {
+      return isTerminal(STDIN);
+    },
+    get columns() {
+      return isTerminal(STDOUT) ? (process.stdout.columns ?? COLUMNS_DEFAULT) : COLUMNS_DEFAULT;
+    },
+    get rows() {
+      return isTerminal(STDOUT) ? (process.stdout.rows ?? ROWS_DEFAULT) : ROWS_DEFAULT;
+    },
+    get errColumns() {
+      return isTerminal(STDERR) ? (process.stderr.columns ?? COLUMNS_DEFAULT) : COLUMNS_DEFAULT;
+    },
+    get useColor() {
+      return isTerminal(STDOUT) && (process.env["NO_COLOR"] ?? "") === "";
+    },
+    readInput,
+    input: () => process.stdin,
+    inputLines: () => linesOf(process.stdin),
+    passKeysOn,
+    now: () => Date.now(),
+    get interrupted() {
+      return interruption();
+    },
+    beginAgain: reexec,
+    atForcedEnd(work) {
+      forcedEnd.add(work);
+      return () => forcedEnd.delete(work);
+    },
+  };
+}
+
+/** Standard input can be read on afterwards: to iterate it would end it. */
+function passKeysOn(onResize: () => void): PassedKeys {
+  const { stdin } = process;
+  const { readable: keys, writable } = new TransformStream<Uint8Array, Uint8Array>();
+  const writer = writable.getWriter();
+  const take = (): void => {
+    for (let data = stdin.read(); data !== null; data = stdin.read()) {
+      // Nobody reads them any more.
+      writer.write(typeof data === "string" ? Buffer.from(data) : data).catch(() => {});
+    }
+  };
+  stdin.setRawMode(true);
+  stdin.ref();
+  stdin.on("readable", take);
+  process.on("SIGWINCH", onResize);
+  return {
+    keys,
+    giveBack() {
+      process.off("SIGWINCH", onResize);
+      stdin.off("readable", take);
+      stdin.setRawMode(false);
+      stdin.unref();
+      void writer.close().catch(() => {});
+    },
+  };
+}
+
+/** Descriptors whose reader is gone. */
+const unread = new Set<number>();
+
+/**
+ * Synchronous, so that nothing is lost when the process exits. All text passes through here, so no
+ * command can print another user's control characters; bytes are written unchanged.
+ */
+function write(fd: number, text: string | Uint8Array): void {
+  let rest = typeof text === "string" ? Buffer.from(escapeControls(text)) : asBuffer(text);
+  while (rest.length > 0 && !unread.has(fd)) {
+    const written = tryWrite(fd, rest);
+    rest = rest.subarray(written);
+  }
+}
+
+function tryWrite(fd: number, bytes: Buffer): number {
+  try {
+    return writeSync(fd, bytes);
+  } catch (error) {
+    if (!isFull(fd, error)) return discard(bytes.length);
+    Bun.sleepSync(FULL_MILLIS);
+    return 0;
+  }
+}
+
+/** A non-blocking terminal that is full waits for its reader. */
+const FULL_MILLIS = 1;
+
+/** False: nobody reads it any more. */
+function isFull(fd: number, error: unknown): boolean {
+  const { code } = error as NodeJS.ErrnoException;
+  if (code === "EPIPE") stopUnread(fd);
+  else if (code !== "EAGAIN") throw error;
+  return code === "EAGAIN";
+}
+
+function targetOf(fd: number): OutputTarget {
+  // A file has no reader who could be slow, and to hand each chunk to another thread costs more.
+  const isFile = fstatSync(fd).isFile();
+  return {
+    write: async (bytes) => (isFile ? write(fd, bytes) : writeAll(fd, bytes)),
+    cutBack: positionInFile(fd),
+  };
+}
+
+async function writeAll(fd: number, bytes: Uint8Array): Promise<void> {
+  let rest = bytes;
+  while (rest.length > 0 && !unread.has(fd)) {
+    try {
+      rest = rest.subarray(await writeSome(fd, rest));
+    } catch (error) {
+      if (isFull(fd, error)) await Bun.sleep(FULL_MILLIS);
+      else rest = rest.subarray(discard(rest.length));
+    }
+  }
+}
+
+const writeSome = (fd: number, bytes: Uint8Array): Promise<number> =>
+  new Promise((resolve, reject) => {
+    writeLater(fd, bytes, (error, written) => (error === null ? resolve(written) : reject(error)));
+  });
+
+/** As SIGPIPE would: but what a command follows or has begun is ended first, as by Ctrl-C. */
+function stopUnread(fd: number): void {
+  if (controller === null) return;
+  unread.add(fd);
+  controller.abort(UNREAD);
+}
+
+/** Listings and downloads write chunks at least this large; reports of changes write lines. */
+const BULK_BYTES = 4 * 1024;
+const DISCARDED_BYTES_MAX = 1024 * 1024;
+let discardedBytes = 0;
+
+/**
+ * A command whose reader is gone still finishes, so that `nl apply … | head -1` makes its changes and
+ * a rejected command keeps its exit code. Only a long listing or download is cut short.
+ */
+function discard(bytes: number): number {
+  if (bytes >= BULK_BYTES) discardedBytes += bytes;
+  if (controller === null && discardedBytes > DISCARDED_BYTES_MAX) process.exit(0);
+  return bytes;
+}
+
+/** A TMPDIR that is gone, as after a session has ended: the system's own directory serves as well. */
+function leaveMissingDirectory(): void {
+  const directory = process.env["TMPDIR"];
+  if (directory !== undefined && !existsSync(directory)) delete process.env["TMPDIR"];
+}
+
+function isTerminal(fd: number): boolean {
+  try {
+    return fstatSync(fd).isCharacterDevice() && process.getBuiltinModule("node:tty").isatty(fd);
+  } catch {
+    return false; // A closed descriptor is no terminal.
+  }
+}
+
+async function readInput(maxBytes: number): Promise<string> {
+  const parts: Buffer[] = [];
+  let size = 0;
+  for await (const part of process.stdin as AsyncIterable<Buffer>) {
+    size += part.length;
+    if (size > maxBytes) {
+      throw new NlFailure(
+        nlError(
+          "too_large",
+          `standard input is larger than ${maxBytes} bytes`,
+          "send less at once",
+        ),
+      );
+    }
+    parts.push(part);
+  }
+  return textOf(Buffer.concat(parts));
+}
+
+/** timeout(1) signals a process and its group, so the same signal may come twice: that is one. */
+const ONE_INTERRUPT_MILLIS = 250;
+
+let controller: AbortController | null = null;
+let interruptedBy: NodeJS.Signals | null = null;
+const forcedEnd = new Set<() => void>();
+
+/** Installed on first use, so that commands that do not care are ended by the signal itself. */
+function interruption(): AbortSignal {
+  if (controller !== null) return controller.signal;
+  const created = new AbortController();
+  controller = created;
+  let firstAt = 0;
+  const onSignal = (name: NodeJS.Signals) => {
+    if (!created.signal.aborted) {
+      interruptedBy = name;
+      firstAt = performance.now();
+      return created.abort();
+    }
+    if (performance.now() - firstAt < ONE_INTERRUPT_MILLIS) return;
+    for (const work of forcedEnd) work();
+    leave(EXIT_INTERRUPTED);
+  };
+  process.on("SIGINT", onSignal);
+  process.on("SIGTERM", onSignal);
+  return created.signal;
+}
+
+/**
+ * Ends this process; idle connections must not keep a finished command alive. What was interrupted
+ * dies of that signal: only then does a shell also leave the loop or script it stands in.
+ */
+export function leave(code: number): never {
+  if (code !== EXIT_INTERRUPTED) process.exit(code);
+  if (interruptedBy !== null) {
+    process.removeAllListeners(interruptedBy);
+    process.kill(process.pid, interruptedBy);
+  }
+  process.exit(unread.size > 0 ? EXIT_UNREAD : EXIT_INTERRUPTED);
+}

@@ -1,0 +1,120 @@
+import type { ArgsDef, CommandDef } from "citty";
+import { TOPICS } from "../help/topics.ts";
+import { GLOBAL_ARGS, isLeaf, type NlCommand, resolve, wordsOf } from "./command.ts";
+import { SECTIONS } from "./help-sections.ts";
+
+type HelpOptions = {
+  readonly path: readonly string[];
+  readonly columns: number;
+  /** Replaces `nl` in a line with the name that the program was started by. */
+  readonly asTyped: (line: string) => string;
+};
+
+/** Renders `--help`: the summary, then examples and flags, or the subcommands of a group. */
+export async function renderHelp(command: CommandDef, options: HelpOptions): Promise<string> {
+  const meta = await resolve(command.meta ?? {});
+  const lines = [...wrap(meta.description ?? "", options.columns), ""];
+  if (isLeaf(command)) lines.push(...leafHelp(command, options));
+  else lines.push(...(await groupHelp(command, options)));
+  return `${lines.join("\n").trimEnd()}\n`;
+}
+
+function leafHelp(command: NlCommand, options: HelpOptions): readonly string[] {
+  const { examples, positionals, takesCommand } = command.strict;
+  const words = [...options.path, "[flags]"];
+  if (positionals.max > 0) {
+    // A name with spaces already lists every argument.
+    const many = positionals.max > 1 && !positionals.name.includes(" ") ? "..." : "";
+    words.push(positionals.min > 0 ? `${positionals.name}${many}` : `[${positionals.name}${many}]`);
+  }
+  if (takesCommand) words.push("[-- CMD...]");
+  const own = Object.entries(command.args).filter(([name]) => !(name in GLOBAL_ARGS));
+  return [
+    "Usage",
+    options.asTyped(`  ${words.join(" ")}`),
+    "",
+    ...(examples.length > 0
+      ? ["Examples", ...examples.map((line) => options.asTyped(`  ${line}`)), ""]
+      : []),
+    ...(own.length > 0 ? ["Flags", ...flagLines(own, options), ""] : []),
+    "Global flags",
+    ...flagLines(Object.entries(GLOBAL_ARGS), options),
+  ];
+}
+
+const FLAG_COLUMNS = 30;
+const NAME_COLUMNS = 18;
+
+function flagLines(
+  args: readonly (readonly [string, ArgsDef[string]])[],
+  { columns }: HelpOptions,
+): readonly string[] {
+  return args.flatMap(([name, definition]) => {
+    const aliases = "alias" in definition ? [definition.alias ?? []].flat() : [];
+    const short = aliases.find((alias) => alias.length === 1);
+    const hint = definition.type === "boolean" ? "" : ` ${definition.valueHint ?? "VALUE"}`;
+    const [written, does] = asShown(name, definition);
+    const left = `${short === undefined ? "    " : `-${short}, `}--${written}${hint}`;
+    return row(left, does, { left: FLAG_COLUMNS, columns });
+  });
+}
+
+/** A flag that is on by default is shown in its `--no-` form. */
+function asShown(name: string, definition: ArgsDef[string]): readonly [string, string] {
+  const off = "negativeDescription" in definition ? definition.negativeDescription : undefined;
+  return off === undefined ? [name, definition.description ?? ""] : [`no-${name}`, off];
+}
+
+async function groupHelp(command: CommandDef, options: HelpOptions): Promise<readonly string[]> {
+  const { path, columns } = options;
+  const { aliases = {} } = wordsOf(command);
+  const rows = new Map<string, readonly string[]>();
+  for (const [name, entry] of Object.entries(await resolve(command.subCommands ?? {}))) {
+    const { hidden, description = "" } = await resolve(
+      (await resolve<CommandDef>(entry)).meta ?? {},
+    );
+    if (hidden === true) continue;
+    const others = Object.keys(aliases).filter((alias) => aliases[alias] === name);
+    const also = others.length === 0 ? "" : ` (also: ${others.join(", ")})`;
+    rows.set(name, row(name, `${description}${also}`, { left: NAME_COLUMNS, columns }));
+  }
+  const isRoot = path.length === 1;
+  return [
+    "Usage",
+    options.asTyped(`  ${path.join(" ")} COMMAND [flags]`),
+    "",
+    ...(isRoot ? inSections(rows) : ["Commands", ...[...rows.values()].flat(), ""]),
+    options.asTyped(`More: ${path.join(" ")} COMMAND --help`),
+    ...(isRoot
+      ? ["", options.asTyped("Manual: nl help PAGE, or nl help --search WORD"), ...pages(columns)]
+      : []),
+  ];
+}
+
+function inSections(rows: ReadonlyMap<string, readonly string[]>): readonly string[] {
+  const listed = Object.values(SECTIONS).flat();
+  const others = [...rows.keys()].filter((name) => !listed.includes(name));
+  return Object.entries({ ...SECTIONS, "Other commands": others }).flatMap(([title, names]) => [
+    title,
+    ...names.flatMap((name) => rows.get(name) ?? []),
+    "",
+  ]);
+}
+
+const pages = (columns: number): readonly string[] =>
+  wrap([...TOPICS.keys()].join(" "), columns - 2).map((line) => `  ${line}`);
+
+/** Formats a name and its description as two columns, and wraps the description. */
+function row(
+  name: string,
+  text: string,
+  { left, columns }: { readonly left: number; readonly columns: number },
+): readonly string[] {
+  const indent = left + 3;
+  const [first = "", ...rest] = wrap(text, Math.max(20, columns - indent));
+  const head = `  ${name.padEnd(left)} ${first}`;
+  return [head, ...rest.map((line) => `${" ".repeat(indent)}${line}`)];
+}
+
+const wrap = (text: string, columns: number): readonly string[] =>
+  Bun.wrapAnsi(text, columns).split("\n");

@@ -1,0 +1,70 @@
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
+import { fsFailure } from "./fs-failure.ts";
+import { Interrupted } from "./interrupted.ts";
+import { NlFailure } from "./nl-failure.ts";
+import { asTyped } from "./program-name.ts";
+import { UsageError } from "./usage-error.ts";
+import type { World } from "./world.ts";
+
+export const EXIT_FAILED = 1;
+export const EXIT_USAGE = 2;
+export const EXIT_PARTLY_FAILED = 8;
+export const EXIT_NOT_MET = 9;
+export const EXIT_BUG = 70;
+export const EXIT_DISK = 74;
+export const EXIT_NL_ERROR = 125;
+export const EXIT_INTERRUPTED = 130;
+/** What a shell says of a program that SIGPIPE ended. */
+export const EXIT_UNREAD = 141;
+
+export type Reporting = {
+  /** nl's own trouble is 125 where the job's exit code would stand, so that they differ. */
+  readonly exitsAsJob: boolean;
+  readonly format: string | null;
+};
+
+/** Says what ended a command and answers its exit code. Never a stack trace, unless asked for. */
+export function report(error: unknown, world: World, reporting: Reporting): number {
+  const { exitsAsJob, format } = reporting;
+  if (error instanceof UsageError) {
+    say({ code: "usage", message: error.message, hint: error.hint }, world, format);
+    return exitsAsJob ? EXIT_NL_ERROR : EXIT_USAGE;
+  }
+  if (error instanceof Interrupted) {
+    if (error.message !== "") world.err(`nl: interrupted; ${asTyped(error.message, world.env)}\n`);
+    return EXIT_INTERRUPTED;
+  }
+  const failure = error instanceof NlFailure ? error : fsFailure(error);
+  if (failure === null) {
+    sayBug(error, world);
+    return exitsAsJob ? EXIT_NL_ERROR : EXIT_BUG;
+  }
+  reportError(failure.error, world, format);
+  return exitsAsJob ? EXIT_NL_ERROR : ERROR_CODES[failure.error.code].exit;
+}
+
+/** Three lines on stderr: what failed, what to do, the stable code. With `-o json` one object. */
+export function reportError(error: NlError, world: World, format: string | null): void {
+  say(error, world, format);
+}
+
+type Said = { readonly code: string; readonly message: string; readonly hint: string };
+
+function say({ code, message, ...said }: Said, world: World, format: string | null): void {
+  const hint = asTyped(said.hint, world.env);
+  if (format === "json" || format === "jsonl") {
+    world.err(`${JSON.stringify({ error: { code, message, hint } })}\n`);
+    return;
+  }
+  world.err(`error: ${cleanLine(message)}\n`);
+  if (hint !== "") world.err(`hint: ${cleanLine(hint)}\n`);
+  world.err(`code: ${code}\n`);
+}
+
+function sayBug(error: unknown, world: World): void {
+  const text = error instanceof Error ? error.message : String(error);
+  world.err(`nl: a bug in nl, please report it: ${cleanLine(text)}\n`);
+  if (world.env["NL_DEBUG"] === "1" && error instanceof Error) world.err(`${error.stack ?? ""}\n`);
+  else world.err("hint: NL_DEBUG=1 shows where\n");
+}

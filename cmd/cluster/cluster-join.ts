@@ -1,0 +1,81 @@
+import { command } from "../cli/command.ts";
+import { durationFlag } from "../cli/input/duration-flag.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { programName } from "../cli/program-name.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { withClient } from "../connection/with-client.ts";
+import { printRecord } from "../print/print.ts";
+
+export const clusterJoin = command({
+  name: "join",
+  summary: "Create a join token and print the command to run on the new node",
+  examples: [
+    "nl cluster join",
+    "nl cluster join --worker --uses 20",
+    "nl cluster join --expires 24h --uses 2",
+    "nl cluster join --revoke 01j9xk5a",
+  ],
+  args: {
+    expires: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Lifetime of the token (default 1h)",
+    },
+    uses: {
+      type: "string",
+      valueHint: "N",
+      description: "Number of nodes that can join with the token (default 1)",
+    },
+    worker: {
+      type: "boolean",
+      description: "Create a token for worker nodes, which do not vote or replicate the log",
+    },
+    revoke: {
+      type: "string",
+      valueHint: "TOKEN",
+      description: "Revoke this join token",
+    },
+  },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const revoked = invocation.text("revoke");
+      if (revoked !== null) {
+        const [id = ""] = revoked.split(".");
+        orFail(await client.revokeJoinToken(id));
+        world.err(`token ${id} revoked\n`);
+        return 0;
+      }
+      const lifetimeMillis = durationFlag("expires", invocation.text("expires") ?? "1h");
+      if (lifetimeMillis === 0) {
+        throw new UsageError("--expires must be greater than zero", "for example: 10m, 1h");
+      }
+      const role = invocation.isSet("worker") ? "worker" : "server";
+      const uses = invocation.integer("uses", 1, 1_000) ?? 1;
+      const made = orFail(await client.createJoinToken({ lifetimeMillis, uses, role }));
+      const line = `${programName(world.env)} ${joining(made, role)}`;
+      world.err(
+        "run this on the new machine (see nl agent --help for its directory, address and " +
+          "labels):\n\n",
+      );
+      printRecord(
+        { fields: [["", line]], data: { ...made, command: line }, name: made.token },
+        { invocation, world },
+      );
+      const until = new Date(made.expiresAt).toISOString().slice(0, 16).replace("T", " ");
+      world.err(
+        `\nthe token can be used ${uses === 1 ? "once" : `${uses} times`} and expires ${until} ` +
+          "UTC\n",
+      );
+      return 0;
+    }),
+});
+
+const joining = (
+  { token, addresses }: { readonly token: string; readonly addresses: readonly string[] },
+  role: "server" | "worker",
+): string =>
+  `agent --join ${token} --addr ${addresses.slice(0, MEMBERS_NAMED).join(",")}` +
+  `${role === "worker" ? " --roles worker" : ""}`;
+
+/** Enough addresses that one of them usually responds. */
+const MEMBERS_NAMED = 3;

@@ -1,0 +1,72 @@
+import type { ListMembersResponse } from "../../engine/client/client.ts";
+import { command } from "../cli/command.ts";
+import { givenDuration } from "../cli/input/duration-flag.ts";
+import { answered, waitLimit } from "../cli/input/wait-timeout.ts";
+import { asTyped, programName } from "../cli/program-name.ts";
+import { withClient } from "../connection/with-client.ts";
+import { awaitMembers } from "./await-members.ts";
+import { toleranceOf } from "./cluster-members.ts";
+
+export const clusterLeave = command({
+  name: "leave",
+  summary: "Drain a node and remove it from the cluster permanently",
+  examples: [
+    "nl cluster leave n3",
+    "nl cluster leave n3 --deadline 5m",
+    "nl cluster leave n3 --detach",
+  ],
+  args: {
+    deadline: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Time allowed for running jobs to finish (default 1h)",
+    },
+    detach: {
+      type: "boolean",
+      alias: ["d"],
+      description: "Start the removal and return without waiting",
+    },
+    timeout: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Stop waiting after this time and exit 9",
+    },
+  },
+  positionals: { name: "NODE", min: 1, max: 1 },
+  async run(invocation, world) {
+    const nodeId = invocation.first();
+    const deadlineMillis = givenDuration("deadline", invocation.text("deadline") ?? "1h");
+    const limit = waitLimit(invocation, world);
+    return withClient({ invocation, world }, async (client) => {
+      await answered(client.removeMember({ nodeId, deadlineMillis }), { limit, world });
+      if (invocation.isSet("detach")) {
+        world.err(
+          `${nodeId} is leaving; check progress with: ${programName(world.env)} cluster members\n`,
+        );
+        return 0;
+      }
+      let voters = 0;
+      await awaitMembers({ client, world, limit }, (listed) => {
+        voters = listed.members.filter(({ role }) => role === "voter" || role === "leader").length;
+        return leavingOf(listed, nodeId);
+      });
+      world.err(`${nodeId} has left the cluster; its name cannot be reused\n`);
+      world.err(`${asTyped(toleranceOf(voters), world.env)}\n`);
+      return 0;
+    });
+  },
+});
+
+/** Describes what the removal is waiting for; null once the node has left. */
+function leavingOf({ members }: ListMembersResponse, nodeId: string): string | null {
+  const member = members.find((one) => one.nodeId === nodeId);
+  if (member === undefined) return null;
+  if (member.running > 0) {
+    const tasks =
+      member.running === 1 ? "1 task is running" : `${member.running} tasks are running`;
+    return `${tasks} on ${nodeId}`;
+  }
+  return member.role === "leader"
+    ? `${nodeId} is transferring leadership`
+    : `${nodeId} is being removed as a voter`;
+}

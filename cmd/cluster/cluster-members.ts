@@ -1,0 +1,72 @@
+import type { Member } from "../../engine/client/client.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, type Printing, printRows } from "../print/print.ts";
+
+export const clusterMembers = command({
+  name: "members",
+  summary: "List cluster members with their Raft role and replication lag",
+  examples: ["nl cluster members", "nl cluster members -o wide"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const listed = orFail(await client.listMembers());
+      printRows(listed.members, PRINTING, { invocation, world });
+      const format = formatOf(invocation);
+      if (format !== "table" && format !== "wide") return 0;
+      for (const { nodeId, peerId, removedAt } of listed.former) {
+        const at = new Date(removedAt).toISOString().slice(0, 16).replace("T", " ");
+        world.err(`  ${nodeId} (peer ${peerId}) left at ${at}\n`);
+      }
+      for (const { nodeId } of listed.members.filter(({ known, active }) => known && !active)) {
+        world.err(`! ${nodeId} is not responding\n`);
+      }
+      if (listed.joint)
+        world.err(
+          "! membership change in progress: both the old and the new voters must reach a quorum\n",
+        );
+      const voters = listed.members.filter(({ role }) => role === "voter" || role === "leader");
+      const silent = voters.filter((voter) => voter.known && !voter.active);
+      world.err(`${asTyped(toleranceOf(voters.length, silent.length), world.env)}\n`);
+      return 0;
+    }),
+});
+
+/** Describes how many failures the cluster tolerates, and warns about an even voter count. */
+export function toleranceOf(voters: number, silent = 0): string {
+  const tolerates = Math.floor((voters - 1) / 2);
+  if (silent > 0) {
+    const more = tolerates > silent ? `${tolerates - silent} more` : "no other";
+    return `! ${voters} voters, ${silent} not responding: ${more} may fail`;
+  }
+  const may = `${voters} ${voters === 1 ? "voter" : "voters"}: ${tolerates === 0 ? "none" : tolerates} may fail`;
+  if (voters > 1 && voters % 2 === 0) {
+    return `! ${may}, the same as with ${voters - 1}: add one (nl cluster join)`;
+  }
+  return tolerates === 0 ? `! ${may}: add two (nl cluster join)` : may;
+}
+
+/** The member's current role, and its target role if that differs. */
+function roleOf({ role, seat, liveness }: Member): string {
+  if (seat === "leaving") return `${role}, leaving`;
+  if (seat === "voter" && (role === "learner" || role === "joining")) return `${role}, to vote`;
+  return liveness === "lost" ? `${role}, lost` : role;
+}
+
+const known = (member: Member, value: number): string => (member.known ? String(value) : "-");
+
+const PRINTING: Printing<Member> = {
+  columns: [
+    { title: "NODE", value: ({ nodeId }) => nodeId },
+    { title: "PEER", value: ({ peerId }) => (peerId === 0 ? "-" : String(peerId)) },
+    { title: "ROLE", value: roleOf },
+    { title: "MATCH", value: (member) => known(member, member.matchIndex), alignRight: true },
+    { title: "LAG", value: (member) => known(member, member.lag), alignRight: true },
+    { title: "ADDRESS", value: ({ rpcAddress }) => rpcAddress },
+    { title: "WEB", value: ({ httpAddress }) => httpAddress, isWide: true },
+    { title: "STORE", value: ({ storeId }) => storeId, isWide: true },
+  ],
+  data: (member) => member,
+  name: ({ nodeId }) => nodeId,
+};

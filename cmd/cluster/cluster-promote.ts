@@ -1,0 +1,46 @@
+import type { ListMembersResponse } from "../../engine/client/client.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { command } from "../cli/command.ts";
+import { answered, waitLimit } from "../cli/input/wait-timeout.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+import { awaitMembers } from "./await-members.ts";
+
+export const clusterPromote = command({
+  name: "promote",
+  summary: "Promote a learner to a voter once it has caught up",
+  examples: ["nl cluster promote n4", "nl cluster promote n4 --timeout 30s"],
+  args: {
+    timeout: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Stop waiting after this time and exit 9",
+    },
+  },
+  positionals: { name: "NODE", min: 1, max: 1 },
+  async run(invocation, world) {
+    const nodeId = invocation.first();
+    const limit = waitLimit(invocation, world);
+    return withClient({ invocation, world }, async (client) => {
+      await answered(client.promoteMember(nodeId), { limit, world });
+      await awaitMembers({ client, world, limit }, (listed) => keptFrom(listed, nodeId));
+      world.err(`${nodeId} is now a voter\n`);
+      return 0;
+    });
+  },
+});
+
+/** Describes what the promotion is waiting for; null once done. Fails if the node was removed. */
+function keptFrom({ members, joint }: ListMembersResponse, nodeId: string): string | null {
+  const member = members.find((one) => one.nodeId === nodeId);
+  if (member?.role === "voter" || member?.role === "leader") {
+    // During joint consensus the promotion can still fail.
+    return joint ? `${nodeId} becomes a voter once the change is committed` : null;
+  }
+  if (member === undefined || member.seat === "leaving") {
+    const sentence = `${nodeId} was not promoted: it is being removed from the cluster`;
+    throw new NlFailure(nlError("wrong_state", sentence, "nl cluster members"));
+  }
+  if (!member.active) return `${nodeId} is not responding and cannot be promoted`;
+  return member.lag === 0 ? `${nodeId} has caught up` : `${nodeId} is ${member.lag} entries behind`;
+}

@@ -1,0 +1,160 @@
+import { dirname, join, resolve } from "node:path";
+import { nlError } from "../../engine/model/error-code.ts";
+import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
+import { bunRandom } from "../../engine/node/bun-platform.ts";
+import { newStoreId } from "../../engine/node/create-cluster.ts";
+import { checkSettings, ownerOf } from "../../engine/node/open-node.ts";
+import { type ExaminedNode, examineNode, type Verdict } from "../../engine/offline/examine-node.ts";
+import { type Recovered, recoverNode } from "../../engine/offline/recover-node.ts";
+import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { EXIT_FAILED } from "../cli/report-error.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { givenAddresses } from "../connection/connect.ts";
+import { counted } from "../dev-cluster/start-report.ts";
+import {
+  hasHealthyMajority,
+  namesOf,
+  queryMembers,
+  requireNodeData,
+  requireNoLeaderAt,
+  requireStopped,
+} from "./stopped-node.ts";
+
+export const clusterRecover = command({
+  name: "recover",
+  summary: "Recover from one node after permanent loss of quorum (last resort)",
+  examples: ["nl cluster recover --dir /var/lib/nl/n1"],
+  args: { dir: { type: "string", valueHint: "DIR", description: "Data directory of the node" } },
+  run: runRecover,
+});
+
+async function runRecover(invocation: Invocation, world: World): Promise<number> {
+  const given = invocation.text("dir");
+  if (given === null) throw new UsageError("--dir is missing", "specify the node's data directory");
+  const directory = resolve(given);
+  requireNodeData(directory);
+  requireStopped(directory);
+  const { node, verdict } = await examined(directory);
+  await requireAlone(directory, node);
+  await requireNoLeaderAt(directory, givenAddresses(invocation, world));
+  requireGone(directory, node, verdict);
+  world.err(consequences(node, verdict));
+  if (!(await isConfirmed(invocation, world, node.self.nodeId))) {
+    world.err("nothing was changed\n");
+    return EXIT_FAILED;
+  }
+  const { term, firstIndex, lastIndex } = recover(directory, node);
+  world.err(
+    `${node.self.nodeId} is now the only voter, from term ${term}; the change is in log ` +
+      `entries ${firstIndex} to ${lastIndex}\nstart it, then join new nodes\n`,
+  );
+  return 0;
+}
+
+async function examined(
+  directory: string,
+): Promise<{ readonly node: ExaminedNode; readonly verdict: Verdict }> {
+  const wrong = (await checkSettings(directory)).find(({ state }) => state !== "whole");
+  const { node, verdict, files } = examineNode(directory);
+  const detail = wrong?.detail ?? files[0]?.detail ?? "";
+  if (wrong === undefined && node !== null) return { node, verdict };
+  throw new NlFailure(
+    nlError(
+      "refused",
+      `${detail}; nothing was changed`,
+      "recover another node of this cluster; to check all files: nl cluster repair --dry-run " +
+        "--dir DIR",
+    ),
+  );
+}
+
+/** A running voter may have newer data than this node, and would continue without it. */
+async function requireAlone(directory: string, node: ExaminedNode): Promise<void> {
+  const answers = await queryMembers(directory, node.others);
+  const there = answers.filter(({ isRunning, isVoter }) => isRunning && isVoter);
+  if (hasHealthyMajority(answers)) {
+    throw rejection(
+      `a healthy majority is responding: ${namesOf(there)}`,
+      "start this node and the leader will repair it, or remove it and join a new one",
+    );
+  }
+  if (there.length === 0) return;
+  throw rejection(
+    `still running: ${namesOf(there)}`,
+    "start this node too: together they may form a majority. Otherwise stop them all and " +
+      "recover the node whose log ends in the highest term (on a tie, the longest log): nl " +
+      "cluster repair --dry-run --dir DIR",
+  );
+}
+
+/**
+ * The nodes of `nl up` are in sibling directories and start together, so a majority of intact ones
+ * would continue as a second cluster. An intact node is also a better source than a damaged one.
+ */
+function requireGone(directory: string, node: ExaminedNode, verdict: Verdict): void {
+  const voters = node.others.filter(({ isVoter }) => isVoter);
+  const here = voters.filter(({ nodeId }) => isWholeBeside(directory, nodeId));
+  const isWhole = verdict === "starts-whole";
+  const isMajority = (here.length + (isWhole ? 1 : 0)) * 2 > voters.length + 1;
+  if (here.length === 0 || (isWhole && !isMajority)) return;
+  throw rejection(
+    `intact data of ${namesOf(here)} is on this machine`,
+    `${isMajority ? "start all of them: nl up" : "recover that node"}. If that data must not ` +
+      "be used, move it away first",
+  );
+}
+
+function isWholeBeside(directory: string, nodeId: NodeId): boolean {
+  const beside = join(dirname(directory), nodeId);
+  const [own, other] = [ownerOf(directory), ownerOf(beside)];
+  if (!own.ok || !other.ok || own.value.clusterId !== other.value.clusterId) return false;
+  return other.value.nodeId === nodeId && examineNode(beside).verdict === "starts-whole";
+}
+
+const rejection = (what: string, hint: string): NlFailure =>
+  new NlFailure(nlError("refused", `${what}; nothing was changed`, hint));
+
+function consequences(node: ExaminedNode, verdict: Verdict): string {
+  const { self, others, lastIndex, lastTerm, commitIndex, jobCount } = node;
+  const unsure = lastIndex - commitIndex;
+  return [
+    `${self.nodeId} would continue alone with its log up to entry ${lastIndex} of term ` +
+      `${lastTerm}: ${counted(jobCount, "job")}`,
+    verdict === "starts-damaged"
+      ? "its log is damaged: acknowledged writes that are missing from it will be lost permanently"
+      : "acknowledged writes that this node has not received will be lost permanently",
+    `${unsure} entries not known to be committed would be treated as committed`,
+    others.length === 0
+      ? "no other members are recorded"
+      : "the other members would be excluded. If restarted, they would form a second cluster " +
+        "with the same name and run the same jobs; join them as new nodes instead: " +
+        namesOf(others),
+    "",
+  ].join("\n");
+}
+
+async function isConfirmed(invocation: Invocation, world: World, nodeId: string): Promise<boolean> {
+  if (invocation.isSet("yes")) return true;
+  if (!world.inIsTerminal) {
+    world.err("pass -y to confirm\n");
+    return false;
+  }
+  world.err(`type ${nodeId} to confirm: `);
+  for await (const line of world.inputLines()) return line.trim() === nodeId;
+  return false;
+}
+
+function recover(directory: string, { self }: ExaminedNode): Recovered {
+  const opened = openStoppedNode(directory, self);
+  if (!opened.ok) throw rejection(opened.error.detail, "do not delete the directory");
+  const storeId = newStoreId(bunRandom());
+  const recovered = recoverNode(opened.value, Date.now() as UnixMillis, storeId);
+  const closed = opened.value.log.close();
+  if (!recovered.ok) throw rejection(recovered.error.detail, "do not delete the directory");
+  if (!closed.ok) throw rejection(closed.error.detail, "do not delete the directory");
+  return recovered.value;
+}

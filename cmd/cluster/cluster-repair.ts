@@ -1,0 +1,103 @@
+import { resolve } from "node:path";
+import { nlError } from "../../engine/model/error-code.ts";
+import { checkSettings } from "../../engine/node/open-node.ts";
+import {
+  type Examination,
+  examineNode,
+  type FileFinding,
+  type Verdict,
+} from "../../engine/offline/examine-node.ts";
+import { openStoppedNode } from "../../engine/offline/stopped-node.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { EXIT_FAILED } from "../cli/report-error.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { givenAddresses } from "../connection/connect.ts";
+import { type Printing, printRows } from "../print/print.ts";
+import {
+  hasHealthyMajority,
+  namesOf,
+  queryMembers,
+  requireNodeData,
+  requireNoLeaderAt,
+  requireStopped,
+} from "./stopped-node.ts";
+
+export const clusterRepair = command({
+  name: "repair",
+  summary: "Check a stopped node's data and repair it where possible",
+  examples: ["nl cluster repair --dir /var/lib/nl/n1 --dry-run"],
+  args: {
+    dir: { type: "string", valueHint: "DIR", description: "Data directory of the node" },
+    "dry-run": { type: "boolean", description: "Check the data without changing it" },
+  },
+  run: runRepair,
+});
+
+async function runRepair(invocation: Invocation, world: World): Promise<number> {
+  const given = invocation.text("dir");
+  if (given === null) throw new UsageError("--dir is missing", "specify the node's data directory");
+  const directory = resolve(given);
+  requireNodeData(directory);
+  requireStopped(directory);
+  const settings = await checkSettings(directory);
+  const found = examineNode(directory);
+  const rows = [...found.files, ...settings];
+  printRows(rows, printing, { invocation, world });
+  const isUsable = settings.every(({ state }) => state === "whole");
+  if (found.verdict === "starts-damaged" && isUsable && !invocation.isSet("dry-run")) {
+    await requireNoLeaderAt(directory, givenAddresses(invocation, world));
+    await repair(directory, found, world);
+  }
+  world.err(`${isUsable ? CONCLUSIONS[found.verdict] : "the node cannot start: see above"}\n`);
+  return isUsable && STARTING.includes(found.verdict) ? 0 : EXIT_FAILED;
+}
+
+const STARTING: readonly Verdict[] = ["starts-whole", "starts-damaged"];
+
+const CONCLUSIONS: Readonly<Record<Verdict, string>> = {
+  "starts-whole": "the data is intact: start the node",
+  "starts-damaged":
+    "start the node: it will not vote until a leader has restored its data. If no leader can " +
+    "be elected (a single node, or a majority is damaged): nl cluster recover --dir DIR",
+  "needs-later-nl":
+    "the data is intact but needs a newer version of nl: start the node with that version",
+  refuses:
+    "the node cannot start and its data is unusable: keep the directory, remove the node from " +
+    "the cluster and join a new one; for a single-node cluster: nl snapshot restore",
+};
+
+/** Does what starting the node would do: truncates corrupt data and records the damage. */
+async function repair(directory: string, found: Examination, world: World): Promise<void> {
+  const { node } = found;
+  if (node === null) return;
+  const answers = await queryMembers(directory, node.others);
+  if (hasHealthyMajority(answers)) {
+    const there = namesOf(answers.filter(({ said }) => said !== null));
+    throw new NlFailure(
+      nlError(
+        "refused",
+        `a healthy majority is responding: ${there}; nothing was changed`,
+        "start this node: the leader has the authoritative data and will repair it",
+      ),
+    );
+  }
+  const opened = openStoppedNode(directory, node.self);
+  const closed = opened.ok ? opened.value.log.close() : opened;
+  if (!closed.ok) {
+    throw new NlFailure(nlError("refused", closed.error.detail, "do not delete the directory"));
+  }
+  world.err(`kept everything up to entry ${node.lastIndex}; the truncated data was not deleted\n`);
+}
+
+const printing: Printing<FileFinding> = {
+  columns: [
+    { title: "FILE", value: ({ file }) => file },
+    { title: "STATE", value: ({ state }) => state },
+    { title: "DETAIL", value: ({ detail }) => detail },
+  ],
+  data: (finding) => finding,
+  name: ({ file }) => file,
+};

@@ -1,0 +1,180 @@
+import { readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import type { NodeId } from "../../engine/model/ids.ts";
+import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
+import { createCluster } from "../../engine/node/create-cluster.ts";
+import { readSnapshotFile } from "../../engine/offline/snapshot-file.ts";
+import { certificateUser } from "../access/user-name.ts";
+import { HTTP_OFFSET, reachable } from "../agent/settings/listen-addresses.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { asTyped, shellWord } from "../cli/program-name.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import {
+  checkNewDirectory,
+  createLocalCluster,
+  type RestoredSnapshot,
+} from "../dev-cluster/create-cluster.ts";
+import { counted } from "../dev-cluster/start-report.ts";
+import { Steps } from "../print/steps.ts";
+
+export const snapshotRestore = command({
+  name: "restore",
+  summary: "Restore a snapshot into a new cluster",
+  examples: [
+    "nl snapshot restore monday.snap --dir /srv/nl",
+    "nl snapshot restore monday.snap --dir out --node n1=10.0.0.1:7171 --node n2=10.0.0.2:7171",
+  ],
+  args: {
+    dir: {
+      type: "string",
+      valueHint: "DIR",
+      description: "Directory for the new cluster; must be new or empty",
+    },
+    nodes: {
+      type: "string",
+      valueHint: "1|3|5",
+      description: "Number of nodes on this machine (default 3)",
+    },
+    "port-base": {
+      type: "string",
+      valueHint: "PORT",
+      description: "First gRPC port (default 7171)",
+    },
+    "ca-key": {
+      type: "string",
+      valueHint: "FILE",
+      description: "CA key of the old cluster (certs/ca-key.pem), needed to restore secrets",
+    },
+    node: {
+      type: "string",
+      valueHint: "ID=HOST:PORT",
+      description: "Node on a separate machine; its web port is PORT + 10",
+    },
+  },
+  repeat: ["node"],
+  positionals: { name: "FILE", min: 1, max: 1 },
+  run: runRestore,
+});
+
+const COUNTS = ["1", "3", "5"];
+
+async function runRestore(invocation: Invocation, world: World): Promise<number> {
+  const given = invocation.text("dir");
+  if (given === null)
+    throw new UsageError("--dir is missing", "specify a directory for the new cluster");
+  const root = resolve(given);
+  const nodes = nodesOf(invocation);
+  checkNewDirectory(root);
+  const keyFile = invocation.text("ca-key");
+  const caKeyPem = keyFile === null ? null : readFileSync(keyFile, "utf8");
+  const steps = new Steps(world);
+  const file = invocation.first();
+  const read = await steps.step(
+    `checking ${file}`,
+    async () => orFail(await readSnapshotFile(file)),
+    ({ state, snapshot }) =>
+      `checked ${file}: ${counted(state.jobs.size, "job")} at index ${snapshot.index}`,
+  );
+  const saved = { ...read, caKeyPem };
+  const running = saved.state.counts.assigned + saved.state.counts.running;
+  if (nodes === null) await restoreHere({ root, invocation, saved, steps, world });
+  else await restoreElsewhere({ root, nodes, saved, world });
+  if (running > 0) {
+    world.err(`jobs that were running will run again, unless their spec forbids it: ${running}\n`);
+  }
+  if (caKeyPem === null && saved.secrets.length > 0) {
+    const names = saved.secrets.join(", ");
+    world.err(`set these secrets again (they are restored only with --ca-key FILE): ${names}\n`);
+  }
+  world.err(
+    "if the old cluster is still running, stop it first: it would continue independently\n",
+  );
+  world.err(`start the new one: ${asTyped(startOf(root, nodes), world.env)}\n`);
+  return 0;
+}
+
+const startOf = (root: string, nodes: readonly RestoredNode[] | null): string => {
+  if (nodes === null) return `nl up --data ${shellWord(root)}`;
+  const [first] = nodes;
+  return `on each machine, with its directory: nl agent --dir ${shellWord(join(root, first?.id ?? ""))}`;
+};
+
+type RestoredNode = {
+  readonly id: NodeId;
+  readonly rpcAddress: string;
+  readonly httpAddress: string;
+};
+
+/** Returns null for a cluster on this machine. */
+function nodesOf(invocation: Invocation): readonly RestoredNode[] | null {
+  const given = invocation.list("node");
+  const count = invocation.text("nodes") ?? "3";
+  if (!COUNTS.includes(count)) throw new UsageError(`--nodes takes 1, 3 or 5, not "${count}"`);
+  if (given.length === 0) return null;
+  if (invocation.isGiven("nodes") || invocation.isGiven("port-base")) {
+    throw new UsageError("--node cannot be used with --nodes or --port-base");
+  }
+  const nodes = given.map(nodeOf);
+  const names = new Set(nodes.map(({ id }) => id));
+  const addresses = new Set(nodes.flatMap((node) => [node.rpcAddress, node.httpAddress]));
+  if (names.size < nodes.length || addresses.size < 2 * nodes.length) {
+    throw new UsageError("two nodes have the same name or address");
+  }
+  return nodes;
+}
+
+const NODE = /^([a-z0-9][a-z0-9-]{0,62})=(.*)$/;
+const PORT_MAX = 65_535 - HTTP_OFFSET;
+
+function nodeOf(text: string): RestoredNode {
+  const [, id, address] = NODE.exec(text) ?? [];
+  if (id === undefined || address === undefined) {
+    throw new UsageError(`--node takes ID=HOST:PORT, not "${text}"`, "n1=10.0.0.1:7171");
+  }
+  const { host, port } = reachable("node", address);
+  if (port > PORT_MAX) {
+    throw new UsageError(
+      `--node ${text}: the port is too high to leave a web port above it`,
+      `at most ${PORT_MAX}`,
+    );
+  }
+  return {
+    id: id as NodeId,
+    rpcAddress: `${host}:${port}`,
+    httpAddress: `${host}:${port + HTTP_OFFSET}`,
+  };
+}
+
+async function restoreHere(options: {
+  readonly root: string;
+  readonly invocation: Invocation;
+  readonly saved: RestoredSnapshot;
+  readonly steps: Steps;
+  readonly world: World;
+}): Promise<void> {
+  const count = Number(options.invocation.text("nodes") ?? "3");
+  await createLocalCluster({ ...options, count });
+}
+
+async function restoreElsewhere(options: {
+  readonly root: string;
+  readonly nodes: readonly RestoredNode[];
+  readonly saved: RestoredSnapshot;
+  readonly world: World;
+}): Promise<void> {
+  const { root, nodes, saved, world } = options;
+  orFail(
+    await createCluster({
+      directory: root,
+      name: saved.state.clusterName,
+      nodes,
+      saved: { ...saved, term: saved.snapshot.term },
+      user: certificateUser(world.env),
+      platform: { clock: bunClock(), random: bunRandom() },
+      files: () => ({}),
+    }),
+  );
+}

@@ -1,0 +1,134 @@
+import { statSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Client, SavedPiece, SavedSnapshot } from "../../engine/client/client.ts";
+import { err, ok, type Result } from "../../engine/lib/result.ts";
+import { type NlError, nlError } from "../../engine/model/error-code.ts";
+import type { Index, PeerId, Term } from "../../engine/model/ids.ts";
+import { writeSnapshotFile } from "../../engine/offline/snapshot-file.ts";
+import { command } from "../cli/command.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { ProgressLine } from "../print/progress-line.ts";
+
+export const snapshotSave = command({
+  name: "save",
+  summary: "Save a snapshot of a running cluster to a file",
+  examples: ["nl snapshot save monday.snap", "nl snapshot save - | ssh backup 'cat >nl.snap'"],
+  args: { force: { type: "boolean", description: "Overwrite the file if it exists" } },
+  positionals: { name: "FILE", min: 1, max: 1 },
+  run: async (invocation, world) => {
+    const path = invocation.first();
+    if (path === "-") {
+      return withClient({ invocation, world }, (client) => saveToOutput(client, world));
+    }
+    const mayReplace = invocation.isSet("force");
+    const found = statSync(path, { throwIfNoEntry: false });
+    if (found?.isFile() === false) throw new NlFailure(notFile(path));
+    if (!mayReplace && found !== undefined) throw new NlFailure(taken(path));
+    return withClient({ invocation, world }, (client) =>
+      save({ client, path, name: path, mayReplace, world }),
+    );
+  },
+});
+
+const taken = (path: string): NlError =>
+  nlError("refused", `${path} already exists`, "choose another name, or overwrite it with --force");
+
+/** The snapshot is renamed into position, which would replace a device such as /dev/null. */
+const notFile = (path: string): NlError =>
+  nlError(
+    "refused",
+    `${path} is not a file`,
+    "specify a regular file; it is created once the snapshot is complete",
+  );
+
+/** Saves to a file first, so that the reader gets a complete, verified snapshot or nothing. */
+async function saveToOutput(client: Client, world: World): Promise<number> {
+  if (world.outIsTerminal) {
+    throw new UsageError("cannot write a binary snapshot to a terminal", "nl snapshot save FILE");
+  }
+  const directory = await mkdtemp(join(tmpdir(), "nl-snapshot-"));
+  const path = join(directory, "snapshot");
+  try {
+    await save({ client, path, name: "-", mayReplace: false, world });
+    for await (const chunk of Bun.file(path).stream()) world.out(chunk);
+    return 0;
+  } finally {
+    await rm(directory, { recursive: true });
+  }
+}
+
+async function save(options: {
+  readonly client: Client;
+  readonly path: string;
+  /** The name as the user typed it. */
+  readonly name: string;
+  readonly mayReplace: boolean;
+  readonly world: World;
+}): Promise<number> {
+  const { client, path, name, mayReplace, world } = options;
+  const chunks = client.saveSnapshot(world.interrupted)[Symbol.asyncIterator]();
+  const first = await chunks.next();
+  if (world.interrupted.aborted) throw new Interrupted("nothing was saved");
+  const snapshot = headOf(first.done === true ? null : orFail(first.value));
+  const progress = new ProgressLine(world);
+  const written = await writeSnapshotFile(path, {
+    snapshot,
+    chunks: dataOf(chunks, world),
+    mayReplace,
+    onProgress: (bytes) => progress.show(bytes / snapshot.bytes, `${bytes} bytes`),
+  });
+  progress.clear();
+  orFail(written);
+  const { index, bytes } = snapshot;
+  world.err(
+    `saved ${name}: all acknowledged writes, at index ${index}, ${bytes} bytes, verified\n`,
+  );
+  return 0;
+}
+
+async function* dataOf(
+  chunks: AsyncIterator<Result<SavedPiece, NlError>>,
+  world: World,
+): AsyncGenerator<Result<Uint8Array, NlError>> {
+  for (let next = await chunks.next(); next.done !== true; next = await chunks.next()) {
+    if (!next.value.ok) return yield next.value;
+    const { kind } = next.value.value;
+    if (kind?.$case !== "data") return yield err(unknownChunk());
+    yield ok(kind.value);
+  }
+  if (world.interrupted.aborted) throw new Interrupted("nothing was saved");
+}
+
+function headOf(chunk: SavedPiece | null) {
+  const kind = chunk?.kind;
+  const snapshot: SavedSnapshot | null = kind?.$case === "snapshot" ? kind.value : null;
+  if (snapshot?.conf === undefined) throw new NlFailure(unknownChunk());
+  const { voters, votersOutgoing, learners, learnersNext, autoLeave } = snapshot.conf;
+  return {
+    index: snapshot.index as Index,
+    term: snapshot.term as Term,
+    conf: {
+      voters: voters as PeerId[],
+      votersOutgoing: votersOutgoing as PeerId[],
+      learners: learners as PeerId[],
+      learnersNext: learnersNext as PeerId[],
+      autoLeave,
+    },
+    id: snapshot.id,
+    bytes: snapshot.bytes,
+    sha256: snapshot.sha256,
+  };
+}
+
+const unknownChunk = (): NlError =>
+  nlError(
+    "refused",
+    "the cluster's response is not a snapshot",
+    "use a client of the same version as the cluster",
+  );

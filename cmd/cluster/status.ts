@@ -1,0 +1,108 @@
+import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts";
+import { formatDuration } from "../../engine/lib/format-duration.ts";
+import { type JobCounts, sumOf, wholeJobs } from "../../engine/ui/view/job-counts.ts";
+import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { asTyped, programName } from "../cli/program-name.ts";
+import { EXIT_FAILED } from "../cli/report-error.ts";
+import type { World } from "../cli/world.ts";
+import { addressesNamed } from "../connection/connect.ts";
+import { nodesUp } from "../connection/nodes-up.ts";
+import { withClient } from "../connection/with-client.ts";
+import { readClusterFile } from "../dev-cluster/cluster-file.ts";
+import { dataRoot, forPeople } from "../dev-cluster/data-root.ts";
+import { agentPid } from "../dev-cluster/processes/node-process.ts";
+import { nodesHere, restartHint } from "../dev-cluster/restart-hint.ts";
+import { formatOf, printRecord } from "../print/print.ts";
+
+export const status = command({
+  name: "status",
+  summary: "Show a summary of the cluster, its nodes and its jobs",
+  examples: ["nl status", "nl status -o json"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const format = formatOf(invocation);
+      const [answer, nodes] = await Promise.all([client.getStatus(), nodesOf(client)]);
+      const found = orFail(answer);
+      const isLocal = !addressesNamed(invocation, world);
+      const root = dataRoot(invocation.text("data"), world.env);
+      const ended = isLocal ? endedNodes(root) : [];
+      const { up, down } = nodesUp({ found, nodes, ended, isLocal });
+      const isHealthy = found.leaderId !== "" && down.length === 0;
+      const where = isLocal ? ([["data", forPeople(root, world.env)]] as const) : [];
+      printRecord(
+        {
+          fields: [...fieldsOf(found, up), ...where],
+          data: found,
+          name: found.clusterName,
+        },
+        { invocation, world },
+      );
+      if (format === "table" || format === "wide") {
+        const notes = nodeNotes(nodes, world.now());
+        sayMore({ found, down, notes, here: nodesHere(invocation, world), world });
+      }
+      return isHealthy ? 0 : EXIT_FAILED;
+    }),
+});
+
+/** Works without a leader too, using the contacted node's view. */
+async function nodesOf(client: Client): Promise<readonly Node[]> {
+  const listed = await client.listNodes({ stale: true });
+  return listed.ok ? listed.value.nodes : [];
+}
+
+/** Local nodes' processes can be checked directly; the leader detects an exit slightly later. */
+function endedNodes(root: string): readonly string[] {
+  const cluster = readClusterFile(root);
+  const nodes = cluster.ok ? (cluster.value?.nodes ?? []) : [];
+  return nodes.filter(({ id }) => agentPid(root, id) === null).map(({ id }) => id);
+}
+
+type More = {
+  readonly found: ClusterStatus;
+  readonly down: readonly string[];
+  readonly notes: readonly string[];
+  /** Nodes that can be started from this machine. */
+  readonly here: readonly string[];
+  readonly world: World;
+};
+
+function sayMore({ found, down, notes, here, world }: More): void {
+  const nl = programName(world.env);
+  for (const warning of found.warnings) world.err(`! ${found.nodeId}: ${warning}\n`);
+  for (const note of notes) world.err(`! ${note}\n`);
+  for (const id of down) {
+    world.err(`! ${id} is down: ${asTyped(restartHint(id, here), world.env)}\n`);
+  }
+  if (found.leaderId === "") world.err("! no leader: reads with --stale work, writes wait\n");
+  const isMissing = down.some((id) => here.includes(id));
+  const next = isMissing
+    ? `${nl} up starts the stopped nodes`
+    : `${nl} run -- echo hello; ${nl} top`;
+  world.err(`next: ${next}\n`);
+}
+
+function fieldsOf(found: ClusterStatus, up: string) {
+  return [
+    ["cluster", found.clusterName],
+    ["leader", found.leaderId === "" ? "none" : `${found.leaderId}, term ${found.term}`],
+    ["nodes", up],
+    ["log", `commit ${found.commitIndex}, applied ${found.appliedIndex}`],
+    ["jobs", jobsOf(wholeJobs(found))],
+    ...elementsOf(found),
+    ["asked", `${found.nodeId}, up ${formatDuration(found.uptimeMillis)}`],
+  ] as const;
+}
+
+/** An array counts as one job; its elements are reported separately. */
+const elementsOf = ({ elements }: ClusterStatus): readonly (readonly [string, string])[] =>
+  elements === undefined || sumOf(elements) === 0 ? [] : [["elements", jobsOf(elements)]];
+
+function jobsOf(counts: JobCounts | null): string {
+  if (counts === null) return "unknown";
+  const waiting = counts.pending + counts.assigned;
+  const { running, completed, failed, cancelled } = counts;
+  return `${running} running, ${waiting} waiting, ${completed} completed, ${failed} failed, ${cancelled} cancelled`;
+}

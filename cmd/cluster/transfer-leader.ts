@@ -1,0 +1,23 @@
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+
+export const transferLeader = command({
+  name: "transfer-leader",
+  summary: "Transfer leadership to another node without failing writes",
+  examples: ["nl transfer-leader", "nl transfer-leader --to n2"],
+  args: {
+    to: {
+      type: "string",
+      valueHint: "NODE",
+      description: "Target node (default: the most up-to-date one)",
+    },
+  },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const { leaderId, term } = orFail(await client.transferLeader(invocation.text("to") ?? ""));
+      world.err(`${cleanLine(leaderId)} is the leader, term ${term}\n`);
+      return 0;
+    }),
+});

@@ -1,0 +1,39 @@
+import { afterAll, expect, test } from "bun:test";
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
+import { certificateSet } from "./certificate-set.ts";
+
+const parent = mkdtempSync(join(tmpdir(), "nl-certs-"));
+afterAll(() => rmSync(parent, { recursive: true }));
+
+const setIn = (directory: string, nodeId: string) =>
+  certificateSet({
+    directory,
+    clusterId: "prod",
+    user: "admin",
+    now: Date.now() as UnixMillis,
+    nodes: [{ id: nodeId as NodeId, host: "10.0.0.1" }],
+  });
+
+test("a name that no certificate can carry leaves nothing in the way of the next try", async () => {
+  const directory = join(parent, "typo");
+
+  const refused = await setIn(directory, "N1");
+
+  expect(refused).toMatchObject({ ok: false, error: { code: "invalid_argument" } });
+  expect(existsSync(directory)).toBe(false);
+});
+
+test("says so when a file could not be written", async () => {
+  const directory = join(parent, "blocked");
+  mkdirSync(join(directory, "ca-key.pem"), { recursive: true });
+
+  const refused = await setIn(directory, "n1");
+
+  expect(refused).toMatchObject({
+    ok: false,
+    error: { code: "refused", message: expect.stringContaining("ca-key.pem") },
+  });
+});

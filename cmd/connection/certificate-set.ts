@@ -1,0 +1,79 @@
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { err, ok, type Result } from "../../engine/lib/result.ts";
+import { type NlError, nlError } from "../../engine/model/error-code.ts";
+import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
+import {
+  type CertificateFileError,
+  saveAuthority,
+  saveIdentity,
+} from "../../engine/security/certificates/certificate-files.ts";
+import {
+  type Authority,
+  createAuthority,
+  issueClientCertificate,
+  issueNodeCertificate,
+  type KeyedCertificate,
+} from "../../engine/security/certificates/certificates.ts";
+
+type Leaf = KeyedCertificate & {
+  readonly holder: "node" | "client";
+  /** Of its directory. */
+  readonly name: string;
+};
+
+/**
+ * `DIR/ca*.pem`, `DIR/<node>/node*.pem`, `DIR/client/client*.pem`. All are made before the first is
+ * written: a name that cannot be leaves no authority that would be in the way of the next try.
+ */
+export async function certificateSet(options: {
+  readonly directory: string;
+  readonly clusterId: string;
+  readonly nodes: readonly { readonly id: NodeId; readonly host: string }[];
+  readonly user: string;
+  readonly now: UnixMillis;
+}): Promise<Result<void, NlError>> {
+  const { directory, clusterId, nodes, user, now } = options;
+  const authority = await createAuthority({ clusterId, now });
+  if (!authority.ok) return badName(authority.error.name);
+  const leaves: Leaf[] = [];
+  for (const { id, host } of nodes) {
+    const node = { nodeId: id, addresses: [host], now };
+    const issued = await issueNodeCertificate(authority.value, node);
+    if (!issued.ok) return badName(issued.error.name);
+    leaves.push({ ...issued.value, holder: "node", name: id });
+  }
+  const client = await issueClientCertificate(authority.value, { user, role: "admin", now });
+  if (!client.ok) return badName(client.error.name);
+  leaves.push({ ...client.value, holder: "client", name: "client" });
+  return write(directory, authority.value, leaves);
+}
+
+async function write(
+  directory: string,
+  authority: Authority,
+  leaves: readonly Leaf[],
+): Promise<Result<void, NlError>> {
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const kept = await saveAuthority(directory, authority);
+  if (!kept.ok) return unwritten(kept.error);
+  const caPem = authority.certificatePem;
+  for (const { holder, name, ...pair } of leaves) {
+    const place = join(directory, name);
+    await mkdir(place, { mode: 0o700 });
+    const saved = await saveIdentity(place, holder, { ...pair, caPem });
+    if (!saved.ok) return unwritten(saved.error);
+  }
+  return ok(undefined);
+}
+
+const badName = (name: string): Result<never, NlError> =>
+  err(
+    nlError(
+      "invalid_argument",
+      `"${name}" cannot stand in a certificate: use a-z, 0-9, dot, dash, at most 63 characters`,
+    ),
+  );
+
+const unwritten = ({ path }: CertificateFileError): Result<never, NlError> =>
+  err(nlError("refused", `cannot write ${path}`, "make room, or name another directory"));

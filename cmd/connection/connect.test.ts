@@ -1,0 +1,26 @@
+import { expect, test } from "bun:test";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { UsageError } from "../cli/usage-error.ts";
+import { parseAddresses, readPem } from "./connect.ts";
+
+test("an address that cannot be one is refused, not called a bug in nl", () => {
+  expect(parseAddresses("10.0.0.1:7171, [::1]:65535")).toEqual(["10.0.0.1:7171", "[::1]:65535"]);
+  for (const wrong of ["10.0.0.1:65536", "10.0.0.1:0", "10.0.0.1"]) {
+    expect(() => parseAddresses(wrong)).toThrow(UsageError);
+  }
+});
+
+test("a certificate is read as editors on Windows save it", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "nl-pem-"));
+  const [pem, path] = ["-----BEGIN CERTIFICATE-----\n", join(directory, "me.pem")];
+  const read = async (bytes: Buffer): Promise<string> => {
+    await writeFile(path, bytes);
+    return readPem(path);
+  };
+
+  expect(await read(Buffer.from(`\ufeff${pem}`))).toBe(pem);
+  expect(await read(Buffer.from(`\ufeff${pem}`, "utf16le"))).toBe(pem);
+  await rm(directory, { recursive: true });
+});

@@ -1,0 +1,154 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Client } from "../../engine/client/client.ts";
+import type { PoolEvents } from "../../engine/client/node-pool.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { type NlError, nlError } from "../../engine/model/error-code.ts";
+import { parseAddress } from "../agent/settings/listen-addresses.ts";
+import { textOf } from "../cli/input/decode-text.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { addressOf, readClusterFile } from "../dev-cluster/cluster-file.ts";
+import { dataRoot } from "../dev-cluster/data-root.ts";
+import { agentPid } from "../dev-cluster/processes/node-process.ts";
+import { joinedMembers } from "./known-members.ts";
+import { leaderFirst, rememberLeader } from "./last-leader.ts";
+import { credentialDirectory, readRemote } from "./remote-cluster.ts";
+
+const REQUEST_TIMEOUT_MILLIS = 60_000;
+const ADDRESSES_MAX = 64;
+
+type Credentials = { readonly ca: string; readonly cert: string; readonly key: string };
+
+/** A client for the cluster the command line names, else for the local one. */
+export async function openClient(
+  invocation: Invocation,
+  world: World,
+  onDelay = (why: NlError) => world.err(`nl: ${cleanLine(why.message)}; still trying\n`),
+): Promise<Client> {
+  const root = dataRoot(invocation.text("data"), world.env);
+  const given = namedAddresses(invocation, world);
+  const timeout = await requestTimeout(invocation);
+  const paths = credentialPaths(invocation, world, root);
+  if (given !== "") return connectWith(parseAddresses(given), paths, { timeout, onDelay });
+  const addresses = leaderFirst(root, localAddresses(root, world.now()));
+  const onLeader = (leader: string) => rememberLeader(root, leader);
+  return connectWith(addresses, paths, { timeout, onDelay, onLeader });
+}
+
+/** True: the command line or the environment names a cluster; false: it is the local one. */
+export const addressesNamed = (invocation: Invocation, world: World): boolean =>
+  namedAddresses(invocation, world) !== "";
+
+/** Where the command line or the environment says that nodes are; empty = it does not. */
+export function givenAddresses(invocation: Invocation, world: World): readonly string[] {
+  const given = namedAddresses(invocation, world);
+  return given === "" ? [] : parseAddresses(given);
+}
+
+const namedAddresses = (invocation: Invocation, world: World): string =>
+  invocation.text("addr") ?? world.env["NL_ADDR"] ?? "";
+
+/** A client for these addresses with the certificate files of a directory. */
+export const connectTo = (
+  addresses: readonly string[],
+  directory: string,
+  timeout: number,
+): Promise<Client> => connectWith(addresses, pathsIn(directory), { timeout });
+
+/** The same with files that are named one by one. */
+export async function connectWith(
+  addresses: readonly string[],
+  paths: Credentials,
+  { timeout, ...events }: PoolEvents & { readonly timeout: number },
+): Promise<Client> {
+  const loading = import("../../engine/client/grpc-client.ts");
+  // One after the other: of several that are missing the first is named.
+  const ca = await readPem(paths.ca);
+  const cert = await readPem(paths.cert);
+  const credentials = { ca, cert, key: await readPem(paths.key) };
+  const { connect } = await loading;
+  try {
+    return connect({ addresses, credentials, requestTimeoutMillis: timeout, ...events });
+  } catch (cause) {
+    throw new NlFailure(unusable(paths, cause));
+  }
+}
+
+/** What the TLS library says is for experts: the files are named, and what they must be. */
+const unusable = ({ cert, key }: Credentials, cause: unknown): NlError =>
+  nlError(
+    "unauthenticated",
+    `${cert} and ${key} are no certificate and its key (${String(cause)})`,
+    "name a pair that belongs together with --cert and --key",
+  );
+
+/** Nodes that run, first those that may answer at once; then those that have joined them. */
+export function localAddresses(root: string, now: number): readonly string[] {
+  const cluster = orFail(readClusterFile(root));
+  const remote = cluster === null ? readRemote(root, now) : null;
+  if (remote !== null) return remote;
+  if (cluster === null) {
+    const hint = "start one: nl up; to use one elsewhere: nl help authentication";
+    throw new NlFailure(nlError("no_cluster", "no cluster is running here", hint));
+  }
+  const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);
+  const joined = joinedMembers(root, cluster.nodes.map(addressOf));
+  if (running.length + joined.length === 0) {
+    throw new NlFailure(
+      nlError("no_cluster", `cluster "${cluster.name}" is not running`, "start it again: nl up"),
+    );
+  }
+  return [...running.map(addressOf), ...joined];
+}
+
+export function parseAddresses(text: string): readonly string[] {
+  const addresses = text
+    .split(",")
+    .map((address) => address.trim())
+    .filter(Boolean);
+  for (const address of addresses) parseAddress("addr", address);
+  if (addresses.length === 0 || addresses.length > ADDRESSES_MAX) {
+    throw new UsageError(`--addr takes 1 to ${ADDRESSES_MAX} addresses`);
+  }
+  return addresses;
+}
+
+const pathsIn = (directory: string): Credentials => ({
+  ca: join(directory, "ca.pem"),
+  cert: join(directory, "client.pem"),
+  key: join(directory, "client-key.pem"),
+});
+
+export function credentialPaths(invocation: Invocation, world: World, root: string): Credentials {
+  const local = pathsIn(credentialDirectory(root));
+  return {
+    ca: invocation.text("ca-cert") ?? world.env["NL_CA"] ?? local.ca,
+    cert: invocation.text("cert") ?? world.env["NL_CERT"] ?? local.cert,
+    key: invocation.text("key") ?? world.env["NL_KEY"] ?? local.key,
+  };
+}
+
+export async function readPem(path: string): Promise<string> {
+  try {
+    return textOf(await readFile(path));
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw cause;
+    throw new NlFailure(
+      nlError(
+        "unauthenticated",
+        `there is no certificate file ${path}`,
+        "an administrator makes them: nl certs issue; --ca-cert, --cert and --key name them",
+      ),
+    );
+  }
+}
+
+async function requestTimeout(invocation: Invocation): Promise<number> {
+  const text = invocation.text("request-timeout");
+  if (text === null) return REQUEST_TIMEOUT_MILLIS;
+  const { durationFlag } = await import("../cli/input/duration-flag.ts");
+  return durationFlag("request-timeout", text);
+}

@@ -1,0 +1,85 @@
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { nlError } from "../../engine/model/error-code.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { withRootLock } from "../dev-cluster/processes/root-lock.ts";
+
+/** The flags that lead to one cluster, by their names: `addr` with its certificate, or `data`. */
+const FLAGS = ["addr", "data", "ca-cert", "cert", "key"] as const;
+
+export type Context = Partial<Readonly<Record<(typeof FLAGS)[number], string>>>;
+
+export type Contexts = {
+  readonly format: 1;
+  /** Of commands that name no cluster; empty = the one of this machine. */
+  readonly current: string;
+  readonly contexts: Readonly<Record<string, Context>>;
+};
+
+const NONE: Contexts = { format: 1, current: "", contexts: {} };
+
+type Env = World["env"];
+
+/** A command line as if the flags of its context had been typed; those that were typed hold. */
+export function inContext(invocation: Invocation, env: Env): Invocation {
+  const name = contextName(invocation, env);
+  if (name === "") return invocation;
+  const { contexts } = readContexts(env);
+  const context = Object.hasOwn(contexts, name) ? contexts[name] : undefined;
+  if (context === undefined) throw unknownContext(name);
+  // The address of the environment is another cluster's.
+  const flags = Object.entries({ ...(env["NL_ADDR"] ? { addr: "" } : {}), ...context });
+  return invocation.with(new Map(flags.filter(([flag]) => !invocation.isGiven(flag))));
+}
+
+/** Who names a cluster in another way means that one, but for `--context` and NL_CONTEXT. */
+export function contextName(invocation: Invocation, env: Env): string {
+  const named = invocation.text("context") ?? env["NL_CONTEXT"] ?? "";
+  if (named !== "") return named;
+  const isNamed = invocation.isGiven("addr") || invocation.isGiven("data");
+  return isNamed || env["NL_ADDR"] || env["NL_DATA_DIR"] ? "" : readContexts(env).current;
+}
+
+export function readContexts(env: Env): Contexts {
+  const path = fileOf(env);
+  if (path === null || !existsSync(path)) return NONE;
+  try {
+    const read = Object(JSON.parse(readFileSync(path, "utf8"))) as Partial<Contexts>;
+    if (read.format === 1 && Object(read.contexts) === read.contexts) return { ...NONE, ...read };
+  } catch {
+    // The same sentence: whoever wrote there, it is no list of nl's.
+  }
+  throw new NlFailure(
+    nlError("refused", `${path} cannot be read as a list of contexts`, `mend it, or: rm ${path}`),
+  );
+}
+
+/** One command at a time: else two would each keep only their own change. */
+export function changeContexts(
+  world: World,
+  change: (known: Contexts) => Contexts | Promise<Contexts>,
+): Promise<void> {
+  const path = fileOf(world.env);
+  if (path === null) {
+    const sentence = "there is no home directory to keep contexts in";
+    throw new NlFailure(nlError("refused", sentence, "set HOME or XDG_CONFIG_HOME"));
+  }
+  return withRootLock(path, world, async () => write(path, await change(readContexts(world.env))));
+}
+
+function write(path: string, contexts: Contexts): void {
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  writeFileSync(`${path}.new`, `${JSON.stringify(contexts, null, 2)}\n`, { mode: 0o600 });
+  renameSync(`${path}.new`, path);
+}
+
+export const unknownContext = (name: string): NlFailure =>
+  new NlFailure(nlError("not_found", `there is no context "${name}"`, "nl context ls"));
+
+function fileOf(env: Env): string | null {
+  const { XDG_CONFIG_HOME: config = "", HOME: home = "" } = env;
+  if (config === "" && home === "") return null;
+  return join(config === "" ? join(home, ".config") : config, "nl", "contexts.json");
+}

@@ -1,0 +1,41 @@
+import { readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Client } from "../../engine/client/client.ts";
+import { clientDirectory } from "../dev-cluster/cluster-file.ts";
+
+/** Members come and go seldom: a command that finds older news asks again. */
+const NEWS_MILLIS = 10 * 60_000;
+/** Nobody waits for longer after a command has done its work. */
+const ASK_MILLIS = 500;
+
+const fileOf = (root: string): string => join(clientDirectory(root), "members");
+
+/** Best effort: keeps the addresses of all members, for the day when none of `nl up` is left. */
+export async function noteMembers(root: string, client: Client, now: number): Promise<void> {
+  const path = fileOf(root);
+  try {
+    const noted = statSync(path, { throwIfNoEntry: false });
+    if (noted !== undefined && now - noted.mtimeMs < NEWS_MILLIS) return;
+    const late = new Promise<null>((resolve) =>
+      setTimeout(() => resolve(null), ASK_MILLIS).unref(),
+    );
+    const status = await Promise.race([client.getStatus(), late]);
+    if (status?.ok !== true) return;
+    const addresses = status.value.peers.map(({ address }) => address).filter(Boolean);
+    const temporary = `${path}.${process.pid}`;
+    writeFileSync(temporary, addresses.join("\n"), { mode: 0o600 });
+    renameSync(temporary, path);
+  } catch {
+    // A full or foreign disk: then only the nodes of `nl up` are known.
+  }
+}
+
+/** Members that joined the cluster, and are none of `own`. */
+export function joinedMembers(root: string, own: readonly string[]): readonly string[] {
+  try {
+    const noted = readFileSync(fileOf(root), "utf8").split("\n").filter(Boolean);
+    return noted.filter((address) => !own.includes(address));
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,37 @@
+import { expect, test } from "bun:test";
+import { sampleNode, sampleStatus } from "../../engine/ui/view/testing/sample-model.ts";
+import { nodesUp } from "./nodes-up.ts";
+
+const server = ["server", "worker"];
+
+test("a lost node is down, also one that only works", () => {
+  const found = sampleStatus();
+  const nodes = [
+    sampleNode("n1", { roles: server, liveness: "lost" }),
+    sampleNode("w1", { roles: ["worker"] }),
+    sampleNode("w2", { roles: ["worker"], liveness: "lost" }),
+  ];
+
+  const known = { found, nodes, ended: ["n3"], isLocal: true };
+
+  // Of a server the Raft group knows more than the list of nodes does.
+  expect(nodesUp(known)).toEqual({ up: "3 of 5 up", down: ["n3", "w2"] });
+});
+
+test("a node that only works, and was drained before it went away, is not missed", () => {
+  const gone = { roles: ["worker"], liveness: "lost", eligibility: "drained" };
+  const nodes = [sampleNode("w1", gone), sampleNode("w2", { ...gone, liveness: "alive" })];
+
+  const known = { found: sampleStatus(), nodes, ended: [], isLocal: true };
+
+  expect(nodesUp(known)).toEqual({ up: "4 of 4 up", down: [] });
+});
+
+test("what another cluster does not know of its servers is said", () => {
+  const { peers } = sampleStatus();
+  const found = sampleStatus({ peers: peers.map((peer) => ({ ...peer, role: "unknown" })) });
+
+  const known = { found, nodes: [], ended: [], isLocal: false };
+
+  expect(nodesUp(known)).toEqual({ up: "0 of 3 up, 3 unknown", down: [] });
+});

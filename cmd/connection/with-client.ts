@@ -1,0 +1,23 @@
+import type { Client } from "../../engine/client/client.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { dataRoot } from "../dev-cluster/data-root.ts";
+import { addressesNamed, openClient } from "./connect.ts";
+import { noteMembers } from "./known-members.ts";
+
+/** Runs a command's work with a client that is closed afterwards, whatever happens. */
+export async function withClient<T>(
+  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+  work: (client: Client) => Promise<T>,
+): Promise<T> {
+  const client = await openClient(invocation, world);
+  try {
+    const done = await work(client);
+    if (!addressesNamed(invocation, world)) {
+      await noteMembers(dataRoot(invocation.text("data"), world.env), client, world.now());
+    }
+    return done;
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,122 @@
+import { accessSync, constants, existsSync, readdirSync, statSync } from "node:fs";
+import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { nlError } from "../../engine/model/error-code.ts";
+import type { NodeId } from "../../engine/model/ids.ts";
+import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
+import { createCluster } from "../../engine/node/create-cluster.ts";
+import type { SavedSnapshot } from "../../engine/offline/snapshot-file.ts";
+import { certificateUser } from "../access/user-name.ts";
+import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import type { Steps } from "../print/steps.ts";
+import { clusterText, type LocalCluster, type LocalNode } from "./cluster-file.ts";
+import { claimFreeRow, claimRow, PORT_STEP } from "./processes/ports.ts";
+
+export const DEFAULT_PORT = 7171;
+
+/** What a new cluster begins with; the key opens its secrets (`createCluster`). */
+export type RestoredSnapshot = SavedSnapshot & { readonly caKeyPem: string | null };
+
+/** Chooses ports and makes the directories of a new local cluster: all of them or none. */
+export async function createLocalCluster(options: {
+  readonly root: string;
+  readonly count: number;
+  readonly invocation: Invocation;
+  readonly steps: Steps;
+  readonly world: World;
+  /** What it begins with, and its name: else it is empty, and "dev". */
+  readonly saved?: RestoredSnapshot;
+}): Promise<LocalCluster> {
+  const { root, count, invocation, steps, world, saved } = options;
+  checkNewDirectory(root);
+  const first = await choosePorts(count, invocation, steps);
+  const nodes = Array.from({ length: count }, (_, at) => ({
+    id: `n${at + 1}`,
+    rpcPort: first + at,
+    httpPort: first + HTTP_OFFSET + at,
+  }));
+  const user = certificateUser(world.env);
+  return steps.step(
+    "making certificates and data directories",
+    () => create({ root, nodes, driver: invocation.text("driver"), user, saved: saved ?? null }),
+    () => "made certificates and data directories, mutual TLS on",
+  );
+}
+
+/** A new cluster takes a place of its own: nothing that is there is touched or mixed with it. */
+export function checkNewDirectory(root: string): void {
+  const found = statSync(root, { throwIfNoEntry: false });
+  if (found === undefined) {
+    // Said before anything is made: why nothing can be.
+    accessSync(nearestExisting(dirname(root)), constants.W_OK | constants.X_OK);
+    return;
+  }
+  const isDirectory = found.isDirectory();
+  if (isDirectory && readdirSync(root).length === 0) return;
+  const what = isDirectory ? "holds other files" : "is not a directory";
+  throw new NlFailure(
+    nlError("refused", `${root} ${what}`, "name another place, or an empty directory"),
+  );
+}
+
+const nearestExisting = (path: string): string =>
+  existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
+
+async function create(plan: {
+  readonly root: string;
+  readonly nodes: readonly LocalNode[];
+  readonly driver: string | null;
+  readonly user: string;
+  readonly saved: RestoredSnapshot | null;
+}): Promise<LocalCluster> {
+  const { root, nodes, driver, user, saved } = plan;
+  const name = saved?.state.clusterName ?? "dev";
+  const describe = (clusterId: string): LocalCluster => ({
+    format: 1,
+    name,
+    clusterId,
+    nodes,
+    ...(driver === null ? {} : { driver }),
+  });
+  await mkdir(dirname(root), { recursive: true });
+  const clusterId = orFail(
+    await createCluster({
+      directory: root,
+      name,
+      nodes: nodes.map(({ id, rpcPort, httpPort }) => ({
+        id: id as NodeId,
+        rpcAddress: `127.0.0.1:${rpcPort}`,
+        httpAddress: `127.0.0.1:${httpPort}`,
+      })),
+      user,
+      ...(saved === null ? {} : { saved: { ...saved, term: saved.snapshot.term } }),
+      platform: { clock: bunClock(), random: bunRandom() },
+      files: (id) => ({ "cluster.json": clusterText(describe(id)) }),
+    }),
+  );
+  return describe(clusterId);
+}
+
+/** What `--port-base` says; null when it was not given. */
+export const portBase = (invocation: Invocation): number | null =>
+  invocation.integer("port-base", 1024, 32_700);
+
+async function choosePorts(count: number, invocation: Invocation, steps: Steps): Promise<number> {
+  const asked = portBase(invocation);
+  const first = asked ?? DEFAULT_PORT;
+  const obstacle = await claimRow(first, count);
+  if (obstacle === null) return first;
+  const { port, holder } = obstacle;
+  const free = await claimFreeRow(first + PORT_STEP, count);
+  if (asked !== null || free === null) {
+    const hint = free === null ? "end what holds it" : `try: nl up --port-base ${free}`;
+    throw new NlFailure(nlError("refused", `port ${port} is used by ${holder}`, hint));
+  }
+  steps.warn(
+    `${port} is used by ${holder}; using ${count === 1 ? free : `${free}-${free + count - 1}`}`,
+  );
+  return free;
+}

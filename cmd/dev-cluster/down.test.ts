@@ -1,0 +1,12 @@
+import { expect, test } from "bun:test";
+import { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { down } from "./down.ts";
+
+test("interrupting the shutdown explains what happens to the stopping jobs", async () => {
+  const env = { NL_DATA_DIR: `/none/${crypto.randomUUID()}` };
+  const world = { env, err: () => {}, interrupted: AbortSignal.abort() } as unknown as World;
+  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+
+  await expect(down.start(invocation, world)).rejects.toThrow("immediately: nl down --now");
+});

@@ -1,0 +1,74 @@
+import { nlError } from "../../engine/model/error-code.ts";
+import { command } from "../cli/command.ts";
+import { limitOf } from "../cli/input/wait-timeout.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { programName } from "../cli/program-name.ts";
+import { EXIT_FAILED } from "../cli/report-error.ts";
+import type { World } from "../cli/world.ts";
+import { type LocalCluster, readClusterFile } from "./cluster-file.ts";
+import { dataRoot } from "./data-root.ts";
+import { withRootLock } from "./processes/root-lock.ts";
+import { runningJobs } from "./running-jobs.ts";
+import { counted } from "./start-report.ts";
+import { type Stopped, stopCluster } from "./stop-cluster.ts";
+
+const GRACE_MILLIS = 10_000;
+
+export const down = command({
+  name: "down",
+  summary: "Stop the local cluster and keep its data for the next nl up",
+  examples: ["nl down", "nl down n2", "nl down --now"],
+  args: {
+    now: { type: "boolean", description: "Stop running jobs immediately, without a grace period" },
+  },
+  positionals: { name: "NODE", min: 0, max: 1 },
+  run: runDown,
+});
+
+async function runDown(invocation: Invocation, world: World): Promise<number> {
+  const root = dataRoot(invocation.text("data"), world.env);
+  const [only] = invocation.positionals;
+  const read = readClusterFile(root);
+  // Stop the processes even if the file is unreadable: they can be found without it.
+  const cluster = read.ok ? read.value : null;
+  if (only !== undefined) checkNode(cluster, only);
+  const stopping = withRootLock(root, world, async () => {
+    const jobs = only === undefined ? await runningJobs(root, cluster) : [];
+    if (jobs.length > 0)
+      world.err(`stopping ${counted(jobs.length, "running job")}: ${jobs.join(" ")}\n`);
+    return stopCluster(root, {
+      graceMillis: invocation.isSet("now") ? 0 : GRACE_MILLIS,
+      ...(only === undefined ? {} : { only: [only] }),
+    });
+  });
+  const stopped = await limitOf(world.interrupted).within(stopping);
+  if (stopped === null)
+    throw new Interrupted(
+      "the shutdown continues in the background; to stop immediately: nl down --now",
+    );
+  if (!read.ok && stopped.nodes.length === 0) throw new NlFailure(read.error);
+  sayWhatStopped(stopped, cluster, world);
+  return stopped.stuck.length === 0 ? 0 : EXIT_FAILED;
+}
+
+function checkNode(cluster: LocalCluster | null, only: string): void {
+  const known = (cluster?.nodes ?? []).map(({ id }) => id);
+  if (known.includes(only)) return;
+  const there =
+    known.length === 0 ? "there is no local cluster" : `available nodes: ${known.join(", ")}`;
+  throw new NlFailure(nlError("not_found", `no node "${only}"`, there));
+}
+
+function sayWhatStopped(
+  { nodes, stuck }: Stopped,
+  cluster: LocalCluster | null,
+  world: World,
+): void {
+  const resumes = `data is kept, ${programName(world.env)} up resumes`;
+  if (nodes.length > 0) world.err(`stopped ${nodes.join(" ")}; ${resumes}\n`);
+  else if (cluster === null) world.err("no local cluster: nothing to stop\n");
+  else world.err(`nothing was running; ${resumes}\n`);
+  for (const id of stuck) world.err(`error: a process of ${id} did not exit\n`);
+}

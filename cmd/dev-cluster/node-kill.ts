@@ -1,0 +1,34 @@
+import { nlError } from "../../engine/model/error-code.ts";
+import { command } from "../cli/command.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { programName } from "../cli/program-name.ts";
+import { dataRoot } from "./data-root.ts";
+import { requireLocalNode } from "./local-node.ts";
+import { agentPid, signal } from "./processes/node-process.ts";
+import { waitForExit } from "./processes/process-file.ts";
+
+export const nodeKill = command({
+  name: "kill",
+  summary: "Kill a node of the local cluster (SIGKILL) to test failover",
+  examples: ["nl node kill n2", "nl node start n2"],
+  positionals: { name: "NODE", min: 1, max: 1 },
+  async run(invocation, world) {
+    const root = dataRoot(invocation.text("data"), world.env);
+    const { id, cluster } = requireLocalNode(root, invocation.first());
+    const pid = agentPid(root, id);
+    if (pid === null) {
+      throw new NlFailure(
+        nlError("wrong_state", `${id} is not running`, `start it: nl node start ${id}`),
+      );
+    }
+    signal(pid, "SIGKILL");
+    await waitForExit(pid, 5_000);
+    const again = `${programName(world.env)} node start ${id}`;
+    // The tasks' lease is renewed through the other servers.
+    const span = cluster.nodes.length > 1 ? "" : " for 15 s";
+    world.err(
+      `killed ${id} (pid ${pid}); its tasks keep running${span}. Start it again: ${again}\n`,
+    );
+    return 0;
+  },
+});

@@ -1,0 +1,33 @@
+import { nlError } from "../../engine/model/error-code.ts";
+import { command } from "../cli/command.ts";
+import { alsoUnread } from "../cli/interrupted.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { Steps } from "../print/steps.ts";
+import { bringUp } from "./bring-up.ts";
+import { dataRoot } from "./data-root.ts";
+import { requireLocalNode } from "./local-node.ts";
+import { agentPid } from "./processes/node-process.ts";
+import { withRootLock } from "./processes/root-lock.ts";
+
+export const nodeStart = command({
+  name: "start",
+  summary: "Start a stopped node of the local cluster",
+  examples: ["nl node start n2"],
+  positionals: { name: "NODE", min: 1, max: 1 },
+  async run(invocation, asked) {
+    const world = alsoUnread(asked);
+    const root = dataRoot(invocation.text("data"), world.env);
+    const node = requireLocalNode(root, invocation.first());
+    if (agentPid(root, node.id) !== null) {
+      throw new NlFailure(
+        nlError("wrong_state", `${node.id} is already running`, "see: nl status"),
+      );
+    }
+    const { cluster, id: only } = node;
+    const steps = new Steps(world);
+    await withRootLock(root, world, () =>
+      bringUp({ root, cluster, only, isNew: false, steps, world }),
+    );
+    return 0;
+  },
+});

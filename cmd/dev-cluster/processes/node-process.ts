@@ -1,0 +1,79 @@
+import { spawn } from "node:child_process";
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { isHostDirectory } from "../../../engine/model/node/host-directories.ts";
+import { nodeEnvironment } from "../../../engine/model/node/runtime-environment.ts";
+import { selfCommand } from "../../cli/process/self-command.ts";
+import { agentFile, nodeDirectory, nodeLog } from "../cluster-file.ts";
+import type { SavedSettings } from "../saved-settings.ts";
+import { livingProcess, waitForExit, writeProcessFile } from "./process-file.ts";
+
+/** The agent process of one node of a local cluster, and the task host beside it. */
+
+export const agentPid = (root: string, id: string): number | null =>
+  livingProcess(agentFile(root, id));
+
+/** Beside the one of this version, older ones end with their last task. */
+export function taskHostPids(root: string, id: string): readonly number[] {
+  const directory = nodeDirectory(root, id);
+  const directories = existsSync(directory) ? readdirSync(directory).filter(isHostDirectory) : [];
+  const pids = directories.map((name) => livingProcess(join(directory, name, "task-host.pid")));
+  return pids.filter((pid) => pid !== null);
+}
+
+type Start = {
+  readonly flags: readonly string[];
+  /** Variables over those of this shell. */
+  readonly settings?: SavedSettings;
+  readonly nl?: readonly string[];
+};
+
+/** Starts `nl agent`, of this nl or another, in a session of its own; it talks to the node's log. */
+export function startAgent(
+  root: string,
+  id: string,
+  { flags, settings = {}, nl = selfCommand() }: Start,
+): number {
+  const log = openSync(nodeLog(root, id), "a", 0o600);
+  const [program = "", ...words] = [...nl, "agent", "--dir", nodeDirectory(root, id), ...flags];
+  const env = nodeEnvironment({ ...process.env, ...settings });
+  const child = spawn(program, words, { detached: true, stdio: ["ignore", log, log], env });
+  closeSync(log);
+  child.unref();
+  const pid = child.pid ?? 0;
+  if (pid !== 0) writeProcessFile(agentFile(root, id), pid);
+  return pid;
+}
+
+/** True once the agent is gone; it hands over leadership first. */
+export async function stopAgent(pid: number, millis: number): Promise<boolean> {
+  signal(pid, "SIGTERM");
+  if (await waitForExit(pid, millis)) return true;
+  signal(pid, "SIGKILL");
+  return waitForExit(pid, 2_000);
+}
+
+export function signal(pid: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(pid, name);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+  }
+}
+
+/** The last lines of a node's log, for the moment when it does not start. */
+export function logTail(root: string, id: string, lines: number): readonly string[] {
+  return logSince(root, id, 0).slice(-lines);
+}
+
+export function logBytes(root: string, id: string): number {
+  return statSync(nodeLog(root, id), { throwIfNoEntry: false })?.size ?? 0;
+}
+
+/** What a node has said since its log had `bytes` bytes. */
+export function logSince(root: string, id: string, bytes: number): readonly string[] {
+  const path = nodeLog(root, id);
+  if (!existsSync(path)) return [];
+  const text = readFileSync(path).subarray(bytes).toString("utf8").trimEnd();
+  return text === "" ? [] : text.split("\n");
+}

@@ -1,0 +1,64 @@
+import { afterAll, expect, test } from "bun:test";
+import {
+  linkSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { livingProcess, tryHoldProcessFile, writeProcessFile } from "./process-file.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "nl-process-file-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+test("a recorded process is alive only while pid and start time match", () => {
+  const path = join(directory, "one.json");
+
+  writeProcessFile(path, process.pid);
+  expect(livingProcess(path)).toBe(process.pid);
+  writeFileSync(path, JSON.stringify({ pid: process.pid, startedTicks: "1" }));
+
+  expect(livingProcess(path)).toBeNull();
+});
+
+test("who reads a record while it is written again sees a whole one", () => {
+  const path = join(directory, "again.json");
+  writeProcessFile(path, process.pid);
+  const reader = openSync(path, "r");
+  const whole = readFileSync(path, "utf8");
+
+  writeProcessFile(path, 1);
+
+  expect(readFileSync(reader, "utf8")).toBe(whole);
+});
+
+test("a file that a living process holds is not taken", () => {
+  const path = join(directory, "held.lock");
+
+  expect(tryHoldProcessFile(path)).toBe(true);
+  expect(tryHoldProcessFile(path)).toBe(false);
+});
+
+test("a file that a dead process left is taken over, half-written ones too", () => {
+  for (const left of ['{"pid":1,"startedTicks":"never"}', "", "{"]) {
+    const path = join(directory, "stale.lock");
+    rmSync(path, { force: true });
+    writeFileSync(path, left);
+
+    expect(tryHoldProcessFile(path)).toBe(true);
+    expect(livingProcess(path)).toBe(process.pid);
+  }
+  expect(readdirSync(directory).filter((name) => /\.\d+/.test(name))).toEqual([]);
+});
+
+test("a file is taken over from a process of the same pid that died while it took it", () => {
+  const path = join(directory, "linked.lock");
+  writeFileSync(path, '{"pid":1,"startedTicks":"never"}');
+  linkSync(path, `${path}.${process.pid}`);
+
+  expect(tryHoldProcessFile(path)).toBe(true);
+});

@@ -1,0 +1,175 @@
+import { nlError } from "../../engine/model/error-code.ts";
+import { DRIVERS } from "../../engine/model/job-spec.ts";
+import { mergeSettings } from "../agent/settings/merge-settings.ts";
+import { nodeSettings } from "../agent/settings/node-settings.ts";
+import { allowFlag, PERMISSION_ARGS } from "../agent/settings/permission-flags.ts";
+import { command } from "../cli/command.ts";
+import { alsoUnread, Interrupted } from "../cli/interrupted.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { requireLinux } from "../cli/process/require-linux.ts";
+import { asTyped } from "../cli/program-name.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { VERSION } from "../cli/version.ts";
+import type { World } from "../cli/world.ts";
+import { Steps } from "../print/steps.ts";
+import { bringUp } from "./bring-up.ts";
+import {
+  type Choices,
+  type LocalCluster,
+  readClusterFile,
+  rememberChoices,
+} from "./cluster-file.ts";
+import { createLocalCluster, portBase } from "./create-cluster.ts";
+import { dataRoot, forPeople } from "./data-root.ts";
+import { moveAside } from "./move-aside.ts";
+import { moveCluster } from "./move-cluster.ts";
+import { printEndpoints } from "./print-endpoints.ts";
+import { agentPid } from "./processes/node-process.ts";
+import { withRootLock } from "./processes/root-lock.ts";
+import { changedSettings, requireFile, savedSettings } from "./saved-settings.ts";
+import type { Starting } from "./start-nodes.ts";
+import { counted } from "./start-report.ts";
+
+export const up = command({
+  name: "up",
+  summary: "Start a local cluster, and optionally run a command as its first job",
+  examples: ["nl up", "nl up -- echo hello", "nl up --nodes 1"],
+  args: {
+    nodes: { type: "string", valueHint: "1|3|5", description: "Number of nodes (default 3)" },
+    "port-base": {
+      type: "string",
+      valueHint: "PORT",
+      description: "First gRPC port (default 7171); also changes the ports of a stopped cluster",
+    },
+    driver: {
+      type: "string",
+      valueHint: "NAME",
+      description: "Task driver: auto, docker, process or plain (default auto)",
+    },
+    allow: PERMISSION_ARGS.allow,
+    fresh: { type: "boolean", description: "Move existing data aside and start a new cluster" },
+  },
+  repeat: ["allow"],
+  takesCommand: true,
+  run: runUp,
+});
+
+const NODE_COUNTS = ["1", "3", "5"];
+
+async function runUp(invocation: Invocation, world: World): Promise<number> {
+  requireLinux();
+  checkFlags(invocation);
+  const root = dataRoot(invocation.text("data"), world.env);
+  const starting = alsoUnread(world);
+  await withRootLock(root, starting, async () => {
+    if (invocation.isSet("fresh")) await moveAside(root, starting);
+    const known = orFail(readClusterFile(root));
+    return start({ invocation, world: starting, root, known });
+  });
+  return invocation.command.length === 0 ? 0 : runFirst(invocation, world);
+}
+
+function checkFlags(invocation: Invocation): void {
+  const nodes = invocation.text("nodes") ?? "3";
+  if (!NODE_COUNTS.includes(nodes)) throw new UsageError(`--nodes takes 1, 3 or 5, not "${nodes}"`);
+  const driver = invocation.text("driver") ?? "auto";
+  if (!DRIVERS.some((known) => known === driver)) {
+    throw new UsageError(`unknown driver "${driver}"`, `one of: ${DRIVERS.join(", ")}`);
+  }
+  portBase(invocation);
+  allowFlag(invocation);
+}
+
+async function start(options: {
+  readonly invocation: Invocation;
+  readonly world: World;
+  readonly root: string;
+  readonly known: LocalCluster | null;
+}): Promise<void> {
+  const { invocation, world, root, known } = options;
+  const { interrupted } = world;
+  const steps = new Steps(world);
+  const settings = savedSettings(world.env, known?.settings);
+  requireFile(settings, world.env);
+  const choices = await choicesOf(invocation, { ...world, env: { ...world.env, ...settings } });
+  const count = known?.nodes.length ?? Number(invocation.text("nodes") ?? "3");
+  steps.line(heading(known?.name ?? "dev", count, forPeople(root, world.env)));
+  world.err("\n");
+  const found =
+    known === null
+      ? await createLocalCluster({ root, count, invocation, steps, world })
+      : await asAsked(known, invocation, root);
+  if (interrupted.aborted) throw new Interrupted("the cluster was created but not started: nl up");
+  const changed = changedSettings(settings, known?.settings);
+  const chosen = changed.length === 0 ? choices : { ...choices, settings };
+  const cluster = rememberChoices(root, found, chosen);
+  const isNew = known === null;
+  const flags = (["driver", "allow"] as const)
+    .filter((name) => String(cluster[name]) !== String(known?.[name]))
+    .map((name) => `--${name}`);
+  warnOfRunning([...flags, ...changed], { root, cluster, steps, world });
+  const result = await bringUp({ root, cluster, isNew, steps, world });
+  const isNamed = invocation.text("data") !== null;
+  printEndpoints({ root, isNamed, cluster, up: result, world });
+}
+
+/**
+ * Reads flags and variables. Invalid settings are reported before a node starts or they are saved.
+ */
+async function choicesOf(typed: Invocation, world: World): Promise<Choices> {
+  await nodeSettings(typed, world);
+  const { invocation } = await mergeSettings(typed, {
+    ...world,
+    env: { ...world.env, NL_CONFIG: "" },
+  });
+  const driver = invocation.text("driver");
+  return {
+    ...(driver === null ? {} : { driver }),
+    ...(invocation.isGiven("allow") ? { allow: allowFlag(invocation) } : {}),
+  };
+}
+
+type Meant = Pick<Starting, "root" | "cluster" | "steps"> & { readonly world: World };
+
+/** Running nodes keep the settings that they were started with. */
+function warnOfRunning(names: readonly string[], { root, cluster, steps, world }: Meant): void {
+  const running = cluster.nodes.map(({ id }) => id).filter((id) => agentPid(root, id) !== null);
+  if (names.length === 0 || running.length === 0) return;
+  const what = `changes to ${names.join(" ")} apply at the next start of ${running.join(" ")}`;
+  steps.warn(`${what}: ${asTyped("nl down, then nl up", world.env)}`);
+}
+
+function heading(name: string, count: number, root: string): string {
+  return `nl ${VERSION} · cluster "${name}" · ${counted(count, "node")} · data in ${root}`;
+}
+
+/**
+ * The existing cluster takes precedence. Conflicting flags are applied or rejected, never ignored.
+ */
+async function asAsked(
+  known: LocalCluster,
+  invocation: Invocation,
+  root: string,
+): Promise<LocalCluster> {
+  const nodes = invocation.text("nodes");
+  if (nodes !== null && Number(nodes) !== known.nodes.length) {
+    throw new NlFailure(
+      nlError(
+        "wrong_state",
+        `the local cluster has ${counted(known.nodes.length, "node")}, and nl up cannot resize it`,
+        "add a node: nl cluster join; remove one: nl cluster leave NODE; start another " +
+          "cluster: nl up --data DIR",
+      ),
+    );
+  }
+  const asked = portBase(invocation);
+  if (asked === null || asked === known.nodes[0]?.rpcPort) return known;
+  return moveCluster(root, known, asked);
+}
+
+async function runFirst(invocation: Invocation, world: World): Promise<number> {
+  const { runJob } = await import("../jobs/submit/run-job.ts");
+  world.err("\n");
+  return runJob({ invocation, world, detach: false });
+}

@@ -1,0 +1,58 @@
+import type { ClusterStatus } from "../../engine/client/client.ts";
+import { err, type Result } from "../../engine/lib/result.ts";
+import type { NlError } from "../../engine/model/error-code.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
+import type { World } from "../cli/world.ts";
+import { openClient } from "../connection/connect.ts";
+import { restartHint } from "../dev-cluster/restart-hint.ts";
+import { counted } from "../dev-cluster/start-report.ts";
+import { type Finding, fine, warning } from "./finding.ts";
+
+/** Returns the status of the selected cluster, or the reason it is unavailable. */
+export async function queryCluster(
+  invocation: Invocation,
+  world: World,
+): Promise<Result<ClusterStatus, NlError>> {
+  try {
+    const client = await openClient(invocation, world);
+    try {
+      return await client.getStatus();
+    } finally {
+      client.close();
+    }
+  } catch (error) {
+    if (!(error instanceof NlFailure)) throw error;
+    return err({ ...error.error, hint: asTyped(error.error.hint, world.env) });
+  }
+}
+
+/** A missing cluster is not a problem of the machine. `here`: nodes that can be started locally. */
+export function findCluster(
+  answer: Result<ClusterStatus, NlError>,
+  here: readonly string[],
+): readonly Finding[] {
+  if (!answer.ok) {
+    const { code, message, hint } = answer.error;
+    if (code === "no_cluster") return [fine("cluster", `${message} (${hint})`)];
+    return [warning("cluster", message, "")];
+  }
+  const { clusterName, leaderId, nodeId, peers, warnings } = answer.value;
+  const down = peers.filter(({ role }) => role === "down");
+  const leader =
+    leaderId === ""
+      ? warning(
+          "cluster",
+          `"${clusterName}" has no leader: writes wait`,
+          here.length > 0 ? "nl up" : "",
+        )
+      : fine("cluster", `"${clusterName}", led by ${leaderId}, ${counted(peers.length, "node")}`);
+  return [
+    leader,
+    ...down.map((peer) =>
+      warning("cluster", `${peer.nodeId} is down`, restartHint(peer.nodeId, here)),
+    ),
+    ...warnings.map((said) => warning("cluster", `${nodeId}: ${said}`)),
+  ];
+}

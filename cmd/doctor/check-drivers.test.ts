@@ -1,0 +1,37 @@
+import { expect, test } from "bun:test";
+import type { DriverStatus } from "../../engine/platform/task-host.ts";
+import { findDrivers } from "./check-drivers.ts";
+
+const LIMITS = ["memory", "cpu", "pids"];
+
+const status = (name: DriverStatus["name"], said: Partial<DriverStatus> = {}): DriverStatus => ({
+  name,
+  usable: true,
+  detail: "",
+  limits: LIMITS,
+  ...said,
+});
+
+const statesOf = (drivers: readonly DriverStatus[]) =>
+  Object.fromEntries(findDrivers(drivers).map(({ check, state }) => [check, state]));
+
+test("reports a failure when no driver works", () => {
+  const broken = [status("docker", { usable: false }), status("plain", { usable: false })];
+
+  expect(statesOf(broken)).toMatchObject({ jobs: "failure", docker: "warning", plain: "warning" });
+});
+
+test("warns about jobs without isolation or limits", () => {
+  const onlyPlain = [status("docker", { usable: false }), status("plain", { limits: [] })];
+
+  expect(statesOf(onlyPlain)).toMatchObject({ jobs: "warning", limits: "warning" });
+});
+
+test("suggests one command when Docker lacks the default image", () => {
+  const lacking = status("docker", { detail: "the image alpine:latest is not there" });
+
+  const findings = findDrivers([lacking, status("bubblewrap")]);
+
+  expect(findings[0]).toMatchObject({ check: "jobs", detail: "run in bubblewrap" });
+  expect(findings[1]).toMatchObject({ state: "warning", fix: "docker pull alpine:latest" });
+});

@@ -1,0 +1,88 @@
+import { accessSync, constants, existsSync, statfsSync } from "node:fs";
+import { dirname } from "node:path";
+import { defaultNodeConfig } from "../../engine/model/node/node-config.ts";
+import { formatBytes } from "../../engine/ui/view/format.ts";
+import { describeSystemError } from "../cli/fs-failure.ts";
+import { findFreeRow, firstTaken, holderOf } from "../dev-cluster/processes/ports.ts";
+import { type Finding, failure, fine, warning } from "./finding.ts";
+import { asRoot, installCommand } from "./install-command.ts";
+
+/** Checks what nodes and commands need other than a driver. `root` is the data directory. */
+export async function findMachine(root: string, hasCluster: boolean): Promise<readonly Finding[]> {
+  return [
+    networkFinding(),
+    gitFinding(),
+    directoryFinding(root),
+    diskFinding(root),
+    clockFinding(),
+    ...(hasCluster ? [] : [await portsFinding()]),
+  ];
+}
+
+function networkFinding(): Finding {
+  if (Bun.which("pasta") !== null)
+    return fine("pasta", "provides an isolated network for sandboxed jobs");
+  const lacks = "not found: `--network bridge` works in Docker only";
+  return warning("pasta", lacks, installCommand("passt"));
+}
+
+function gitFinding(): Finding {
+  if (Bun.which("git") !== null) return fine("git", "lets --upload detect tracked files");
+  const lacks = "not found: --upload also leaves out tracked files that match an ignore rule";
+  return warning("git", lacks, installCommand("git"));
+}
+
+function directoryFinding(root: string): Finding {
+  try {
+    accessSync(nearestExisting(root), constants.W_OK | constants.X_OK);
+    return fine("data", root);
+  } catch (cause) {
+    return failure("data", `${root}: ${describeSystemError(cause)}`, "export NL_DATA_DIR=DIR");
+  }
+}
+
+const nearestExisting = (path: string): string =>
+  existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path));
+
+/** Warn when free space is below this multiple of the minimum for accepting jobs. */
+const SCARCE = 4;
+
+function diskFinding(root: string): Finding {
+  const { bavail, bsize } = statfsSync(nearestExisting(root));
+  const freeBytes = bavail * bsize;
+  const { minFreeBytes } = defaultNodeConfig({ cores: 1, profile: "development" });
+  const room = `${formatBytes(freeBytes)} free`;
+  const needed = `a node accepts no jobs below ${formatBytes(minFreeBytes)}`;
+  if (freeBytes < minFreeBytes)
+    return failure("disk", `${room}: ${needed}`, `du -xh ${root} | sort -h | tail`);
+  return freeBytes < SCARCE * minFreeBytes
+    ? warning("disk", `${room}: ${needed}`)
+    : fine("disk", room);
+}
+
+/**
+ * Certificates and timeouts depend on the clock. Only systemd reports whether it is synchronised.
+ */
+function clockFinding(): Finding {
+  const time = new Date().toISOString().slice(0, 19).replace("T", " ");
+  const ask = ["timedatectl", "show", "--property=NTPSynchronized", "--value"];
+  const said = Bun.which("timedatectl") === null ? "" : Bun.spawnSync(ask).stdout.toString().trim();
+  if (said === "no") {
+    const detail = `${time} UTC, not synchronised`;
+    return warning("clock", detail, asRoot("timedatectl set-ntp true"));
+  }
+  return fine("clock", `${time} UTC${said === "yes" ? ", synchronised" : ""}`);
+}
+
+const PORTS = { first: 7171, count: 3, step: 100 };
+
+async function portsFinding(): Promise<Finding> {
+  const { first, count, step } = PORTS;
+  const taken = await firstTaken(first, count);
+  if (taken === null) return fine("ports", `${first}-${first + count - 1} are free`);
+  const free = await findFreeRow(first + step, count, step);
+  const detail = `${taken} is used by ${holderOf(taken)}`;
+  return free === null
+    ? failure("ports", detail)
+    : warning("ports", detail, `nl up --port-base ${free}`);
+}

@@ -1,0 +1,80 @@
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { tryDrivers } from "../../engine/task-host/server/run-task-host.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { asTyped } from "../cli/program-name.ts";
+import { EXIT_FAILED } from "../cli/report-error.ts";
+import type { World } from "../cli/world.ts";
+import { readClusterFile } from "../dev-cluster/cluster-file.ts";
+import { dataRoot } from "../dev-cluster/data-root.ts";
+import { nodesHere } from "../dev-cluster/restart-hint.ts";
+import { formatOf, isForPeople, printRecord } from "../print/print.ts";
+import { findCluster, queryCluster } from "./check-cluster.ts";
+import { findDrivers } from "./check-drivers.ts";
+import { findMachine } from "./check-machine.ts";
+import { type Finding, failure } from "./finding.ts";
+import { writeBundle } from "./write-bundle.ts";
+
+export const doctor = command({
+  name: "doctor",
+  summary: "Check this machine's setup and suggest fixes",
+  examples: ["nl doctor", "nl doctor -o json", "nl doctor --bundle nl-report.txt"],
+  args: {
+    bundle: {
+      type: "string",
+      valueHint: "FILE",
+      description: "Also write a support bundle, without secrets, to this file",
+    },
+  },
+  async run(invocation, world) {
+    const root = dataRoot(invocation.text("data"), world.env);
+    const answer = await queryCluster(invocation, world);
+    const cluster = readClusterFile(root);
+    const findings = [
+      ...(await findHere(root, cluster.ok && cluster.value !== null)),
+      ...findCluster(answer, nodesHere(invocation, world)),
+    ];
+    const canRunJobs = findings.every(({ state }) => state !== "failure");
+    print({ canRunJobs, findings }, { invocation, world });
+    const file = invocation.text("bundle");
+    if (file !== null) {
+      writeBundle(file, {
+        root,
+        findings,
+        status: answer.ok ? answer.value : null,
+        env: world.env,
+      });
+      world.err(`wrote ${file}: review it before sharing, it contains host names and paths\n`);
+    }
+    return canRunJobs ? 0 : EXIT_FAILED;
+  },
+});
+
+async function findHere(root: string, hasCluster: boolean): Promise<readonly Finding[]> {
+  if (process.platform !== "linux") {
+    return [
+      failure("jobs", "run on Linux only: on this system nl works as a client of remote clusters"),
+    ];
+  }
+  return [...findDrivers(await tryDrivers()), ...(await findMachine(root, hasCluster))];
+}
+
+type Report = { readonly canRunJobs: boolean; readonly findings: readonly Finding[] };
+
+const MARKS = { ok: "✓", warning: "!", failure: "✗" } as const;
+
+function print(
+  report: Report,
+  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+): void {
+  if (!isForPeople(formatOf(invocation))) {
+    const name = report.canRunJobs ? "ready" : "not-ready";
+    printRecord({ fields: [], data: report, name }, { invocation, world });
+    return;
+  }
+  const width = Math.max(...report.findings.map(({ check }) => check.length));
+  for (const { state, check, detail, fix } of report.findings) {
+    world.out(`${MARKS[state]} ${check.padEnd(width)}  ${cleanLine(detail)}\n`);
+    if (fix !== "") world.out(`${" ".repeat(width + 4)}→ ${asTyped(fix, world.env)}\n`);
+  }
+}

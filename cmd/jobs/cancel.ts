@@ -1,0 +1,21 @@
+import { changeCommand } from "./select/change-jobs.ts";
+import { LIVE_STATES } from "./select/job-states.ts";
+
+export const cancel = changeCommand({
+  name: "cancel",
+  summary: "Cancel jobs (SIGTERM, then SIGKILL after the grace period)",
+  examples: [
+    "nl cancel 01j9xk5a",
+    "nl cancel 01j9 01ja",
+    "nl cancel --name 'train-*' --since 1h",
+    "nl ps -q | nl cancel -",
+  ],
+  states: LIVE_STATES,
+  isFinal: true,
+  movedOn: "already_over",
+  ask: (client, id) => client.cancelJob(id),
+  record: ({ jobId: id, state }) => ({ id, state: stateNow(state) }),
+  word: ({ state }) => stateNow(state),
+});
+
+const stateNow = (state: string): string => (state === "cancelled" ? "cancelled" : "cancelling");

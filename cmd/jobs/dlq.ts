@@ -1,0 +1,62 @@
+import type { Job } from "../../engine/client/client.ts";
+import { command } from "../cli/command.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, PrintedList } from "../print/print.ts";
+import { INSPECT_SUMMARY, inspectOne } from "./inspect.ts";
+import { jobPrinting } from "./print-jobs.ts";
+import { newId } from "./rerun.ts";
+import { changeCommand } from "./select/change-jobs.ts";
+import { jobPages } from "./select/job-pages.ts";
+import { FINISHED_STATES } from "./select/job-states.ts";
+import { SELECT_ARGS, SELECT_REPEAT, selectionOf } from "./select/selection.ts";
+
+export const dlqLs = command({
+  name: "ls",
+  summary: "List failed jobs in the dead-letter queue",
+  examples: ["nl dlq ls", "nl dlq ls --since 1d -o wide", "nl dlq ls -q | nl dlq retry -"],
+  args: SELECT_ARGS,
+  repeat: SELECT_REPEAT,
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const selection = { ...selectionOf(invocation, world, []), deadLetters: true };
+      const list = new PrintedList<Job>(jobPrinting(world.now()), formatOf(invocation), world);
+      for await (const { jobs } of jobPages(client, selection)) list.add(jobs);
+      list.end();
+      return 0;
+    }),
+});
+
+export const dlqGet = command({
+  name: "get",
+  summary: INSPECT_SUMMARY,
+  examples: ["nl dlq get 01j9xk5a"],
+  positionals: { name: "ID", min: 1, max: 1 },
+  run: inspectOne,
+});
+
+export const dlqRetry = changeCommand({
+  name: "retry",
+  summary: "Retry failed jobs with a reset retry count",
+  examples: ["nl dlq retry 01j9xk5a", "nl dlq retry --name 'train-*'"],
+  selects: () => ({ deadLetters: true }),
+  states: FINISHED_STATES,
+  inOrder: true,
+  ask: (client, jobId) =>
+    client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false }),
+  record: ({ jobId: id }) => ({ id }),
+  word: () => "submitted",
+});
+
+export const dlqDrop = changeCommand({
+  name: "drop",
+  summary: "Remove jobs from the dead-letter queue; nl ps --all still lists them",
+  examples: ["nl dlq drop 01j9xk5a", "nl dlq drop --all"],
+  selects: () => ({ deadLetters: true }),
+  states: FINISHED_STATES,
+  ask: async (client, id) => {
+    const dropped = await client.dropDeadLetters([id]);
+    return dropped.ok ? { ok: true, value: { id } } : dropped;
+  },
+  record: ({ id }) => ({ id }),
+  word: () => "dropped",
+});

@@ -1,0 +1,43 @@
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
+import { withClient } from "../connection/with-client.ts";
+import { runExecSession, SHELL } from "./exec-session.ts";
+import { idOf } from "./submit/id-of.ts";
+
+export const exec = command({
+  name: "exec",
+  summary: "Run a command or a shell inside a running job",
+  examples: [
+    "nl exec 01j9xk5a",
+    "nl exec 01j9xk5a -- ls -la /work",
+    "nl exec 01j9xk5a -- tail -f /tmp/app.log",
+    "nl exec -i 01j9xk5a -- sh -c 'cat >/tmp/more.csv' <more.csv",
+  ],
+  args: {
+    interactive: {
+      type: "boolean",
+      alias: ["i"],
+      description: "Attach standard input (default on a terminal)",
+    },
+    tty: {
+      type: "boolean",
+      alias: ["t"],
+      description: "Allocate a pseudo-terminal (default on a terminal)",
+    },
+  },
+  positionals: { name: "ID", min: 1, max: 1 },
+  takesCommand: true,
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const jobId = await idOf(client, invocation.first());
+      const { command } = invocation;
+      const ended = await runExecSession(client, world, {
+        jobId,
+        command: command.length > 0 ? command : SHELL,
+        reads: invocation.isSet("interactive"),
+        wantsTerminal: invocation.isSet("tty"),
+      });
+      return world.interrupted.aborted ? EXIT_INTERRUPTED : orFail(ended);
+    }),
+});

@@ -1,0 +1,46 @@
+import type { Client } from "../../engine/client/client.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { programName } from "../cli/program-name.ts";
+import { withClient } from "../connection/with-client.ts";
+import { printRecord } from "../print/print.ts";
+import { changeJobs } from "./select/change-jobs.ts";
+import { type Asked, isOneWord, SOME_JOBS } from "./select/selection.ts";
+import { idOf } from "./submit/id-of.ts";
+
+export const explain = command({
+  name: "explain",
+  summary: "Explain why a job is pending and what blocks it on each node",
+  examples: ["nl explain 01j9xk5a", "nl explain --name 'train-*'"],
+  ...SOME_JOBS,
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      if (!isOneWord(invocation)) return explainEach(client, { invocation, world });
+      const explained = orFail(await client.explainJob(await idOf(client, invocation.first())));
+      const { id, state, waitingFor, nodes } = explained;
+      const isWaiting = waitingFor !== "";
+      const more = `for details: ${programName(world.env)} inspect ${id}`;
+      printRecord(
+        {
+          fields: [
+            [id, isWaiting ? `${state}: ${waitingFor}` : `${state}; ${more}`],
+            ...nodes.map(({ nodeId, reason }) => [nodeId, reason] as const),
+          ],
+          data: explained,
+          name: id,
+        },
+        { invocation, world },
+      );
+      return 0;
+    }),
+});
+
+/** Prints one line per job: many jobs are usually blocked for the same reason. */
+const explainEach = (client: Client, asked: Asked): Promise<number> =>
+  changeJobs(client, asked, {
+    name: "explain",
+    states: ["pending", "assigned"],
+    ask: (_, id) => client.explainJob(id),
+    record: (explained) => explained,
+    word: ({ state, waitingFor }) => (waitingFor === "" ? state : `${state}: ${waitingFor}`),
+  });

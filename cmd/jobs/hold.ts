@@ -1,0 +1,27 @@
+import { changeCommand } from "./select/change-jobs.ts";
+
+const WAITING = ["pending"];
+
+export const hold = changeCommand({
+  name: "hold",
+  summary: "Hold pending jobs until they are released",
+  examples: ["nl hold 01j9xk5a", "nl hold --name 'train-*'"],
+  states: WAITING,
+  takes: ({ reason }) => reason !== "held",
+  movedOn: "wrong_state",
+  ask: (client, id) => client.holdJob(id),
+  record: ({ jobId: id, state, reason }) => ({ id, state, reason }),
+  word: () => "held",
+});
+
+export const release = changeCommand({
+  name: "release",
+  summary: "Release held jobs; each keeps its position in the queue",
+  examples: ["nl release 01j9xk5a", "nl release --name 'train-*'"],
+  states: WAITING,
+  takes: ({ reason }) => reason === "held",
+  movedOn: "wrong_state",
+  ask: (client, id) => client.releaseJob(id),
+  record: ({ jobId: id, state, reason }) => ({ id, state, reason }),
+  word: ({ reason }) => (reason === "blocked" ? "waits for others" : "released"),
+});

@@ -1,0 +1,52 @@
+import type { Client } from "../../engine/client/client.ts";
+import { jobDetail } from "../../engine/records/job-record.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, isForPeople, PrintedList } from "../print/print.ts";
+import { printData } from "../print/print-data.ts";
+import { Missing, namedJobPages } from "./select/named-job-pages.ts";
+import { type Asked, isOneWord, SOME_JOBS } from "./select/selection.ts";
+import { idOf } from "./submit/id-of.ts";
+
+export const INSPECT_SUMMARY = "Show all details of a job as JSON (or -o yaml)";
+
+export const inspect = command({
+  name: "inspect",
+  summary: INSPECT_SUMMARY,
+  examples: [
+    "nl inspect 01j9xk5a",
+    "nl inspect 01j9 -o yaml",
+    "nl inspect --state failed -o jsonl",
+  ],
+  ...SOME_JOBS,
+  run: (invocation, world) =>
+    isOneWord(invocation)
+      ? inspectOne(invocation, world)
+      : withClient({ invocation, world }, (client) => inspectMany(client, { invocation, world })),
+});
+
+export const inspectOne = (invocation: Invocation, world: World): Promise<number> =>
+  withClient({ invocation, world }, async (client) => {
+    const { job } = orFail(await client.getJob(await idOf(client, invocation.first())));
+    const data = job === undefined ? null : jobDetail(job);
+    printData(data, [job?.id ?? ""], { invocation, world });
+    return 0;
+  });
+
+/** Prints the jobs as a single list, whatever their number. */
+async function inspectMany(client: Client, asked: Asked): Promise<number> {
+  const format = formatOf(asked.invocation);
+  const printing = { columns: [], data: jobDetail, name: ({ id }: { readonly id: string }) => id };
+  const list = new PrintedList(printing, isForPeople(format) ? "json" : format, asked.world);
+  const missing = new Missing(asked);
+  let count = 0;
+  for await (const { jobs } of namedJobPages(client, asked, missing.add)) {
+    list.add(jobs);
+    count += jobs.length;
+  }
+  list.end();
+  return missing.exitCode(count);
+}

@@ -1,0 +1,182 @@
+import type { Client, Job, JobSelection } from "../../engine/client/client.ts";
+import { pause } from "../../engine/client/pause.ts";
+import { UNKNOWN_AGE_MILLIS } from "../../engine/model/unknown-age.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { programName } from "../cli/program-name.ts";
+import { EXIT_INTERRUPTED } from "../cli/report-error.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, isForPeople, PrintedList } from "../print/print.ts";
+import { afterControl, CLEAR_SCREEN } from "../print/terminal-controls.ts";
+import { jobPrinting } from "./print-jobs.ts";
+import { type JobPage, jobPages } from "./select/job-pages.ts";
+import { LIVE_STATES } from "./select/job-states.ts";
+import { Missing, namedJobPages } from "./select/named-job-pages.ts";
+import { SELECT_ARGS, SELECT_REPEAT, SOME_JOBS, selectionOf } from "./select/selection.ts";
+import { orderOf } from "./select/sort-jobs.ts";
+
+const LIMIT_DEFAULT = 100;
+const LIMIT_MAX = 1_000_000;
+
+export const ps = command({
+  name: "ps",
+  summary: "List unfinished jobs, or all jobs with --all, newest first",
+  examples: [
+    "nl ps",
+    "nl ps --all --name 'train-*'",
+    "nl ps --state failed --since 1d -o wide",
+    "nl ps -q",
+  ],
+  args: {
+    ...SELECT_ARGS,
+    all: { type: "boolean", description: "Include finished jobs (also -a)" },
+    limit: {
+      type: "string",
+      valueHint: "N",
+      description: `Maximum number of jobs (default ${LIMIT_DEFAULT} in a table on a terminal, otherwise all)`,
+    },
+    sort: {
+      type: "string",
+      valueHint: "KEY",
+      description: "Sort by id, name, state, node, age or took; -KEY reverses the order",
+    },
+    watch: { type: "boolean", description: "Refresh the list every 2 seconds" },
+    stale: {
+      type: "boolean",
+      description: "Read from the contacted node without a quorum; results may be stale",
+    },
+  },
+  repeat: SELECT_REPEAT,
+  alone: { "-a": "all" },
+  positionals: { ...SOME_JOBS.positionals, min: 0 },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, (client) =>
+      invocation.isSet("watch")
+        ? watchJobs(client, invocation, world)
+        : listJobs(client, invocation, world),
+    ),
+});
+
+type Lister = Pick<Client, "listJobs" | "getFlow" | "getJob">;
+
+const WATCH_MILLIS = 2_000;
+/** Rows taken by the header, the footer and the cursor line. */
+const ROWS_BESIDE_JOBS = 4;
+
+/** Redraws the list periodically, with as many jobs as fit in the terminal. */
+async function watchJobs(client: Lister, invocation: Invocation, world: World): Promise<number> {
+  if (!world.outIsTerminal) {
+    throw new UsageError("--watch needs a terminal", "to wait until jobs finish, use nl wait");
+  }
+  while (!world.interrupted.aborted) {
+    let screen = "";
+    const draw = (text: string | Uint8Array): void => {
+      screen += text;
+    };
+    const limit = Math.max(1, world.rows - ROWS_BESIDE_JOBS);
+    await listJobs(client, invocation, { ...world, out: draw, err: draw }, limit);
+    world.out(afterControl(CLEAR_SCREEN, screen));
+    await pause(WATCH_MILLIS, world.interrupted);
+  }
+  return EXIT_INTERRUPTED;
+}
+
+/** Output for programs is not truncated: one page would be mistaken for the full list. */
+export async function listJobs(
+  client: Lister,
+  invocation: Invocation,
+  world: World,
+  pageLength = LIMIT_DEFAULT,
+): Promise<number> {
+  const format = formatOf(invocation);
+  const isPaged = isForPeople(format) && world.outIsTerminal;
+  const limit = invocation.integer("limit", 1, LIMIT_MAX) ?? (isPaged ? pageLength : Infinity);
+  const order = orderOf(invocation, world.now());
+  const missing = new Missing({ invocation, world });
+  const pages =
+    invocation.positionals.length === 0
+      ? jobPages(client, selected(invocation, world), order === null ? limit : Infinity)
+      : namedJobPages(client, { invocation, world }, missing.add);
+  const listed = await printPages(order === null ? pages : sorted(pages, order, limit), {
+    invocation,
+    world,
+  });
+  if (invocation.isSet("stale")) sayAge(listed.ageMillis, world);
+  if (invocation.positionals.length > 0) return missing.exitCode(listed.count);
+  sayWhatIsMissing(listed, invocation, world);
+  return 0;
+}
+
+const selected = (invocation: Invocation, world: World): JobSelection => ({
+  ...selectionOf(invocation, world, invocation.isSet("all") ? [] : LIVE_STATES),
+  stale: invocation.isSet("stale"),
+});
+
+/** Sorting needs the full list, even if only part of it is shown. */
+async function* sorted(
+  pages: AsyncIterable<JobPage>,
+  order: (one: Job, other: Job) => number,
+  limit: number,
+): AsyncGenerator<JobPage> {
+  const all: Job[] = [];
+  let ageMillis = 0;
+  for await (const page of pages) {
+    all.push(...page.jobs);
+    ageMillis = Math.max(ageMillis, page.ageMillis);
+  }
+  const jobs = all.sort(order).slice(0, limit);
+  const nextCursor = jobs.length < all.length ? "more" : "";
+  yield { jobs, total: all.length, ageMillis, nextCursor };
+}
+
+type Listed = {
+  readonly count: number;
+  /** 0: not counted. */
+  readonly total: number;
+  /** Staleness of the oldest page. */
+  readonly ageMillis: number;
+  /** True if the list was truncated to the limit. */
+  readonly isCut: boolean;
+};
+
+async function printPages(
+  pages: AsyncIterable<JobPage>,
+  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+): Promise<Listed> {
+  const list = new PrintedList<Job>(jobPrinting(world.now()), formatOf(invocation), world);
+  let listed: Listed = { count: 0, total: 0, ageMillis: 0, isCut: false };
+  for await (const { jobs, total, ageMillis, nextCursor } of pages) {
+    list.add(jobs);
+    listed = {
+      count: listed.count + jobs.length,
+      total,
+      ageMillis: Math.max(listed.ageMillis, ageMillis),
+      isCut: nextCursor !== "",
+    };
+  }
+  list.end();
+  return listed;
+}
+
+function sayAge(ageMillis: number, world: World): void {
+  const isKnown = ageMillis < UNKNOWN_AGE_MILLIS;
+  const age = isKnown ? `at most ${(ageMillis / 1000).toFixed(1)} s ago` : "at an unknown time";
+  world.err(`stale read: the node was last up to date ${age}\n`);
+}
+
+function sayWhatIsMissing(
+  { count, total, isCut }: Listed,
+  invocation: Invocation,
+  world: World,
+): void {
+  const isOfAllStates = invocation.isSet("all") || invocation.isGiven("state");
+  if (count === 0 && !isOfAllStates && isForPeople(formatOf(invocation))) {
+    world.err(
+      `no pending or running jobs; to list finished jobs: ${programName(world.env)} ps --all\n`,
+    );
+  }
+  const all = total === 0 ? "" : ` of ${total}`;
+  if (isCut) world.err(`showing ${count}${all}; more with --limit\n`);
+}

@@ -1,0 +1,74 @@
+import type { Client, QueuedJob } from "../../engine/client/client.ts";
+import { formatDuration } from "../../engine/lib/format-duration.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, isForPeople, PrintedList, type Printing } from "../print/print.ts";
+
+const LIMIT_DEFAULT = 100;
+const LIMIT_MAX = 1_000_000;
+const PAGE = 1_000;
+
+export const queue = command({
+  name: "queue",
+  summary: "List pending jobs in start order, with the reason each is waiting",
+  examples: ["nl queue", "nl queue --limit 10 -o json"],
+  args: {
+    limit: {
+      type: "string",
+      valueHint: "N",
+      description: `Maximum number of jobs (default ${LIMIT_DEFAULT} in a table on a terminal, otherwise all)`,
+    },
+  },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, (client) => listQueue(client, invocation, world)),
+});
+
+/** Output for programs is not truncated: one page would be mistaken for the full list. */
+export async function listQueue(
+  client: Pick<Client, "listQueue">,
+  invocation: Invocation,
+  world: World,
+): Promise<number> {
+  const format = formatOf(invocation);
+  const isPaged = isForPeople(format) && world.outIsTerminal;
+  const limit =
+    invocation.integer("limit", 1, LIMIT_MAX) ?? (isPaged ? LIMIT_DEFAULT : Number.MAX_VALUE);
+  const list = new PrintedList(queuePrinting(world.now()), format, world);
+  let shown = 0;
+  for (let cursor = ""; ; ) {
+    const page = orFail(await client.listQueue(Math.min(PAGE, limit - shown), cursor));
+    list.add(page.jobs);
+    shown += page.jobs.length;
+    cursor = page.nextCursor;
+    if (cursor !== "" && shown < limit) continue;
+    list.end();
+    if (cursor !== "") world.err(`showing ${shown} of ${page.total}; more with --limit\n`);
+    if (shown === 0 && isForPeople(format)) world.err("the queue is empty\n");
+    return 0;
+  }
+}
+
+const queuePrinting = (now: number): Printing<QueuedJob> => ({
+  columns: [
+    {
+      title: "PLACE",
+      value: ({ position }) => (position === 0 ? "-" : `${position}`),
+      alignRight: true,
+    },
+    { title: "ID", value: ({ id }) => id },
+    { title: "NAME", value: ({ name }) => name, givesWay: true },
+    { title: "PRIORITY", value: ({ priority }) => `${priority}`, alignRight: true },
+    {
+      title: "AGE",
+      value: ({ submittedAt }) => formatDuration(now - submittedAt),
+      alignRight: true,
+    },
+    { title: "BY", value: ({ principal }) => principal, isWide: true },
+    { title: "WHY", value: ({ waitingFor }) => waitingFor },
+  ],
+  data: (job) => job,
+  name: ({ id }) => id,
+});

@@ -1,0 +1,13 @@
+import { changeCommand } from "./select/change-jobs.ts";
+import { FINISHED_STATES } from "./select/job-states.ts";
+
+export const rm = changeCommand({
+  name: "rm",
+  summary: "Remove finished jobs and their output before they expire",
+  examples: ["nl rm 01j9xk5a", "nl rm --state failed", "nl ps -q --state failed | nl rm -"],
+  states: FINISHED_STATES,
+  isFinal: true,
+  ask: (client, id) => client.removeJob(id),
+  record: ({ jobId: id }) => ({ id }),
+  word: () => "removed",
+});

@@ -1,0 +1,58 @@
+import { command } from "../cli/command.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
+import { runJob } from "./submit/run-job.ts";
+import { SPEC_ARGS, SPEC_REPEAT } from "./submit/spec-flags.ts";
+
+const NO_TERMINAL =
+  "use -i alone to forward standard input, or nl exec to open a shell in a running job";
+const FOREIGN = {
+  "--rm": "omit it: a job's container is always removed",
+  "-t": NO_TERMINAL,
+  "--tty": NO_TERMINAL,
+  "-it": NO_TERMINAL,
+  "-ti": NO_TERMINAL,
+  "--publish": "use --network host, if the node allows it",
+  "-f": "nl submit --wait -f FILE",
+  "--file": "nl submit --wait -f FILE",
+} as const;
+
+export const run = command({
+  name: "run",
+  summary: "Run a command in the cluster, stream its output and return its exit code",
+  examples: [
+    "nl run -- echo hello",
+    "nl run --image python:3.12-alpine -- python3 -c 'print(6*7)'",
+    "nl run --timeout 10m --retries 2 -e STAGE=test -- sh -c 'make test'",
+    "tar c src | nl run -i -- tar t",
+    "nl run -v /srv/data:/data:ro -- du -sh /data",
+    "nl run --copy config.json:/work/ --stdin query.sql -- cat /work/config.json -",
+    "nl run --upload . -- make test",
+    "nl run --network bridge --secret db:PGPASSWORD -- pg_dump -h db shop",
+    "nl run --type data_analysis --payload sales.csv",
+    "nl run -d -- sleep 60",
+  ],
+  args: {
+    ...SPEC_ARGS,
+    ...TYPE_ARGS,
+    interactive: {
+      type: "boolean",
+      alias: ["i"],
+      description: "Forward standard input to the job",
+    },
+    detach: {
+      type: "boolean",
+      alias: ["d"],
+      description: "Print the job id and return without waiting",
+    },
+  },
+  repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
+  foreign: FOREIGN,
+  takesCommand: true,
+  async run(invocation, world) {
+    if (invocation.command.length === 0 && !invocation.isGiven("type")) {
+      throw new UsageError("no command specified", "try: nl run -- echo hello");
+    }
+    return runJob({ invocation, world, detach: invocation.isSet("detach") });
+  },
+});

@@ -1,0 +1,44 @@
+import { expect, test } from "bun:test";
+import { err, ok } from "../../../engine/lib/result.ts";
+import { nlError } from "../../../engine/model/error-code.ts";
+import type { World } from "../../cli/world.ts";
+import { callEach, listLine } from "./call-each.ts";
+
+test("answers are one YAML list, in which an id of digits stays a text", () => {
+  const ids = ["202612171110", "01j9xk5aaaaa"];
+
+  const text = ids.map((id) => listLine({ id, state: "cancelled" }, id, "yaml")).join("");
+
+  expect(Bun.YAML.parse(text)).toEqual(ids.map((id) => ({ api: "v1", id, state: "cancelled" })));
+});
+
+test("what is wrong with many jobs is told of the first, and counted; who went on is no failure", async () => {
+  const said = { out: [] as string[], err: [] as string[] };
+  const world = {
+    out: (text: string) => said.out.push(text),
+    err: (text: string) => said.err.push(text),
+    env: {},
+  } as unknown as World;
+  const reject = (id: string) =>
+    err(id < "c" ? nlError("already_over", "over", "") : nlError("unreachable", `no ${id}`, ""));
+
+  const code = await callEach({
+    ids: ["a", "b", "c1", "c2", "c3", "c4", "d"],
+    ask: async (id) => (id === "d" ? ok(id) : reject(id)),
+    line: (id) => `${id}\n`,
+    movedOn: "already_over",
+    format: "table",
+    world,
+  });
+
+  expect(code).toBe(8);
+  expect(said.out.join("")).toBe("d\n");
+  const told = said.err
+    .join("")
+    .split("\n")
+    .filter((line) => !line.startsWith("code: "));
+  expect(told).toEqual([
+    ...["error: no c1", "error: no c2", "error: no c3"],
+    ...["2 jobs went on before it was their turn", "4 jobs in all: unreachable", ""],
+  ]);
+});

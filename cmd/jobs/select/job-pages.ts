@@ -1,0 +1,51 @@
+import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
+import { isJobId } from "../../../engine/model/ids.ts";
+import { orFail } from "../../cli/nl-failure.ts";
+
+const PAGE = 1_000;
+
+export type Lister = Pick<Client, "listJobs" | "getFlow">;
+
+export type JobPage = {
+  readonly jobs: readonly Job[];
+  /** 0: not counted. */
+  readonly total: number;
+  readonly ageMillis: number;
+  /** Empty: this is the last one. */
+  readonly nextCursor: string;
+};
+
+/**
+ * Page after page, newest first, up to the limit: however many there are, one page is held. A flow may be
+ * given by its name.
+ */
+export async function* jobPages(
+  client: Lister,
+  selection: JobSelection,
+  limit = Number.POSITIVE_INFINITY,
+): AsyncGenerator<JobPage> {
+  const flow = await flowId(client, selection.flow ?? "");
+  let left = limit;
+  for (let cursor = ""; ; ) {
+    const page = await nextPage(client, {
+      ...selection,
+      flow,
+      cursor,
+      limit: Math.min(PAGE, left),
+    });
+    yield page;
+    left -= page.jobs.length;
+    cursor = page.nextCursor;
+    if (cursor === "" || left <= 0) return;
+  }
+}
+
+/** Looked up once: another flow may take the name while pages are read. */
+async function flowId(client: Lister, word: string): Promise<string> {
+  return word === "" || isJobId(word)
+    ? word
+    : (orFail(await client.getFlow(word)).flow?.id ?? word);
+}
+
+const nextPage = async (client: Lister, request: JobSelection): Promise<JobPage> =>
+  orFail(await client.listJobs(request));

@@ -1,0 +1,53 @@
+import type { Client } from "../../../engine/client/client.ts";
+import { ERROR_CODES, type NlError } from "../../../engine/model/error-code.ts";
+import { EXIT_PARTLY_FAILED, reportError } from "../../cli/report-error.ts";
+import { formatOf } from "../../print/print.ts";
+import type { JobPage } from "./job-pages.ts";
+import { type Asked, selectedJobs } from "./selection.ts";
+
+const AT_ONCE = 128;
+
+/** Says which of the ids that were given have no job. */
+export class Missing {
+  readonly #codes = new Set<number>();
+  readonly #asked: Asked;
+
+  constructor(asked: Asked) {
+    this.#asked = asked;
+  }
+
+  readonly add = (error: NlError): void => {
+    this.#codes.add(ERROR_CODES[error.code].exit);
+    reportError(error, this.#asked.world, formatOf(this.#asked.invocation));
+  };
+
+  /** `count`: so many were found. */
+  exitCode(count: number): number {
+    const [only = 0] = this.#codes;
+    const isPart = this.#codes.size > 1 || (this.#codes.size === 1 && count > 0);
+    return isPart ? EXIT_PARTLY_FAILED : only;
+  }
+}
+
+/** The jobs that are asked for with all that is known of them, in pages like those of a list; `onMissing` is told of the others. */
+export async function* namedJobPages(
+  client: Pick<Client, "getJob" | "listJobs" | "getFlow">,
+  asked: Asked,
+  onMissing: (error: NlError) => void,
+): AsyncGenerator<JobPage> {
+  const stale = asked.invocation.isSet("stale");
+  for await (const given of selectedJobs(client, asked, { states: [] })) {
+    for (let at = 0; at < given.length; at += AT_ONCE) {
+      const some = given.slice(at, at + AT_ONCE);
+      const answers = await Promise.all(some.map(({ id }) => client.getJob(id, { stale })));
+      const found = answers.flatMap((answer) => (answer.ok ? [answer.value] : []));
+      for (const answer of answers) if (!answer.ok) onMissing(answer.error);
+      yield {
+        jobs: found.flatMap(({ job }) => job ?? []),
+        total: 0,
+        ageMillis: Math.max(0, ...found.map(({ ageMillis }) => ageMillis)),
+        nextCursor: "",
+      };
+    }
+  }
+}

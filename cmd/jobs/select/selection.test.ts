@@ -1,0 +1,148 @@
+import { expect, test } from "bun:test";
+import type { Client, FlowInfo, Job, JobSelection } from "../../../engine/client/client.ts";
+import { err, ok } from "../../../engine/lib/result.ts";
+import { nlError } from "../../../engine/model/error-code.ts";
+import { Invocation } from "../../cli/invocation.ts";
+import { NlFailure } from "../../cli/nl-failure.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import type { World } from "../../cli/world.ts";
+import { selectedJobs } from "./selection.ts";
+
+const NOW = 1_000_000_000;
+const JOBS = [
+  { id: "aaaaaaaaaaa1", name: "nightly", state: "completed" },
+  { id: "aaaaaaaaaaa2", name: "nightly", state: "running" },
+  { id: "aaaaaaaaaaa3", name: "build", state: "failed" },
+  { id: "aaaaaaaaaaa4", name: "twice", state: "failed" },
+  { id: "aaaaaaaaaaa5", name: "twice", state: "failed" },
+  { id: "testaaaaaaaa", name: "other", state: "running" },
+  { id: "aaaaaaaaaaa6", name: "test", state: "running" },
+];
+
+/** Knows ids, states and names; what else it was asked for is kept. */
+function cluster() {
+  const asked: JobSelection[] = [];
+  const client: Pick<Client, "getJob" | "listJobs" | "getFlow"> = {
+    getJob: async (id) => {
+      const found = JOBS.filter((job) => job.id.startsWith(id));
+      if (found.length !== 1) return err(nlError("not_found", "no job"));
+      return ok({ job: found[0] as unknown as Job, index: 1, ageMillis: 0 });
+    },
+    getFlow: async (name) =>
+      name === "nightly"
+        ? ok({ flow: { id: "ffffffffffff" } as FlowInfo, steps: [], index: 1 })
+        : err(nlError("not_found", "no flow")),
+    listJobs: async (request) => {
+      asked.push(request);
+      const { states = [], name = "" } = request;
+      const jobs = JOBS.filter(
+        (job) =>
+          (states.length === 0 || states.includes(job.state)) && (name === "" || name === job.name),
+      ) as unknown as Job[];
+      return ok({ jobs, nextCursor: "", total: 0, index: 1, ageMillis: 0, filtered: true });
+    },
+  };
+  return { client, asked };
+}
+
+type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
+
+async function select(positionals: readonly string[], flags: Flags = {}, input: string[] = []) {
+  const { client, asked } = cluster();
+  const world = {
+    now: () => NOW,
+    async *inputLines() {
+      yield* input;
+    },
+  } as unknown as World;
+  const invocation = new Invocation({
+    flags: new Map(Object.entries(flags)),
+    positionals,
+    command: [],
+  });
+  const ids: string[] = [];
+  for await (const page of selectedJobs(
+    client,
+    { invocation, world },
+    { states: ["pending", "running"] },
+  )) {
+    ids.push(...page.map(({ id }) => id));
+  }
+  return { ids, asked };
+}
+
+test("words are ids, beginnings of one, and names that only one job has, or one that is not over", async () => {
+  const { ids } = await select(["bbbbbbbbbbbb", "aaaaaaaaaaa1", "build", "nightly", "nbdy"]);
+
+  expect(ids).toEqual(["bbbbbbbbbbbb", "aaaaaaaaaaa1", "aaaaaaaaaaa3", "aaaaaaaaaaa2", "nbdy"]);
+});
+
+test("an empty word is not the name of any job", async () => {
+  expect(await select([""])).toEqual({ ids: [""], asked: [] });
+});
+
+test("a job that two words mean is taken once", async () => {
+  const { ids } = await select(["nightly", "aaaaaaaaaaa2", "build"]);
+
+  expect(ids).toEqual(["aaaaaaaaaaa2", "aaaaaaaaaaa3"]);
+});
+
+test("a name that is not clear selects nothing, and is told with ids to choose from", async () => {
+  const rejection = await select(["twice"]).catch((error: unknown) => error);
+
+  expect(rejection).toBeInstanceOf(NlFailure);
+  expect(String(rejection)).toContain("aaaaaaaaaaa4, aaaaaaaaaaa5");
+});
+
+test("a name that an id happens to begin with means neither of the two jobs", async () => {
+  await expect(select(["test"])).rejects.toBeInstanceOf(NlFailure);
+  expect((await select(["testa"])).ids).toEqual(["testaaaaaaaa"]);
+});
+
+test("flags are asked of the cluster, with the states that the command takes", async () => {
+  const { ids, asked } = await select([], {
+    label: ["a=1", "b"],
+    node: "n1",
+    since: "2s",
+    until: "1s",
+    command: "make",
+  });
+
+  expect(ids).toEqual(["aaaaaaaaaaa2", "testaaaaaaaa", "aaaaaaaaaaa6"]);
+  expect(asked).toMatchObject([
+    {
+      states: ["pending", "running"],
+      nodeId: "n1",
+      name: "",
+      labels: ["a=1", "b"],
+      submittedSince: NOW - 2_000,
+      submittedBefore: NOW - 1_000,
+      command: "make",
+    },
+  ]);
+});
+
+test("a flow is meant by its id or its name", async () => {
+  const byName = await select([], { flow: "nightly" });
+  const byId = await select([], { flow: "aaaaaaaaaaaa" });
+
+  expect([...byName.asked, ...byId.asked].map(({ flow }) => flow)).toEqual([
+    "ffffffffffff",
+    "aaaaaaaaaaaa",
+  ]);
+  await expect(select([], { flow: "nightli" })).rejects.toBeInstanceOf(NlFailure);
+});
+
+test("nothing on standard input selects nothing, and a selection beside ids is refused", async () => {
+  expect(await select(["-"])).toEqual({ ids: [], asked: [] });
+  for (const flags of [{ all: true }, { state: ["failed"] }]) {
+    await expect(select(["-"], flags)).rejects.toBeInstanceOf(UsageError);
+  }
+});
+
+test.each([{ state: ["faild"] }, { since: "yesterday" }, { label: ["=1"] }])(
+  "%j is refused before anything is asked",
+  async (flags: Flags) => {
+    await expect(select([], flags)).rejects.toBeInstanceOf(UsageError);
+  },
+);

@@ -1,0 +1,139 @@
+import type { ArgsDef } from "citty";
+import type { Client, Job, JobSelection } from "../../../engine/client/client.ts";
+import { parseSince } from "../../../engine/documents/since.ts";
+import { JOB_STATES } from "../../../engine/ui/view/filter.ts";
+import { idArguments } from "../../cli/input/id-arguments.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import type { World } from "../../cli/world.ts";
+import { idOf } from "../submit/id-of.ts";
+import { jobPages } from "./job-pages.ts";
+
+/** The flags that select jobs: the same words for every command that takes some. */
+export const SELECT_ARGS = {
+  all: { type: "boolean", description: "Select all jobs that the command applies to" },
+  state: {
+    type: "string",
+    alias: ["s"],
+    valueHint: "STATE",
+    description: "Filter by state; may be repeated",
+  },
+  node: { type: "string", valueHint: "NODE", description: "Filter by node" },
+  name: { type: "string", valueHint: "NAME", description: "Filter by name; * matches any text" },
+  label: {
+    type: "string",
+    alias: ["l"],
+    valueHint: "KEY=VALUE",
+    description: "Filter by label; may be repeated",
+  },
+  since: {
+    type: "string",
+    valueHint: "TIME",
+    description: "Select jobs submitted since a time ago (90s, 2h, 7d) or a date",
+  },
+  until: {
+    type: "string",
+    valueHint: "TIME",
+    description: "Select jobs submitted before a time ago or a date",
+  },
+  command: {
+    type: "string",
+    valueHint: "TEXT",
+    description: "Filter by text in the command line",
+  },
+  flow: { type: "string", valueHint: "FLOW", description: "Select the jobs of this flow" },
+  array: { type: "string", valueHint: "ID", description: "Select the elements of this array" },
+} as const satisfies ArgsDef;
+
+export const SELECT_REPEAT: readonly string[] = ["state", "label"];
+
+/** What a command says of itself that takes any set of jobs: ids, names, `-`, or a selection. */
+export const SOME_JOBS = {
+  args: SELECT_ARGS,
+  repeat: SELECT_REPEAT,
+  positionals: {
+    name: "ID",
+    min: 1,
+    max: Number.POSITIVE_INFINITY,
+    orFlags: Object.keys(SELECT_ARGS),
+  },
+} as const;
+
+export type Selected = {
+  readonly id: string;
+  /** What a list knows of it; null for an id that was given. */
+  readonly job: Job | null;
+};
+
+export type Asked = { readonly invocation: Invocation; readonly world: World };
+type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
+
+/**
+ * The jobs that a command line means, a page at a time. `states` are those that the command can take:
+ * a selection without --state has no others.
+ */
+export async function* selectedJobs(
+  client: Finder,
+  asked: Asked,
+  { states, selects = {} }: { readonly states: readonly string[]; readonly selects?: JobSelection },
+): AsyncGenerator<readonly Selected[]> {
+  const { invocation, world } = asked;
+  if (isSelection(invocation)) {
+    const pages = jobPages(client, { ...selectionOf(invocation, world, states), ...selects });
+    for await (const { jobs } of pages) yield jobs.map((job) => ({ id: job.id, job }));
+    return;
+  }
+  const ids = await idArguments(invocation, world);
+  const isTyped = new Set(invocation.positionals);
+  const found = ids.map((id) => (isTyped.has(id) ? idOf(client, id) : id));
+  // Two words may mean the same job.
+  yield [...new Set(await Promise.all(found))].map((id) => ({ id, job: null }));
+}
+
+/** One job is asked for, and no list. */
+export const isOneWord = ({ positionals }: Invocation): boolean =>
+  positionals.length === 1 && positionals[0] !== "-";
+
+/** True: flags say which jobs; false: their ids are given. Never both, nor anything unsaid. */
+export function isSelection(invocation: Invocation): boolean {
+  if (invocation.positionals.length === 0) return true;
+  const flag = Object.keys(SELECT_ARGS).find((name) => invocation.isGiven(name));
+  if (flag === undefined) return false;
+  throw new UsageError(`ids and --${flag} exclude each other`, "give ids, or say which jobs");
+}
+
+/** The flags as the cluster is asked for them. */
+export function selectionOf(
+  invocation: Invocation,
+  world: World,
+  states: readonly string[],
+): JobSelection {
+  const wanted = invocation.list("state").flatMap((text) => text.split(","));
+  for (const state of wanted) {
+    if (JOB_STATES.some((known) => known === state)) continue;
+    throw new UsageError(`unknown state "${state}"`, `one of: ${JOB_STATES.join(", ")}`);
+  }
+  const labels = [...invocation.list("label")];
+  const nameless = labels.find((label) => label.startsWith("="));
+  if (nameless !== undefined) throw new UsageError(`"${nameless}" is not KEY=VALUE`);
+  return {
+    states: wanted.length > 0 ? wanted : [...states],
+    nodeId: invocation.text("node") ?? "",
+    name: invocation.text("name") ?? "",
+    labels,
+    submittedSince: timeOf("since", invocation, world),
+    submittedBefore: timeOf("until", invocation, world),
+    command: invocation.text("command") ?? "",
+    flow: invocation.text("flow") ?? "",
+    array: invocation.text("array") ?? "",
+  };
+}
+
+/** Unix milliseconds; 0: no time was given. */
+export function timeOf(flag: "since" | "until", invocation: Invocation, world: World): number {
+  const text = invocation.text(flag);
+  if (text === null) return 0;
+  const since = parseSince(text, world.now());
+  if (since.ok) return since.value;
+  throw new UsageError(`--${flag} "${text}" ${since.error}`);
+}

@@ -1,0 +1,37 @@
+import type { Job } from "../../../engine/client/client.ts";
+import { nameOf } from "../../../engine/ui/view/job-rows.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+
+type Order = (one: Job, other: Job) => number;
+
+const by =
+  (value: (job: Job) => string): Order =>
+  (one, other) =>
+    value(one).localeCompare(value(other));
+
+const tookOf = (job: Job, now: number): number =>
+  job.startedAt === 0 ? 0 : (job.finishedAt || now) - job.startedAt;
+
+const ORDERS: Readonly<Record<string, (now: number) => Order>> = {
+  id: () => by(({ id }) => id),
+  name: () => by(nameOf),
+  state: () => by(({ state }) => state),
+  node: () => by(({ nodeId }) => nodeId),
+  age: () => (one, other) => other.submittedAt - one.submittedAt,
+  took: (now) => (one, other) => tookOf(one, now) - tookOf(other, now),
+};
+
+/** What `--sort` says; null: as the cluster lists them, newest first. */
+export function orderOf(invocation: Invocation, now: number): Order | null {
+  const text = invocation.text("sort");
+  if (text === null) return null;
+  const isTurned = text.startsWith("-");
+  const key = isTurned ? text.slice(1) : text;
+  const order = Object.hasOwn(ORDERS, key) ? ORDERS[key]?.(now) : undefined;
+  if (order === undefined) {
+    const keys = Object.keys(ORDERS).join(", ");
+    throw new UsageError(`cannot sort by "${key}"`, `one of: ${keys}; with - the other way round`);
+  }
+  return isTurned ? (one, other) => order(other, one) : order;
+}

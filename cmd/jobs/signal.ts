@@ -1,0 +1,27 @@
+import { TASK_SIGNALS } from "../../engine/model/task-signals.ts";
+import { changeCommand } from "./select/change-jobs.ts";
+import { SELECT_ARGS } from "./select/selection.ts";
+
+export const signal = changeCommand({
+  name: "signal",
+  summary: "Send a signal to running jobs",
+  examples: [
+    "nl signal -s HUP 01j9xk5a",
+    "nl signal -s USR1 --name 'train-*'",
+    "nl signal -s STOP --array 01j9xk5a",
+  ],
+  args: {
+    signal: {
+      type: "string",
+      alias: ["s"],
+      valueHint: "NAME",
+      description: `Signal to send: ${TASK_SIGNALS.join(", ")} (default TERM)`,
+    },
+    // Elsewhere -s means --state. Here all jobs are running, and users know -s from kill.
+    state: { ...SELECT_ARGS.state, alias: [] },
+  },
+  states: ["running"],
+  ask: (client, id, { invocation }) => client.signalJob(id, invocation.text("signal") ?? "TERM"),
+  record: ({ jobId: id, signal }) => ({ id, signal }),
+  word: ({ signal }) => signal,
+});

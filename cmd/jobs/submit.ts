@@ -1,0 +1,126 @@
+import type { SpecDocument } from "../../engine/documents/document-error.ts";
+import type { JobSpec } from "../../engine/model/job-spec.ts";
+import { command } from "../cli/command.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf } from "../print/print.ts";
+import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
+import { typesOfLines } from "../templates/typed-jobs.ts";
+import { typedSpec } from "../templates/typed-spec.ts";
+import { Uploads } from "../uploads/uploads.ts";
+import { openSource } from "./submit/job-lines.ts";
+import { reportWaiting } from "./submit/report-waiting.ts";
+import { completeSpec, finish, idFor, printId, submitted } from "./submit/run-job.ts";
+import { parseSpec, readSpecFile } from "./submit/spec-file.ts";
+import { SPEC_ARGS, SPEC_REPEAT, specFlags } from "./submit/spec-flags.ts";
+import { submitLines } from "./submit/submit-lines.ts";
+
+export const submit = command({
+  name: "submit",
+  summary: "Submit a job, or many with --jsonl, and print the ids",
+  examples: [
+    "nl submit -- make test",
+    "nl submit -f job.yaml --wait",
+    "generate-jobs | nl submit --jsonl -f -",
+    "nl submit --type test_sleep -p seconds=5",
+  ],
+  args: {
+    ...SPEC_ARGS,
+    ...TYPE_ARGS,
+    file: {
+      type: "string",
+      alias: ["f"],
+      valueHint: "FILE|-",
+      description: "Job file (YAML or JSON) or sbatch script; - for standard input",
+    },
+    jsonl: { type: "boolean", description: "Submit many jobs, one JSON spec per line" },
+    wait: { type: "boolean", description: "Wait for the job to finish and return its exit code" },
+  },
+  repeat: [...SPEC_REPEAT, ...TYPE_REPEAT],
+  takesCommand: true,
+  run: (invocation, world) =>
+    invocation.isSet("jsonl") ? submitMany(invocation, world) : submitOne(invocation, world),
+});
+
+/** Flags that apply to a single job, each with its equivalent for --jsonl. */
+const OF_ONE_JOB: Readonly<Record<string, string>> = {
+  type: 'put {"type": …, "parameters": …} in each line',
+  param: 'put {"type": …, "parameters": …} in each line',
+  payload: 'put {"type": …, "payload": …} in each line',
+  upload: 'put {"upload": "DIR"} in each line',
+  id: 'put {"id": …} in each line',
+  "idempotency-key": 'put {"id": …} in each line',
+};
+
+async function submitMany(invocation: Invocation, world: World): Promise<number> {
+  if (invocation.command.length > 0) {
+    throw new UsageError(
+      "--jsonl cannot be used with a command",
+      "each line is a complete job spec",
+    );
+  }
+  if (invocation.isSet("wait")) {
+    throw new UsageError(
+      "--jsonl cannot be used with --wait",
+      "nl submit --jsonl … > ids; nl wait - < ids",
+    );
+  }
+  for (const [flag, hint] of Object.entries(OF_ONE_JOB)) {
+    if (invocation.isGiven(flag))
+      throw new UsageError(
+        `--${flag} applies to a single job and cannot be used with --jsonl`,
+        hint,
+      );
+  }
+  const file = invocation.text("file") ?? "-";
+  const source = openSource(file, world);
+  const [flags, format] = [specFlags(invocation, world.env), invocation.text("output")];
+  return withClient({ invocation, world }, (client) => {
+    const withTypes = typesOfLines(client);
+    const uploads = new Uploads({ invocation, world });
+    const complete = {
+      document: async (line: SpecDocument) => uploads.packDocument(await withTypes(line), file),
+      validated: ({ upload }: JobSpec) => uploads.send(client, upload),
+    };
+    return submitLines(client, { source, flags, complete, world, format });
+  });
+}
+
+async function submitOne(invocation: Invocation, world: World): Promise<number> {
+  const format = formatOf(invocation);
+  const uploads = new Uploads({ invocation, world });
+  const own = () => bodyOf(invocation, world, uploads);
+  const wanted = await wantedSpec({ invocation, world, own });
+  return withClient({ invocation, world }, async (client) => {
+    const jobId = await idFor(invocation, client);
+    const whole = await completeSpec(await wanted(client), client, { invocation, uploads });
+    await uploads.send(client, whole.upload);
+    await submitted(client.submitJob({ jobId, spec: whole }), { jobId, world, patienceMillis: 0 });
+    printId(jobId, format, world);
+    if (!invocation.isSet("wait")) return 0;
+    const hasStarted = reportWaiting(client, { jobId, world });
+    const job = await client.waitJob(jobId, world.interrupted);
+    hasStarted();
+    if (world.interrupted.aborted) {
+      throw new Interrupted(`${jobId} was not cancelled: nl wait ${jobId}, or nl cancel ${jobId}`);
+    }
+    return finish(orFail(job), world);
+  });
+}
+
+/** The job before flags are applied. A command after `--` overrides the one in the file. */
+async function bodyOf(invocation: Invocation, world: World, uploads: Uploads): Promise<JobSpec> {
+  const file = invocation.text("file");
+  const { command: words } = invocation;
+  if (file !== null) {
+    const { fields, written, faultOf } = await readSpecFile(file, { invocation, world, uploads });
+    const body = words.length === 0 ? fields : { ...fields, run: undefined, command: words };
+    return parseSpec(body, written, faultOf);
+  }
+  if (words.length > 0) return typedSpec(words);
+  throw new UsageError("nothing to submit", "try: nl submit -- echo hello, or -f job.yaml");
+}

@@ -1,0 +1,80 @@
+import { afterAll, expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { isBetweenSpecs } from "../../../engine/documents/jobs/spec-line.ts";
+import type { JobSpec } from "../../../engine/model/job-spec.ts";
+import type { World } from "../../cli/world.ts";
+import { openSource, parseLine } from "./job-lines.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "nl-job-lines-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+// A file needs nothing of the world.
+const NO_WORLD = {} as World;
+const asItIs = (spec: JobSpec): JobSpec => spec;
+
+test("lines are numbered and their part of the file is known", async () => {
+  const path = join(directory, "jobs.jsonl");
+  writeFileSync(path, "ä\r\n\nthree");
+  const source = openSource(path, NO_WORLD);
+
+  const read: unknown[] = [];
+  for await (const { number, text } of source.lines()) read.push([number, text]);
+
+  expect(read).toEqual([
+    [1, "ä"],
+    [2, ""],
+    [3, "three"],
+  ]);
+  expect(source.fraction()).toBeGreaterThan(0.9);
+});
+
+test("what cannot be read is refused before anything is sent", () => {
+  expect(() => openSource(join(directory, "nowhere"), NO_WORLD)).toThrow("it does not exist");
+  expect(() => openSource(directory, NO_WORLD)).toThrow("it is a directory");
+});
+
+test("a line may carry the id of its job, so that sending it again is safe", async () => {
+  const line = '{"id":"aaaa00000001","run":"true"}';
+
+  expect(await parseLine(line, asItIs)).toMatchObject({
+    ok: true,
+    value: { jobId: "aaaa00000001" },
+  });
+});
+
+test("a line that was cut from a list still has its comma", async () => {
+  expect(await parseLine('{"run":"true"}, ', asItIs)).toMatchObject({ ok: true });
+});
+
+test("comments and the brackets of a list are no specs", () => {
+  const between = ["", "# nightly", " // nightly", "[", "]", " ],"];
+
+  expect(between.filter(isBetweenSpecs)).toEqual(between);
+  expect(['{"run":"x"}', "[1]", "x"].filter(isBetweenSpecs)).toEqual([]);
+});
+
+test("flags win over a line's own fields", async () => {
+  const named = (spec: JobSpec): JobSpec => ({ ...spec, name: "flag" });
+
+  const parsed = await parseLine('{"run":"true","name":"own"}', named);
+
+  expect(parsed).toMatchObject({ ok: true, value: { spec: { name: "flag" } } });
+});
+
+test.each([
+  ["[]", "is no spec in JSON"],
+  // A line of a spec that has several would be a job of its own in YAML.
+  ['  "run": "true"', "is no spec in JSON, one on each line"],
+  ["  {", "has only the beginning of a spec"],
+  ["{bad", "has a { without its }"],
+  ['{"runn":"x"}', "runn: is not a field of a job spec (did you mean run?)"],
+  ['{"run":"x","id":"zzz"}', "id: must be 12 characters"],
+  [`{"run":"${"x".repeat(140_000)}"}`, "longer than 131072 bytes"],
+])("refuses %p in one sentence", async (line, part) => {
+  const parsed = await parseLine(line, asItIs);
+
+  expect(parsed.ok).toBe(false);
+  if (!parsed.ok) expect(parsed.error).toContain(part);
+});

@@ -1,0 +1,108 @@
+import { createReadStream, statSync } from "node:fs";
+import type { Submission } from "../../../engine/client/client.ts";
+import type { SpecDocument } from "../../../engine/documents/document-error.ts";
+import { isMapping } from "../../../engine/documents/flows/each-job.ts";
+import { specLineError, withoutComma } from "../../../engine/documents/jobs/spec-line.ts";
+import { err, ok, type Result } from "../../../engine/lib/result.ts";
+import { ERROR_CODES, nlError } from "../../../engine/model/error-code.ts";
+import { isJobId, mintJobId } from "../../../engine/model/ids.ts";
+import type { JobSpec } from "../../../engine/model/job-spec.ts";
+import { bunRandom } from "../../../engine/node/bun-platform.ts";
+import { describeSystemError } from "../../cli/fs-failure.ts";
+import { linesOf } from "../../cli/input/read-lines.ts";
+import { NlFailure } from "../../cli/nl-failure.ts";
+import type { World } from "../../cli/world.ts";
+import { parseSpec } from "./spec-file.ts";
+import type { SpecChange } from "./spec-values.ts";
+
+const LINE_BYTES_MAX = 128 * 1024;
+
+/** Lines of text, numbered from 1, and how much of them is read. */
+export type Source = {
+  readonly lines: () => AsyncIterable<{ readonly number: number; readonly text: string }>;
+  /** 0 to 1; null: its length is not known. */
+  readonly fraction: () => number | null;
+};
+
+/** A file, or standard input with `-`. */
+export function openSource(file: string, world: World): Source {
+  const size = file === "-" ? 0 : sizeOf(file);
+  let read = 0;
+  return {
+    fraction: () => (size === 0 ? null : read / size),
+    async *lines() {
+      let number = 0;
+      for await (const text of file === "-"
+        ? world.inputLines()
+        : linesOf(createReadStream(file))) {
+        number += 1;
+        read += Buffer.byteLength(text) + 1;
+        yield { number, text };
+      }
+    },
+  };
+}
+
+/** Looked at before anything is sent: 0 for what has no length. */
+function sizeOf(file: string): number {
+  try {
+    const found = statSync(file);
+    if (!found.isDirectory()) return found.isFile() ? found.size : 0;
+  } catch (cause) {
+    throw cannotRead(file, describeSystemError(cause));
+  }
+  throw cannotRead(file, "it is a directory");
+}
+
+const cannotRead = (file: string, why: string): NlFailure =>
+  new NlFailure(nlError("invalid_argument", `cannot read ${file}: ${why}`, "check the path"));
+
+/** Puts in what a spec names: the fields of its type, the hash of its directory. */
+export type Completion = {
+  readonly document: (document: SpecDocument) => Promise<SpecDocument>;
+  /** Runs only for a line that is valid. */
+  readonly validated: (spec: JobSpec) => Promise<void>;
+};
+
+/**
+ * One spec as JSON. It may carry an `id`: then the same file can be sent again, and no job is there
+ * twice. The error is a sentence. Throws when the cluster does not answer.
+ */
+export async function parseLine(
+  text: string,
+  flags: SpecChange,
+  complete?: Completion,
+): Promise<Result<Submission, string>> {
+  const fault = errorOfLine(text);
+  if (fault !== null) return err(fault);
+  const { parseSpecDocument } = await import("../../../engine/documents/jobs/spec-document.ts");
+  const document = await parseSpecDocument(withoutComma(text));
+  if (!document.ok) return err(withHint(document.error.sentence, document.error.suggestion));
+  if (!isMapping(document.value.value)) return err("a job spec is a mapping of fields");
+  const { id, ...fields } = document.value.value;
+  if (id !== undefined && !(typeof id === "string" && isJobId(id))) {
+    return err("id: must be 12 characters of 0-9 a-z without i, l, o, u");
+  }
+  try {
+    const line = { ...document.value, value: fields };
+    const { value, written } = (await complete?.document(line)) ?? line;
+    const spec = flags(await parseSpec(value, written));
+    await complete?.validated(spec);
+    return ok({ jobId: id ?? mintJobId((n) => bunRandom().below(n)), spec });
+  } catch (cause) {
+    if (cause instanceof NlFailure && isOfLine(cause))
+      return err(withHint(cause.error.message, cause.error.hint));
+    throw cause;
+  }
+}
+
+/** And not of a cluster that cannot be asked for now. */
+const isOfLine = ({ error }: NlFailure): boolean => ERROR_CODES[error.code].http < 429;
+
+const withHint = (sentence: string, hint: string): string =>
+  hint === "" ? sentence : `${sentence} (${hint})`;
+
+const errorOfLine = (text: string): string | null =>
+  Buffer.byteLength(text) > LINE_BYTES_MAX
+    ? `longer than ${LINE_BYTES_MAX} bytes`
+    : specLineError(text);

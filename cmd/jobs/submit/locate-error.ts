@@ -1,0 +1,26 @@
+import type { SpecDocument } from "../../../engine/documents/document-error.ts";
+import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
+import { nlError } from "../../../engine/model/error-code.ts";
+import { NlFailure } from "../../cli/nl-failure.ts";
+
+/** What is wrong in a document, with its line; `place` is where the judged part of it stands. */
+export function locateError(
+  document: Pick<SpecDocument, "lineOf">,
+  place: readonly string[],
+  { where, fault }: { readonly where: string; readonly fault: SpecError },
+): NlFailure {
+  const { field, message, suggestion } = fault;
+  const path = field === "" ? place : [...place, ...field.split(".")];
+  const words = path.length === 0 ? message : `${path.join(".")}: ${message}`;
+  const sentence = `${where}${lineOf(document, path)}: ${words}`;
+  return new NlFailure(nlError("invalid_spec", sentence, suggestion));
+}
+
+/** What is missing has no line: then that of what it is missing in. */
+function lineOf({ lineOf: find }: Pick<SpecDocument, "lineOf">, path: readonly string[]): string {
+  for (let length = path.length; length > 0; length--) {
+    const line = find(path.slice(0, length));
+    if (line > 0) return `, line ${line}`;
+  }
+  return "";
+}

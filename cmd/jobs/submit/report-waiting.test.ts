@@ -1,0 +1,57 @@
+import { expect, test } from "bun:test";
+import type { Client, Job } from "../../../engine/client/client.ts";
+import { ok } from "../../../engine/lib/result.ts";
+import type { World } from "../../cli/world.ts";
+import { reportWaiting } from "./report-waiting.ts";
+
+const ID = "01j9xk5aaaaa";
+const job = (state: string, waitingFor: string) =>
+  ({ id: ID, state, waitingFor }) as unknown as Job;
+
+/** What is said of a job that is each of these in turn, and then runs. */
+async function said(errIsTerminal: boolean, jobs: readonly Job[]): Promise<string[]> {
+  const lines: string[] = [];
+  const err = (text: string | Buffer) => lines.push(`${text}`);
+  const world = { err, errIsTerminal, errColumns: 80 } as unknown as World;
+  const left = [...jobs];
+  const runs = Promise.withResolvers<void>();
+  const getJob: Client["getJob"] = async () => {
+    const next = left.shift();
+    if (next === undefined) runs.resolve();
+    return ok({ job: next ?? job("running", ""), index: 1, ageMillis: 0 });
+  };
+  const hasStarted = reportWaiting(
+    { getJob },
+    { jobId: ID, world, patienceMillis: 0, lookMillis: 0 },
+  );
+  await runs.promise;
+  hasStarted();
+  return lines;
+}
+
+const WAITS = [
+  job("pending", "2nd in the queue"),
+  job("pending", "first in the queue"),
+  job("assigned", "pulling tool:1"),
+  job("assigned", "pulling tool:1 40 %"),
+];
+
+test("why a job waits is said once for each kind of waiting where nobody looks on", async () => {
+  expect(await said(false, WAITS)).toEqual([
+    `nl: ${ID} waits: 2nd in the queue\n`,
+    `nl: ${ID}: pulling tool:1\n`,
+  ]);
+});
+
+test("a terminal has it in one line, which is gone when the job starts", async () => {
+  const [first, last] = await said(true, WAITS.slice(3));
+
+  expect(first).toContain(`nl: ${ID}: pulling tool:1 40 %`);
+  expect(last).toBe("\r\u001b[K");
+});
+
+test("what a job waits for is one sentence", async () => {
+  const waits = [job("pending", "waits for build (01j9xk5a)")];
+
+  expect(await said(false, waits)).toEqual([`nl: ${ID} waits for build (01j9xk5a)\n`]);
+});

@@ -1,0 +1,41 @@
+import { expect, test } from "bun:test";
+import { err, ok } from "../../../engine/lib/result.ts";
+import { nlError } from "../../../engine/model/error-code.ts";
+import type { JobId } from "../../../engine/model/ids.ts";
+import { Interrupted } from "../../cli/interrupted.ts";
+import { NlFailure } from "../../cli/nl-failure.ts";
+import type { World } from "../../cli/world.ts";
+import { printId, submitted } from "./run-job.ts";
+
+test("an interrupt leaves a cluster that does not answer, but not one that does", async () => {
+  const world = { interrupted: AbortSignal.abort() } as unknown as World;
+  const options = { jobId: "aaaaaaaaaaaa" as JobId, world, patienceMillis: 10 };
+  const answer = ok({ jobId: options.jobId, index: 7, existed: false });
+
+  await submitted(
+    Bun.sleep(0).then(() => answer),
+    options,
+  );
+
+  await expect(submitted(new Promise(() => {}), options)).rejects.toBeInstanceOf(Interrupted);
+});
+
+test("a submission of which nobody knows whether it arrived is told by its id", async () => {
+  const world = { interrupted: new AbortController().signal } as unknown as World;
+  const jobId = "aaaaaaaaaaaa" as JobId;
+  const lost = Promise.resolve(err(nlError("indefinite", "no answer", "ask by id")));
+
+  const failure = await submitted(lost, { jobId, world, patienceMillis: 10 }).catch((e) => e);
+
+  expect(failure).toBeInstanceOf(NlFailure);
+  expect(failure.error.hint).toContain(`nl inspect ${jobId}`);
+});
+
+test("an id of digits is no number in YAML", () => {
+  let printed = "";
+  const world = { out: (text: string) => (printed += text) } as unknown as World;
+
+  printId("202612171110" as JobId, "yaml", world);
+
+  expect(Bun.YAML.parse(printed)).toEqual({ api: "v1", id: "202612171110" });
+});

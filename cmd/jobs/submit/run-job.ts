@@ -1,0 +1,234 @@
+import type { Client, Job, Submission } from "../../../engine/client/client.ts";
+import { idFromKey, KEY_LENGTH_MAX } from "../../../engine/documents/jobs/id-from-key.ts";
+import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
+import { isJobId, type JobId, mintJobId } from "../../../engine/model/ids.ts";
+import type { JobSpec } from "../../../engine/model/job-spec.ts";
+import { bunRandom } from "../../../engine/node/bun-platform.ts";
+import { versioned } from "../../../engine/records/versioned.ts";
+import { endOf } from "../../cli/input/wait-timeout.ts";
+import { Interrupted, UNREAD } from "../../cli/interrupted.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { NlFailure, orFail } from "../../cli/nl-failure.ts";
+import { asTyped } from "../../cli/program-name.ts";
+import { EXIT_INTERRUPTED } from "../../cli/report-error.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import type { World } from "../../cli/world.ts";
+import { openClient } from "../../connection/connect.ts";
+import { type Format, formatOf, isJsonFormat } from "../../print/print.ts";
+import { yamlText } from "../../print/yaml-text.ts";
+import { wantedSpec } from "../../templates/type-flags.ts";
+import { typedSpec } from "../../templates/typed-spec.ts";
+import { Uploads } from "../../uploads/uploads.ts";
+import { endSentence, failureCode, jobExitCode } from "../job-exit-code.ts";
+import { notFoundHint } from "./not-found-hint.ts";
+import { isRefusedWrite, READ_ONLY_HINT } from "./read-only-root.ts";
+import { withFullIds } from "./relation-flags.ts";
+import { reportWaiting } from "./report-waiting.ts";
+import { RunOutput } from "./run-output.ts";
+import { sendInput } from "./send-input.ts";
+import { orReject } from "./spec-values.ts";
+
+export type RunJob = {
+  readonly invocation: Invocation;
+  readonly world: World;
+  readonly detach: boolean;
+};
+
+/** Runs the command of the invocation as a job: its output, its exit code. */
+export async function runJob({ invocation, world, detach }: RunJob): Promise<number> {
+  // From here on an interrupt concerns the job, which may exist before anybody has heard of it.
+  const { interrupted } = world;
+  const format = formatOf(invocation);
+  const interactive = invocation.isSet("interactive");
+  if (interactive && detach) {
+    throw new UsageError("-i and --detach exclude each other", "--stdin FILE stores an input");
+  }
+  const own = () => ({ ...typedSpec(invocation.command), interactive });
+  const wanted = await wantedSpec({ invocation, world, own });
+  const client = await openClient(invocation, world);
+  try {
+    const jobId = await idFor(invocation, client);
+    const uploads = new Uploads({ invocation, world });
+    const whole = await completeSpec(await wanted(client), client, { invocation, uploads });
+    if (!detach) rejectArray(whole);
+    await uploads.send(client);
+    const submission = { jobId, spec: detach ? whole : { ...whole, held: true } };
+    await submitted(submitHeld(client, submission), { jobId, world, patienceMillis: 5_000 });
+    if (detach) {
+      printId(jobId, format, world);
+      return interrupted.aborted ? EXIT_INTERRUPTED : 0;
+    }
+    const mayRepeat = invocation.isGiven("retries") || invocation.isGiven("on-lost");
+    const output = new RunOutput({ jobId, world, mayRepeat });
+    const job = await follow({ client, jobId, world, output, interactive });
+    const code = exitOf(job, world);
+    if (!interrupted.aborted) output.end();
+    return code;
+  } finally {
+    client.close();
+  }
+}
+
+function exitOf(job: Job, world: World): number {
+  const { aborted, reason } = world.interrupted;
+  const isGivenUp = aborted && job.state === "cancelled";
+  if (isGivenUp && reason === UNREAD) return EXIT_INTERRUPTED;
+  const code = finish(job, world);
+  return isGivenUp ? EXIT_INTERRUPTED : code;
+}
+
+function rejectArray({ array }: JobSpec): void {
+  if (array === null) return;
+  throw new UsageError("the output of an array is that of its elements", "nl submit --array");
+}
+
+/** The spec with whole ids and the hash of `--upload`. The caller sends the upload. */
+export async function completeSpec(
+  spec: JobSpec,
+  client: Client,
+  { invocation, uploads }: { readonly invocation: Invocation; readonly uploads: Uploads },
+): Promise<JobSpec> {
+  const path = invocation.text("upload");
+  const whole = await withFullIds(spec, client);
+  if (path === null) return whole;
+  return orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
+}
+
+/** A cluster of an earlier version refuses a job that is to be held back for its reader: it runs as ever. */
+async function submitHeld(
+  client: Client,
+  { jobId, spec }: Submission,
+): ReturnType<Client["submitJob"]> {
+  const answer = await client.submitJob({ jobId, spec });
+  if (answer.ok || answer.error.code !== "refused" || !spec.held) return answer;
+  return client.submitJob({ jobId, spec: { ...spec, held: false } });
+}
+
+/**
+ * Waits for the answer to a submission. After an interrupt it may still come for a while, longer than
+ * a commit takes, so that the job can be cancelled; a cluster that does not answer is left then.
+ */
+export async function submitted(
+  answer: ReturnType<Client["submitJob"]>,
+  options: { readonly jobId: JobId; readonly world: World; readonly patienceMillis: number },
+): Promise<void> {
+  const { jobId, world, patienceMillis } = options;
+  const tooLate = endOf(world.interrupted).then(() => Bun.sleep(patienceMillis));
+  const result = await Promise.race([answer, tooLate]);
+  if (result?.ok === false && result.error.code === "indefinite") {
+    const hint = `nl inspect ${jobId} tells whether it is there; --id ${jobId} repeats it safely`;
+    throw new NlFailure({ ...result.error, hint });
+  }
+  if (result !== undefined) return void orFail(result);
+  throw new Interrupted(`nobody has answered; in case ${jobId} comes to run: nl cancel ${jobId}`);
+}
+
+/** The id on stdout, in the format that was asked for. */
+export function printId(id: JobId, format: Format, world: World): void {
+  if (isJsonFormat(format)) world.out(`${JSON.stringify(versioned({ id }))}\n`);
+  else if (format === "yaml") world.out(yamlText(versioned({ id })));
+  else world.out(`${id}\n`);
+}
+
+export function chosenId(invocation: Invocation): JobId {
+  const given = invocation.text("id");
+  if (given === null) return mintJobId((n) => bunRandom().below(n));
+  if (isJobId(given)) return given;
+  throw new UsageError(`"${given}" is not a job id`, "12 characters of 0-9 a-z without i, l, o, u");
+}
+
+/** As `--id` or `--idempotency-key` say, or a new one. */
+export async function idFor(invocation: Invocation, client: Client): Promise<JobId> {
+  const key = invocation.text("idempotency-key");
+  if (key === null) return chosenId(invocation);
+  if (invocation.isGiven("id"))
+    throw new UsageError("--id and --idempotency-key exclude each other");
+  if (key === "" || key.length > KEY_LENGTH_MAX) {
+    throw new UsageError(`--idempotency-key takes 1 to ${KEY_LENGTH_MAX} characters`);
+  }
+  // Of whom the cluster knows: so it is the same id as over REST.
+  return idFromKey(`user/${orFail(await client.whoAmI()).user}`, key);
+}
+
+type Following = {
+  readonly client: Client;
+  readonly jobId: JobId;
+  readonly world: World;
+  readonly output: RunOutput;
+  readonly interactive: boolean;
+};
+
+/** Until the job is over, also while it is being cancelled. */
+async function follow({ client, jobId, world, output, interactive }: Following): Promise<Job> {
+  const letGo = new AbortController();
+  if (interactive) void sendInput({ client, jobId, world, signal: letGo.signal });
+  const interrupts = onInterrupt(client, jobId, world);
+  const waiting = client.waitJob(jobId, letGo.signal);
+  const hasStarted = reportWaiting(client, { jobId, world });
+  const copying = copyOutput({ client, jobId, output, hasStarted }, letGo.signal);
+  try {
+    const ended = await Promise.race([waiting, copying.then(() => waiting)]);
+    if (!ended.ok)
+      throw new NlFailure({ ...ended.error, hint: `its end is told by nl wait ${jobId}` });
+    const wasRefusedWrite = await copying;
+    output.beginAttempt(lastStarted(ended.value));
+    if (wasRefusedWrite && ended.value.state === "failed") world.err(READ_ONLY_HINT);
+    return ended.value;
+  } finally {
+    hasStarted();
+    interrupts();
+    letGo.abort();
+  }
+}
+
+type Copying = Pick<Following, "client" | "jobId" | "output"> & { readonly hasStarted: () => void };
+
+/** Answers whether the job complained of a place that it could not write to. */
+async function copyOutput(
+  { client, jobId, output, hasStarted }: Copying,
+  signal: AbortSignal,
+): Promise<boolean> {
+  let wasRefusedWrite = false;
+  const request = { jobId, follow: true, untilJobOver: true, holds: true };
+  for await (const chunk of client.readOutput(request, signal)) {
+    hasStarted();
+    if (chunk.ok) {
+      wasRefusedWrite ||= isRefusedWrite(chunk.value);
+      await output.pass(chunk.value);
+    } else if (!signal.aborted) output.fail(chunk.error);
+  }
+  return wasRefusedWrite;
+}
+
+/** The last attempt may have written nothing: then nothing of the ones before is its output. */
+const lastStarted = ({ attempts }: Job): number =>
+  attempts.findLast(({ startedAt }) => startedAt > 0)?.number ?? 0;
+
+/** The first interrupt asks the job to stop, as docker run does; the second lets go of it. */
+function onInterrupt(client: Client, jobId: JobId, world: World): () => void {
+  const { interrupted } = world;
+  const cancel = () => {
+    if (interrupted.reason !== UNREAD) {
+      world.err(`\nnl: cancelling ${jobId}; again: do not wait for its end\n`);
+    }
+    void client.cancelJob(jobId).then((answer) => {
+      if (!answer.ok) world.err(`nl: ${answer.error.message}\n`);
+    });
+  };
+  if (interrupted.aborted) cancel();
+  else interrupted.addEventListener("abort", cancel, { once: true });
+  return () => interrupted.removeEventListener("abort", cancel);
+}
+
+/** What the code alone does not say goes to stderr. */
+export function finish(job: Job, world: World): number {
+  const sentence = endSentence(job);
+  if (sentence !== "") world.err(`nl: ${sentence}\n`);
+  const code = failureCode(job);
+  if (code !== null) world.err(`code: ${code}\n`);
+  const hint = notFoundHint(job);
+  if (hint !== "") world.err(`hint: ${asTyped(hint, world.env)}\n`);
+  const driver = job.attempts.at(-1)?.driver ?? "";
+  if (driver === "plain") world.err("nl: it ran as a plain process, without isolation\n");
+  return jobExitCode(job);
+}

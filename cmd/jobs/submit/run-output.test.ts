@@ -1,0 +1,81 @@
+import { describe, expect, test } from "bun:test";
+import type { OutputChunk } from "../../../engine/client/client.ts";
+import type { World } from "../../cli/world.ts";
+import type { OutputTarget } from "../../print/output-target.ts";
+import { RunOutput } from "./run-output.ts";
+
+const chunk = (attempt: number, text: string, gap: Partial<OutputChunk> = {}): OutputChunk => ({
+  offset: 0,
+  stream: 1,
+  skippedBytes: 0,
+  skippedCause: "",
+  nodeId: "",
+  at: 0,
+  complete: false,
+  attempt,
+  data: Buffer.from(text),
+  written: [],
+  ...gap,
+});
+
+/** A run whose stdout is a file that can be cut back, or a pipe. */
+function runInto(kind: "file" | "pipe", mayRepeat = false) {
+  const seen = { stdout: "", stderr: "" };
+  const target = (stream: "stdout" | "stderr"): OutputTarget => ({
+    write: async (bytes) => {
+      seen[stream] += Buffer.from(bytes).toString();
+    },
+    cutBack: () => {
+      if (kind === "file") seen[stream] = "";
+      return kind === "file";
+    },
+  });
+  const world = { target, err: (text: string) => (seen.stderr += text) } as unknown as World;
+  return { seen, output: new RunOutput({ jobId: "aaaaaaaaaaaa", world, mayRepeat }) };
+}
+
+describe("output of a job that is started again", () => {
+  test("replaces what the attempt before had written to a file", async () => {
+    const { seen, output } = runInto("file");
+    await output.pass(chunk(1, "half of the du", { skippedBytes: 1 }));
+
+    await output.pass(chunk(2, "the dump"));
+
+    output.end();
+    expect(seen.stdout).toBe("the dump");
+    expect(seen.stderr).toContain("this is attempt 2");
+  });
+
+  test("leaves a file empty when the later attempt wrote nothing", async () => {
+    const { seen, output } = runInto("file");
+    await output.pass(chunk(1, "half of the du"));
+
+    output.beginAttempt(2);
+
+    expect(seen.stdout).toBe("");
+  });
+
+  test("is not put behind the first half in a pipe, unless attempts were asked for", async () => {
+    const asked = runInto("pipe", true);
+    await asked.output.pass(chunk(1, "one "));
+    await asked.output.pass(chunk(2, "two"));
+    const { seen, output } = runInto("pipe");
+    await output.pass(chunk(1, "half of the du"));
+
+    const failure = await output.pass(chunk(2, "the dump")).catch((error) => error);
+
+    expect(failure.error).toMatchObject({ code: "output_incomplete" });
+    expect(seen.stdout).toBe("half of the du");
+    expect(asked.seen.stdout).toBe("one two");
+  });
+});
+
+test("bytes that are missing are the run's failure, with their true cause", async () => {
+  const { output } = runInto("file");
+  const gap = { skippedBytes: 29, skippedCause: "disk-full", nodeId: "n1" };
+
+  await output.pass(chunk(1, "", { ...gap, complete: true }));
+
+  const why = "29 bytes of the output were not kept: the disk of n1 was full";
+  expect(() => output.end()).toThrow(why);
+});

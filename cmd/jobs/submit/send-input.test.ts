@@ -1,0 +1,115 @@
+import { expect, test } from "bun:test";
+import type { Client } from "../../../engine/client/client.ts";
+import { ok } from "../../../engine/lib/result.ts";
+import type { JobId } from "../../../engine/model/ids.ts";
+import { sendInput } from "./send-input.ts";
+
+const jobId = "testtesttest" as JobId;
+
+/** A job that takes at most so many bytes at once, and reads `readsMax` in all. */
+function jobThatTakes(stepBytes: number, readsMax = Number.POSITIVE_INFINITY) {
+  const got: Buffer[] = [];
+  const cancelled: string[] = [];
+  let isWhole = false;
+  const client: Pick<Client, "writeInput" | "cancelJob"> = {
+    async writeInput({ offset, data, end }) {
+      const chunk = data.subarray(0, stepBytes);
+      got.push(Buffer.from(chunk));
+      isWhole = end && chunk.length === data.length;
+      const taken = offset + chunk.length;
+      return ok({ offset: taken, closed: taken >= readsMax });
+    },
+    async cancelJob(id) {
+      cancelled.push(id);
+      return ok({ jobId: id, state: "cancelled", index: 1 });
+    },
+  };
+  return { client, cancelled, text: () => Buffer.concat(got).toString(), isWhole: () => isWhole };
+}
+
+async function* lines(count: number, failure?: Error): AsyncGenerator<Uint8Array> {
+  for (let number = 1; number <= count; number++) yield Buffer.from(`${number}\n`);
+  if (failure !== undefined) throw failure;
+}
+
+test("a job gets every byte in order, also when it takes less than it is sent", async () => {
+  const job = jobThatTakes(3);
+  const world = { input: () => lines(100), err: () => undefined };
+
+  await sendInput({ client: job.client, jobId, world, signal: new AbortController().signal });
+
+  expect(job.text()).toBe(Buffer.concat(await Array.fromAsync(lines(100))).toString());
+  expect(job.isWhole()).toBe(true);
+});
+
+test("a job that starts late gets every byte of a large input", async () => {
+  const input = Buffer.alloc(3_500_000, "0123456789");
+  const got: Buffer[] = [];
+  let calls = 0;
+  const cancelled: string[] = [];
+  const client: Pick<Client, "writeInput" | "cancelJob"> = {
+    async writeInput({ offset, data }) {
+      calls += 1;
+      // What is sent at a time is answered so, chunk by chunk, until the job runs.
+      if (calls <= 4) return ok({ offset, closed: false });
+      const taken = got.reduce((bytes, { length }) => bytes + length, 0);
+      if (offset !== taken) return ok({ offset: taken, closed: false });
+      got.push(Buffer.from(data));
+      return ok({ offset: taken + data.length, closed: false });
+    },
+    async cancelJob(id) {
+      cancelled.push(id);
+      return ok({ jobId: id, state: "cancelled", index: 1 });
+    },
+  };
+  const whole = async function* () {
+    yield input;
+  };
+  const world = { input: whole, err: () => undefined };
+
+  await sendInput({ client, jobId, world, signal: new AbortController().signal });
+
+  expect(cancelled).toEqual([]);
+  expect(Buffer.concat(got).equals(input)).toBe(true);
+});
+
+test("a job that reads no more is not sent the rest", async () => {
+  const job = jobThatTakes(2, 2);
+  const world = { input: () => lines(100), err: () => undefined };
+
+  await sendInput({ client: job.client, jobId, world, signal: new AbortController().signal });
+
+  expect(job.text()).toBe("1\n");
+  expect(job.isWhole()).toBe(false);
+});
+
+test("an input that cannot be read to its end does not pass for a short one", async () => {
+  const job = jobThatTakes(100);
+  const said: string[] = [];
+  const failure = Object.assign(new Error("read"), { code: "EIO" });
+  const world = { input: () => lines(2, failure), err: (text: unknown) => said.push(`${text}`) };
+
+  await sendInput({ client: job.client, jobId, world, signal: new AbortController().signal });
+
+  expect(job.isWhole()).toBe(false);
+  expect(job.cancelled).toEqual([jobId]);
+  expect(said.join("")).toContain("its input broke off: the disk failed");
+});
+
+test("a job that has not started yet gets its end once it has, also of an empty input", async () => {
+  const job = jobThatTakes(100);
+  const ends: boolean[] = [];
+  const client: typeof job.client = {
+    ...job.client,
+    async writeInput(chunk, signal) {
+      ends.push(chunk.end);
+      const waits = ends.length < 3;
+      return waits ? ok({ offset: 0, closed: false, waits }) : job.client.writeInput(chunk, signal);
+    },
+  };
+  const world = { input: () => lines(0), err: () => undefined };
+
+  await sendInput({ client, jobId, world, signal: new AbortController().signal });
+
+  expect(job.isWhole()).toBe(true);
+});

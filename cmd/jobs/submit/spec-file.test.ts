@@ -1,0 +1,34 @@
+import { expect, test } from "bun:test";
+import type { Invocation } from "../../cli/invocation.ts";
+import type { World } from "../../cli/world.ts";
+import { readFlowFile } from "../../flows/flow-file.ts";
+import { Uploads } from "../../uploads/uploads.ts";
+import { parseSpec, readSpecFile } from "./spec-file.ts";
+
+const asked = (text: string) => ({
+  invocation: {} as Invocation,
+  uploads: new Uploads({} as never),
+  world: { readInput: async () => text } as unknown as World,
+});
+
+const job = async (text: string) => {
+  const { fields, written, faultOf } = await readSpecFile("-", asked(text));
+  return parseSpec(fields, written, faultOf);
+};
+const flow = (text: string) => readFlowFile("-", asked(text));
+
+test.each([
+  [job, "run: echo\ntimeout: 2:15\n", "standard input, line 2: timeout: must be a duration"],
+  [job, "jobs: {a: {run: echo}}\n", "a file with jobs is for another command"],
+  [
+    flow,
+    "jobs:\n  a:\n    run: echo\n    comand: b\n",
+    "standard input, line 4: jobs.a.comand: is",
+  ],
+  [flow, "schedules: {a: {run: echo}}\n", "a file with schedules is for another command"],
+  [flow, "run: echo\n", "a file with run is for another command"],
+])("%p refuses %j by its line, or names who takes it", async (read, text, sentence) => {
+  const rejection: unknown = await read(text).catch((error: unknown) => error);
+
+  expect(String(rejection)).toContain(sentence);
+});

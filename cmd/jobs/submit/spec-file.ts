@@ -1,0 +1,148 @@
+import { open } from "node:fs/promises";
+import {
+  describeDocumentError,
+  type SpecDocument,
+  type Written,
+} from "../../../engine/documents/document-error.ts";
+import { nameOfProgram } from "../../../engine/documents/jobs/plain-spec.ts";
+import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
+import { cleanLine } from "../../../engine/lib/clean-text.ts";
+import { nlError } from "../../../engine/model/error-code.ts";
+import type { JobSpec } from "../../../engine/model/job-spec.ts";
+import { describeSystemError } from "../../cli/fs-failure.ts";
+import { textOf } from "../../cli/input/decode-text.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { NlFailure } from "../../cli/nl-failure.ts";
+import type { World } from "../../cli/world.ts";
+import { withTypes } from "../../templates/typed-jobs.ts";
+import type { Uploads } from "../../uploads/uploads.ts";
+import { isBatchScript, readBatchScript } from "./batch-script.ts";
+import { locateError } from "./locate-error.ts";
+import { rejection } from "./spec-values.ts";
+
+const FILE_BYTES_MAX = 256 * 1024;
+
+export type SpecFields = {
+  readonly fields: Readonly<Record<string, unknown>>;
+  readonly written: Written;
+  /** What is wrong, with its line. */
+  readonly faultOf: (fault: SpecError) => NlFailure;
+};
+
+/** A spec document from a file, or from standard input with `-`. */
+export async function readSpecFile(
+  file: string,
+  asked: { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads },
+): Promise<SpecFields> {
+  const name = nameOf(file);
+  const text = await readText(file, asked.world);
+  if (isBatchScript(text)) return batchFields(text, file, asked);
+  const read = await readDocument(text, name);
+  rejectOtherKind(read.value, file, ["schedules", "templates", "jobs"]);
+  const typed = await withTypes(read, { ...asked, where: name });
+  const document = await asked.uploads.packDocument(typed, file);
+  const { value, written } = document;
+  if (typeof value === "object" && value !== null && !Array.isArray(value)) {
+    const faultOf = (fault: SpecError) => locateError(document, [], { where: name, fault });
+    return { fields: value as Record<string, unknown>, written, faultOf };
+  }
+  throw new NlFailure(nlError("invalid_spec", `${name}: a job spec is a map of fields`));
+}
+
+function batchFields(
+  text: string,
+  file: string,
+  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+): SpecFields {
+  const where = nameOf(file);
+  const faultOf = (fault: SpecError) => locateError({ lineOf: () => 0 }, [], { where, fault });
+  const script = readBatchScript(text, nameOfProgram(file));
+  if (!script.ok) throw faultOf(script.error);
+  for (const sentence of script.value.left) world.err(`${cleanLine(`${where}: ${sentence}`)}\n`);
+  // It was written for the programs of a machine.
+  const driver = invocation.isGiven("image") ? "docker" : "process";
+  return { fields: { ...script.value.fields, driver }, written: () => null, faultOf };
+}
+
+/** By a field that only they have: files of other kinds, and what takes them. */
+const TAKEN_BY: Readonly<Record<string, string>> = {
+  schedules: "nl apply -f",
+  templates: "nl apply -f",
+  jobs: "nl flow run",
+  run: "nl submit -f",
+  command: "nl submit -f",
+};
+
+export function rejectOtherKind(value: unknown, file: string, fields: readonly string[]): void {
+  if (typeof value !== "object" || value === null) return;
+  const field = fields.find((name) => Object.hasOwn(value, name));
+  if (field === undefined) return;
+  const sentence = `${nameOf(file)}: a file with ${field} is for another command`;
+  throw new NlFailure(nlError("invalid_spec", sentence, `${TAKEN_BY[field]} ${file}`));
+}
+
+export const nameOf = (file: string): string => (file === "-" ? "standard input" : file);
+
+/** YAML or JSON, whatever it is about. `empty`: what one without a word is read as; else it is refused. */
+export async function readDocumentFile(
+  file: string,
+  world: World,
+  empty = "",
+): Promise<SpecDocument> {
+  const text = await readText(file, world);
+  return readDocument(text.trim() === "" ? empty : text, nameOf(file));
+}
+
+async function readDocument(text: string, name: string): Promise<SpecDocument> {
+  const { parseSpecDocument } = await import("../../../engine/documents/jobs/spec-document.ts");
+  const parsed = await parseSpecDocument(text);
+  if (parsed.ok) return parsed.value;
+  const sentence = `${name}: ${describeDocumentError(parsed.error)}`;
+  throw new NlFailure(nlError("invalid_spec", sentence, parsed.error.suggestion));
+}
+
+/** The spec that a document describes, checked by the one schema; a fault names its field. */
+export async function parseSpec(
+  fields: unknown,
+  written: Written,
+  faultOf: SpecFields["faultOf"] = rejection,
+): Promise<JobSpec> {
+  const { parseJobSpec } = await import("../../../engine/documents/jobs/job-spec-schema.ts");
+  const spec = parseJobSpec(fields, written);
+  if (spec.ok) return spec.value;
+  throw faultOf(spec.error);
+}
+
+/** What a file says, or standard input with `-`. */
+export const readText = (file: string, world: World): Promise<string> =>
+  file === "-" ? world.readInput(FILE_BYTES_MAX) : readBounded(file);
+
+/** Counted, not asked for: a device or a pipe has no size. */
+async function readBounded(file: string): Promise<string> {
+  try {
+    const handle = await open(file, "r");
+    try {
+      const buffer = Buffer.alloc(FILE_BYTES_MAX + 1);
+      let size = 0;
+      for (;;) {
+        const { bytesRead } = await handle.read(buffer, size, buffer.length - size);
+        size += bytesRead;
+        if (bytesRead === 0) return textOf(buffer.subarray(0, size));
+        if (size > FILE_BYTES_MAX) break;
+      }
+    } finally {
+      await handle.close();
+    }
+  } catch (cause) {
+    throw new NlFailure(
+      nlError(
+        "invalid_argument",
+        `cannot read ${file}: ${describeSystemError(cause)}`,
+        "check the path",
+      ),
+    );
+  }
+  throw new NlFailure(
+    nlError("too_large", `${file} is larger than ${FILE_BYTES_MAX} bytes`, "one spec a file"),
+  );
+}

@@ -1,0 +1,124 @@
+import { describe, expect, test } from "bun:test";
+import { parseJobSpec } from "../../../engine/documents/jobs/job-spec-schema.ts";
+import { plainSpec } from "../../../engine/documents/jobs/plain-spec.ts";
+import type { JobSpec } from "../../../engine/model/job-spec.ts";
+import { Invocation } from "../../cli/invocation.ts";
+import { NlFailure } from "../../cli/nl-failure.ts";
+import { SPEC_ARGS, specFlags } from "./spec-flags.ts";
+
+type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
+
+const given = (flags: Flags): Invocation =>
+  new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] });
+
+function fromDocument(document: unknown): JobSpec {
+  const parsed = parseJobSpec(document);
+  if (!parsed.ok) throw new Error(parsed.error.message);
+  return parsed.value;
+}
+
+describe("specFlags", () => {
+  test("without flags a command is the job that a document of only this command describes", () => {
+    const command = ["/usr/bin/env", "true"];
+
+    expect(specFlags(given({}), {})(plainSpec(command))).toEqual(fromDocument({ command }));
+  });
+
+  test("--array and --concurrency keep what else the file says about them", () => {
+    const file = fromDocument({
+      run: "true",
+      array: { count: 5, max_parallel: 2 },
+      concurrency: { key: "a", overlap: "refuse" },
+    });
+
+    expect(specFlags(given({ array: "9", concurrency: "b" }), {})(file)).toMatchObject({
+      array: { count: 9, maxParallel: 2 },
+      concurrency: { key: "b", overlap: "refuse" },
+    });
+  });
+
+  test("what the help calls the default is the default", () => {
+    const defaults = Object.entries(SPEC_ARGS).flatMap(([flag, { description }]) => {
+      const [, value] = /\(default ([^)]+)\)/.exec(description) ?? [];
+      return value === undefined ? [] : [[flag, value] as const];
+    });
+    const job = plainSpec(["true"]);
+
+    expect(defaults.map(([flag]) => flag)).toContain("timeout");
+    expect(specFlags(given(Object.fromEntries(defaults)), {})(job)).toEqual(job);
+  });
+
+  test("flags say what the fields of a document say", () => {
+    const command = ["make", "test"];
+    const flags = given({
+      image: "alpine:3.20",
+      name: "nightly",
+      driver: "docker",
+      timeout: "1h30m",
+      grace: "3s",
+      cpu: "0.25",
+      memory: "64Mi",
+      retries: "3",
+      priority: "60",
+      "on-lost": "wait",
+      "output-keep": "1Mi",
+      env: ["A=1", "B=x=y"],
+      label: ["team=finance"],
+    });
+    const document = {
+      command,
+      image: "alpine:3.20",
+      name: "nightly",
+      driver: "docker",
+      timeout: "1h30m",
+      kill_grace: "3s",
+      resources: { cpu: "250m", memory: "64Mi" },
+      retries: 3,
+      priority: 60,
+      on_lost: "wait",
+      output_keep: "1Mi",
+      env: { A: "1", B: "x=y" },
+      labels: { team: "finance" },
+    };
+
+    expect(specFlags(flags, {})(plainSpec(command))).toEqual(fromDocument(document));
+  });
+
+  test("what the flags do not say stays as the document says", () => {
+    const resources = { cpu: 2, memory: "1Gi" };
+    const document = { run: "x", env: { A: "1", B: "2" }, resources, retries: { backoff: "9s" } };
+
+    const spec = specFlags(
+      given({ env: ["B=3"], cpu: "1", retries: "1" }),
+      {},
+    )(fromDocument(document));
+
+    expect(spec.env).toEqual({ A: "1", B: "3" });
+    expect(spec.resources).toMatchObject({ cpuMillis: 1_000, memoryBytes: 1024 ** 3 });
+    expect(spec.retries).toMatchObject({ count: 1, backoffMillis: 9_000 });
+  });
+
+  test("a variable without a value, and a directory that begins with a dot, are those of who types", () => {
+    const typed = given({ env: ["STAGE"], volume: [".:/data:ro"] });
+
+    const spec = specFlags(typed, { STAGE: "test" })(plainSpec(["true"]));
+
+    expect(spec.env).toEqual({ STAGE: "test" });
+    expect(spec.volumes).toEqual([{ source: process.cwd(), target: "/data", readOnly: true }]);
+    expect(() => specFlags(typed, {})).toThrow("STAGE is not set here");
+  });
+
+  test.each<[Flags, string]>([
+    [{ timeout: "30" }, "timeout: needs a unit"],
+    [{ memory: "much" }, "resources.memory: must be a size"],
+    [{ driver: "dokcer" }, "driver: must be one of auto, docker"],
+    [{ "on-lost": "cry" }, "on_lost: must be one of rerun, fail, wait"],
+    [{ env: ["__proto__=x"] }, "env.__proto__: is reserved"],
+    [{ once: true, retries: "1" }, "retries: "],
+  ])("%j is refused with its field", (flags, message) => {
+    const read = () => specFlags(given(flags), {})(plainSpec(["true"]));
+
+    expect(read).toThrow(NlFailure);
+    expect(read).toThrow(message);
+  });
+});

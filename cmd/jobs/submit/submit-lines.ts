@@ -1,0 +1,172 @@
+import type { Client, Submission } from "../../../engine/client/client.ts";
+import { isBetweenSpecs } from "../../../engine/documents/jobs/spec-line.ts";
+import { ERROR_CODES, type NlError } from "../../../engine/model/error-code.ts";
+import { versioned } from "../../../engine/records/versioned.ts";
+import { formatCount } from "../../../engine/ui/view/format.ts";
+import { interruptible } from "../../cli/input/wait-timeout.ts";
+import { NlFailure } from "../../cli/nl-failure.ts";
+import { EXIT_FAILED, EXIT_PARTLY_FAILED, reportError } from "../../cli/report-error.ts";
+import type { World } from "../../cli/world.ts";
+import { ProgressLine } from "../../print/progress-line.ts";
+import { type Completion, parseLine, type Source } from "./job-lines.ts";
+import { RejectedLines } from "./rejected-lines.ts";
+import type { SpecChange } from "./spec-values.ts";
+
+const BATCH = 512;
+/** More would overtake each other: jobs queue in the order of their lines. */
+const BATCHES_IN_FLIGHT = 1;
+
+type Line = { readonly number: number; readonly submission: Submission };
+
+type Options = {
+  readonly source: Source;
+  /** They win over a line's own fields. */
+  readonly flags: SpecChange;
+  readonly complete?: Completion;
+  readonly world: World;
+  readonly format: string | null;
+};
+
+/**
+ * One JSON spec a line: many jobs in few calls. Prints the ids in the order of the lines, and at the end
+ * a sentence for each reason why lines were refused. When the cluster is lost, it stops there and says so.
+ */
+export const submitLines = (client: Submitter, options: Options): Promise<number> =>
+  interruptible(submitAll(client, options), options.world);
+
+type Submitter = Pick<Client, "submitJobs">;
+
+async function submitAll(client: Submitter, options: Options): Promise<number> {
+  const submitting = new Submitting(client, options);
+  let batch: Line[] = [];
+  for await (const { number, text } of options.source.lines()) {
+    if (submitting.isLost) break;
+    const line = await submitting.read(number, text);
+    if (line !== null) batch.push(line);
+    if (batch.length < BATCH) continue;
+    await submitting.send(batch);
+    batch = [];
+  }
+  if (batch.length > 0) await submitting.send(batch);
+  return submitting.finish();
+}
+
+class Submitting {
+  readonly #client: Submitter;
+  readonly #options: Options;
+  readonly #progress: ProgressLine;
+  readonly #startedAt = performance.now();
+  readonly #rejections: RejectedLines;
+  readonly #flying = new Set<Promise<unknown>>();
+  /** Outcomes are told one batch after the other, whichever answer comes first. */
+  #told: Promise<void> = Promise.resolve();
+  #submitted = 0;
+  #refused = 0;
+  #lost: { readonly error: NlError; readonly fromLine: number } | null = null;
+
+  constructor(client: Submitter, options: Options) {
+    this.#client = client;
+    this.#options = options;
+    this.#progress = new ProgressLine(options.world);
+    this.#rejections = new RejectedLines(options.world);
+  }
+
+  get isLost(): boolean {
+    return this.#lost !== null;
+  }
+
+  /** Null: the line has no spec, or was refused. */
+  async read(number: number, text: string): Promise<Line | null> {
+    if (isBetweenSpecs(text)) return null;
+    const { flags, complete } = this.#options;
+    try {
+      const parsed = await parseLine(text, flags, complete);
+      if (parsed.ok) return { number, submission: parsed.value };
+      this.#reject(number, "invalid_spec", parsed.error);
+    } catch (cause) {
+      if (!(cause instanceof NlFailure)) throw cause;
+      this.#lose(number, cause.error);
+    }
+    return null;
+  }
+
+  /** Returns when there is room for another batch. */
+  async send(lines: readonly Line[]): Promise<void> {
+    const answer = this.#client.submitJobs(lines.map(({ submission }) => submission));
+    const settled = answer.finally(() => this.#flying.delete(settled));
+    this.#flying.add(settled);
+    this.#told = this.#told.then(async () => this.#tell(lines, await answer));
+    if (this.#flying.size >= BATCHES_IN_FLIGHT) await Promise.race(this.#flying);
+  }
+
+  async finish(): Promise<number> {
+    await this.#told;
+    this.#progress.clear();
+    const { world, format } = this.#options;
+    this.#rejections.tell();
+    world.err(`${this.#counts()}\n`);
+    if (this.#lost !== null) {
+      const { error, fromLine } = this.#lost;
+      reportError(
+        { ...error, message: `line ${fromLine} and later: ${error.message}` },
+        world,
+        format,
+      );
+    }
+    return this.#exitCode();
+  }
+
+  #exitCode(): number {
+    if (this.#submitted > 0) {
+      return this.#refused === 0 && this.#lost === null ? 0 : EXIT_PARTLY_FAILED;
+    }
+    if (this.#refused > 0) return EXIT_FAILED;
+    // Only the cluster was at fault: its code says whether the same lines are worth another try.
+    return this.#lost === null ? 0 : ERROR_CODES[this.#lost.error.code].exit;
+  }
+
+  #tell(lines: readonly Line[], answer: Awaited<ReturnType<Client["submitJobs"]>>): void {
+    if (!answer.ok) {
+      this.#lose(lines[0]?.number ?? 0, answer.error);
+      return;
+    }
+    answer.value.forEach(({ jobId, failure }, at) => {
+      const number = lines[at]?.number ?? 0;
+      if (failure === undefined) this.#accept(number, jobId);
+      else this.#reject(number, failure.code, failure.message);
+    });
+    this.#progress.show(this.#options.source.fraction(), `${this.#counts()} ${this.#rate()}`);
+  }
+
+  /** Lines before it may wait in a batch, which is lost as well. */
+  #lose(fromLine: number, error: NlError): void {
+    if (this.#lost === null || fromLine < this.#lost.fromLine) this.#lost = { error, fromLine };
+  }
+
+  #accept(line: number, id: string): void {
+    this.#submitted += 1;
+    const { world, format } = this.#options;
+    if (world.outIsTerminal) this.#progress.clear();
+    world.out(isJson(format) ? `${JSON.stringify(versioned({ line, id }))}\n` : `${id}\n`);
+  }
+
+  #reject(line: number, code: string, message: string): void {
+    this.#refused += 1;
+    const { world, format } = this.#options;
+    if (isJson(format)) {
+      this.#progress.clear();
+      world.err(`${JSON.stringify({ line, error: { code, message } })}\n`);
+    } else this.#rejections.add(line, message);
+  }
+
+  #counts(): string {
+    return `${formatCount(this.#submitted)} submitted, ${formatCount(this.#refused)} refused`;
+  }
+
+  #rate(): string {
+    const seconds = (performance.now() - this.#startedAt) / 1000;
+    return `${formatCount(this.#submitted / Math.max(seconds, 0.1))}/s`;
+  }
+}
+
+const isJson = (format: string | null): boolean => format === "json" || format === "jsonl";

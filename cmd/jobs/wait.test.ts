@@ -1,0 +1,98 @@
+import { expect, test } from "bun:test";
+import type { Job } from "../../engine/client/client.ts";
+import { err, ok } from "../../engine/lib/result.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { waitLimit } from "../cli/input/wait-timeout.ts";
+import { Invocation } from "../cli/invocation.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
+import type { World } from "../cli/world.ts";
+import { waitForJobs } from "./wait.ts";
+
+const silence = () => new Promise<never>(() => {});
+const interrupted = new AbortController().signal;
+const end = (id: string, exitCode: number) =>
+  ({
+    id,
+    state: exitCode === 0 ? "completed" : "failed",
+    reason: "exit-code",
+    exitCode,
+    signal: "",
+    detail: "",
+    nodeId: "",
+    attempts: [] as Job["attempts"],
+  }) as Job;
+const [ONE, TWO, THREE] = ["01j9xk5aaaaa", "01j9xk5bbbbb", "01j9xk5ccccc"];
+
+type Waiter = Parameters<typeof waitForJobs>[0];
+
+/** Jobs finish one at a time, in reverse order. */
+const client: Waiter = {
+  waitJob: silence,
+  getJob: async () => err(nlError("not_found", "no job")),
+  listJobs: silence,
+  getFlow: silence,
+  async *waitJobs(ids) {
+    for (const id of ids.toReversed()) {
+      yield id.startsWith("z")
+        ? err(nlError("not_found", "no job"))
+        : ok([end(id, id === TWO ? 7 : 0)]);
+    }
+  },
+};
+
+async function wait(
+  positionals: readonly string[],
+  flags: Readonly<Record<string, string | boolean>>,
+  asked: Partial<Waiter> = {},
+) {
+  let out = "";
+  const world = {
+    err: () => {},
+    out(text: string) {
+      out += text;
+    },
+    interrupted,
+    async *inputLines() {
+      yield ONE;
+      await silence();
+    },
+  } as unknown as World;
+  const invocation = new Invocation({
+    flags: new Map(Object.entries(flags)),
+    positionals,
+    command: [],
+  });
+  const limit = waitLimit(invocation, world);
+  const code = await waitForJobs({ ...client, ...asked }, { invocation, world, limit });
+  return { code, out };
+}
+
+test("a missing job is reported immediately, without waiting for the others", async () => {
+  await expect(wait([ONE, "zzzzzzzzzzzz"], {})).rejects.toBeInstanceOf(NlFailure);
+});
+
+test("--timeout also applies while ids are still being read", async () => {
+  expect(await wait(["-"], { timeout: "10ms" })).toMatchObject({ code: EXIT_NOT_MET });
+});
+
+test("each finished job is printed as a record in the requested format", async () => {
+  const json = await wait([ONE, TWO], { output: "json" });
+
+  expect(json.code).toBe(EXIT_PARTLY_FAILED);
+  expect(
+    json.out
+      .trimEnd()
+      .split("\n")
+      .map((line) => JSON.parse(line)),
+  ).toMatchObject([
+    { api: "v1", id: TWO, state: "failed", exitCode: 7 },
+    { api: "v1", id: ONE, state: "completed", exitCode: 0 },
+  ]);
+  const out = `${THREE} completed 0\n${ONE} completed 0\n`;
+  expect(await wait([ONE, THREE], {})).toEqual({ code: 0, out });
+});
+
+test("--any waits for the first job to finish, names it and returns its exit code", async () => {
+  expect(await wait([ONE, TWO], { any: true })).toEqual({ code: 7, out: `${TWO} failed 7\n` });
+});

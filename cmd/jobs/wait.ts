@@ -1,0 +1,157 @@
+import type { Client, Job } from "../../engine/client/client.ts";
+import { isJobId } from "../../engine/model/ids.ts";
+import { formatCount } from "../../engine/ui/view/format.ts";
+import { command } from "../cli/command.ts";
+import { type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { EXIT_INTERRUPTED, EXIT_NOT_MET, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, isForPeople } from "../print/print.ts";
+import { ProgressLine } from "../print/progress-line.ts";
+import { endSentence, jobExitCode } from "./job-exit-code.ts";
+import { listLine } from "./select/call-each.ts";
+import {
+  isOneWord,
+  SELECT_ARGS,
+  SELECT_REPEAT,
+  SOME_JOBS,
+  selectedJobs,
+} from "./select/selection.ts";
+import { reportWaiting } from "./submit/report-waiting.ts";
+import { finish } from "./submit/run-job.ts";
+
+export const wait = command({
+  name: "wait",
+  summary: "Wait for jobs to finish; for a single job, return its exit code",
+  examples: [
+    "nl wait 01j9xk5a",
+    "nl wait --timeout 10m 01j9 01ja",
+    "nl ps -q | nl wait - -o jsonl",
+    "nl wait --any --label batch=7",
+  ],
+  args: {
+    ...SELECT_ARGS,
+    any: {
+      type: "boolean",
+      description: "Wait only for the first job to finish and return its exit code",
+    },
+    timeout: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Stop waiting after this time and exit 9",
+    },
+  },
+  repeat: SELECT_REPEAT,
+  positionals: SOME_JOBS.positionals,
+  async run(invocation, world) {
+    const limit = waitLimit(invocation, world);
+    return withClient({ invocation, world }, (client) =>
+      waitForJobs(client, { invocation, world, limit }),
+    );
+  },
+});
+
+type Waiter = Pick<Client, "waitJob" | "waitJobs" | "getJob" | "listJobs" | "getFlow">;
+type Waiting = {
+  readonly invocation: Invocation;
+  readonly world: World;
+  readonly limit: WaitLimit;
+};
+
+/** The timeout also applies while ids are still being read. */
+export async function waitForJobs(client: Waiter, waiting: Waiting): Promise<number> {
+  const { invocation, world, limit } = waiting;
+  const ids = await limit.within(idsToWaitFor(client, waiting));
+  const [only] = ids ?? [];
+  let code: number | null = null;
+  if (ids !== null) {
+    code =
+      ids.length === 1 && only !== undefined
+        ? await waitForOne(client, only, waiting)
+        : await waitForAll(client, ids, waiting);
+  }
+  if (code !== null) return code;
+  if (world.interrupted.aborted) return EXIT_INTERRUPTED;
+  world.err(`nl: not finished after ${invocation.text("timeout")}\n`);
+  return EXIT_NOT_MET;
+}
+
+async function idsToWaitFor(client: Waiter, asked: Waiting): Promise<readonly string[]> {
+  const ids: string[] = [];
+  for await (const page of selectedJobs(client, asked, { states: [] }))
+    ids.push(...page.map(({ id }) => id));
+  if (ids.length <= 1) return ids;
+  // Standard input may contain id prefixes.
+  const whole = ids.map(async (id) =>
+    isJobId(id) ? id : (orFail(await client.getJob(id)).job?.id ?? id),
+  );
+  return [...new Set(await Promise.all(whole))];
+}
+
+async function waitForOne(client: Waiter, id: string, waiting: Waiting): Promise<number | null> {
+  const hasStarted = reportWaiting(client, { jobId: id, world: waiting.world });
+  const answer = await waiting.limit.within(client.waitJob(id, waiting.limit.signal));
+  hasStarted();
+  if (answer === null) return null;
+  const job = orFail(answer);
+  record([job], waiting);
+  return finish(job, waiting.world);
+}
+
+/** Returns 0 if all jobs completed, the first job's exit code with --any, or null on timeout. */
+async function waitForAll(
+  client: Waiter,
+  ids: readonly string[],
+  waiting: Waiting,
+): Promise<number | null> {
+  const { invocation, world, limit } = waiting;
+  const progress = new ProgressLine(world);
+  const ends = client.waitJobs(ids, limit.signal)[Symbol.asyncIterator]();
+  let [over, failed] = [0, 0];
+  while (over < ids.length) {
+    const next = await limit.within(ends.next());
+    progress.clear();
+    if (next === null || next.done === true) return null;
+    const jobs = orFail(next.value);
+    const [first] = jobs;
+    if (invocation.isSet("any") && first !== undefined) {
+      record([first], waiting);
+      return finish(first, world);
+    }
+    record(jobs, waiting);
+    failed += sayFailed(jobs, waiting);
+    over += jobs.length;
+    const counts =
+      `${formatCount(over)} of ${formatCount(ids.length)} finished, ${formatCount(failed)} ` +
+      "failed or cancelled";
+    progress.show(over / ids.length, counts);
+  }
+  progress.clear();
+  return failed === 0 ? 0 : EXIT_PARTLY_FAILED;
+}
+
+/** Returns the number of failed jobs, and prints the details that their records do not show. */
+function sayFailed(jobs: readonly Job[], { invocation, world }: Waiting): number {
+  const failed = jobs.filter((job) => jobExitCode(job) !== 0);
+  if (!isForPeople(formatOf(invocation))) return failed.length;
+  for (const job of failed) if (job.detail !== "") world.err(`${endSentence(job)}\n`);
+  return failed.length;
+}
+
+/** Whether to print one line per job. For a single known job the exit code is enough by default. */
+function isRecorded({ invocation }: Waiting): boolean {
+  const isAsked = ["output", "quiet", "any"].some((flag) => invocation.isGiven(flag));
+  return isAsked || !isOneWord(invocation);
+}
+
+function record(jobs: readonly Job[], waiting: Waiting): void {
+  if (!isRecorded(waiting)) return;
+  const format = formatOf(waiting.invocation);
+  const lines = jobs.map(({ id, state, reason, exitCode = null, signal, detail }) => {
+    const data = { id, state, exitCode, reason, signal, detail };
+    return listLine(data, `${id} ${state} ${exitCode ?? "-"}`, format);
+  });
+  waiting.world.out(lines.join(""));
+}

@@ -1,0 +1,130 @@
+import type { Client, Node } from "../../engine/client/client.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { command } from "../cli/command.ts";
+import { givenDuration } from "../cli/input/duration-flag.ts";
+import { answered, type WaitLimit, waitLimit } from "../cli/input/wait-timeout.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { programName } from "../cli/program-name.ts";
+import { EXIT_INTERRUPTED, EXIT_NOT_MET } from "../cli/report-error.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+
+const DEADLINE_DEFAULT = "1h";
+const POLL_MILLIS = 500;
+
+export const drain = command({
+  name: "drain",
+  summary: "Drain a node: stop scheduling jobs on it and wait until it is empty",
+  examples: ["nl drain n3", "nl drain n3 --deadline 5m", "nl drain n3 --detach"],
+  args: {
+    deadline: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Time allowed for running jobs to finish (default 1h)",
+    },
+    message: {
+      type: "string",
+      valueHint: "TEXT",
+      description: "Reason for the drain, shown to other users",
+    },
+    detach: {
+      type: "boolean",
+      alias: ["d"],
+      description: "Start the drain and return without waiting",
+    },
+    timeout: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Stop waiting after this time and exit 9",
+    },
+  },
+  positionals: { name: "NODE", min: 1, max: 1 },
+  async run(invocation, world) {
+    const nodeId = invocation.first();
+    const deadline = invocation.text("deadline") ?? DEADLINE_DEFAULT;
+    const request = {
+      nodeId,
+      deadlineMillis: givenDuration("deadline", deadline),
+      message: invocation.text("message") ?? "",
+    };
+    const limit = waitLimit(invocation, world);
+    return withClient({ invocation, world }, async (client) => {
+      await answered(client.drainNode(request), { limit, world });
+      if (invocation.isSet("detach")) {
+        world.err(`${nodeId} is draining; ${undoing(nodeId, world)}\n`);
+        return 0;
+      }
+      return watchDrain(client, { nodeId, world, limit });
+    });
+  },
+});
+
+type Watching = { readonly nodeId: string; readonly world: World; readonly limit: WaitLimit };
+
+/** Reports `drained` only when the node is empty, and reports a timeout as a timeout. */
+export async function watchDrain(
+  client: Pick<Client, "listNodes">,
+  watching: Watching,
+): Promise<number> {
+  const { nodeId, world } = watching;
+  let told = "number of remaining jobs unknown";
+  const onLeft = (left: string): void => {
+    world.err(`draining ${nodeId}: ${left}\n`);
+    told = left;
+  };
+  if (!(await becomesDrained(client, { ...watching, onLeft })))
+    return leaveDraining(told, watching);
+  world.err(`${nodeId} is drained; ${undoing(nodeId, world)}\n`);
+  return 0;
+}
+
+type Emptying = Pick<Watching, "nodeId" | "limit"> & {
+  /** Called whenever the number of remaining jobs changes. */
+  readonly onLeft: (left: string) => void;
+};
+
+/** Returns true once the node is empty, or false if the wait ends first. */
+export async function becomesDrained(
+  client: Pick<Client, "listNodes">,
+  { nodeId, limit, onLeft }: Emptying,
+): Promise<boolean> {
+  let told = "";
+  for (;;) {
+    const listed = await limit.within(client.listNodes());
+    if (listed !== null) {
+      const node = findNode(orFail(listed).nodes, nodeId);
+      if (isDrained(node)) return true;
+      const left = `${node.running + node.assigned} left`;
+      if (left !== told) onLeft(left);
+      told = left;
+    }
+    if (limit.signal.aborted) return false;
+    await limit.within(Bun.sleep(POLL_MILLIS));
+  }
+}
+
+function isDrained({ id, eligibility }: Node): boolean {
+  if (eligibility !== "ready") return eligibility === "drained";
+  throw new NlFailure(
+    nlError("refused", `the drain of ${id} was undone`, "run nl drain to start it again"),
+  );
+}
+
+function leaveDraining(left: string, { nodeId, world }: Watching): number {
+  if (world.interrupted.aborted) {
+    world.err(`${nodeId} is still draining; ${undoing(nodeId, world)}\n`);
+    return EXIT_INTERRUPTED;
+  }
+  world.err(`${nodeId} is not drained yet (${left}); the drain continues\n`);
+  return EXIT_NOT_MET;
+}
+
+const undoing = (nodeId: string, { env }: World): string =>
+  `undo: ${programName(env)} undrain ${nodeId}`;
+
+export function findNode(nodes: readonly Node[], nodeId: string): Node {
+  const node = nodes.find(({ id }) => id === nodeId);
+  if (node !== undefined) return node;
+  const known = nodes.map(({ id }) => id).join(", ");
+  throw new NlFailure(nlError("not_found", `no node "${nodeId}"`, `available nodes: ${known}`));
+}

@@ -1,0 +1,72 @@
+import type { Node } from "../../engine/client/client.ts";
+import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, isForPeople, type Printing, printRows } from "../print/print.ts";
+
+export const nodeLs = command({
+  name: "ls",
+  summary: "List nodes and their capacity",
+  examples: ["nl node ls", "nl node ls -o wide"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const { nodes } = orFail(await client.listNodes());
+      const sorted = [...nodes].sort((a, b) => (a.id < b.id ? -1 : 1));
+      printRows(sorted, nodePrinting, { invocation, world });
+      if (isForPeople(formatOf(invocation))) {
+        for (const note of nodeNotes(sorted, world.now())) world.err(`! ${note}\n`);
+      }
+      return 0;
+    }),
+});
+
+/** Omits nl's built-in labels, which describe what jobs may use on the node. */
+const labelsOf = ({ labels }: Node): string =>
+  Object.entries(labels)
+    .filter(([name]) => !name.startsWith("nl."))
+    .map(([name, value]) => (value === "" ? name : `${name}=${value}`))
+    .join(",");
+
+const nodePrinting: Printing<Node> = {
+  columns: [
+    { title: "NODE", value: ({ id }) => id },
+    { title: "LIVENESS", value: ({ liveness }) => liveness },
+    {
+      title: "WORK",
+      // An unresponsive node, or one with a full disk, gets no new jobs even if it is eligible.
+      value: ({ eligibility, liveness, lowDisk }) =>
+        eligibility === "ready" && (liveness !== "alive" || lowDisk) ? "-" : eligibility,
+    },
+    {
+      title: "JOBS",
+      value: ({ running, assigned, slots }) => `${running + assigned}/${slots}`,
+      alignRight: true,
+    },
+    { title: "ROLES", value: ({ roles }) => roles.join(",") },
+    { title: "DRIVERS", value: ({ drivers }) => drivers.join(",") },
+    { title: "ADDRESS", value: ({ rpcAddress }) => rpcAddress },
+    {
+      title: "CPU",
+      value: ({ cpuMillis }) => (cpuMillis / 1000).toFixed(1),
+      isWide: true,
+      alignRight: true,
+    },
+    {
+      title: "MEMORY",
+      value: ({ memoryBytes }) => `${Math.round(memoryBytes / 2 ** 20)}Mi`,
+      isWide: true,
+      alignRight: true,
+    },
+    {
+      title: "HEARD",
+      value: ({ lastHeardMillis }) => `${(lastHeardMillis / 1000).toFixed(1)}s`,
+      isWide: true,
+      alignRight: true,
+    },
+    { title: "LABELS", value: labelsOf, isWide: true },
+    { title: "VERSION", value: ({ version }) => version, isWide: true },
+  ],
+  data: (node) => node,
+  name: ({ id }) => id,
+};

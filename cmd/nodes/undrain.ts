@@ -1,0 +1,17 @@
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+
+export const undrain = command({
+  name: "undrain",
+  summary: "Undo a drain so that the node accepts jobs again",
+  examples: ["nl undrain n3"],
+  positionals: { name: "NODE", min: 1, max: 1 },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const nodeId = invocation.first();
+      orFail(await client.undrainNode(nodeId));
+      world.err(`${nodeId} accepts jobs again\n`);
+      return 0;
+    }),
+});

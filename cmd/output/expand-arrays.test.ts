@@ -1,0 +1,40 @@
+import { expect, test } from "bun:test";
+import type { Client, Job } from "../../engine/client/client.ts";
+import { err, ok } from "../../engine/lib/result.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { expandArrays } from "./expand-arrays.ts";
+import { withLabels } from "./log-labels.ts";
+
+const spec = { name: "shards", command: [] };
+const array = { id: "aaaaaaaaaaaa", array: "", elements: { total: 3 }, spec } as unknown as Job;
+const element = (arrayIndex: number) =>
+  ({ id: `element${arrayIndex}`, array: array.id, arrayIndex, spec }) as unknown as Job;
+
+const client: Pick<Client, "getJob" | "getFlow" | "listJobs"> = {
+  getJob: async (id) =>
+    id === array.id ? ok({ job: array, index: 1, ageMillis: 0 }) : err(nlError("not_found", "")),
+  getFlow: async () => err(nlError("not_found", "")),
+  listJobs: async (request) => {
+    const jobs = request.array === array.id ? [10, 2, 0].map(element) : [];
+    return ok({ jobs, nextCursor: "", total: 0, index: 1, ageMillis: 0, filtered: true });
+  },
+};
+
+test("the output of an array is that of its elements, in their order and by their indexes", async () => {
+  const given = await expandArrays(client, { id: array.id, job: null }, []);
+  const listed = await expandArrays(client, { id: array.id, job: array }, []);
+
+  expect(given.map(({ id }) => id)).toEqual(["element0", "element2", "element10"]);
+  expect(listed).toEqual(given);
+  expect(withLabels(given).map(({ label }) => label)).toEqual([
+    "shards/0  | ",
+    "shards/2  | ",
+    "shards/10 | ",
+  ]);
+});
+
+test("what is not known is left to the answer about its output", async () => {
+  expect(await expandArrays(client, { id: "gone", job: null }, [])).toEqual([
+    { id: "gone", job: null },
+  ]);
+});

@@ -1,0 +1,104 @@
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { FINISHED_STATES, LIVE_STATES } from "../jobs/select/job-states.ts";
+import {
+  SELECT_ARGS,
+  SELECT_REPEAT,
+  type Selected,
+  selectedJobs,
+  timeOf,
+} from "../jobs/select/selection.ts";
+import { formatOf } from "../print/print.ts";
+import { expandArrays } from "./expand-arrays.ts";
+import { withLabels } from "./log-labels.ts";
+import { type LogOptions, readLogs } from "./read-logs.ts";
+
+const TAIL_BYTES_MAX = 64 * 1024 * 1024;
+const LINES_MAX = 10_000_000;
+
+/** In this command, time flags filter the output, not the jobs. */
+const { since: _since, until: _until, ...WHICH_ARGS } = SELECT_ARGS;
+
+export const logs = command({
+  name: "logs",
+  summary: "Print the stdout and stderr of jobs",
+  examples: [
+    "nl logs 01j9xk5a",
+    "nl logs -f 01j9xk5a",
+    "nl logs -t --lines 20 01j9xk5a",
+    "nl logs --state failed --lines 5",
+    "nl logs -f -l batch=nightly --since 10m",
+  ],
+  args: {
+    follow: {
+      type: "boolean",
+      alias: ["f"],
+      description: "Follow the output until the job finishes",
+    },
+    lines: {
+      type: "string",
+      alias: ["n"],
+      valueHint: "N",
+      description: "Show only the last N lines",
+    },
+    since: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Show only output since a time ago (90s, 2h, 7d) or a date",
+    },
+    times: { type: "boolean", alias: ["t"], description: "Show a timestamp on each line" },
+    attempt: {
+      type: "string",
+      valueHint: "N",
+      description: "Attempt number (default: the latest)",
+    },
+    tail: {
+      type: "string",
+      valueHint: "BYTES",
+      description: "Show only the last BYTES bytes (approximate)",
+    },
+    ...WHICH_ARGS,
+  },
+  repeat: SELECT_REPEAT,
+  positionals: {
+    name: "ID",
+    min: 1,
+    max: Number.POSITIVE_INFINITY,
+    orFlags: Object.keys(WHICH_ARGS),
+  },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const options = optionsOf(invocation, world);
+      const asked = { invocation: invocation.without("since"), world };
+      const states = options.follow ? LIVE_STATES : ["running", ...FINISHED_STATES];
+      const jobs: Selected[] = [];
+      for await (const page of selectedJobs(client, asked, { states })) {
+        const writers = page.map((one) => expandArrays(client, one, states));
+        jobs.push(...(await Promise.all(writers)).flat());
+      }
+      if (jobs.length === 0) world.err("no jobs match\n");
+      if (options.follow && jobs.some(({ job }) => (job?.array ?? "") !== "")) {
+        world.err("nl: array elements that start later are not followed\n");
+      }
+      return readLogs(client, withLabels(jobs), { options, format: formatOf(invocation), world });
+    }),
+});
+
+function optionsOf(invocation: Invocation, world: World): LogOptions {
+  const lines = invocation.integer("lines", 1, LINES_MAX);
+  const tailBytes = invocation.integer("tail", 1, TAIL_BYTES_MAX);
+  if (lines !== null && tailBytes !== null) {
+    throw new UsageError("--lines and --tail cannot be used together", "--tail counts bytes");
+  }
+  return {
+    follow: invocation.isSet("follow"),
+    attempt: invocation.integer("attempt", 1, 1_000_000),
+    lines,
+    tailBytes: tailBytes ?? 0,
+    showsTimes: invocation.isSet("times"),
+    since: timeOf("since", invocation, world),
+  };
+}

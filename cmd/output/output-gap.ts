@@ -1,0 +1,32 @@
+import type { OutputChunk } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { formatCount } from "../../engine/ui/view/format.ts";
+
+type Gap = Pick<OutputChunk, "skippedBytes" | "skippedCause" | "nodeId">;
+
+export const hasGap = ({ skippedBytes, skippedCause }: Gap): boolean =>
+  skippedBytes > 0 || skippedCause !== "";
+
+/** How many bytes of a job's output are missing, and why. */
+export const gapSentence = (gap: Gap): string =>
+  gap.skippedBytes === 0
+    ? `the rest of the output is missing${causeOf(gap)}`
+    : `${formatCount(gap.skippedBytes)} bytes of the output were not kept${causeOf(gap)}`;
+
+function causeOf({ skippedCause, nodeId }: Gap): string {
+  const node = cleanLine(nodeId);
+  switch (skippedCause) {
+    case "limit":
+      return ": it is more than is kept of a job (--output-keep keeps more)";
+    case "disk-full":
+      return `: the disk of ${node} was full`;
+    case "quota":
+      return `: ${node} needed the room`;
+    case "damaged":
+      return `: the files on ${node} are damaged`;
+    case "cut-off":
+      return `: ${node} was cut off`;
+    default:
+      return "";
+  }
+}

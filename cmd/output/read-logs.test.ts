@@ -1,0 +1,121 @@
+import { describe, expect, test } from "bun:test";
+import type { Client, OutputChunk } from "../../engine/client/client.ts";
+import { err, ok } from "../../engine/lib/result.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import type { World } from "../cli/world.ts";
+import { type LoggedJob, type LogOptions, readLogs } from "./read-logs.ts";
+
+const NOW = Date.UTC(2026, 11, 24, 10);
+const ALL: LogOptions = {
+  follow: false,
+  attempt: null,
+  tailBytes: 0,
+  lines: null,
+  showsTimes: false,
+  since: 0,
+};
+
+type Wrote = { readonly text: string; readonly at?: number; readonly attempt?: number };
+
+/** A job whose chunks are served as a node does: from an offset, or only the last bytes. */
+function clientOf(jobs: Readonly<Record<string, readonly Wrote[]>>): Pick<Client, "readOutput"> {
+  return {
+    async *readOutput({ jobId, offset = 0, tailBytes = 0 }) {
+      const chunks = jobs[jobId];
+      if (chunks === undefined) return yield err(nlError("not_found", `no job ${jobId}`));
+      const total = chunks.reduce((sum, { text }) => sum + text.length, 0);
+      const from = Math.max(offset, tailBytes > 0 ? total - tailBytes : 0);
+      let at = 0;
+      for (const chunk of chunks) {
+        const cut = Math.max(0, from - at);
+        const data = Buffer.from(chunk.text).subarray(cut);
+        if (data.length > 0) yield ok(chunkOf(chunk, at + cut, data));
+        at += chunk.text.length;
+      }
+    },
+  };
+}
+
+const chunkOf = ({ at, attempt = 1 }: Wrote, offset: number, data: Buffer): OutputChunk => ({
+  offset,
+  data,
+  attempt,
+  stream: 1,
+  skippedBytes: 0,
+  skippedCause: "",
+  nodeId: "",
+  at: 0,
+  complete: false,
+  written: at === undefined ? [] : [{ offset, at }],
+});
+
+async function printed(
+  jobs: Readonly<Record<string, readonly Wrote[]>>,
+  change: Partial<LogOptions> = {},
+  asked: readonly LoggedJob[] = [{ id: "a", label: "" }],
+) {
+  const seen = { out: "", err: "" };
+  const target = {
+    write: async (bytes: Uint8Array) => {
+      seen.out += Buffer.from(bytes);
+    },
+  };
+  const tell = (text: string): void => {
+    seen.err += text;
+  };
+  const world = { target: () => target, err: tell, env: {} } as unknown as World;
+  const options = { ...ALL, ...change };
+  const code = await readLogs(clientOf(jobs), asked, { options, format: "table", world });
+  return { ...seen, code };
+}
+
+test("only the last lines, however long they are, and a last one without its end counts", async () => {
+  const long = "x".repeat(200_000);
+  const jobs = { a: [{ text: `one\n${long}\n` }, { text: "three\nfo" }, { text: "ur" }] };
+
+  expect((await printed(jobs, { lines: 2 })).out).toBe("three\nfour");
+  expect((await printed(jobs, { lines: 3 })).out).toBe(`${long}\nthree\nfour`);
+  expect((await printed(jobs, { lines: 9 })).out).toBe(`one\n${long}\nthree\nfour`);
+  expect((await printed({ a: [{ text: "one\ntwo\n" }] }, { lines: 1 })).out).toBe("two\n");
+});
+
+describe("times", () => {
+  const jobs = {
+    a: [{ text: "old\nha" }, { text: "lf\n", at: NOW }, { text: "new\n", at: NOW + 60_000 }],
+  };
+
+  test("stand before each line, and where none is known it says so", async () => {
+    const { out, err: said } = await printed(jobs, { showsTimes: true });
+
+    const unknown = "-".padEnd(24);
+    expect(out).toBe(`${unknown} old\n${unknown} half\n2026-12-24T10:01:00.000Z new\n`);
+    expect(said).toBe("nl: a: when some of it was written is not known: an older nl ran it\n");
+  });
+
+  test("leave out what is older, but nothing of which the age is not known", async () => {
+    const known = { a: jobs.a.slice(1) };
+
+    expect((await printed(known, { since: NOW + 1 })).out).toBe("new\n");
+    expect((await printed(jobs, { since: NOW + 1 })).out).toBe("old\nhalf\nnew\n");
+  });
+});
+
+test("of several jobs each line says whose it is, and one that fails is told beside them", async () => {
+  const jobs = { a: [{ text: "1\n2" }], b: [{ text: "3\n" }] };
+  const asked = ["a", "gone", "b"].map((id) => ({ id, label: `${id} | ` }));
+
+  const { out, err: said, code } = await printed(jobs, {}, asked);
+
+  expect(out).toBe("a | 1\na | 2\nb | 3\n");
+  expect(said).toContain("no job gone");
+  expect(code).toBe(8);
+});
+
+test("what another attempt writes again does not come without a word", async () => {
+  const jobs = { a: [{ text: "same\n" }, { text: "same\n", attempt: 2 }] };
+
+  expect((await printed(jobs)).err).toBe("nl: a was started again: this is attempt 2\n");
+  const later = await printed({ a: [{ text: "x", attempt: 3 }] });
+  expect(later.err).toBe("nl: a: this is attempt 3; the one before: nl logs --attempt 2 a\n");
+  expect((await printed({ a: [{ text: "x", attempt: 3 }] }, { attempt: 3 })).err).toBe("");
+});

@@ -1,0 +1,141 @@
+import type { Client, OutputChunk } from "../../engine/client/client.ts";
+import { ok, type Result } from "../../engine/lib/result.ts";
+import { ERROR_CODES, type NlError } from "../../engine/model/error-code.ts";
+import { formatCount } from "../../engine/ui/view/format.ts";
+import { EXIT_PARTLY_FAILED, reportError } from "../cli/report-error.ts";
+import type { World } from "../cli/world.ts";
+import type { OutputTarget } from "../print/output-target.ts";
+import type { Format } from "../print/print.ts";
+import { positionOfLastLines } from "./last-lines.ts";
+import { LogPrinter } from "./log-printer.ts";
+
+export type LogOptions = {
+  readonly follow: boolean;
+  /** Null: the newest, and with `follow` those after it. */
+  readonly attempt: number | null;
+  /** 0: all of them. */
+  readonly tailBytes: number;
+  /** Null: all of them. */
+  readonly lines: number | null;
+  readonly showsTimes: boolean;
+  /** Unix milliseconds; 0: from the beginning. */
+  readonly since: number;
+};
+
+/** `label` stands before each of its lines. */
+export type LoggedJob = { readonly id: string; readonly label: string };
+
+type Reader = Pick<Client, "readOutput">;
+type Reading = { readonly options: LogOptions; readonly format: Format; readonly world: World };
+
+/** Each is a stream of its own on one connection. */
+const FOLLOWED_MAX = 100;
+/** So many are asked for while one is printed. */
+const AHEAD_MAX = 16;
+
+/** Prints the output of these jobs: one after the other, or with `follow` as it comes. Answers the exit code. */
+export async function readLogs(
+  client: Reader,
+  jobs: readonly LoggedJob[],
+  reading: Reading,
+): Promise<number> {
+  const { options, format, world } = reading;
+  const targets = {
+    stdout: inTurn(world.target("stdout")),
+    stderr: inTurn(world.target("stderr")),
+  };
+  const codes = new Set<number>();
+  const isChosen = options.attempt !== null;
+  const print = async ({ id, label }: LoggedJob, chunks: Chunks): Promise<void> => {
+    const printer = new LogPrinter({ ...options, jobId: id, label, isChosen }, world, targets);
+    const error = await printAll(chunks, printer);
+    if (error !== null) reportError(error, world, format);
+    codes.add(error === null ? 0 : ERROR_CODES[error.code].exit);
+  };
+  const open = ({ id }: LoggedJob): Chunks => begun(chunksOf(client, id, options));
+  if (options.follow) await followed(jobs, (job) => print(job, open(job)), world);
+  else await inOrder(jobs, open, print);
+  const [only = 0] = codes;
+  return codes.size <= 1 ? only : EXIT_PARTLY_FAILED;
+}
+
+async function followed(
+  jobs: readonly LoggedJob[],
+  follow: (job: LoggedJob) => Promise<void>,
+  world: World,
+): Promise<void> {
+  if (jobs.length > FOLLOWED_MAX) {
+    const [some, all] = [FOLLOWED_MAX, jobs.length].map(formatCount);
+    world.err(`nl: following ${some} of ${all} jobs; the others come as these end\n`);
+  }
+  const waiting = jobs[Symbol.iterator]();
+  const next = async (): Promise<void> => {
+    for (const job of waiting) await follow(job);
+  };
+  await Promise.all(Array.from({ length: Math.min(FOLLOWED_MAX, jobs.length) }, next));
+}
+
+async function inOrder(
+  jobs: readonly LoggedJob[],
+  open: (job: LoggedJob) => Chunks,
+  print: (job: LoggedJob, chunks: Chunks) => Promise<void>,
+): Promise<void> {
+  const opened: { readonly job: LoggedJob; readonly chunks: Chunks }[] = [];
+  for (const job of jobs) {
+    opened.push({ job, chunks: open(job) });
+    const first = opened.length < AHEAD_MAX ? undefined : opened.shift();
+    if (first !== undefined) await print(first.job, first.chunks);
+  }
+  for (const { job, chunks } of opened) await print(job, chunks);
+}
+
+type Chunks = AsyncIterable<Result<OutputChunk, NlError>>;
+
+/** Asks at once; what comes first waits until somebody wants it. */
+function begun<T>(items: AsyncGenerator<T>): AsyncIterable<T> {
+  const first = items.next();
+  return {
+    async *[Symbol.asyncIterator]() {
+      for (let item = await first; item.done !== true; item = await items.next()) yield item.value;
+    },
+  };
+}
+
+async function* chunksOf(
+  client: Reader,
+  jobId: string,
+  options: LogOptions,
+): AsyncGenerator<Result<OutputChunk, NlError>> {
+  const { follow, tailBytes, lines } = options;
+  const attempt = options.attempt ?? 0;
+  const start = ok({ attempt, offset: 0 });
+  const place =
+    lines === null ? start : await positionOfLastLines(client, { jobId, attempt }, lines);
+  if (!place.ok) return yield place;
+  const untilJobOver = options.attempt === null;
+  const request = { jobId, follow, untilJobOver, tailBytes, ...place.value };
+  // Who only reads has nothing to end: an interrupt or a closed pipe may end the process itself.
+  yield* client.readOutput(request, new AbortController().signal);
+}
+
+/** Null: all of it was printed. */
+async function printAll(chunks: Chunks, printer: LogPrinter): Promise<NlError | null> {
+  for await (const chunk of chunks) {
+    if (!chunk.ok) return chunk.error;
+    await printer.print(chunk.value);
+  }
+  await printer.end();
+  return null;
+}
+
+/** A pipe may take half of what is written: the rest comes before the next job's turn. */
+function inTurn({ write, cutBack }: OutputTarget): OutputTarget {
+  let last = Promise.resolve();
+  return {
+    cutBack,
+    write: (bytes) => {
+      last = last.then(() => write(bytes));
+      return last;
+    },
+  };
+}

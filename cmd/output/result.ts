@@ -1,0 +1,61 @@
+import { isUtf8 } from "node:buffer";
+import type { Client } from "../../engine/client/client.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { command } from "../cli/command.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { idOf } from "../jobs/submit/id-of.ts";
+
+const BYTES_MAX = 64 * 1024;
+
+export const result = command({
+  name: "result",
+  summary: "Print the JSON value that a job wrote to its result file",
+  examples: ["nl result 01j9xk5a", "nl result 01j9xk5a | jq .rows"],
+  positionals: { name: "ID", min: 1, max: 1 },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const { job } = orFail(await client.getJob(await idOf(client, invocation.first())));
+      const path = job?.spec?.result ?? "";
+      if (job === undefined || path === "")
+        throw failure("has no result", "set result: FILE in the job file");
+      world.out(await readResult(client, { jobId: job.id, path }, world));
+      return 0;
+    }),
+});
+
+/** Returns the result with a trailing newline. */
+async function readResult(
+  client: Client,
+  { jobId, path }: { readonly jobId: string; readonly path: string },
+  { interrupted }: World,
+): Promise<string> {
+  const hint = `nl cp ${jobId}:${path} .`;
+  const parts: Uint8Array[] = [];
+  const request = { jobId, attempt: 0, path, list: false };
+  for await (const chunk of client.readArtifacts(request, interrupted)) {
+    const { sizeBytes, data } = orFail(chunk);
+    if (sizeBytes > BYTES_MAX) throw failure("has a result larger than 64 KiB", hint);
+    parts.push(data);
+  }
+  const bytes = Buffer.concat(parts);
+  if (!isUtf8(bytes)) throw failure("wrote a result that is not UTF-8", hint);
+  const written = bytes.toString("utf8");
+  if (!isJson(written)) throw failure("wrote a result that is not JSON", hint);
+  // In JSON a carriage return is only whitespace, and escaping it would make the text invalid.
+  const text = written.replaceAll("\r", "");
+  return text.endsWith("\n") ? text : `${text}\n`;
+}
+
+const failure = (what: string, hint: string): NlFailure =>
+  new NlFailure(nlError("wrong_state", `the job ${what}`, hint));
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,71 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ok } from "../../engine/lib/result.ts";
+import { writeArtifacts } from "./write-artifacts.ts";
+
+let directory = "";
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-cp-"));
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+/** Each file in two chunks. */
+async function* chunks(paths: readonly string[], sizeBytes = 4) {
+  for (const path of paths) {
+    for (const [offset, text] of [
+      [0, "ab"],
+      [2, "cd"],
+    ] as const) {
+      yield ok({ path, sizeBytes, executable: path === "run", offset, data: Buffer.from(text) });
+    }
+  }
+}
+
+async function write(paths: readonly string[], path: string, target: string): Promise<string> {
+  const out: string[] = [];
+  const world = { out: (text: string | Uint8Array) => void out.push(`${text}`), err: () => {} };
+  await writeArtifacts(chunks(paths), { path, target: target && join(directory, target), world });
+  return out.join("");
+}
+
+const files = (): readonly string[] =>
+  readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name).slice(directory.length + 1))
+    .sort();
+
+test("a file goes into a directory, or under a name", async () => {
+  mkdirSync(join(directory, "there"));
+
+  await write(["out/x"], "out/x", "there");
+  await write(["out/x"], "out/x", "made/");
+  await write(["run"], "run", "name");
+
+  expect(files()).toEqual(["made/x", "name", "there/x"]);
+  expect(readFileSync(join(directory, "made/x"), "utf8")).toBe("abcd");
+  expect(statSync(join(directory, "name")).mode & 0o100).toBe(0o100);
+});
+
+test("a directory, and all there is, keep their names below the target", async () => {
+  await write(["a/out/x", "a/out/deep/y"], "a/out", "one/");
+  await write(["out/x", "/tmp/z"], "", "all");
+
+  expect(files()).toEqual(["all/out/x", "all/tmp/z", "one/out/deep/y", "one/out/x"]);
+});
+
+test("a name that leads out of the directory is refused", async () => {
+  const writing = write(["../../x"], "", "all");
+
+  await expect(writing).rejects.toThrow("outside of the directory");
+  expect(files()).toEqual([]);
+});
+
+test("a file that is cut short does not appear", async () => {
+  const world = { out: () => {}, err: () => {} };
+  const writing = writeArtifacts(chunks(["x"], 5), { path: "x", target: `${directory}/x`, world });
+
+  await expect(writing).rejects.toThrow("only 4 of 5 bytes");
+  expect(files()).toEqual([]);
+});

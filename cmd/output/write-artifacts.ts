@@ -1,0 +1,121 @@
+import { closeSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import type { ArtifactPiece } from "../../engine/client/client.ts";
+import type { Result } from "../../engine/lib/result.ts";
+import { type NlError, nlError } from "../../engine/model/error-code.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+
+type Wanted = {
+  /** What was asked for; empty = everything. */
+  readonly path: string;
+  /** A file, a directory, or `-`. */
+  readonly target: string;
+  readonly world: Pick<World, "out" | "err">;
+};
+
+type Chunks = AsyncIterable<Result<ArtifactPiece, NlError>>;
+
+/** Writes files as `cp -r` would; each appears under its name once it is whole. */
+export async function writeArtifacts(chunks: Chunks, wanted: Wanted): Promise<void> {
+  let file: OpenFile | null = null;
+  let count = 0;
+  try {
+    for await (const result of chunks) {
+      const chunk = orFail(result);
+      if (chunk.offset === 0) {
+        file?.finish();
+        file = null;
+        if (wanted.target === "-" && count > 0) throw new NlFailure(notOneFile(wanted.path));
+        file = wanted.target === "-" ? onOutput(chunk, wanted) : new WrittenFile(chunk, wanted);
+        count += 1;
+      }
+      file?.write(chunk.data);
+    }
+    file?.finish();
+  } catch (error) {
+    file?.giveUp();
+    throw error;
+  }
+  if (count === 0) throw new NlFailure(nothing());
+}
+
+type OpenFile = Pick<WrittenFile, "write" | "finish" | "giveUp">;
+
+function onOutput({ path, sizeBytes }: ArtifactPiece, { path: asked, world }: Wanted): OpenFile {
+  if (path !== asked) throw new NlFailure(notOneFile(asked));
+  let bytes = 0;
+  return {
+    write(data) {
+      world.out(data);
+      bytes += data.length;
+    },
+    finish: () => checkWhole(path, bytes, sizeBytes),
+    giveUp: () => undefined,
+  };
+}
+
+class WrittenFile {
+  readonly #chunk: ArtifactPiece;
+  readonly #path: string;
+  readonly #part: string;
+  readonly #file: number;
+  #bytes = 0;
+
+  constructor(chunk: ArtifactPiece, wanted: Wanted) {
+    this.#chunk = chunk;
+    this.#path = placeOf(chunk.path, wanted);
+    this.#part = `${this.#path}.nl-part`;
+    mkdirSync(dirname(this.#path), { recursive: true });
+    this.#file = openSync(this.#part, "w", chunk.executable ? 0o777 : 0o666);
+  }
+
+  write(data: Uint8Array): void {
+    for (let done = 0; done < data.length; ) done += writeSync(this.#file, data, done);
+    this.#bytes += data.length;
+  }
+
+  finish(): void {
+    checkWhole(this.#chunk.path, this.#bytes, this.#chunk.sizeBytes);
+    closeSync(this.#file);
+    renameSync(this.#part, this.#path);
+  }
+
+  giveUp(): void {
+    rmSync(this.#part, { force: true });
+  }
+}
+
+/** Below a directory that was asked for, names go on as they are there. */
+function placeOf(found: string, { path, target }: Wanted): string {
+  // They come from another machine.
+  if (found.split("/").includes("..")) throw new NlFailure(strange(found));
+  const isDirectory = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true;
+  if (found === path)
+    return isDirectory || target.endsWith("/") ? join(target, basename(path)) : target;
+  const above = path === "" ? "" : dirname(path);
+  return join(target, above === "" || above === "." ? found : found.slice(above.length));
+}
+
+function checkWhole(path: string, bytes: number, sizeBytes: number): void {
+  if (bytes === sizeBytes) return;
+  const sentence = `of ${path} only ${bytes} of ${sizeBytes} bytes came`;
+  throw new NlFailure(nlError("output_incomplete", sentence, "try again"));
+}
+
+const notOneFile = (path: string): NlError =>
+  nlError(
+    "invalid_argument",
+    `${path || "that"} is not one file`,
+    "name a directory to write into",
+  );
+
+const strange = (path: string): NlError =>
+  nlError(
+    "refused",
+    `${path} would be written outside of the directory`,
+    "nl cp --ls shows the names",
+  );
+
+const nothing = (): NlError =>
+  nlError("not_found", "the job has left no artifacts", "nl run --artifact 'out/*.csv' keeps some");

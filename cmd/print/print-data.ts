@@ -1,0 +1,17 @@
+import type { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { type Format, formatOf } from "./print.ts";
+import { yamlText } from "./yaml-text.ts";
+
+/** One thing with all that is known of it, for programs; `ids` are what `-o name` prints. */
+export function printData(
+  data: object | null,
+  ids: readonly string[],
+  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+): void {
+  const format: Format = formatOf(invocation);
+  if (format === "jsonl") world.out(`${JSON.stringify(data)}\n`);
+  else if (format === "name") world.out(ids.map((id) => `${id}\n`).join(""));
+  else if (format === "yaml") world.out(yamlText(data));
+  else world.out(`${JSON.stringify(data, null, 2)}\n`);
+}

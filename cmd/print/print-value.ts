@@ -1,0 +1,14 @@
+import type { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { formatOf, printRecord } from "./print.ts";
+
+/** One word that people paste and scripts take as it is; with its record for other programs. */
+export function printValue(
+  word: string,
+  data: object,
+  at: { readonly invocation: Invocation; readonly world: World },
+): void {
+  const format = formatOf(at.invocation);
+  if (format === "table" || format === "wide") at.world.out(`${word}\n`);
+  else printRecord({ fields: [], data, name: word }, at);
+}

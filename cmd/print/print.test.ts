@@ -1,0 +1,67 @@
+import { expect, test } from "bun:test";
+import type { Job } from "../../engine/client/client.ts";
+import { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { jobPrinting } from "../jobs/print-jobs.ts";
+import { printRecord, printRows } from "./print.ts";
+import { printData } from "./print-data.ts";
+
+function table(columns: number, outIsTerminal: boolean): readonly string[] {
+  let text = "";
+  const out = (more: string) => {
+    text += more;
+  };
+  const world = { out, columns, outIsTerminal } as unknown as World;
+  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+  const job = { id: "01j9xk5aaaaa", state: "failed", reason: "lost-too-often", nodeId: "n1" };
+  const waitingFor = "";
+  const spec = { name: "a-name-that-is-as-long-as-it-gets" };
+  const rows = [
+    { ...job, spec, waitingFor, submittedAt: 1, startedAt: 1, finishedAt: 5_001 } as Job,
+  ];
+  printRows(rows, jobPrinting(60_001), { invocation, world });
+  return text.trimEnd().split("\n");
+}
+
+test("on a terminal a long name gives way to the columns after it", () => {
+  const [header = "", row = ""] = table(80, true);
+
+  expect(header).toMatch(/TOOK {2}WHY$/);
+  expect(row).toMatch(/^01j9xk5aaaaa {2}a-name-\S+… .* n1 .*5\.0s$/);
+  expect(Bun.stringWidth(row)).toBeLessThanOrEqual(80);
+});
+
+test("in a pipe nothing gives way", () => {
+  expect(table(80, false)[1]).toContain("a-name-that-is-as-long-as-it-ge");
+});
+
+test("every record that a program reads says which form it has", () => {
+  for (const output of ["json", "jsonl", "yaml"]) {
+    let text = "";
+    const world = {
+      out(more: string) {
+        text += more;
+      },
+    } as unknown as World;
+    const flags = new Map([["output", output]]);
+    const invocation = new Invocation({ flags, positionals: [], command: [] });
+    const printing = { columns: [], data: (row: { readonly id: string }) => row, name: () => "" };
+
+    printRows([{ id: "a" }, { id: "b" }], printing, { invocation, world });
+    printRecord({ fields: [], data: { id: "c" }, name: "" }, { invocation, world });
+
+    expect(text.match(/api"?: ?"?v1/g)).toHaveLength(3);
+  }
+});
+
+test("a value that stands in two places is written out twice: not every reader of YAML knows links", () => {
+  const command = ["echo", "hello"];
+  let text = "";
+  const world = { out: (more: string) => (text += more) } as unknown as World;
+  const flags = new Map([["output", "yaml"]]);
+  const invocation = new Invocation({ flags, positionals: [], command: [] });
+
+  printData({ spec: { command }, definition: { command } }, [], { invocation, world });
+
+  expect(text.match(/- hello/g)).toHaveLength(2);
+});

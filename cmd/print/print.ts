@@ -1,0 +1,171 @@
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { versioned } from "../../engine/records/versioned.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { cut } from "./cut.ts";
+import { yamlText } from "./yaml-text.ts";
+
+export type Column<Row> = {
+  readonly title: string;
+  readonly value: (row: Row) => string;
+  /** Shown only with `-o wide`. */
+  readonly isWide?: boolean;
+  readonly alignRight?: boolean;
+  /** Gives way on a terminal where the table has no room, so that the columns after it are seen. */
+  readonly givesWay?: boolean;
+};
+
+export type Printing<Row> = {
+  readonly columns: readonly Column<Row>[];
+  /** What json, jsonl and yaml show, after the version of its form: plain data with stable names. */
+  readonly data: (row: Row) => object;
+  readonly name: (row: Row) => string;
+};
+
+export const FORMATS = ["table", "wide", "json", "jsonl", "yaml", "name"] as const;
+export type Format = (typeof FORMATS)[number];
+
+export const isJsonFormat = (format: Format): boolean => format === "json" || format === "jsonl";
+
+export function formatOf(invocation: Invocation): Format {
+  if (invocation.isSet("quiet")) return "name";
+  const wanted = invocation.text("output") ?? "table";
+  const known = FORMATS.find((format) => format === wanted);
+  if (known === undefined) {
+    throw new UsageError(`unknown output format "${wanted}"`, `one of: ${FORMATS.join(", ")}`);
+  }
+  return known;
+}
+
+export const isForPeople = (format: Format): boolean => format === "table" || format === "wide";
+
+/** A list in the format that was asked for. An empty list is a result, not an error. */
+export function printRows<Row>(
+  rows: readonly Row[],
+  printing: Printing<Row>,
+  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+): void {
+  const list = new PrintedList(printing, formatOf(invocation), world);
+  list.add(rows);
+  list.end();
+}
+
+/** A list printed as it comes: however long it is, it is never held. */
+export class PrintedList<Row> {
+  readonly #printing: Printing<Row>;
+  readonly #format: Format;
+  readonly #world: World;
+  readonly #table: PrintedTable<Row> | null;
+  #isEmpty = true;
+
+  constructor(printing: Printing<Row>, format: Format, world: World) {
+    this.#printing = printing;
+    this.#format = format;
+    this.#world = world;
+    const columns = printing.columns.filter(({ isWide }) => format === "wide" || isWide !== true);
+    this.#table = isForPeople(format) ? new PrintedTable(columns, world) : null;
+  }
+
+  add(rows: readonly Row[]): void {
+    if (rows.length === 0) return;
+    if (this.#table === null) this.#world.out(this.#text(rows));
+    else this.#table.add(rows);
+    this.#isEmpty = false;
+  }
+
+  /** What closes the list. */
+  end(): void {
+    if (this.#isEmpty) this.#table?.add([]);
+    if (this.#format === "json") this.#world.out(this.#isEmpty ? "[]\n" : "\n]\n");
+    if (this.#format === "yaml" && this.#isEmpty) this.#world.out("[]\n");
+  }
+
+  #text(rows: readonly Row[]): string {
+    const { data, name } = this.#printing;
+    if (this.#format === "name") return rows.map((row) => `${cleanLine(name(row))}\n`).join("");
+    const records = rows.map((row) => versioned(data(row)));
+    if (this.#format === "yaml") return yamlText(records);
+    if (this.#format === "jsonl") return records.map((one) => `${JSON.stringify(one)}\n`).join("");
+    // Without its own brackets: they stand around the whole list.
+    const items = JSON.stringify(records, null, 2).slice("[\n".length, -"\n]".length);
+    return `${this.#isEmpty ? "[" : ","}\n${items}`;
+  }
+}
+
+/** One record with the same formats; the table is a list of fields. */
+export function printRecord(
+  record: {
+    readonly fields: readonly (readonly [string, string])[];
+    readonly data: object;
+    readonly name: string;
+  },
+  { invocation, world }: { readonly invocation: Invocation; readonly world: World },
+): void {
+  const format = formatOf(invocation);
+  const data = versioned(record.data);
+  if (format === "json") world.out(`${JSON.stringify(data, null, 2)}\n`);
+  else if (format === "jsonl") world.out(`${JSON.stringify(data)}\n`);
+  else if (format === "yaml") world.out(yamlText(data));
+  else if (format === "name") world.out(`${cleanLine(record.name)}\n`);
+  else {
+    const width = Math.max(...record.fields.map(([label]) => label.length));
+    for (const [label, value] of record.fields) {
+      world.out(`${label.padEnd(width)}  ${cleanLine(value)}\n`);
+    }
+  }
+}
+
+/** What is left of a column that gives way. */
+const NARROWEST = 8;
+
+/** A table printed as it comes: a page that needs wider columns widens them from there on. */
+class PrintedTable<Row> {
+  readonly #columns: readonly Column<Row>[];
+  readonly #world: World;
+  #widths: readonly number[];
+
+  constructor(columns: readonly Column<Row>[], world: World) {
+    this.#columns = columns;
+    this.#world = world;
+    this.#widths = [];
+  }
+
+  add(rows: readonly Row[]): void {
+    const titles = this.#columns.map(({ title }) => title);
+    const cells = rows.map((row) => this.#columns.map(({ value }) => cleanLine(value(row))));
+    const lines = this.#widths.length === 0 ? [titles, ...cells] : cells;
+    this.#widths = titles.map((_, at) =>
+      lines.reduce(
+        (width, line) => Math.max(width, Bun.stringWidth(line[at] ?? "")),
+        this.#widths[at] ?? 0,
+      ),
+    );
+    this.#draw(lines);
+  }
+
+  #draw(lines: readonly (readonly string[])[]): void {
+    const { columns: room, outIsTerminal } = this.#world;
+    const widths = [...this.#widths];
+    const excess = widths.reduce((sum, width) => sum + width + 2, -2) - room;
+    const narrow = this.#columns.findIndex(({ givesWay }) => givesWay === true);
+    const left = (widths[narrow] ?? 0) - Math.max(0, excess);
+    if (outIsTerminal && left >= NARROWEST) widths[narrow] = left;
+    const fitted = (cell: string, at: number) =>
+      at === narrow ? cut(cell, widths[at] ?? 0) : cell;
+    const texts = lines.map((line) =>
+      line
+        .map((cell, at) =>
+          pad(fitted(cell, at), widths[at] ?? 0, this.#columns[at]?.alignRight === true),
+        )
+        .join("  ")
+        .trimEnd(),
+    );
+    this.#world.out(texts.map((text) => `${outIsTerminal ? cut(text, room) : text}\n`).join(""));
+  }
+}
+
+function pad(cell: string, width: number, alignRight: boolean): string {
+  const blank = " ".repeat(Math.max(0, width - Bun.stringWidth(cell)));
+  return alignRight ? blank + cell : cell + blank;
+}

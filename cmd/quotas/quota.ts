@@ -1,0 +1,118 @@
+import type { QuotaInfo } from "../../engine/client/client.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { withClient } from "../connection/with-client.ts";
+import { type Printing, printRows } from "../print/print.ts";
+
+const LIMIT_MAX = 1_000_000;
+
+export const quotaLs = command({
+  name: "ls",
+  summary: "List quotas and their current usage",
+  examples: ["nl quota ls"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const { quotas } = orFail(await client.listQuotas());
+      printRows(quotas, PRINTING, { invocation, world });
+      return 0;
+    }),
+});
+
+export const quotaSet = command({
+  name: "set",
+  summary: "Set the quota of a user, a project, or all users (*)",
+  examples: [
+    "nl quota set alice --running 20",
+    "nl quota set '*' --jobs 10000 --share 1",
+    "nl quota set project=web --running 8",
+  ],
+  args: {
+    running: {
+      type: "string",
+      valueHint: "N",
+      description: "Maximum running jobs; 0 for no limit",
+    },
+    jobs: {
+      type: "string",
+      valueHint: "N",
+      description: "Maximum unfinished jobs; 0 for no limit",
+    },
+    share: {
+      type: "string",
+      valueHint: "N",
+      description: "Fair-share weight when the cluster is full; 0 for none",
+    },
+  },
+  positionals: { name: "USER", min: 1, max: 1 },
+  run: (invocation, world) => {
+    const user = invocation.first();
+    limitsOf(invocation, undefined);
+    return withClient({ invocation, world }, async (client) => {
+      const { quotas } = orFail(await client.listQuotas());
+      const known = quotas.find((one) => one.user === user && one.isOwn);
+      const limits = limitsOf(invocation, known);
+      orFail(await client.setQuota({ user, ...limits }));
+      const { running, jobs, share } = limits;
+      const words = `running ${shown(running)}, jobs ${shown(jobs)}, share ${shown(share)}`;
+      world.err(`quota of ${user}: ${words}\n`);
+      return 0;
+    });
+  },
+});
+
+type Limits = Pick<QuotaInfo, "running" | "jobs" | "share">;
+
+/** Limits that are not specified keep their current value. */
+export function limitsOf(invocation: Invocation, known: Limits | undefined): Limits {
+  const limit = (name: string) => invocation.integer(name, 0, LIMIT_MAX);
+  const [running, jobs, share] = [limit("running"), limit("jobs"), limit("share")];
+  if ((running ?? jobs ?? share) === null) {
+    throw new UsageError("no limit specified", "--running N, --jobs N or --share N");
+  }
+  return {
+    running: running ?? known?.running ?? 0,
+    jobs: jobs ?? known?.jobs ?? 0,
+    share: share ?? known?.share ?? 0,
+  };
+}
+
+export const quotaRm = command({
+  name: "rm",
+  summary: "Remove the quota of a user or project",
+  examples: ["nl quota rm alice"],
+  positionals: { name: "USER", min: 1, max: 1 },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const user = invocation.first();
+      orFail(await client.setQuota({ user, running: 0, jobs: 0, share: 0 }));
+      world.err(`${user} has no quota\n`);
+      return 0;
+    }),
+});
+
+const shown = (limit: number): string => (limit === 0 ? "-" : `${limit}`);
+
+/** The default quota (`*`) has no usage of its own. */
+const used = ({ user }: QuotaInfo, now: number, limit: number): string =>
+  user === "*" ? shown(limit) : `${now}/${shown(limit)}`;
+
+const PRINTING: Printing<QuotaInfo> = {
+  columns: [
+    { title: "USER", value: ({ user }) => user, givesWay: true },
+    {
+      title: "RUNNING",
+      value: (quota) => used(quota, quota.runningNow, quota.running),
+      alignRight: true,
+    },
+    {
+      title: "JOBS",
+      value: (quota) => used(quota, quota.jobsNow, quota.jobs),
+      alignRight: true,
+    },
+    { title: "SHARE", value: ({ share }) => shown(share), alignRight: true },
+  ],
+  data: (quota) => quota,
+  name: ({ user }) => user,
+};

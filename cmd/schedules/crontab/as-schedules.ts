@@ -1,0 +1,77 @@
+import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
+import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
+import { cleanLine, escapeControls } from "../../../engine/lib/clean-text.ts";
+import type { Fields, Item } from "./read-crontab.ts";
+import { scheduleName } from "./schedule-name.ts";
+
+export type Imported = {
+  readonly schedules: Readonly<Record<string, Fields>>;
+  /** The same schedules as YAML, with the surrounding lines as comments. */
+  readonly yaml: string;
+  /** One message for each line that could not be converted. */
+  readonly refused: readonly string[];
+};
+
+/**
+ * Builds a section for `nl apply` and validates each entry by its rules. `complete` is applied
+ * last.
+ */
+export function asSchedules(
+  items: readonly Item[],
+  complete: (fields: Fields) => Fields,
+): Imported {
+  const schedules: Record<string, Fields> = {};
+  const refused: string[] = [];
+  const yaml = items.map((item) => {
+    if (item.kind === "comment") return remark(item.text);
+    const name = item.kind === "fault" ? "" : scheduleName(item.command, schedules);
+    const fields = item.kind === "fault" ? {} : complete(item.fields);
+    const fault = item.kind === "fault" ? item.message : faultOf(name, fields);
+    if (fault === null) {
+      schedules[name] = fields;
+      return yamlOf(name, fields);
+    }
+    refused.push(`${item.where}: ${fault}`);
+    return `${remark(`left out: ${item.written}`)}\n${remark(`  ${fault}`)}`;
+  });
+  const body = yaml
+    .join("\n")
+    .replace(/\n{3,}/g, "\n\n")
+    .replace(/^\n+|\n+$/g, "");
+  const isEmpty = Object.keys(schedules).length === 0;
+  return { schedules, refused, yaml: `schedules:${isEmpty ? " {}" : ""}\n${body}\n` };
+}
+
+/** Formats one field per line, as a person would write it. */
+const yamlOf = (name: string, fields: Fields): string =>
+  [
+    `  ${Bun.YAML.stringify(name)}:`,
+    ...Object.entries(fields).map(([field, value]) => `    ${field}: ${textOf(value)}`),
+  ].join("\n");
+
+const textOf = (value: unknown): string =>
+  typeof value === "string" && escapeControls(value) === value
+    ? Bun.YAML.stringify(value)
+    : JSON.stringify(value, null, 1)
+        .replace(/^(.)\n\s*|\n(.)$/g, "$1$2")
+        .replace(/\n\s*/g, " ");
+
+const remark = (text: string): string => (text === "" ? "" : `  # ${cleanLine(text)}`);
+
+/** Returns the error that `nl apply` would report, or null. */
+function faultOf(name: string, fields: Fields): string | null {
+  if (fields["cron"] === "@reboot") {
+    return "@reboot applies to a single machine: keep this line in its crontab";
+  }
+  const error = errorIn(name, fields);
+  return error === null ? null : sentenceOf(error);
+}
+
+/** Skips `upload`: `nl apply` sends the directory, and a schedule stores only its hash. */
+export function errorIn(name: string, { upload: _, ...fields }: Fields): SpecError | null {
+  const parsed = parseSchedule(name, fields);
+  return parsed.ok ? null : parsed.error;
+}
+
+const sentenceOf = ({ field, message, suggestion }: SpecError): string =>
+  `${field}: ${message}${suggestion === "" ? "" : `; ${suggestion}`}`;

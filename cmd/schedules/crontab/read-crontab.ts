@@ -1,0 +1,89 @@
+import { type CrontabEntry, namesUsers, readLine } from "./read-line.ts";
+import { insteadOf, type Settings, withVariable } from "./variables.ts";
+
+export type Crontab = {
+  /** The file name to use in errors. */
+  readonly file: string;
+  readonly text: string;
+  /** Whether entries have a user column; null to detect it from the file. */
+  readonly hasUsers: boolean | null;
+  /** The time zone that cron uses. */
+  readonly timezone: string;
+};
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+type SourceLine = { readonly where: string; readonly written: string };
+
+/** One element of a crontab, in file order. */
+export type Item =
+  /** Empty: a blank line. */
+  | { readonly kind: "comment"; readonly text: string }
+  | (SourceLine & { readonly kind: "entry"; readonly command: string; readonly fields: Fields })
+  | (SourceLine & { readonly kind: "fault"; readonly message: string });
+
+export function readCrontab({ file, text, hasUsers, timezone }: Crontab): readonly Item[] {
+  const plain = text.replace(/\r\n?/g, "\n");
+  const isOfSystem = hasUsers ?? namesUsers(file, plain);
+  let settings: Settings = { env: {}, shell: "/bin/sh", timezone };
+  return withoutManual(plain)
+    .split("\n")
+    .flatMap((line, at): readonly Item[] => {
+      const place = { where: `${file}, line ${at + 1}`, written: line.trim() };
+      const read = readLine(line, isOfSystem);
+      switch (read.kind) {
+        case "comment":
+          return [read];
+        case "fault":
+          return [{ ...place, ...read }];
+        case "variable": {
+          const instead = insteadOf(read);
+          settings = withVariable(settings, read);
+          return instead === "" ? [] : [comment(place.written), comment(`  ${instead}`)];
+        }
+        case "entry": {
+          const { kind, user, command } = read;
+          const entry = { ...place, kind, command, fields: fieldsOf(read, settings) };
+          return user === "" ? [entry] : [comment(`ran as ${user}`), entry];
+        }
+        default:
+          return read satisfies never;
+      }
+    });
+}
+
+const comment = (text: string): Item => ({ kind: "comment", text });
+
+/** Drops the stock comment that explains crontab columns, preserving line numbers. */
+const withoutManual = (text: string): string =>
+  text.replace(MANUAL, (lines) => lines.replace(/.+/g, ""));
+
+/** The stock header that Debian and others put in a crontab. */
+const MANUAL =
+  /^# (?:Edit this file to introduce|Example of job definition|m h )(?:.*\n#)*?.*(?:dow|\*)\s+(?:user\S*\s+)?command.*$/gm;
+
+function fieldsOf(entry: CrontabEntry, settings: Settings): Fields {
+  const { env, timezone } = settings;
+  // Cron lets background processes keep running, but a job ends when its shell exits.
+  const command = entry.command.replace(/\s*(?<![&\\])&$/, "");
+  return {
+    cron: entry.when,
+    ...(/^(?:Etc\/)?UTC$/.test(timezone) ? {} : { timezone }),
+    ...(Object.keys(env).length === 0 ? {} : { env }),
+    ...linesFor(settings, command),
+    ...(entry.input === "" ? {} : { stdin: entry.input }),
+    // The command was written for the host's programs, not for those of an image.
+    driver: "process",
+  };
+}
+
+/**
+ * `run:` stops at the first failure while cron continues, which matters only if another command
+ * follows. Unlike cron, it also looks up its shell in PATH.
+ */
+const linesFor = ({ env, shell }: Settings, command: string): Fields =>
+  shell === "/bin/sh" && !command.includes(";") && HAS_SHELL.test(env["PATH"] ?? "/bin")
+    ? { run: command }
+    : { command: [shell, "-c", command] };
+
+const HAS_SHELL = /(?:^|:)(?:\/usr)?\/bin\/?(?::|$)/;

@@ -1,0 +1,37 @@
+import { scheduleRecord } from "../../engine/records/schedule-record.ts";
+import { firingText } from "../../engine/ui/view/schedule-text.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+import { printRecord } from "../print/print.ts";
+import { zonedTime } from "../print/zoned-time.ts";
+import { whenText } from "./schedule-text.ts";
+
+export const scheduleGet = command({
+  name: "get",
+  summary: "Show a schedule; -o yaml includes its job definitions",
+  examples: ["nl schedule get nightly", "nl schedule get nightly -o yaml"],
+  positionals: { name: "NAME", min: 1, max: 1 },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const { schedule } = orFail(await client.getSchedule(invocation.first()));
+      if (schedule?.definition === undefined) return 0;
+      const { definition, principal, nextAt, history, waiting } = schedule;
+      const { name, timezone, overlap, paused, jobs } = definition;
+      const last = history.at(-1);
+      const fields = [
+        ["name", name],
+        ["when", `${whenText(schedule)} (${timezone})`],
+        ["next", paused ? "paused" : nextAt === 0 ? "never" : zonedTime(nextAt, timezone)],
+        [
+          "last",
+          last === undefined ? "never" : `${zonedTime(last.instant, timezone)} ${firingText(last)}`,
+        ],
+        ["overlap", waiting.length === 0 ? overlap : `${overlap}, ${waiting.length} waiting`],
+        ["jobs", jobs.map((job) => job.name).join(", ")],
+        ["by", principal.replace("user/", "")],
+      ] as const;
+      printRecord({ fields, data: scheduleRecord(schedule), name }, { invocation, world });
+      return 0;
+    }),
+});

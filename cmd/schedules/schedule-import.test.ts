@@ -1,0 +1,191 @@
+import { describe, expect, test } from "bun:test";
+import { nextInstants } from "../../engine/calendar/instants.ts";
+import type { UnixMillis } from "../../engine/model/ids.ts";
+import { readDesiredResources } from "../apply/read-file.ts";
+import { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { scheduleImport } from "./schedule-import.ts";
+
+type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
+
+const invocationOf = (flags: Flags): Invocation =>
+  new Invocation({ flags: new Map(Object.entries(flags)), positionals: ["-"], command: [] });
+
+/** Runs the command with a crontab on standard input. */
+async function imported(crontab: string, flags: Flags = {}) {
+  const said: Record<"out" | "err", string[]> = { out: [], err: [] };
+  const world = {
+    env: {},
+    readInput: async () => crontab,
+    out: (text: string) => void said.out.push(text),
+    err: (text: string) => void said.err.push(text),
+  } as unknown as World;
+  const code = await scheduleImport.start(invocationOf(flags), world);
+  return { code, out: said.out.join(""), err: said.err.join("") };
+}
+
+async function schedulesOf(crontab: string, flags: Flags = {}) {
+  const { out } = await imported(crontab, { output: "json", ...flags });
+  const { schedules } = JSON.parse(out) as { readonly schedules: Readonly<Record<string, object>> };
+  return schedules;
+}
+
+/** Lines as they appear in user crontabs. */
+const LINES = String.raw`
+15 2 * * * /usr/local/bin/backup.sh --full > /var/log/backup.log 2>&1
+15 14 * * 1-5 /usr/local/bin/backup.sh --incremental
+*/5 * * * * cd /srv/app && php artisan schedule:run >> /dev/null 2>&1
+0 4 * * sun pg_dump -U shop shop | gzip > "/srv/dumps/shop-$(date +\%F).sql.gz"
+30 3 1 * * flock -n /tmp/report.lock python3 /srv/report.py --month; echo "done: $?"
+@daily curl -fsS --retry 3 https://hc.example.com/ping/1 > /dev/null
+@hourly curl -fsS --retry 3 https://hc.example.com/ping/2 > /dev/null
+0 9 * * mon mail -s "Weekly" team@example.com%Good morning,%%100\% fine.
+0 0 1 jan,jul * find /tmp -name '*.log' -mtime +30 -exec rm {} \;
+*/10 8-18 * * MON-FRI nice -n 10 ionice -c3 rsync -a --delete /home/ ann@b:/backup/home/
+5 4 * * 7 docker exec -t db sh -c 'pg_dumpall | gzip' > /srv/all.gz
+0 */6 * * * make -C /srv/site build test
+0	3	*	*	*	TZ=Asia/Tokyo /opt/jobs/nightly # as long as it takes
+0 3 * * * /opt/jobs/{a,b}: [x] & wait
+0 */12 * * * test -x /usr/bin/certbot -a \! -d /run/systemd/system && perl -e 'sleep int(rand(43200))' && certbot -q renew
+25 6 * * * test -x /usr/sbin/anacron || { cd / && run-parts --report /etc/cron.daily; }
+5-55/10 * * * * command -v debian-sa1 > /dev/null 2>&1 && debian-sa1 1 1
+57 0 * * 0 if [ -x /usr/share/mdadm/checkarray ] && [ $(date +\%d) -le 7 ]; then /usr/share/mdadm/checkarray --cron --all; fi
+0 1 * * * sudo -u www-data php -f /var/www/nextcloud/cron.php
+0 1 * * * sudo -u www-data php -f /var/www/nextcloud/cron.php
+`;
+
+test("the output is a file for nl apply, with each schedule named after its command", async () => {
+  const { code, out, err } = await imported(LINES);
+  const world = { readInput: async () => out } as unknown as World;
+
+  const { resources: wishes } = await readDesiredResources("-", {
+    invocation: invocationOf({}),
+    world,
+  });
+
+  expect({ code, err }).toEqual({ code: 0, err: "" });
+  expect(wishes.map(({ name }) => name)).toEqual([
+    ...["backup", "backup-incremental", "artisan-schedule-run", "pg_dump", "report", "curl"],
+    ...["curl-retry", "mail", "find", "rsync", "docker-exec", "make", "nightly", "a-b", "certbot"],
+    ...["cron.daily", "debian-sa1", "checkarray", "cron", "cron-2"],
+  ]);
+});
+
+describe("an entry keeps its cron semantics:", () => {
+  test.each<[string, string, object]>([
+    ["a command as it stands", "1 2 3 4 * a && b | c", { cron: "1 2 3 4 *", run: "a && b | c" }],
+    [
+      "what follows a failure runs",
+      "@daily cd /srv; make",
+      { cron: "@daily", command: ["/bin/sh", "-c", "cd /srv; make"] },
+    ],
+    [
+      "a percent sign begins the input, and ends its lines",
+      "@daily mail ann%Hello%%100\\% fine",
+      { cron: "@daily", run: "mail ann", stdin: "Hello\n\n100% fine\n" },
+    ],
+    [
+      "variables hold from their line on",
+      "A = 'x y'\nPATH=/opt/bin:/bin\nSHELL=/bin/bash\n@daily a",
+      {
+        cron: "@daily",
+        env: { A: "x y", PATH: "/opt/bin:/bin" },
+        command: ["/bin/bash", "-c", "a"],
+      },
+    ],
+    [
+      "directories that each job looks in are left to its image",
+      "PATH=/usr/local/sbin:/usr/local/bin:/sbin:/bin\n@daily a",
+      { cron: "@daily", run: "a" },
+    ],
+    [
+      "what it leaves in the background runs to its end",
+      "@daily nohup a >/dev/null 2>&1 &",
+      { cron: "@daily", run: "nohup a >/dev/null 2>&1" },
+    ],
+    [
+      "its shell is found whatever PATH says",
+      "PATH=$PATH:/opt/bin\n@daily /srv/a",
+      {
+        cron: "@daily",
+        env: { PATH: "$PATH:/opt/bin" },
+        command: ["/bin/sh", "-c", "/srv/a"],
+      },
+    ],
+  ])("%s", async (_, crontab, expected) => {
+    const [fields] = Object.values(await schedulesOf(`CRON_TZ=UTC\n${crontab}`));
+
+    expect(fields).toEqual({ ...expected, driver: "process" });
+  });
+
+  test("the time zone is this machine's, or that of a preceding CRON_TZ", async () => {
+    const { a, b } = await schedulesOf("@daily a\nCRON_TZ=Asia/Tokyo\n@daily b");
+
+    expect(a).not.toHaveProperty("timezone", "Asia/Tokyo");
+    expect(b).toHaveProperty("timezone", "Asia/Tokyo");
+  });
+
+  test.each([
+    ["0 0 13 * fri", "either of two days", ["08", "13", "15"]],
+    ["0 0 */2 * 1", "both, where one begins with a star", ["11", "25"]],
+    ["0 0 1-7 * */7", "both, where one begins with a star", ["03"]],
+    ["0 0 * * 6-7", "Sunday is 7, too", ["02", "03", "09"]],
+  ])("%s: %s", async (when, _, days) => {
+    const { a } = await schedulesOf(`${when} a`);
+    const { cron } = a as { readonly cron: string };
+
+    const start = Date.parse("2027-01-01T00:00Z") as UnixMillis;
+    const timing = { when: { kind: "cron", cron }, timezone: "UTC", startsAt: start } as const;
+    const next = nextInstants(timing, start, days.length);
+
+    expect(next.map((at) => new Date(at).toISOString().slice(8, 10))).toEqual(days);
+  });
+});
+
+test("a system crontab has a user column, and the user is noted", async () => {
+  const { out } = await imported("17 * * * * root cd / && run-parts /etc/cron.hourly");
+
+  expect(out).toContain("  # ran as root\n  cron.hourly:\n");
+  expect(out).toContain("    run: cd / && run-parts /etc/cron.hourly\n");
+  expect(await schedulesOf("@daily root a.C\n@daily ./b.sh c")).toHaveProperty("b-c");
+  expect(await schedulesOf("@daily ann date", { system: true })).toHaveProperty("date");
+  expect(await schedulesOf("@daily root a.C", { system: false })).toHaveProperty("root");
+});
+
+test("an unsupported line is reported and commented out; the rest is converted", async () => {
+  const lines = ["# dumps", "MAILTO=ann", "@reboot a", "0 25 * * * b", "0 0 * * * * c", "@daily d"];
+
+  const { code, out, err } = await imported(lines.join("\n"));
+
+  expect(code).toBe(8);
+  expect(err.split("\n")).toEqual([
+    "standard input, line 3: @reboot applies to a single machine: keep this line in its crontab",
+    expect.stringMatching(/^standard input, line 4: cron: "25" is no hour/),
+    "standard input, line 5: has more than five fields before its command",
+    "",
+  ]);
+  expect(out).toContain("  # dumps\n  # MAILTO=ann\n  #   nl does not send mail: use `notify:`");
+  expect(out).toContain("  # left out: @reboot a\n");
+  expect(out).toMatch(
+    /\n {2}d:\n {4}cron: "@daily"\n(?: {4}.*\n)* {4}run: d\n {4}driver: process\n$/,
+  );
+  expect((await imported("@reboot a")).code).toBe(1);
+});
+
+test("--set applies to every schedule and is validated first", async () => {
+  const schedules = await schedulesOf("CRON_TZ=UTC\n@daily a\n@daily b", {
+    set: ["network=bridge"],
+  });
+
+  expect(Object.values(schedules)).toEqual([
+    { cron: "@daily", run: "a", driver: "process", network: "bridge" },
+    { cron: "@daily", run: "b", driver: "process", network: "bridge" },
+  ]);
+  await expect(imported("@daily a", { set: ["network=wide"] })).rejects.toThrow("network");
+});
+
+test("--set accepts a directory for nl apply to upload", async () => {
+  const { a } = await schedulesOf("CRON_TZ=UTC\n@daily a", { set: ["upload=src"] });
+
+  expect(a).toEqual({ cron: "@daily", run: "a", driver: "process", upload: "src" });
+});

@@ -1,0 +1,43 @@
+import type { Schedule } from "../../engine/client/client.ts";
+import { scheduleRecord } from "../../engine/records/schedule-record.ts";
+import { firingText } from "../../engine/ui/view/schedule-text.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+import { type Printing, printRows } from "../print/print.ts";
+import { zonedTime } from "../print/zoned-time.ts";
+import { whenText } from "./schedule-text.ts";
+
+export const scheduleLs = command({
+  name: "ls",
+  summary: "List schedules with their next run and last result",
+  examples: ["nl schedule ls", "nl schedule ls -o json"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const { schedules } = orFail(await client.listSchedules());
+      printRows(schedules, PRINTING, { invocation, world });
+      return 0;
+    }),
+});
+
+function nextText({ definition, nextAt }: Schedule): string {
+  if (definition?.paused === true) return "paused";
+  return nextAt === 0 ? "-" : zonedTime(nextAt, definition?.timezone ?? "UTC");
+}
+
+const PRINTING: Printing<Schedule> = {
+  columns: [
+    { title: "NAME", value: ({ definition }) => definition?.name ?? "" },
+    { title: "WHEN", value: whenText },
+    { title: "NEXT", value: nextText },
+    {
+      title: "LAST",
+      value: ({ history }) => history.map(firingText).at(-1) ?? "-",
+      givesWay: true,
+    },
+    { title: "ZONE", value: ({ definition }) => definition?.timezone ?? "", isWide: true },
+    { title: "BY", value: ({ principal }) => principal.replace("user/", "") },
+  ],
+  data: scheduleRecord,
+  name: ({ definition }) => definition?.name ?? "",
+};

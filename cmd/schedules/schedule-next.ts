@@ -1,0 +1,52 @@
+import { parseDate } from "../../engine/documents/since.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { withClient } from "../connection/with-client.ts";
+import { type Printing, printRows } from "../print/print.ts";
+import { zonedTime } from "../print/zoned-time.ts";
+
+const COUNT = 10;
+const COUNT_MAX = 1_000;
+
+export const scheduleNext = command({
+  name: "next",
+  summary: "Show a schedule's next run times in its time zone and in UTC",
+  examples: ["nl schedule next nightly", "nl schedule next nightly 3 --after 2027-03-27"],
+  args: {
+    after: {
+      type: "string",
+      valueHint: "DATE",
+      description: "Show run times after this date (UTC)",
+    },
+  },
+  positionals: { name: "NAME [N]", min: 1, max: 2 },
+  run: (invocation, world) => {
+    const [name = "", count = String(COUNT)] = invocation.positionals;
+    const nextCount = /^\d{1,4}$/.test(count) ? Number(count) : 0;
+    if (nextCount < 1 || nextCount > COUNT_MAX) {
+      throw new UsageError(`N must be an integer from 1 to ${COUNT_MAX}, not "${count}"`);
+    }
+    const after = timeOf(invocation.text("after"));
+    return withClient({ invocation, world }, async (client) => {
+      const { schedule, next } = orFail(await client.getSchedule(name, { nextCount, after }));
+      printRows(next, printing(schedule?.definition?.timezone ?? "UTC"), { invocation, world });
+      return 0;
+    });
+  },
+});
+
+function timeOf(text: string | null): number {
+  const at = text === null ? 0 : parseDate(text, "Z");
+  if (at !== null) return at;
+  throw new UsageError(`--after takes a date, not "${text}"`, "--after 2027-03-27");
+}
+
+const printing = (timezone: string): Printing<number> => ({
+  columns: [
+    { title: "TIME", value: (at) => zonedTime(at, timezone) },
+    { title: "UTC", value: (at) => new Date(at).toISOString().slice(0, 19).replace("T", " ") },
+  ],
+  data: (at) => ({ at: new Date(at).toISOString() }),
+  name: (at) => new Date(at).toISOString(),
+});

@@ -1,0 +1,35 @@
+import { command, type NlCommand } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+
+const switching = (
+  one: Pick<Parameters<typeof command>[0], "name" | "summary">,
+  { paused, told }: { readonly paused: boolean; readonly told: string },
+): NlCommand =>
+  command({
+    ...one,
+    examples: [`nl schedule ${one.name} nightly`],
+    positionals: { name: "NAME", min: 1, max: 1 },
+    run: (invocation, world) =>
+      withClient({ invocation, world }, async (client) => {
+        const name = invocation.first();
+        const { existed } = orFail(await client.pauseSchedule(name, paused));
+        world.err(
+          `schedule ${name} ${existed ? `is already ${paused ? "paused" : "active"}` : told}\n`,
+        );
+        return 0;
+      }),
+  });
+
+export const schedulePause = switching(
+  { name: "pause", summary: "Pause a schedule until it is resumed" },
+  { paused: true, told: "paused; running jobs continue" },
+);
+
+export const scheduleResume = switching(
+  {
+    name: "resume",
+    summary: "Resume a schedule; missed runs follow its catch_up setting",
+  },
+  { paused: false, told: "resumed" },
+);

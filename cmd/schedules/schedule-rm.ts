@@ -1,0 +1,17 @@
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+
+export const scheduleRm = command({
+  name: "rm",
+  summary: "Remove a schedule; jobs it has started keep running",
+  examples: ["nl schedule rm nightly"],
+  positionals: { name: "NAME", min: 1, max: 1 },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const name = invocation.first();
+      orFail(await client.removeSchedule(name));
+      world.err(`schedule ${name} removed\n`);
+      return 0;
+    }),
+});

@@ -1,0 +1,25 @@
+import { mintJobId } from "../../engine/model/ids.ts";
+import { bunRandom } from "../../engine/node/bun-platform.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
+import { withClient } from "../connection/with-client.ts";
+
+export const scheduleRun = command({
+  name: "run",
+  summary: "Run a schedule now and print the job ids; regular runs are unaffected",
+  examples: ["nl schedule run nightly", "nl wait $(nl schedule run nightly)"],
+  positionals: { name: "NAME", min: 1, max: 1 },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const name = invocation.first();
+      const jobId = mintJobId((n) => bunRandom().below(n));
+      const { jobIds } = orFail(await client.runSchedule(name, jobId));
+      for (const id of jobIds) world.out(`${id}\n`);
+      if (jobIds.length === 0) {
+        const history = asTyped(`nl schedule history ${name}`, world.env);
+        world.err(`no job has started yet; for the reason, see: ${history}\n`);
+      }
+      return 0;
+    }),
+});

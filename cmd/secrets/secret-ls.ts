@@ -1,0 +1,35 @@
+import type { Secret } from "../../engine/client/client.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+import { type Printing, printRows } from "../print/print.ts";
+
+export const secretLs = command({
+  name: "ls",
+  summary: "List the secrets you own or can use (values are not shown)",
+  examples: ["nl secret ls", "nl secret ls -o json"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const { secrets } = orFail(await client.listSecrets());
+      printRows(secrets, PRINTING, { invocation, world });
+      return 0;
+    }),
+});
+
+const timeOf = ({ updatedAt }: Secret): string => new Date(updatedAt).toISOString();
+
+const PRINTING: Printing<Secret> = {
+  columns: [
+    { title: "NAME", value: ({ name }) => name },
+    { title: "USERS", value: ({ users }) => users.join(","), givesWay: true },
+    { title: "SET", value: (secret) => timeOf(secret).slice(0, 16).replace("T", " ") },
+    { title: "BY", value: ({ principal }) => principal.replace("user/", "") },
+  ],
+  data: (secret) => ({
+    name: secret.name,
+    users: secret.users,
+    updatedAt: timeOf(secret),
+    by: secret.principal,
+  }),
+  name: ({ name }) => name,
+};

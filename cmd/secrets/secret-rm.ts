@@ -1,0 +1,17 @@
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+
+export const secretRm = command({
+  name: "rm",
+  summary: "Remove a secret; jobs that need it can no longer start",
+  examples: ["nl secret rm db-password"],
+  positionals: { name: "NAME", min: 1, max: 1 },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const name = invocation.first();
+      orFail(await client.removeSecret(name));
+      world.err(`secret ${name} removed; running jobs keep their copy\n`);
+      return 0;
+    }),
+});

@@ -1,0 +1,63 @@
+import { createReadStream } from "node:fs";
+import { nlError } from "../../engine/model/error-code.ts";
+import { SECRET_BYTES_MAX } from "../../engine/model/job-spec.ts";
+import { command } from "../cli/command.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { programName } from "../cli/program-name.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+
+export const secretSet = command({
+  name: "set",
+  summary: "Set a secret from a file or standard input; it cannot be read back",
+  examples: [
+    "nl secret set db-password password.txt",
+    "pass show db | nl secret set db-password",
+    "nl secret set deploy-key ~/.ssh/id_deploy --users alice,ci",
+  ],
+  args: {
+    users: {
+      type: "string",
+      valueHint: "NAMES",
+      description: "Users whose jobs can use the secret (default: unchanged, or only you)",
+    },
+  },
+  positionals: { name: "NAME [FILE]", min: 1, max: 2 },
+  run: async (invocation, world) => {
+    const [name = "", file = "-"] = invocation.positionals;
+    const users = (invocation.text("users") ?? "").split(",").filter((user) => user !== "");
+    const value = await readValue(file, world);
+    return withClient({ invocation, world }, async (client) => {
+      const { existed } = orFail(await client.setSecret({ name, value, users }));
+      const use = `${programName(world.env)} run --secret ${name}`;
+      world.err(
+        `secret ${name} is ${existed ? "updated for jobs that start from now on" : "set"}: ` +
+          `${use}\n`,
+      );
+      return 0;
+    });
+  },
+});
+
+/** Reads the value byte for byte. A pipe has no size, so the bytes are counted while reading. */
+async function readValue(file: string, world: World): Promise<Uint8Array> {
+  if (file === "-" && world.inIsTerminal)
+    world.err("type the value, then press Ctrl-D on a new line:\n");
+  const parts: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const part of file === "-" ? world.input() : createReadStream(file)) {
+    parts.push(part);
+    bytes += part.length;
+    if (bytes > SECRET_BYTES_MAX) {
+      const sentence = `a secret can be at most ${SECRET_BYTES_MAX / 1024} KiB`;
+      throw new NlFailure(
+        nlError(
+          "too_large",
+          sentence,
+          "store an encryption key as the secret, and keep the encrypted data elsewhere",
+        ),
+      );
+    }
+  }
+  return Buffer.concat(parts);
+}

@@ -1,0 +1,54 @@
+import { basename } from "node:path";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { programName } from "../cli/program-name.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { withClient } from "../connection/with-client.ts";
+import { readDocumentFile } from "../jobs/submit/spec-file.ts";
+import { Uploads } from "../uploads/uploads.ts";
+
+export const templateApply = command({
+  name: "apply",
+  summary: "Create or update templates from job files with parameters",
+  examples: [
+    "nl template apply resize.yaml",
+    "nl template apply templates/*.yaml",
+    "nl template apply --name resize - < job.yaml",
+  ],
+  args: {
+    name: {
+      type: "string",
+      valueHint: "NAME",
+      description: "Template name (default: taken from the file name)",
+    },
+  },
+  positionals: { name: "FILE", min: 1, max: 1_000 },
+  run: (invocation, world) => {
+    const files = invocation.positionals;
+    const name = invocation.text("name");
+    if (name !== null && files.length > 1) {
+      throw new UsageError(
+        "--name applies to a single template",
+        "omit it: each template is named after its file",
+      );
+    }
+    if (name === null && files.includes("-")) {
+      throw new UsageError("a template from standard input needs a name", "--name NAME");
+    }
+    return withClient({ invocation, world }, async (client) => {
+      for (const file of files) {
+        const uploads = new Uploads({ invocation, world }, "fixed-times");
+        const document = await uploads.packDocument(await readDocumentFile(file, world), file);
+        const called = name ?? basename(file).replace(/\.(?:ya?ml|json)$/, "");
+        const definition = JSON.stringify(document.value);
+        orFail(await client.putTemplate({ name: called, definition, onlyCheck: true }));
+        await uploads.send(client);
+        const put = orFail(await client.putTemplate({ name: called, definition }));
+        const change = put.unchanged ? "is unchanged" : `has version ${put.version}`;
+        const use = `${programName(world.env)} submit --type ${called}`;
+        world.err(`template ${called} ${change}: ${use}\n`);
+      }
+      return 0;
+    });
+  },
+});

@@ -1,0 +1,39 @@
+import type { Template } from "../../engine/client/client.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+import { type Printing, printRows } from "../print/print.ts";
+
+export const templateLs = command({
+  name: "ls",
+  summary: "List your templates and the built-in ones",
+  examples: ["nl template ls", "nl template ls -o wide"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const { templates } = orFail(await client.listTemplates());
+      printRows(templates, PRINTING, { invocation, world });
+      return 0;
+    }),
+});
+
+const namesOf = (parameters: Template["parameters"]): string =>
+  parameters.map(({ name }) => name).join(" ");
+
+const PRINTING: Printing<Template> = {
+  columns: [
+    { title: "NAME", value: ({ name }) => name },
+    { title: "VERSION", value: ({ version }) => (version === 0 ? "nl" : `${version}`) },
+    {
+      title: "NEEDS",
+      value: ({ parameters }) => namesOf(parameters.filter(({ required }) => required)),
+    },
+    { title: "TAKES", value: ({ parameters }) => namesOf(parameters), isWide: true },
+    { title: "DESCRIPTION", value: ({ description }) => description, givesWay: true },
+  ],
+  data: ({ definition: _, updatedAt, principal, ...template }) => ({
+    ...template,
+    updatedAt: updatedAt === 0 ? null : new Date(updatedAt).toISOString(),
+    by: principal,
+  }),
+  name: ({ name }) => name,
+};

@@ -1,0 +1,30 @@
+import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
+import { specToMessage } from "../../engine/model/wire/spec-message.ts";
+import { definitionOf } from "../../engine/records/definition.ts";
+import { command } from "../cli/command.ts";
+import { withClient } from "../connection/with-client.ts";
+import { formatOf, isJsonFormat } from "../print/print.ts";
+import { yamlText } from "../print/yaml-text.ts";
+import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "./type-flags.ts";
+
+const { param, payload } = TYPE_ARGS;
+
+export const templateRender = command({
+  name: "render",
+  summary: "Print the job file that a template produces, without submitting it",
+  examples: ["nl template render test_sleep -p seconds=5 > job.yaml"],
+  args: { param, payload },
+  repeat: TYPE_REPEAT,
+  positionals: { name: "NAME[@VERSION]", min: 1, max: 1 },
+  run: async (invocation, world) => {
+    const typed = invocation.with(new Map([["type", invocation.first()]]));
+    const own = () => plainSpec([]);
+    const wanted = await wantedSpec({ invocation: typed, world, own });
+    return withClient({ invocation, world }, async (client) => {
+      const job = definitionOf(specToMessage(await wanted(client)));
+      const isJson = isJsonFormat(formatOf(invocation));
+      world.out(isJson ? `${JSON.stringify(job)}\n` : yamlText(job));
+      return 0;
+    });
+  },
+});

@@ -1,0 +1,17 @@
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+
+export const templateRm = command({
+  name: "rm",
+  summary: "Remove a template and all its versions; existing jobs are unaffected",
+  examples: ["nl template rm resize"],
+  positionals: { name: "NAME", min: 1, max: 1 },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const name = invocation.first();
+      orFail(await client.removeTemplate(name));
+      world.err(`template ${name} removed\n`);
+      return 0;
+    }),
+});

@@ -1,0 +1,135 @@
+import { statSync } from "node:fs";
+import type { ArgsDef } from "citty";
+import type { Client } from "../../engine/client/client.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../engine/model/job-spec.ts";
+import { specFromMessage } from "../../engine/model/wire/spec-message.ts";
+import { describeSystemError } from "../cli/fs-failure.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { specFlags } from "../jobs/submit/spec-flags.ts";
+
+/** Flags of a job that a template describes. */
+export const TYPE_ARGS = {
+  type: {
+    type: "string",
+    valueHint: "NAME",
+    description: "Create the job from this template (nl template ls)",
+  },
+  param: {
+    type: "string",
+    alias: ["p"],
+    valueHint: "NAME=VALUE",
+    description: "Set a template parameter; may be repeated",
+  },
+  payload: {
+    type: "string",
+    valueHint: "FILE|-|TEXT",
+    description: "Data passed unchanged to the template's job",
+  },
+} as const satisfies ArgsDef;
+
+export const TYPE_REPEAT: readonly string[] = ["param"];
+
+export type TypedJob = {
+  readonly name: string;
+  readonly parameters: Readonly<Record<string, string>>;
+  readonly payload: string | null;
+};
+
+/** Null: the job is of no type. */
+export function readType(invocation: Invocation): TypedJob | null {
+  const name = invocation.text("type");
+  if (name !== null) {
+    if (invocation.isGiven("file")) {
+      throw new UsageError("--type and --file exclude each other", "nl template apply FILE");
+    }
+    const parameters = readParameters(invocation.list("param"));
+    return { name, parameters, payload: invocation.text("payload") };
+  }
+  const stray = ["param", "payload"].find((flag) => invocation.isGiven(flag));
+  if (stray !== undefined) throw new UsageError(`--${stray} belongs to --type`, "nl template ls");
+  return null;
+}
+
+export function readParameters(pairs: readonly string[]): Readonly<Record<string, string>> {
+  const table = pairs.map((pair): readonly [string, string] => {
+    const equals = pair.indexOf("=");
+    if (equals <= 0) throw new UsageError(`"${pair}" is not NAME=VALUE`, "-p NAME=VALUE");
+    return [pair.slice(0, equals), pair.slice(equals + 1)];
+  });
+  return Object.fromEntries(table);
+}
+
+type Asked = { readonly invocation: Invocation; readonly world: World };
+
+/**
+ * What is to run, with what the flags say. `own`, for a job of no type, is read and checked before
+ * anybody is asked.
+ */
+export async function wantedSpec(
+  asked: Asked & { readonly own: () => JobSpec | Promise<JobSpec> },
+): Promise<(client: Client) => Promise<JobSpec>> {
+  const { invocation, world, own } = asked;
+  const change = specFlags(invocation, world.env);
+  const typed = readType(invocation);
+  if (typed !== null) return async (client) => change(await specOfType(client, typed, asked));
+  const spec = change(await own());
+  return () => Promise.resolve(spec);
+}
+
+/** The job that the cluster makes of a template; a command after `--` takes the place of its own. */
+export async function specOfType(
+  client: Client,
+  typed: TypedJob,
+  { invocation, world }: Asked,
+): Promise<JobSpec> {
+  const { name, parameters } = typed;
+  const payload = typed.payload === null ? null : await readPayload(typed.payload, world);
+  const isLarge = payload !== null && payload.length > SPEC_FILES_BYTES_MAX;
+  const request = payload === null || isLarge ? {} : { payload };
+  const rendered = orFail(await client.renderTemplate({ name, parameters, ...request }));
+  const spec = rendered.spec === undefined ? null : specFromMessage(rendered.spec);
+  if (spec?.ok !== true) {
+    const sentence = spec?.error ?? "the cluster has sent no job";
+    throw new NlFailure(nlError("refused", sentence, "use an nl of the cluster's version"));
+  }
+  const { command } = invocation;
+  const whole = {
+    ...spec.value,
+    command: command.length === 0 ? spec.value.command : command,
+    interactive: invocation.isSet("interactive"),
+  };
+  if (payload === null || !isLarge) return whole;
+  if (invocation.isGiven("upload")) {
+    throw new UsageError("so large a payload is an upload itself", "put it into the directory");
+  }
+  const { withLargePayload } = await import("../uploads/upload-payload.ts");
+  const place = rendered.payloadPlace;
+  return withLargePayload(client, { payload, place, spec: whole }, world);
+}
+
+/** What looks like the name of a file is one: a slip of the finger is no text. */
+const FILE_NAME = /^[^\s{["]*(?:\/[^\s{["]*|\.[A-Za-z]\w{0,4})$/;
+
+async function readPayload(given: string, world: World): Promise<Uint8Array> {
+  if (given === "-") {
+    const parts: Uint8Array[] = [];
+    for await (const part of world.input()) parts.push(part);
+    return Buffer.concat(parts);
+  }
+  try {
+    const found = given.includes("\0") ? undefined : statSync(given, { throwIfNoEntry: false });
+    if (found !== undefined) return await Bun.file(given).bytes();
+  } catch (cause) {
+    // A long text is no name that a file could have.
+    if (!FILE_NAME.test(given)) return Buffer.from(given);
+    const sentence = `cannot read ${given}: ${describeSystemError(cause)}`;
+    throw new NlFailure(nlError("invalid_argument", sentence, "check the path"));
+  }
+  if (!FILE_NAME.test(given)) return Buffer.from(given);
+  const sentence = `--payload: there is no file ${given}`;
+  throw new NlFailure(nlError("invalid_argument", sentence, "a text like that: printf TEXT | … -"));
+}

@@ -1,0 +1,69 @@
+import { expect, test } from "bun:test";
+import { parseSpecDocument } from "../../engine/documents/jobs/spec-document.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { withTypes } from "./typed-jobs.ts";
+
+const TEMPLATES = `
+templates:
+  greet:
+    parameters: [{name: who}, {name: version, default: "1"}]
+    command: [echo, "\${who}", "\${version}"]
+    env: {A: a, B: b}
+schedules:
+`;
+
+/** The schedules of a file, whose templates stand in it: no cluster is asked. */
+async function schedulesOf(text: string): Promise<unknown> {
+  return ((await typed(`${TEMPLATES}${text}`)) as { schedules: unknown }).schedules;
+}
+
+async function typed(text: string): Promise<unknown> {
+  const document = await parseSpecDocument(text);
+  if (!document.ok) throw new Error(document.error.sentence);
+  const asked = { invocation: {} as Invocation, world: {} as World, where: "f.yaml" };
+  return (await withTypes(document.value, asked)).value;
+}
+
+const GIVEN = { NL_PARAM_who: "it's", NL_PARAM_version: "3.10" };
+
+test("a job of a type has what the template gives it, and its own fields before that", async () => {
+  const parameters = `parameters: {who: "it's", version: 3.10}`;
+
+  expect(
+    await schedulesOf(`  a: {every: 1h, type: greet, ${parameters}, env: {B: c}, timeout: 1m}`),
+  ).toEqual({
+    a: {
+      every: "1h",
+      command: ["echo", "it's", "3.10"],
+      timeout: "1m",
+      env: { ...GIVEN, A: "a", B: "c" },
+      labels: { "nl.template": "greet" },
+    },
+  });
+  expect(
+    await schedulesOf(`  a: {every: 1h, jobs: {b: {type: greet, ${parameters}, run: date}}}`),
+  ).toMatchObject({ a: { jobs: { b: { run: "date", env: GIVEN } } } });
+});
+
+test("what is wrong in a template of the file is told where the template stands", async () => {
+  const schedules =
+    "  a: {every: 1h, type: bad}\ntemplates:\n  bad: {parameters: {who: x}, run: date}";
+  const rejection: unknown = await typed(`schedules:\n${schedules}`).catch(
+    (error: unknown) => error,
+  );
+
+  expect(String(rejection)).toContain("f.yaml, line 4: templates.bad.parameters: must be a list");
+});
+
+test.each([
+  ["{who: a, woh: b}", "schedules.a.parameters.woh: is no parameter"],
+  ["{version: 2}", "schedules.a.parameters.who: is missing"],
+  ["[who]", "schedules.a.parameters: must be a mapping"],
+])("parameters %s are refused by their line", async (parameters, sentence) => {
+  const rejection: unknown = await schedulesOf(
+    `  a:\n    every: 1h\n    type: greet\n    parameters: ${parameters}`,
+  ).catch((error: unknown) => error);
+
+  expect(String(rejection)).toContain(`f.yaml, line 11: ${sentence}`);
+});

@@ -1,0 +1,30 @@
+import { command } from "../cli/command.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { openClient } from "../connection/connect.ts";
+import { runExecSession, SHELL } from "../jobs/exec-session.ts";
+import { newId } from "../jobs/rerun.ts";
+
+export const top = command({
+  name: "top",
+  summary: "Monitor and manage jobs and nodes in a live terminal view",
+  examples: ["nl top", "nl top --addr 127.0.0.1:7172"],
+  async run(invocation, world) {
+    if (!(world.outIsTerminal && world.inIsTerminal)) {
+      throw new UsageError("nl top needs a terminal", "use: nl status, or nl ps -o jsonl");
+    }
+    if (world.env["TERM"] === "dumb") {
+      throw new UsageError("a dumb terminal cannot show nl top", "use: nl status, or nl ps");
+    }
+    // The screen shows the connection state itself, and any other output would corrupt it.
+    const client = await openClient(invocation, world, () => {});
+    try {
+      const { runTop } = await import("../../tui/run-top.tsx");
+      const useColor = invocation.toggle("color") ?? world.useColor;
+      const wanted = { command: SHELL, reads: true, wantsTerminal: true };
+      const openShell = (jobId: string) => runExecSession(client, world, { jobId, ...wanted });
+      return await runTop(client, { useColor, newId, openShell });
+    } finally {
+      client.close();
+    }
+  },
+});

@@ -1,0 +1,18 @@
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+import { printValue } from "../print/print-value.ts";
+
+export const ui = command({
+  name: "ui",
+  summary: "Print a login URL for the web dashboard",
+  examples: ["nl ui"],
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const { url, expiresAt } = orFail(await client.createLogin());
+      const data = { url, expiresAt: new Date(expiresAt).toISOString() };
+      printValue(url, data, { invocation, world });
+      world.err("this link works once and expires in two minutes\n");
+      return 0;
+    }),
+});

@@ -1,0 +1,178 @@
+import { isUtf8 } from "node:buffer";
+import { lstatSync, readdirSync, readlinkSync } from "node:fs";
+import { basename, join } from "node:path";
+import { describeSystemError } from "../cli/fs-failure.ts";
+import type { World } from "../cli/world.ts";
+import { isRepositoryRoot, type Repository, readRepository } from "./git-repository.ts";
+import { type IgnoreRule, isIgnored, parseIgnoreRules } from "./ignore-rules.ts";
+import { isDataDirectory, ownFiles } from "./own-data.ts";
+import { readSmallFile } from "./read-small-file.ts";
+
+export type Listing = {
+  /** Files, links and empty directories (with a trailing slash), relative and sorted. */
+  readonly names: readonly string[];
+  /** Entries that an ignore rule or being `.git` excludes; a directory counts once. */
+  readonly ignoredCount: number;
+  /** What is left out for any other reason. */
+  readonly omitted: readonly Omission[];
+};
+
+type Omission = { readonly name: string; readonly reason: string };
+
+export type ListOptions = {
+  readonly env: World["env"];
+  /** Paths of the certificates in use, by which copies of their keys are recognised. */
+  readonly certificates: readonly string[];
+};
+
+const OWN_DATA = "nl's own data";
+
+/** Directories are absolute and end in a slash throughout this file. */
+type Scope = { readonly repository: Repository; readonly rules: readonly IgnoreRule[] };
+
+/** Stands for any file name: only a rule for everything in a directory matches it. */
+const ANY_NAME = "\u0001";
+
+/** Decides what an upload contains. `path` is absolute and has no symbolic links. */
+export function directoryFiles(path: string, { env, certificates }: ListOptions): Listing {
+  const top = join(path, "/");
+  const { scope, isIgnoredItself } = scopeOf(top, env);
+  const list = (rules: readonly IgnoreRule[]): Listing => {
+    const walk = new Walk(top, env);
+    walk.directory(top, { ...scope, rules }, false);
+    return walk.listing(certificates);
+  };
+  const ignoresAll = (rule: IgnoreRule): boolean => isIgnored([rule], top + ANY_NAME, false);
+  // Outer rules such as `*.o` or `lib/` describe exactly what an ignored directory holds. Once the
+  // user names it, they only keep out dotfiles such as `.env`.
+  const relaxed = scope.rules.flatMap((rule) => {
+    if (rule.base === top) return [rule];
+    return ignoresAll(rule) ? [] : [onlyForDotfiles(rule)];
+  });
+  const listing = list(isIgnoredItself ? relaxed : scope.rules);
+  // `dist/*`, or `*` in dist/.gitignore, is another way to ignore dist.
+  const isEmptied =
+    !isRepositoryRoot(top) &&
+    scope.rules.some(ignoresAll) &&
+    listing.names.every((name) => basename(name).startsWith("."));
+  return isEmptied ? list(relaxed.filter((rule) => !ignoresAll(rule))) : listing;
+}
+
+function onlyForDotfiles(rule: IgnoreRule): IgnoreRule {
+  const { source, flags } = rule.pattern;
+  return { ...rule, pattern: new RegExp(`${source}(?<=(?:^|/)\\.[^/]*)`, flags) };
+}
+
+/** `/`, `/a/` and `/a/b/` for `/a/b/`. */
+export const lineage = (directory: string): readonly string[] =>
+  [...directory.matchAll(/\//g)].map(({ index }) => directory.slice(0, index + 1));
+
+/** The rules from the root of the enclosing repository, if there is one, down to `top`. */
+function scopeOf(top: string, env: World["env"]): { scope: Scope; isIgnoredItself: boolean } {
+  const root = lineage(top).findLast(isRepositoryRoot) ?? top;
+  let scope = enter(root, null, env);
+  let isIgnoredItself = false;
+  for (const directory of lineage(top).filter(({ length }) => length > root.length)) {
+    isIgnoredItself ||= isIgnored(scope.rules, directory.slice(0, -1), true);
+    scope = enter(directory, scope, env);
+  }
+  return { scope, isIgnoredItself };
+}
+
+/** A nested repository or submodule has rules of its own. */
+function enter(directory: string, outer: Scope | null, env: World["env"]): Scope {
+  const inherited = isRepositoryRoot(directory) ? null : outer;
+  const repository = inherited?.repository ?? readRepository(directory, env);
+  const text = readSmallFile(`${directory}.gitignore`);
+  const own = parseIgnoreRules(text, directory, repository.ignoreCase);
+  return { repository, rules: [...(inherited ?? repository).rules, ...own] };
+}
+
+class Walk {
+  readonly #names: string[] = [];
+  readonly #links = new Set<string>();
+  readonly #omitted: Omission[] = [];
+  readonly #top: string;
+  readonly #env: World["env"];
+  #ignoredCount = 0;
+
+  constructor(top: string, env: World["env"]) {
+    this.#top = top;
+    this.#env = env;
+  }
+
+  listing(certificates: readonly string[]): Listing {
+    const files = this.#names.filter((name) => !this.#links.has(name));
+    const own = ownFiles(this.#top, files, certificates);
+    return {
+      names: this.#names.filter((name) => !own.has(name)).sort(),
+      ignoredCount: this.#ignoredCount,
+      omitted: [...this.#omitted, ...[...own].sort().map((name) => ({ name, reason: OWN_DATA }))],
+    };
+  }
+
+  /** In an ignored directory only tracked files count. Returns the number of its entries. */
+  directory(directory: string, scope: Scope, isInIgnored: boolean): number {
+    const entries = readdirSync(directory, "buffer").map((entry) => Buffer.from(entry));
+    for (const entry of entries.sort(Buffer.compare)) {
+      this.#entry(Buffer.concat([Buffer.from(directory), entry]), scope, isInIgnored);
+    }
+    return entries.length;
+  }
+
+  #entry(bytes: Buffer, scope: Scope, isInIgnored: boolean): void {
+    const path = bytes.toString();
+    const stats = lstatSync(bytes, { throwIfNoEntry: false });
+    if (stats === undefined) return; // Deleted a moment ago.
+    const matches = isInIgnored || isIgnored(scope.rules, path, stats.isDirectory());
+    const isTracked = scope.repository.tracked.has(path);
+    if (path.endsWith("/.git") || (matches && !isTracked)) this.#ignoredCount += 1;
+    else if (!isUtf8(bytes)) this.#omit(path, "the name is not UTF-8");
+    else if (stats.isDirectory()) this.#subdirectory(path, scope, matches);
+    else if (stats.isSymbolicLink()) this.#link(path);
+    else if (stats.isFile()) this.#names.push(this.#nameOf(path));
+    else this.#omit(path, "a socket, FIFO or device");
+  }
+
+  #subdirectory(path: string, outer: Scope, matches: boolean): void {
+    const directory = `${path}/`;
+    try {
+      if (isDataDirectory(directory)) this.#omit(directory, OWN_DATA);
+      else {
+        const scope = enter(directory, outer, this.#env);
+        const isNested = scope.repository !== outer.repository;
+        if (this.directory(directory, scope, matches && !isNested) === 0) this.#empty(directory);
+      }
+    } catch (cause) {
+      if ((cause as NodeJS.ErrnoException).code !== "EACCES") throw cause;
+      this.#omit(directory, describeSystemError(cause));
+    }
+  }
+
+  #empty(directory: string): void {
+    this.#names.push(this.#nameOf(directory));
+    if (!isSubmodule(directory)) return;
+    this.#omit(`${directory}*`, "the submodule is not initialized: git submodule update --init");
+  }
+
+  #link(path: string): void {
+    if (isUtf8(readlinkSync(path, "buffer"))) {
+      this.#names.push(this.#nameOf(path));
+      this.#links.add(this.#nameOf(path));
+    } else this.#omit(path, "the target is not UTF-8");
+  }
+
+  #omit(path: string, reason: string): void {
+    this.#omitted.push({ name: this.#nameOf(path), reason });
+  }
+
+  #nameOf(path: string): string {
+    return path.slice(this.#top.length);
+  }
+}
+
+function isSubmodule(directory: string): boolean {
+  const root = lineage(directory).findLast(isRepositoryRoot) ?? directory;
+  const paths = readSmallFile(`${root}.gitmodules`).matchAll(/^\s*path\s*=\s*"?(.+?)"?\s*$/gm);
+  return [...paths].some(([, path]) => `${root}${path}/` === directory);
+}

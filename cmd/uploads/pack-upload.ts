@@ -1,0 +1,104 @@
+import { createReadStream, realpathSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { pipeline } from "node:stream";
+import { createGunzip } from "node:zlib";
+import { nlError } from "../../engine/model/error-code.ts";
+import { formatBytes } from "../../engine/ui/view/format.ts";
+import { describeSystemError } from "../cli/fs-failure.ts";
+import { NlFailure } from "../cli/nl-failure.ts";
+import { directoryFiles, type Listing, type ListOptions, lineage } from "./directory-files.ts";
+import { Credentials, isDataDirectory, PEM_BYTES_MAX } from "./own-data.ts";
+import { readSmallFile } from "./read-small-file.ts";
+import { tarBytes, tarLength } from "./tar-bytes.ts";
+
+const UPLOAD_BYTES_MAX = 1024 ** 3;
+const HEADER_BYTES = 512;
+const MAGIC_OFFSET = 257;
+
+/** A directory or an archive as it would be sent now. */
+export type PackedUpload = {
+  /** As the user wrote it. */
+  readonly path: string;
+  /** By which a spec names it. */
+  readonly hash: string;
+  readonly totalBytes: number;
+  /** Null for an archive. */
+  readonly listing: Listing | null;
+  readonly bytes: () => AsyncIterable<Uint8Array>;
+};
+
+type PackOptions = ListOptions & {
+  /** The time that each file of a directory gets in place of its own. */
+  readonly modifiedMillis?: number;
+};
+
+/** Reads and hashes; nothing is sent. */
+export async function packUpload(path: string, options: PackOptions): Promise<PackedUpload> {
+  try {
+    const real = realpathSync.native(path);
+    const data = lineage(join(real, "/")).find(isDataDirectory);
+    if (data !== undefined) {
+      const sentence = `${path} is never sent: ${data} holds nl's own data`;
+      throw invalid(sentence, "move what the job needs to another directory");
+    }
+    const isDirectory = statSync(real).isDirectory();
+    return await (isDirectory ? packDirectory : packArchive)(path, real, options);
+  } catch (cause) {
+    const { code, path: failed = path } = cause as NodeJS.ErrnoException;
+    if (cause instanceof NlFailure || code === undefined) throw cause;
+    if (code.startsWith("Z_")) throw invalid(`${path} is damaged`, "check it with gzip -t");
+    throw invalid(`${failed} cannot be read: ${describeSystemError(cause)}`, "check the path");
+  }
+}
+
+async function packDirectory(path: string, real: string, options: PackOptions) {
+  const listing = directoryFiles(real, options);
+  const source = { path: real, names: listing.names, modifiedMillis: options.modifiedMillis };
+  const totalBytes = tarLength(source);
+  if (totalBytes > UPLOAD_BYTES_MAX) throw tooLarge(`${path} has ${formatBytes(totalBytes)}`);
+  const hasher = new Bun.CryptoHasher("sha256");
+  for await (const part of tarBytes(source)) hasher.update(part);
+  return { path, hash: hasher.digest("hex"), totalBytes, listing, bytes: () => tarBytes(source) };
+}
+
+/** Sent decompressed, which nodes of every version can unpack. */
+async function packArchive(path: string, real: string, { certificates }: PackOptions) {
+  if (!statSync(real).isFile()) throw notAnArchive(path);
+  const isGzip = (await Bun.file(real).slice(0, 2).bytes()).toHex() === "1f8b";
+  const bytes = (): AsyncIterable<Buffer> =>
+    // An error ends the iteration of the last stream.
+    isGzip ? pipeline(createReadStream(real), createGunzip(), () => {}) : createReadStream(real);
+  const hasher = new Bun.CryptoHasher("sha256");
+  const credentials = new Credentials(certificates.map((file) => readSmallFile(file)));
+  let [totalBytes, text] = [0, ""];
+  for await (const part of bytes()) {
+    totalBytes += part.length;
+    if (totalBytes > UPLOAD_BYTES_MAX) throw tooLarge(`${path} unpacks to more than 1 GiB`);
+    hasher.update(part);
+    text = text.slice(-PEM_BYTES_MAX) + part.toString("latin1");
+    const isFirstHeader = totalBytes - part.length < HEADER_BYTES && totalBytes >= HEADER_BYTES;
+    if (isFirstHeader && !text.startsWith("ustar", MAGIC_OFFSET)) throw notAnArchive(path);
+    credentials.add(path, text);
+  }
+  if (totalBytes < HEADER_BYTES) throw notAnArchive(path);
+  if (credentials.own().length > 0) {
+    const sentence = `${path} is never sent: it holds a key or certificate of nl`;
+    throw invalid(sentence, "unpack it and upload the directory, which leaves those out");
+  }
+  return { path, hash: hasher.digest("hex"), totalBytes, listing: null, bytes };
+}
+
+const invalid = (sentence: string, hint: string): NlFailure =>
+  new NlFailure(nlError("invalid_argument", `upload: ${sentence}`, hint));
+
+const notAnArchive = (path: string): NlFailure =>
+  invalid(`${path} is not a directory, .tar or .tar.gz`, "--copy FILE:PATH takes a small file");
+
+const tooLarge = (fact: string): NlFailure =>
+  new NlFailure(
+    nlError(
+      "too_large",
+      `upload: ${fact}, and the limit is 1 GiB`,
+      "list what the job does not need in a .gitignore",
+    ),
+  );

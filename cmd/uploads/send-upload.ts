@@ -1,0 +1,71 @@
+import type { Client } from "../../engine/client/client.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { formatBytes } from "../../engine/ui/view/format.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import type { World } from "../cli/world.ts";
+import { ProgressLine } from "../print/progress-line.ts";
+import type { PackedUpload } from "./pack-upload.ts";
+import { reportUpload } from "./report-upload.ts";
+
+const CHUNK_BYTES = 1024 * 1024;
+const ROUNDS_MAX = 5;
+
+/** Sends an upload unless the cluster has it already. */
+export async function sendUpload(
+  client: Pick<Client, "putUpload">,
+  packed: PackedUpload,
+  world: World,
+): Promise<void> {
+  reportUpload(packed, world);
+  const sending = { ...packed, client, world };
+  // A node that takes over, or began anew, has less than the last one: all of it goes once more.
+  for (let round = 1; round <= ROUNDS_MAX; round++) if (await isThere(sending)) return;
+  const sentence = `${packed.path} could not be sent: node after node went away`;
+  throw new NlFailure(nlError("unreachable", sentence, "try again: nl status"));
+}
+
+type Sending = PackedUpload & {
+  readonly client: Pick<Client, "putUpload">;
+  readonly world: World;
+};
+
+/** Sends all of it, if that is needed. False: what was sent before is gone meanwhile. */
+async function isThere(sending: Sending): Promise<boolean> {
+  const { client, path, world, hash, totalBytes } = sending;
+  const asked = { hash, totalBytes, offset: 0, data: Buffer.alloc(0) };
+  if (orFail(await client.putUpload(asked)).complete) return true;
+  const progress = new ProgressLine(world);
+  try {
+    for await (const data of chunks(sending.bytes())) {
+      if (world.interrupted.aborted) throw new Interrupted("nothing was submitted");
+      const { offset, complete } = orFail(await client.putUpload({ ...asked, data }));
+      if (complete) return true;
+      asked.offset += data.length;
+      if (offset < asked.offset) return false;
+      progress.show(offset / totalBytes, `${formatBytes(offset)} of ${path}`);
+    }
+    return false;
+  } finally {
+    progress.clear();
+  }
+}
+
+/** The same bytes in chunks of one size, but for the last. */
+async function* chunks(source: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  let parts: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const part of source) {
+    parts.push(part);
+    bytes += part.length;
+    if (bytes < CHUNK_BYTES) continue;
+    const joined = Buffer.concat(parts);
+    let from = 0;
+    for (; bytes - from >= CHUNK_BYTES; from += CHUNK_BYTES) {
+      yield joined.subarray(from, from + CHUNK_BYTES);
+    }
+    parts = [joined.subarray(from)];
+    bytes -= from;
+  }
+  if (bytes > 0) yield Buffer.concat(parts);
+}

@@ -1,0 +1,283 @@
+import { afterEach, beforeEach, describe, expect, test } from "bun:test";
+import { generateKeyPairSync } from "node:crypto";
+import {
+  chmodSync,
+  copyFileSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join, relative } from "node:path";
+import type { Client } from "../../engine/client/client.ts";
+import type { NodeId, UnixMillis } from "../../engine/model/ids.ts";
+import { UploadFiles } from "../../engine/storage/job-data/upload-files.ts";
+import { Invocation } from "../cli/invocation.ts";
+import { realWorld } from "../cli/real-world.ts";
+import type { World } from "../cli/world.ts";
+import { certificateSet } from "../connection/certificate-set.ts";
+import { Uploads } from "./uploads.ts";
+
+let root = "";
+let printed = "";
+const at = (...parts: readonly string[]): string => join(root, ...parts);
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), "nl-upload-test-"));
+  mkdirSync(at("source"));
+  printed = "";
+});
+afterEach(() => rmSync(root, { recursive: true, force: true }));
+
+function write(name: string, text: string): void {
+  mkdirSync(join(at("source", name), ".."), { recursive: true });
+  writeFileSync(at("source", name), text);
+  utimesSync(at("source", name), 1_000, 1_000);
+}
+
+/** A node that keeps uploads, and what went there. */
+function node() {
+  const files = new UploadFiles(at("uploads"));
+  let sentBytes = 0;
+  const client: Pick<Client, "putUpload"> = {
+    async putUpload(chunk) {
+      sentBytes += chunk.data.length;
+      return files.put(chunk);
+    },
+  };
+  return { client, sentBytes: () => sentBytes };
+}
+
+async function upload(client: Pick<Client, "putUpload">, path: string, own: Partial<World> = {}) {
+  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+  const env = { PATH: process.env["PATH"], HOME: root, NL_DATA_DIR: at("data") };
+  const err = (text: string | Uint8Array) => {
+    printed += text;
+  };
+  const world = { ...realWorld(), env, err, errIsTerminal: false, ...own };
+  const uploads = new Uploads({ invocation, world });
+  const hash = await uploads.pack(path);
+  await uploads.send(client);
+  return hash;
+}
+
+/** The entries of the tar that a node receives. */
+async function sent(path: string, own: Partial<World> = {}): Promise<readonly string[]> {
+  const hash = await upload(node().client, path, own);
+  return shell(`tar -tf ${at("uploads", hash)}.tar`)
+    .split("\n")
+    .filter(Boolean);
+}
+
+function shell(script: string): string {
+  const done = Bun.spawnSync(["sh", "-ec", script], { cwd: at("source") });
+  if (!done.success) throw new Error(`${script}: ${done.stderr}`);
+  return done.stdout.toString();
+}
+
+async function issueCertificates(directory: string): Promise<void> {
+  const nodes = [{ id: "n1" as NodeId, host: "127.0.0.1" }];
+  const now = Date.now() as UnixMillis;
+  await certificateSet({ directory, clusterId: "dev-1", nodes, user: "alice", now });
+}
+
+test("a directory arrives as it is, without what git ignores", async () => {
+  const long = `${"long-".repeat(30)}name.txt`;
+  const big = "0123456789abcdef".repeat(200_000);
+  write(".gitignore", "out/\n*.log\n");
+  write("run.sh", "#!/bin/sh\n");
+  chmodSync(at("source/run.sh"), 0o700);
+  write(long, "long");
+  write("größe.txt", "");
+  write("big", big);
+  write("debug.log", "ignored");
+  write("out/result", "ignored");
+  symlinkSync("run.sh", at("source/link"));
+  const { client } = node();
+
+  const hash = await upload(client, at("source"));
+  mkdirSync(at("there"));
+  const tar = Bun.spawnSync(["tar", "-xf", at("uploads", `${hash}.tar`), "-C", at("there")]);
+
+  expect(tar.stderr.toString()).toBe("");
+  const expected = [".gitignore", "big", "größe.txt", "link", long, "run.sh"];
+  expect(readdirSync(at("there")).sort()).toEqual(expected.sort());
+  expect(readFileSync(at("there/big"), "utf8") === big).toBe(true);
+  expect(readlinkSync(at("there/link"))).toBe("run.sh");
+  expect(lstatSync(at("there/run.sh")).mode & 0o777).toBe(0o755);
+  expect(lstatSync(at("there", long)).mtimeMs).toBe(1_000_000);
+});
+
+test("the same directory again costs nothing, a changed one is another", async () => {
+  write("a", "one");
+  const { client, sentBytes } = node();
+
+  const first = await upload(client, at("source"));
+  const bytes = sentBytes();
+  const second = await upload(client, at("source"));
+  write("a", "two");
+  const third = await upload(client, at("source"));
+
+  expect(bytes).toBeGreaterThan(0);
+  expect(second).toBe(first);
+  expect(third).not.toBe(first);
+  expect(sentBytes()).toBe(2 * bytes);
+});
+
+test("what arrives under a hash that is not its own is not kept", async () => {
+  const files = new UploadFiles(at("uploads"));
+  const chunk = { hash: "0".repeat(64), totalBytes: 3, offset: 0, data: Buffer.from("abc") };
+
+  expect(await files.put(chunk)).toMatchObject({
+    ok: false,
+    error: { message: "the directory has changed while it was sent" },
+  });
+  expect(await files.read(chunk.hash, 0)).toBeNull();
+});
+
+describe.each([
+  ["outside a repository", "true"],
+  ["in a repository", "git init -q ."],
+  ["in a repository that git rejects", "git init -q .; echo '[broken' >.git/config"],
+])("ignore rules hold for every spelling of the path %s", (_, setUp) => {
+  test.each([
+    ["with git", process.env["PATH"]],
+    ["without git", "/nonexistent"],
+  ])("%s", async (_, PATH) => {
+    for (const name of ["app/.env", "app/sub/.env", "app/sub/a", "other/b"]) write(name, "");
+    write("app/.gitignore", ".env\n");
+    shell(`${setUp}; ln -s app link; ln -s app/sub deep; ln -s ../other app/outside`);
+    const here = relative(process.cwd(), at("source"));
+
+    for (const path of ["app", "app/", "app/.", "./app//", "link", "link/", "deep/.."]) {
+      const names = await sent(`${here}/${path}`, { env: { PATH, HOME: root } });
+
+      expect([path, ...names]).toEqual([path, ".gitignore", "outside", "sub/a"]);
+    }
+  });
+});
+
+test("rules of parent directories, the repository and the user apply, except to tracked files", async () => {
+  for (const name of ["a.log", "b.tmp", "c.swp", "kept.log", "gen/kept", "gen/not", "main.c"]) {
+    write(`app/${name}`, "");
+  }
+  write(".gitignore", "*.log\ngen/\n");
+  write("../.config/git/ignore", "*.swp\n");
+  shell("git init -q .; echo '*.tmp' >>.git/info/exclude; git add -f app/kept.log app/gen/kept");
+
+  expect(await sent(at("source/app"))).toEqual(["gen/kept", "kept.log", "main.c"]);
+});
+
+test.each([
+  [".gitignore", "dist\n*.js\n.env"],
+  [".gitignore", "/web/\nlib/\n.env"],
+  [".gitignore", "web/dist/*\n.env"],
+  [".gitignore", "**/dist/**\n.env"],
+  [".git/info/exclude", "dist/\n.env"],
+  ["web/dist/.gitignore", "*\n.env\n.gitignore"],
+])("a named directory is sent although %s has %j", async (file, rules) => {
+  for (const name of ["app.js", "lib/a", ".env"]) write(`web/dist/${name}`, "");
+  shell("git init -q .");
+  write(file, rules);
+
+  expect(await sent(at("source/web/dist"))).toEqual(["app.js", "lib/a"]);
+});
+
+test("rules that ignore everything with exceptions stay in force", async () => {
+  for (const name of ["src/a.py", "src/secret"]) write(name, "");
+  write(".gitignore", "*\n!*/\n!*.py\n");
+  shell("git init -q .");
+  const byOuterRules = await sent(at("source/src"));
+  shell("mv .gitignore src; echo src >.gitignore");
+
+  expect(byOuterRules).toEqual(["a.py"]);
+  expect(await sent(at("source/src"))).toEqual(["a.py"]);
+});
+
+test("a submodule is sent by its own rules, and named if it is not initialized", async () => {
+  for (const name of ["lib/a.log", "lib/b.o"]) write(name, "");
+  write(".gitignore", "*.log\n");
+  write("lib/.gitignore", "*.o\n");
+  write(".gitmodules", '[submodule "absent"]\n\tpath = absent\n');
+  shell(`git init -q .; git init -q lib; mkdir absent
+    git update-index --add --cacheinfo 160000,${"1".repeat(40)},absent`);
+
+  const names = await sent(at("source"));
+
+  expect(names).toEqual([".gitignore", ".gitmodules", "absent/", "lib/.gitignore", "lib/a.log"]);
+  expect(printed).toContain("left out absent/* (the submodule is not initialized");
+});
+
+test("what cannot be sent is named, and a terminal is shown the size", async () => {
+  write("a", "");
+  write("debug.log", "");
+  write(".gitignore", "*.log\n");
+  shell(`mkfifo pipe; mkdir empty; touch "$(printf 'caf\\351\\033')"`);
+
+  const names = await sent(at("source"), { errIsTerminal: true });
+
+  expect(names).toEqual([".gitignore", "a", "empty/"]);
+  expect(printed).toMatch(/left out caf\S* \(the name is not UTF-8\)\n/);
+  expect(printed).toContain("left out pipe (a socket, FIFO or device)\n");
+  expect(printed).toMatch(/: [\d.]+ KiB, 2 files, 1 ignored\n/);
+  expect(printed).not.toContain("debug.log");
+});
+
+test("a script is shown the size only of an empty or a large upload", async () => {
+  await sent(at("source"));
+  write("a", "small");
+  await sent(at("source"));
+  write("b", "x".repeat(2 << 20));
+  await sent(at("source"));
+
+  expect(printed.match(/\d+ files?/g)).toEqual(["0 files", "2 files"]);
+});
+
+test("nl's own data is left out under any name, and other keys are not", async () => {
+  await issueCertificates(at("data"));
+  await issueCertificates(at("source/certs"));
+  copyFileSync(at("data/ca-key.pem"), at("source/backup"));
+  write("cluster/cluster.json", '{"format": 1, "clusterId": "dev-1"}');
+  write("node/node.json", "{}");
+  write("node/log.sqlite", "");
+  write(".config/nl/contexts.json", '{"format": 1, "contexts": {}}');
+  write("app/cluster.json", '{"replicas": 3}');
+  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  write("app/client-key.pem", privateKey.export({ type: "pkcs8", format: "pem" }).toString());
+  write("certs/.gitignore", "ca.pem\nclient.pem\n");
+
+  const names = await sent(at("source"));
+
+  expect(names).toEqual(["app/client-key.pem", "app/cluster.json", "certs/.gitignore"]);
+  for (const name of ["backup", "cluster/", "node/", "certs/client/client-key.pem"]) {
+    expect(printed).toContain(`left out ${name} (nl's own data)`);
+  }
+});
+
+test("a path inside a data directory is rejected, also through a link", async () => {
+  write("cluster/cluster.json", '{"format": 1, "clusterId": "dev-1"}');
+  write("cluster/client/leader", "");
+  shell("ln -s cluster/client link");
+
+  for (const path of ["cluster", "cluster/client", "link"]) {
+    await expect(sent(at("source", path))).rejects.toThrow("holds nl's own data");
+  }
+});
+
+test("an archive is sent as it is, unless it is damaged or holds a key of nl", async () => {
+  write("a", "one");
+  await issueCertificates(at("source/certs"));
+  shell("tar -cf a.tar a; tar -czf a.tar.gz a; head -c 60 a.tar.gz >cut.tgz; tar -czf k.tgz certs");
+
+  expect(await sent(at("source/a.tar"))).toEqual(["a"]);
+  expect(await sent(at("source/a.tar.gz"))).toEqual(["a"]);
+  await expect(sent(at("source/cut.tgz"))).rejects.toThrow("is damaged");
+  await expect(sent(at("source/k.tgz"))).rejects.toThrow("a key or certificate of nl");
+  await expect(sent(at("source/a"))).rejects.toThrow("is not a directory, .tar or .tar.gz");
+});

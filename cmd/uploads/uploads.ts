@@ -1,0 +1,74 @@
+import { dirname, isAbsolute } from "node:path";
+import type { Client } from "../../engine/client/client.ts";
+import type { SpecDocument } from "../../engine/documents/document-error.ts";
+import { eachJob, JOB_PARTS } from "../../engine/documents/flows/each-job.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { credentialPaths } from "../connection/connect.ts";
+import { dataRoot } from "../dev-cluster/data-root.ts";
+import type { PackedUpload } from "./pack-upload.ts";
+
+type Asked = { readonly invocation: Invocation; readonly world: World };
+
+const HASH = /^[0-9a-f]{64}$/;
+
+/** Schedules and templates get the same hash from every checkout. Zip knows no earlier time. */
+const FIXED_MILLIS = Date.UTC(1980, 1, 1);
+
+/**
+ * The uploads of one command. A spec names an upload by its hash, so each is packed first, and
+ * sent only after the spec has been validated.
+ */
+export class Uploads {
+  readonly #asked: Asked;
+  readonly #times: { readonly modifiedMillis?: number };
+  readonly #hashes = new Map<string, string>();
+  readonly #unsent = new Map<string, PackedUpload>();
+
+  constructor(asked: Asked, times: "own-times" | "fixed-times" = "own-times") {
+    this.#asked = asked;
+    this.#times = times === "fixed-times" ? { modifiedMillis: FIXED_MILLIS } : {};
+  }
+
+  /** The hash of a directory or archive. */
+  async pack(path: string): Promise<string> {
+    const known = this.#hashes.get(path);
+    if (known !== undefined) return known;
+    const { invocation, world } = this.#asked;
+    const root = dataRoot(invocation.text("data"), world.env);
+    const { ca, cert } = credentialPaths(invocation, world, root);
+    const { packUpload } = await import("./pack-upload.ts");
+    const options = { ...this.#times, env: world.env, certificates: [ca, cert] };
+    const packed = await packUpload(path, options);
+    this.#hashes.set(path, packed.hash);
+    this.#unsent.set(packed.hash, packed);
+    return packed.hash;
+  }
+
+  /** Replaces each `upload:` path, which is relative to `file`, with its hash. */
+  async packDocument(
+    document: SpecDocument,
+    file: string,
+    parts: readonly string[] = JOB_PARTS,
+  ): Promise<SpecDocument> {
+    const base = dirname(file);
+    const withHash = async (job: Readonly<Record<string, unknown>>): Promise<unknown> => {
+      const { upload: path } = job;
+      if (typeof path !== "string" || path === "" || HASH.test(path)) return job;
+      // Not join(): it would resolve ".." without regard to symbolic links.
+      const whole = isAbsolute(path) || base === "." ? path : `${base}/${path}`;
+      return { ...job, upload: await this.pack(whole) };
+    };
+    return { ...document, value: await eachJob(document.value, withHash, { parts }) };
+  }
+
+  /** Sends what was packed, each once; with `only`, just the upload of that hash. */
+  async send(client: Pick<Client, "putUpload">, only?: string): Promise<void> {
+    for (const [hash, packed] of this.#unsent) {
+      if (only !== undefined && hash !== only) continue;
+      const { sendUpload } = await import("./send-upload.ts");
+      await sendUpload(client, packed, this.#asked.world);
+      this.#unsent.delete(hash);
+    }
+  }
+}

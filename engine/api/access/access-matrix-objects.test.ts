@@ -1,0 +1,164 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
+import { Failure, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
+import type { GrpcClient } from "../../client/grpc-client.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { NO_NOTIFICATIONS } from "../../model/notification-settings.ts";
+import { issueClientCertificate } from "../../security/certificates/certificates.ts";
+import { ROLES, type Role } from "../../security/identity.ts";
+import { mayCall, TABLE } from "../../security/roles.ts";
+import { ACCESS_LEVEL } from "../../state/feature-level.ts";
+import { LiveCluster, value } from "../testing/live-cluster.ts";
+import { ROWS, type Row, type Rpc } from "../testing/object-rows.ts";
+import { requestFields } from "../testing/request-fields.ts";
+import { Objects, PASSWORD } from "../testing/user-objects.ts";
+
+/**
+ * The second step of `access-matrix.test.ts`: the caller may use the method, and a field of the
+ * request names an object. Each caller has an admin certificate and is demoted by their user record.
+ * REST and the compatible APIs translate to these same calls.
+ */
+
+/** Fields that name nothing that a user owns, wherever they appear. */
+const PLAIN_FIELDS =
+  `command cron cursor driver entrypoint gpus image items labels message network node_id note
+  on_lost overlap path placement prefer pull request_pem require result role signal since_revision
+  states stdin timezone variable when workdir artifacts devices content source target to`.split(
+    /\s+/,
+  );
+
+/** The same, for field names that do name an object in other places. */
+const PLAIN_PATHS = [
+  /(^|[. ])spec\.(name|user)$/,
+  /[. ]jobs\.name$/,
+  /^(Jobs\.ListJobs|Flows\.ListFlows|Flows\.SubmitFlow) name$/,
+  // Shared by all users on purpose: a key is a lock across the cluster.
+  /spec\.concurrency\.key$/,
+  // Only within the job that `job_id` names.
+  /^Programs\.Exchange program_id$/,
+  // They give something to a user, and reach nothing of theirs.
+  /^(Shares\.SetQuota user|Secrets\.SetSecret users)$/,
+];
+
+const operationOf = ({ path }: Rpc): string => path.replace("/nl.v1.", "").replace("/", ".");
+
+test("every text field that a user without the admin role can send has a row, or names no object", () => {
+  const fields = requestFields();
+  const all = TABLE.filter(
+    ({ grants }) => grants.operator ?? grants.submitter ?? grants.viewer,
+  ).flatMap(({ operation }) =>
+    (fields.get(operation) ?? ["?"]).map((path) => `${operation} ${path}`),
+  );
+  const rows = ROWS.map(({ rpc, field }) => `${operationOf(rpc)} ${field}`);
+  const isPlain = (field: string): boolean =>
+    PLAIN_FIELDS.includes(field.split(/[. ]/).at(-1) ?? "") ||
+    PLAIN_PATHS.some((pattern) => pattern.test(field));
+
+  expect(all.filter((field) => !rows.includes(field) && !isPlain(field))).toEqual([]);
+  expect(rows.filter((field) => !all.includes(field))).toEqual([]);
+});
+
+describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (holdLevel) => {
+  let cluster: LiveCluster;
+  let root: GrpcClient;
+
+  beforeAll(async () => {
+    const notifications = { ...NO_NOTIFICATIONS, command: "true" };
+    cluster = await LiveCluster.start(1, { node: { holdLevel, notifications } });
+    root = await cluster.client({ user: "root" });
+    await cluster.leader(root);
+  }, 60_000);
+  afterAll(() => cluster.stop());
+
+  const objectsOf = async (user: string, role: Role) =>
+    new Objects(user, await cluster.client({ user, role }), root);
+
+  /** The requests are prepared while the caller is an administrator, and sent after the change. */
+  async function answersTo(standing: Role | "disabled", target: "own" | "other") {
+    const user = `${standing}-${target}`;
+    const mine = await objectsOf(user, "admin");
+    const named = target === "own" ? mine : await objectsOf(`victim-of-${standing}`, "submitter");
+    const requests = await Promise.all(ROWS.map((row) => row.request(named, mine)));
+    const channel = await openChannel(cluster, user);
+    const change = standing === "disabled" ? { role: "", disabled: true } : { role: standing };
+    value(await root.setUser({ name: user, ...change }));
+    const answers = await Promise.all(
+      ROWS.map(async (row, i) => ({ row, ...(await ask(channel, row.rpc, requests[i] ?? {})) })),
+    );
+    channel.close();
+    return answers;
+  }
+
+  test.each([...ROLES])("a user who is now %s names another user's objects", async (role) => {
+    const answers = await answersTo(role, "other");
+
+    const may = ({ others }: Row) => others !== "nobody" && !isWeaker(role, others);
+    const maySee = ({ rpc }: Row) => !isWeaker(role, isTemplate(rpc) ? "submitter" : "operator");
+    const leaks = answers.filter(({ row, shown }) => !maySee(row) && shown.includes(PASSWORD));
+    expect(wrongIn(answers, may)).toEqual([]);
+    expect(leaks.map(({ row }) => row.rpc.path)).toEqual([]);
+    const probe = answers.find(({ row }) => row.rpc === JobsService.putUpload);
+    expect(probe?.shown).not.toContain('"complete":true');
+  });
+
+  test.each([...ROLES])("a user who is now %s names their own objects", async (role) => {
+    const answers = await answersTo(role, "own");
+
+    const caller = { kind: "user", name: "", role } as const;
+    const pathOf = ({ rpc, field }: Row) => (field === "method" ? JobsService.cancelJob : rpc).path;
+    expect(wrongIn(answers, (row) => mayCall(caller, pathOf(row)))).toEqual([]);
+  });
+
+  test("a user who is now disabled names their own objects", async () => {
+    expect(wrongIn(await answersTo("disabled", "own"), () => false)).toEqual([]);
+  });
+});
+
+const isWeaker = (role: Role, than: Role): boolean => ROLES.indexOf(role) > ROLES.indexOf(than);
+
+const isTemplate = (rpc: Rpc): boolean => Object.values<Rpc>(TemplatesService).includes(rpc);
+
+/** `code` is empty on success; `shown` is the whole answer as text. */
+type Answer = { readonly code: string; readonly shown: string };
+
+const DENIED = ["forbidden", "job_conflict"];
+/** The object was reached, and has finished. Any other error means that the row tests nothing. */
+const ALLOWED = ["", "wrong_state", "already_over"];
+
+const wrongIn = (answers: readonly (Answer & { row: Row })[], may: (row: Row) => boolean) =>
+  answers
+    .filter(({ row, code }) => !(may(row) ? ALLOWED : DENIED).includes(code))
+    .map(({ row, code, shown }) => `${row.rpc.path} ${row.field}: ${code ? shown : "allowed"}`);
+
+async function openChannel(cluster: LiveCluster, user: string): Promise<Client> {
+  const now = Date.now() as UnixMillis;
+  const leaf = value(await issueClientCertificate(cluster.authority, { user, role: "admin", now }));
+  const [ca, key, cert] = [cluster.authority.certificatePem, leaf.keyPem, leaf.certificatePem];
+  return new Client(
+    cluster.addresses[0] ?? "",
+    credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert)),
+    { "grpc.ssl_target_name_override": "nl-cluster", "grpc.use_local_subchannel_pool": 1 },
+  );
+}
+
+/** The first answer, of a stream too. Batches report a failure inside their answer. */
+function ask(channel: Client, rpc: Rpc, fields: object): Promise<Answer> {
+  const request = { ...rpc.requestDeserialize(Buffer.alloc(0)), ...fields } as never;
+  const { path, requestSerialize, responseDeserialize } = rpc;
+  const stream = channel.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+  stream.end(request);
+  return new Promise((resolve) => {
+    stream.on("error", (error: ServiceError) => {
+      const [trailer] = error.metadata.get("nl-failure-bin");
+      const code = Buffer.isBuffer(trailer) ? Failure.decode(trailer).code : "transport";
+      resolve({ code, shown: error.message });
+    });
+    stream.on("data", (response: unknown) => {
+      const shown = JSON.stringify(response);
+      resolve({ code: /"failure":\{"code":"(\w+)"/.exec(shown)?.[1] ?? "", shown });
+      stream.cancel();
+    });
+    stream.on("status", ({ code }) => code === 0 && setImmediate(resolve, { code: "", shown: "" }));
+  });
+}

@@ -1,0 +1,393 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
+import { AccessService, RevokeCredentialRequest } from "../../../proto/gen/nl/v1/access.ts";
+import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
+import { ClusterService, TransferLeaderRequest } from "../../../proto/gen/nl/v1/cluster.ts";
+import { FlowsService, RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
+import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
+import { Failure, GetJobRequest, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
+import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
+import {
+  PutScheduleRequest,
+  RemoveScheduleRequest,
+  RunScheduleRequest,
+  SchedulesService,
+} from "../../../proto/gen/nl/v1/schedules.ts";
+import {
+  RemoveSecretRequest,
+  SecretsService,
+  SetSecretRequest,
+} from "../../../proto/gen/nl/v1/secrets.ts";
+import { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
+import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
+import { RotateAuthorityRequest, UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
+import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
+import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
+import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import {
+  type Authority,
+  createAuthority,
+  issueClientCertificate,
+  type KeyedCertificate,
+} from "../../security/certificates/certificates.ts";
+import { ROLES, type Role } from "../../security/identity.ts";
+import { accessOf } from "../../security/roles.ts";
+import { deriveTokenKeys, signToken, type TokenUse } from "../../security/tokens/tokens.ts";
+import type { Route } from "../http/route.ts";
+import { ROUTES } from "../http/routes.ts";
+import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
+
+/**
+ * Every operation, asked by everybody about their own and about others' things, over each way in: the
+ * answer is what the one table of roles says. Nothing here names an operation that is only in the
+ * table: a new row is asked too.
+ */
+
+const WORTHLESS = ["none", "revoked", "expired", "other-cluster"] as const;
+/** The mightiest comes last: an administrator makes the things of others their own. */
+const CALLERS = [...WORTHLESS, ...ROLES.toReversed()] as const;
+type Caller = (typeof CALLERS)[number];
+const TARGETS = ["own", "other"] as const;
+type Target = (typeof TARGETS)[number];
+
+/** Thousands of questions, on a machine that may do much else. */
+const LIMIT_MILLIS = 240_000;
+const DAY = 24 * 3_600_000;
+const now = Date.now() as UnixMillis;
+const longAgo = (now - 20 * 365 * DAY) as UnixMillis;
+
+/** Everybody has this name, so that the same things are their own. */
+const ME = "mia";
+const OTHER = "otto";
+
+let cluster: LiveCluster;
+let stranger: Authority;
+let address: string;
+const jobs: Record<Target, string> = { own: "", other: "" };
+/** Operators remove the others, and may not do all with those of others. */
+const lasting: Record<Target, string> = { own: "", other: "" };
+const tokens: Record<Target, string> = { own: "", other: "" };
+const channels: Client[] = [];
+
+beforeAll(async () => {
+  cluster = await LiveCluster.start(2);
+  // The call of a follower is judged there and at the leader.
+  const follower = await cluster.follower();
+  const admin = await cluster.client({ addresses: [follower.address] });
+  address = value(await admin.getStatus()).webAddress;
+  stranger = value(await createAuthority({ clusterId: "live-cluster", now }));
+}, 60_000);
+afterAll(async () => {
+  for (const channel of channels) channel.close();
+  await cluster.stop();
+});
+
+/** Administrators have removed them, or made them theirs: they are there anew for each way in. */
+async function keepThings(): Promise<void> {
+  const root = await cluster.client({ user: "root" });
+  for (const [target, user] of [["own", ME] as const, ["other", OTHER] as const]) {
+    const client = await cluster.client({ user });
+    for (const kind of [jobs, lasting]) {
+      const jobId = newJobId();
+      value(await client.submitJob({ jobId, spec: specOf("exit", "0") }));
+      value(await client.waitJob(jobId, AbortSignal.timeout(50_000)));
+      kind[target] = jobId;
+    }
+    const flow = {
+      flowId: newJobId(),
+      name: target,
+      jobs: [{ name: "one", spec: specOf("exit", "0") }],
+    };
+    value(await client.submitFlow(flow));
+    await root.removeSecret(target);
+    value(await client.setSecret({ name: target, value: Buffer.from("x"), users: [] }));
+    for (const name of [target, removed(target)]) {
+      await root.removeSchedule(name);
+      value(await client.putSchedule(scheduleOf(name), false));
+    }
+    const made = await client.createToken({ user: "", role: "viewer", lifetimeMillis: 0 });
+    tokens[target] = value(made).tokenId;
+  }
+  await everywhere();
+}
+
+/** Operators remove what others would still be asked about. */
+const removed = (target: Target): string => `${target}-removed`;
+
+const scheduleOf = (name: string): ScheduleDefinition => ({
+  name,
+  ...SCHEDULE_DEFAULTS,
+  jitterMillis: 0,
+  paused: null,
+  when: { kind: "cron", cron: "@yearly" },
+  jobs: [{ name, spec: specOf("exit", "0") }],
+});
+
+/** Whether the table lets `caller` do this with that. */
+function mayDo(caller: Caller, method: string, target: Target): boolean {
+  const role = ROLES.find((known) => known === caller);
+  if (role === undefined) return false;
+  const access = accessOf({ kind: "user", name: ME, role }, method);
+  // Lists show everybody their own: there is nothing to refuse.
+  return access === "all" || (access === "own" && (target === "own" || method.includes("/List")));
+}
+
+/** All that came out otherwise, as sentences; empty = it is as the table says. */
+const wrong: string[] = [];
+const asked = { grpc: 0, rest: 0, session: 0 };
+
+function compare(
+  way: keyof typeof asked,
+  question: { readonly caller: Caller; readonly what: string; readonly target: Target },
+  answer: { readonly may: boolean; readonly refused: boolean; readonly told: string },
+): void {
+  asked[way] += 1;
+  if (answer.may !== answer.refused) return;
+  const { caller, what, target } = question;
+  wrong.push(`${way}: ${caller} ${what} (${target}): ${answer.told || "allowed"}`);
+}
+
+describe("who may do what is as the table says", () => {
+  test(
+    "over gRPC, by certificate",
+    async () => {
+      const services = [
+        ...[AccessService, ClusterService, FlowsService, ForwardService, JobsService, NodesService],
+        ...[SchedulesService, SecretsService, SharesService, TemplatesService, UpkeepService],
+        ...[ProgramsService, WatchService, WorkerService],
+      ];
+      const methods = [...services, CallsService].flatMap((service) =>
+        Object.values<Rpc>({ ...service }),
+      );
+      await keepThings();
+      for (const caller of CALLERS) {
+        const channel = openChannel(await certificateOf(caller));
+        for (const target of TARGETS) {
+          const answers = methods.map(async (rpc) => {
+            const told = await callBy(channel, rpc, requestFor(rpc.path, target));
+            const question = { caller, what: rpc.path, target };
+            const refused =
+              told === "forbidden" || told === "unauthenticated" || told === "bare 14";
+            compare("grpc", question, { may: mayDo(caller, rpc.path, target), refused, told });
+          });
+          await Promise.all(answers);
+        }
+      }
+      expect(wrong).toEqual([]);
+    },
+    LIMIT_MILLIS,
+  );
+
+  test.each([
+    ["rest", "api"],
+    ["session", "session"],
+  ] as const)(
+    "over HTTP, by %s",
+    async (way, use) => {
+      await keepThings();
+      for (const caller of CALLERS) {
+        const headers = await headersOf(caller, use);
+        for (const target of TARGETS) {
+          const answers = ROUTES.map(async (route) => {
+            const [path, init] = questionFor(route, target);
+            // Without the admin role a token revokes only itself, not the others of its user.
+            const whose = route.path === "/v1/credentials/revoke" ? "other" : target;
+            const may = route.serves.every((method) => mayDo(caller, method, whose));
+            let status = await statusOf(path, { ...init, headers });
+            // Who hears that nobody leads at the moment has heard nothing of what they may do.
+            while (!may && status === 503) status = await statusOf(path, { ...init, headers });
+            const question = { caller, what: `${route.verb} ${route.path}`, target };
+            const refused = status === 401 || status === 403;
+            compare(way, question, { may, refused, told: String(status) });
+          });
+          await Promise.all(answers);
+        }
+      }
+      expect(wrong).toEqual([]);
+    },
+    LIMIT_MILLIS,
+  );
+
+  test("in every question that there is", () => {
+    const total = Object.values(asked).reduce((sum, count) => sum + count, 0);
+    console.log(`    ${total} questions: ${JSON.stringify(asked)}`);
+
+    expect(asked.rest).toBe(ROUTES.length * CALLERS.length * TARGETS.length);
+    expect(asked.session).toBe(asked.rest);
+  });
+});
+
+type Rpc = {
+  readonly path: string;
+  readonly requestStream: boolean;
+  readonly responseStream: boolean;
+};
+
+/** Asks for nothing that would change anything, but enough to be told whose it is. */
+function requestFor(method: string, target: Target): Uint8Array {
+  switch (method) {
+    case AccessService.revokeCredential.path:
+      return RevokeCredentialRequest.encode({ id: `token/${tokens[target]}` }).finish();
+    case ClusterService.transferLeader.path:
+      return TransferLeaderRequest.encode({ to: "nobody" }).finish();
+    case UpkeepService.rotateAuthority.path:
+      return RotateAuthorityRequest.encode({ finish: true }).finish();
+    case SecretsService.setSecret.path:
+      return SetSecretRequest.encode({
+        name: target,
+        value: Buffer.from("x"),
+        users: [],
+      }).finish();
+    case FlowsService.rerunFlow.path:
+      return RerunFlowRequest.encode({
+        flow: target,
+        newFlowId: newJobId(),
+        onlyFailed: false,
+      }).finish();
+    case SecretsService.removeSecret.path:
+      return RemoveSecretRequest.encode({ name: target }).finish();
+    case SchedulesService.putSchedule.path: {
+      const schedule = scheduleToMessage(scheduleOf(target));
+      return PutScheduleRequest.encode({ schedule, dryRun: false }).finish();
+    }
+    case SchedulesService.removeSchedule.path:
+      return RemoveScheduleRequest.encode({ name: removed(target) }).finish();
+    case SchedulesService.pauseSchedule.path:
+    case SchedulesService.runSchedule.path:
+      return RunScheduleRequest.encode({ name: target, jobId: newJobId() }).finish();
+    case ProgramsService.exchange.path:
+      return GetJobRequest.encode({ jobId: lasting[target], stale: false }).finish();
+    default:
+      // The job is the first field of every message that names one.
+      return method.startsWith("/nl.v1.Jobs/")
+        ? GetJobRequest.encode({ jobId: jobs[target], stale: false }).finish()
+        : new Uint8Array();
+  }
+}
+
+async function statusOf(path: string, init: RequestInit): Promise<number> {
+  const response = await fetch(`${address}${path}`, init);
+  await response.body?.cancel();
+  return response.status;
+}
+
+function questionFor({ verb, path }: Route, target: Target): readonly [string, RequestInit] {
+  const thing = path.startsWith("/v1/jobs/") ? jobs[target] : "nobody";
+  const isNamed = /^\/v1\/(secrets|flows|schedules)\//.test(path);
+  const isRemoved = path.startsWith("/v1/schedules/") && verb === "delete";
+  const named = isRemoved ? removed(target) : target;
+  const id = isNamed ? named : path.startsWith("/v1/dead-letters/") ? jobs[target] : thing;
+  const method = verb.toUpperCase();
+  const where = path.replace("{id}", id);
+  if (verb !== "post") return [where, { method }];
+  if (path.endsWith("/rerun")) return [where, { method, body: JSON.stringify({ id: newJobId() }) }];
+  if (path.endsWith("/exec")) {
+    const place = path.replace("{id}", lasting[target]);
+    return [place, { method, body: '{"command": ["true"]}' }];
+  }
+  if (path.endsWith("/signal")) return [where, { method, body: "{}" }];
+  if (path === "/v1/schedules/{id}") {
+    return [where, { method, body: '{"cron": "@daily", "run": "true"}' }];
+  }
+  const isRevoking = path === "/v1/credentials/revoke";
+  const body = isRevoking ? JSON.stringify({ id: `token/${tokens[target]}` }) : '{"to": "nobody"}';
+  return [where, { method, body }];
+}
+
+/** Null: none is shown. */
+async function certificateOf(caller: Caller): Promise<KeyedCertificate | null> {
+  if (caller === "none") return null;
+  const role: Role = ROLES.find((known) => known === caller) ?? "admin";
+  const authority = caller === "other-cluster" ? stranger : cluster.authority;
+  const made = { user: ME, role, now: caller === "expired" ? longAgo : now };
+  const leaf = value(await issueClientCertificate(authority, made));
+  if (caller === "revoked") await revoke(leaf);
+  return leaf;
+}
+
+async function revoke(leaf: KeyedCertificate): Promise<void> {
+  const { X509Certificate } = await import("node:crypto");
+  const { serialNumber } = new X509Certificate(leaf.certificatePem);
+  const admin = await cluster.client();
+  value(await admin.revokeCredential(`certificate/${serialNumber.toLowerCase()}`));
+  await everywhere();
+}
+
+/** A node that lags would still let in: each is asked for something that needs all that was acked. */
+async function everywhere(): Promise<void> {
+  for (const node of cluster.nodes) {
+    value(await (await cluster.client({ addresses: [node.address] })).listNodes());
+  }
+}
+
+function openChannel(leaf: KeyedCertificate | null): Client {
+  const ca = Buffer.from(cluster.authority.certificatePem);
+  const channel = new Client(
+    cluster.addresses.at(-1) ?? "",
+    leaf === null
+      ? credentials.createSsl(ca)
+      : credentials.createSsl(ca, Buffer.from(leaf.keyPem), Buffer.from(leaf.certificatePem)),
+    { "grpc.ssl_target_name_override": "nl-cluster", "grpc.use_local_subchannel_pool": 1 },
+  );
+  channels.push(channel);
+  return channel;
+}
+
+const asIs = (bytes: Buffer): Buffer => bytes;
+
+/** The code of the failure that a call ends with; empty = it was answered. */
+function callBy(channel: Client, rpc: Rpc, request: Uint8Array): Promise<string> {
+  const bytes = Buffer.from(request);
+  const options = { deadline: Date.now() + 20_000 };
+  return new Promise((resolve) => {
+    const onFailure = (failure: ServiceError | null): void =>
+      resolve(failure === null ? "" : codeOf(failure));
+    if (!rpc.requestStream && !rpc.responseStream) {
+      channel.makeUnaryRequest(rpc.path, asIs, asIs, bytes, options, onFailure);
+      return;
+    }
+    const stream = rpc.requestStream
+      ? channel.makeBidiStreamRequest(rpc.path, asIs, asIs, options).end()
+      : channel.makeServerStreamRequest(rpc.path, asIs, asIs, bytes, options);
+    stream.on("error", onFailure);
+    stream.on("data", () => {
+      resolve("");
+      stream.cancel();
+    });
+    stream.on("end", () => resolve(""));
+  });
+}
+
+function codeOf(failure: ServiceError): string {
+  const [trailer] = failure.metadata.get("nl-failure-bin");
+  return Buffer.isBuffer(trailer) ? Failure.decode(trailer).code : `bare ${failure.code}`;
+}
+
+async function headersOf(caller: Caller, use: TokenUse): Promise<Record<string, string>> {
+  if (caller === "none") return {};
+  const token = await tokenOf(caller, use);
+  return use === "api"
+    ? { authorization: `Bearer ${token}` }
+    : { cookie: `nl-live-cluster=${token}` };
+}
+
+/** As the cluster makes them: it revokes no others. */
+const REVOKED = { api: "matrix-revoked-1", session: "0123456789abcdef" } as const;
+
+/** As every server signs them. */
+async function tokenOf(caller: Caller, use: TokenUse): Promise<string> {
+  const id = caller === "revoked" ? REVOKED[use] : `matrix-${use}-${caller}`;
+  if (caller === "revoked") {
+    const kind = use === "api" ? "token" : "certificate";
+    value(await (await cluster.client()).revokeCredential(`${kind}/${id}`));
+    await everywhere();
+  }
+  const from = caller === "expired" ? longAgo : now;
+  const authority = caller === "other-cluster" ? stranger : cluster.authority;
+  const role: Role = ROLES.find((known) => known === caller) ?? "admin";
+  const until = (from + DAY) as UnixMillis;
+  return signToken(deriveTokenKeys(authority), { id, use, user: ME, role, from, until });
+}

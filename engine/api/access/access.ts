@@ -1,0 +1,107 @@
+import type {
+  CreateLoginRequest,
+  CreateLoginResponse,
+  CreateTokenRequest,
+  CreateTokenResponse,
+  WhoAmIRequest,
+  WhoAmIResponse,
+} from "../../../proto/gen/nl/v1/access.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { credentialOf } from "../../security/presented-credential.ts";
+import { CREDENTIAL } from "../../state/access/credential.ts";
+import { authorizeCaller } from "../pipeline/authorize-caller.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { readView } from "../pipeline/read.ts";
+import { grantCredential, ONLY_USERS } from "./credential-grant.ts";
+import { readUser } from "./read-user.ts";
+import { readNote, recordCredential } from "./record-credential.ts";
+
+const LIFETIME_MILLIS_MAX = 366 * 24 * 3_600_000;
+
+/** Runs at the leader, which lists it. Every server can sign, and look whether one has signed. */
+export async function createToken(
+  context: ApiContext,
+  caller: Caller,
+  request: CreateTokenRequest,
+): Promise<Result<CreateTokenResponse, NlError>> {
+  const { principal } = caller;
+  if (principal.kind !== "user") return err(ONLY_USERS);
+  const { lifetimeMillis } = request;
+  const user = readUser({
+    user: request.user || principal.name,
+    role: request.role || principal.role,
+  });
+  if (!user.ok) return user;
+  const grant = grantCredential(context, caller, {
+    kind: "token",
+    user: user.value,
+    lifetimeMillis,
+  });
+  if (!grant.ok) return grant;
+  if (lifetimeMillis > LIFETIME_MILLIS_MAX) {
+    return err(nlError("invalid_argument", "a token lives a year at most", "--ttl 90d"));
+  }
+  const note = readNote(request.note);
+  if (!note.ok) return note;
+  const issued = await context.access.issueToken(grant.value);
+  if (!issued.ok) return issued;
+  const { token, id, expiresAt } = issued.value;
+  const { name, role } = grant.value.user;
+  // A cluster that is being upgraded has no list yet.
+  if (context.replica.view.featureLevel >= CREDENTIAL.level) {
+    const listed = await recordCredential(context, caller, {
+      kind: "add-credential",
+      credentialId: credentialOf({ kind: "token", id }),
+      user: name,
+      role,
+      note: note.value,
+      expiresAt,
+    });
+    if (!listed.ok) return listed;
+  }
+  return ok({ token, tokenId: id, user: name, role, expiresAt });
+}
+
+/** The code is known to this node only, so it is this node's address that is answered. */
+export function createLogin(
+  context: ApiContext,
+  caller: Caller,
+  _request: CreateLoginRequest,
+): Promise<Result<CreateLoginResponse, NlError>> {
+  const grant = grantCredential(context, caller, { kind: "session" });
+  if (!grant.ok) return Promise.resolve(grant);
+  const address = context.webAddress();
+  if (address === "") {
+    const sentence = "this node serves no web pages";
+    return Promise.resolve(err(nlError("refused", sentence, "ask another: --addr HOST:PORT")));
+  }
+  const { user, expiresAt: until } = grant.value;
+  const made = context.access.createCode({ user, serial: caller.shown?.id ?? "", until });
+  if (!made.ok) return Promise.resolve(made);
+  const { code, expiresAt } = made.value;
+  return Promise.resolve(ok({ url: `${address}/login?code=${code}`, expiresAt }));
+}
+
+/** As everybody sees them who has heard all that was acked before. */
+export async function whoAmI(
+  context: ApiContext,
+  caller: Caller,
+  _request: WhoAmIRequest,
+): Promise<Result<WhoAmIResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const judged = authorizeCaller(caller, reading.value.view, context.platform.clock.now());
+  if (!judged.ok) return judged;
+  const { principal, shown } = judged.value;
+  if (principal.kind !== "user" || shown === null) return err(ONLY_USERS);
+  return ok({
+    user: principal.name,
+    role: principal.role,
+    expiresAt: shown.expiresAt,
+    shown: shown.kind,
+    shownId: shown.id,
+    shownRole: shown.role,
+  });
+}

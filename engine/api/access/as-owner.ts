@@ -1,0 +1,73 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { secretsOf } from "../../model/job-spec.ts";
+import { mayAccess, type Owned } from "../../security/ownership.ts";
+import { mayStillUse, ownerRights } from "../../state/access/owner-rights.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
+import { authorOf, type Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { isAdmin, rejectStart } from "./node-account.ts";
+
+export const isOwner = (caller: Caller, object: Owned): boolean =>
+  mayAccess({ principal: authorOf(caller.principal) }, object);
+
+/** Who proposes a submission, and whether its jobs may use the secrets of all users. */
+export type Submitter = { readonly caller: Caller; readonly mayUseAll: boolean };
+
+/** A job, or the jobs of a flow. `subject` names it in errors. */
+type Original = Owned & { readonly subject: string; readonly jobs: readonly Job[] };
+
+/**
+ * An unchanged rerun is submitted by the owner, with the rights that the original had and the owner
+ * still has. The role of the real caller never adds to them.
+ */
+export function asOwner(
+  view: ClusterView,
+  caller: Caller,
+  original: Original,
+): Result<Submitter, NlError> {
+  const { subject, principal, jobs } = original;
+  const { maySubmit, mayBeAdmin } = ownerRights(view, principal);
+  if (!maySubmit) {
+    const message = `${subject} belongs to ${nameOf(original)}, who may no longer submit jobs`;
+    return err(nlError("refused", message, "submit a copy under your own name"));
+  }
+  const specs = jobs.map(({ spec }) => spec.bytes);
+  const needsAdmin = rejectStart(caller, view, { subject, principal, specs });
+  if (needsAdmin !== null) return err(needsAdmin);
+  // A restricted job stays restricted under either role (`restrictJobs`).
+  const owner = inNameOf(caller, original, isAdmin(caller) && mayBeAdmin);
+  return ok({ caller: owner, mayUseAll: keepsAdminSecrets(view, jobs) });
+}
+
+/** For proposing only: the real caller must have been authorized. */
+export const inNameOf = (caller: Caller, owner: Owned, asAdmin: boolean): Caller => ({
+  ...caller,
+  principal: { kind: "user", name: nameOf(owner), role: asAdmin ? "admin" : "submitter" },
+  shown: null,
+});
+
+/** Whether the jobs have secrets that only an administrator could give them, and may keep all. */
+function keepsAdminSecrets(view: ClusterView, jobs: readonly Job[]): boolean {
+  const borrowed = jobs.flatMap((job) =>
+    secretsOf(specOf(job.spec)).flatMap((name) => {
+      const secret = view.records(SECRET).get(name);
+      return secret === undefined || isUserOf(secret, job.principal) ? [] : [{ secret, job }];
+    }),
+  );
+  return borrowed.length > 0 && borrowed.every(({ secret, job }) => mayStillUse(view, secret, job));
+}
+
+/** The log entry names the owner, so the audit log of this node records who asked for it. */
+export function auditOnBehalf(
+  context: ApiContext,
+  caller: Caller,
+  { owner, what }: { readonly owner: Owned; readonly what: string },
+): void {
+  if (isOwner(caller, owner)) return;
+  context.onProgram({ by: authorOf(caller.principal), what: `${what} for ${owner.principal}` });
+}
+
+export const nameOf = ({ principal }: Owned): string => principal.replace(/^user\//, "");

@@ -1,0 +1,136 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { LEAF_MILLIS } from "../../security/certificates/certificates.ts";
+import { outranks } from "../../security/identity.ts";
+import { credentialOf, type PresentedCredential } from "../../security/presented-credential.ts";
+import type { User } from "../../security/tokens/tokens.ts";
+import { CREDENTIAL, type CredentialRecord } from "../../state/access/credential.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+
+/** A credential that a caller wants to create. A `lifetimeMillis` of 0 means the default. */
+export type CredentialRequest =
+  | { readonly kind: "token"; readonly user: User; readonly lifetimeMillis: number }
+  | { readonly kind: "join-token"; readonly lifetimeMillis: number }
+  | { readonly kind: "certificate"; readonly user: User }
+  | { readonly kind: "renewal" | "login" | "session" };
+
+export type Grant = {
+  readonly user: User;
+  readonly expiresAt: UnixMillis;
+  /** From now until `expiresAt`. */
+  readonly lifetimeMillis: number;
+  /** The token or login that created it, as `credentialOf` names it; null for a renewable parent. */
+  readonly parent: string | null;
+};
+
+type Kind = CredentialRequest["kind"];
+
+const HOUR_MILLIS = 3_600_000;
+/** A working day: someone who has left the identity provider soon loses access. */
+const LOGIN_MILLIS = 12 * HOUR_MILLIS;
+/** No login has more time left than this, even where clocks differ. */
+const LOGIN_MILLIS_MAX = LOGIN_MILLIS + HOUR_MILLIS;
+
+const DEFAULT_MILLIS: Readonly<Record<Kind, number>> = {
+  token: 12 * HOUR_MILLIS,
+  "join-token": HOUR_MILLIS,
+  certificate: LEAF_MILLIS,
+  renewal: LEAF_MILLIS,
+  login: LOGIN_MILLIS,
+  session: 12 * HOUR_MILLIS,
+};
+
+/**
+ * Decides what a credential may create; every operation that issues one calls this. The result never
+ * has a higher role than the caller, and ends no later than the token or login that created it.
+ */
+export function grantCredential(
+  context: ApiContext,
+  { principal, shown }: Caller,
+  request: CredentialRequest,
+): Result<Grant, NlError> {
+  if (principal.kind !== "user") return err(ONLY_USERS);
+  const user = "user" in request ? request.user : sameUser(principal, shown);
+  const rejection = rejectParent(request.kind, shown) ?? rejectUser(principal, user);
+  if (rejection !== null) return err(rejection);
+  const defaultMillis = DEFAULT_MILLIS[request.kind];
+  const lifetimeMillis = ("lifetimeMillis" in request && request.lifetimeMillis) || defaultMillis;
+  const now = context.platform.clock.now();
+  const wanted = (now + lifetimeMillis) as UnixMillis;
+  // An identity provider's token lasts minutes. It proves the login, and does not limit it.
+  if (shown === null || request.kind === "login" || isRenewable(context, shown)) {
+    return ok({ user, expiresAt: wanted, lifetimeMillis, parent: null });
+  }
+  if (request.kind === "renewal") return err(NOT_RENEWABLE);
+  // Clients send the default explicitly, so only another value is known to be the user's own.
+  if (wanted > shown.expiresAt && lifetimeMillis !== defaultMillis) return err(tooLong(shown));
+  const expiresAt = Math.min(wanted, shown.expiresAt) as UnixMillis;
+  return ok({ user, expiresAt, lifetimeMillis: expiresAt - now, parent: credentialOf(shown) });
+}
+
+/** Whether a listed credential is a certificate that did not come from a login. */
+export const isLongLivedCertificate = ({ id, createdAt, expiresAt }: CredentialRecord): boolean =>
+  id.startsWith("certificate/") && expiresAt - createdAt > LOGIN_MILLIS_MAX;
+
+/** Without a record, the time left decides: earlier versions dropped the records of valid logins. */
+export function isRenewable(
+  { replica, platform }: ApiContext,
+  shown: PresentedCredential,
+): boolean {
+  if (shown.kind !== "certificate") return false;
+  const record = replica.view.records(CREDENTIAL).get(credentialOf(shown));
+  if (record !== undefined) return isLongLivedCertificate(record);
+  return shown.expiresAt - platform.clock.now() > LOGIN_MILLIS_MAX;
+}
+
+/** With the lower role: neither a promotion nor a role lost by demotion is written into the copy. */
+const sameUser = (principal: User, shown: PresentedCredential | null): User =>
+  shown !== null && outranks(principal.role, shown.role)
+    ? { ...principal, role: shown.role }
+    : principal;
+
+/** Certificates and sessions take the role of the user's record, which a token may be made to lack. */
+function rejectParent(kind: Kind, shown: PresentedCredential | null): NlError | null {
+  if (kind === "token" || kind === "join-token") return null;
+  if (kind === "login") return shown?.kind === "login" ? null : NO_LOGIN;
+  return shown?.kind === "certificate" ? null : NO_CERTIFICATE;
+}
+
+function rejectUser(caller: User, user: User): NlError | null {
+  if (caller.role === "admin") return null;
+  if (user.name === caller.name && !outranks(user.role, caller.role)) return null;
+  return nlError(
+    "forbidden",
+    `${caller.name} (${caller.role}) cannot create credentials for another user or a higher role`,
+    "ask an administrator",
+  );
+}
+
+function tooLong({ kind, expiresAt }: PresentedCredential): NlError {
+  const parent = kind === "token" || kind === "session" ? kind : "login";
+  const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
+  return nlError(
+    "forbidden",
+    `your ${parent} expires at ${end} UTC and cannot create a token that lasts longer`,
+    "request a shorter lifetime, or use a certificate from nl certs issue",
+  );
+}
+
+export const ONLY_USERS = nlError("forbidden", "only users have tokens and sessions, not nodes");
+const NO_CERTIFICATE = nlError(
+  "wrong_state",
+  "this call requires a client certificate",
+  "an administrator issues one: nl certs issue",
+);
+const NO_LOGIN = nlError(
+  "wrong_state",
+  "only an OpenID Connect token can be exchanged for a certificate",
+  "an administrator issues other certificates: nl certs issue",
+);
+const NOT_RENEWABLE = nlError(
+  "wrong_state",
+  "a certificate that comes from a login cannot be renewed",
+  "log in again: nl login",
+);

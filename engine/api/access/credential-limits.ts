@@ -1,0 +1,80 @@
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { USER_LIMITS } from "../../model/user-limits.ts";
+import { credentialsMax, EVICTED_FROM } from "../../state/access/add-credential.ts";
+import type { CredentialRecord } from "../../state/access/credential.ts";
+import { ACCESS_LEVEL } from "../../state/feature-level.ts";
+
+/** `user` is empty in the record that revokes an unlisted credential, such as a session. */
+export type NewRecord = Pick<CredentialRecord, "id" | "user" | "principal" | "expiresAt">;
+
+/**
+ * Three reserves of this size are at the end of the table. The first is for certificates of any user,
+ * the second for tokens that administrators create, the last for certificates that they issue.
+ */
+const RESERVED = 300;
+/** The same of one user's share, so that a user with too many tokens can still log in or renew. */
+const RESERVED_OF_USER = 20;
+/** Each is remembered until its session would have expired, twelve hours at most. */
+const LOGOUTS_MAX = 200;
+
+/**
+ * Null if the table of credentials has room for `record`. Revoked credentials count until they
+ * expire, because they must be remembered that long; expired ones never count.
+ */
+export function rejectRecord(
+  record: NewRecord,
+  options: {
+    readonly byAdmin: boolean;
+    readonly records: Iterable<NewRecord>;
+    readonly featureLevel: number;
+    readonly now: UnixMillis;
+  },
+): NlError | null {
+  const { byAdmin, records, featureLevel, now } = options;
+  const held = [...records].filter(({ expiresAt }) => expiresAt > now);
+  // How many of the reserves this record must leave alone.
+  const reserves = (byAdmin ? 0 : 2) + (isCertificate(record) ? 0 : 1);
+  const tableMax = credentialsMax(featureLevel) - reserves * RESERVED;
+  if (held.length >= tableMax) return tableFull(tableMax, featureLevel);
+  if (record.user === "") {
+    const logouts = held.filter((one) => isLogout(one) && one.principal === record.principal);
+    return logouts.length < LOGOUTS_MAX ? null : TOO_MANY_LOGOUTS;
+  }
+  const userMax = userLimit(reserves, featureLevel);
+  const count = held.filter(({ user }) => user === record.user).length;
+  return count < userMax ? null : userFull(record.user, userMax, featureLevel);
+}
+
+const isCertificate = ({ id }: NewRecord): boolean => id.startsWith("certificate/");
+const isLogout = (record: NewRecord): boolean => record.user === "" && !isCertificate(record);
+
+function userLimit(reserves: number, featureLevel: number): number {
+  // Beyond this number, the lower levels would drop the record of a valid credential.
+  if (featureLevel < ACCESS_LEVEL) return EVICTED_FROM - reserves * RESERVED_OF_USER;
+  if (reserves < 2) return Number.POSITIVE_INFINITY;
+  return USER_LIMITS.credentials + (3 - reserves) * RESERVED_OF_USER;
+}
+
+const upgradeHint = (featureLevel: number): string =>
+  featureLevel < ACCESS_LEVEL ? `; feature level ${ACCESS_LEVEL} raises the limit` : "";
+
+const tableFull = (limit: number, featureLevel: number): NlError =>
+  nlError(
+    "refused",
+    `the cluster has reached its limit of ${limit} unexpired tokens and certificates`,
+    `wait until some expire, or ask an administrator to issue it${upgradeHint(featureLevel)}`,
+  );
+
+const userFull = (user: string, limit: number, featureLevel: number): NlError =>
+  nlError(
+    "refused",
+    `${user} has reached the limit of ${limit} unexpired tokens and certificates per user`,
+    `revoked ones count until they expire: reuse a token, or use a shorter --ttl${upgradeHint(featureLevel)}`,
+  );
+
+const TOO_MANY_LOGOUTS = nlError(
+  "refused",
+  `you have reached the limit of ${LOGOUTS_MAX} ended sessions that have not expired yet`,
+  "to end all sessions of a certificate, revoke it: nl certs revoke",
+);

@@ -1,0 +1,205 @@
+import { X509Certificate } from "node:crypto";
+import type {
+  IssueCertificateRequest,
+  IssueCertificateResponse,
+  ListCredentialsRequest,
+  ListCredentialsResponse,
+  LogInRequest,
+  LogInResponse,
+  RenewCertificateRequest,
+  RevokeCredentialRequest,
+  RevokeCredentialResponse,
+} from "../../../proto/gen/nl/v1/access.ts";
+import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { LEAF_MILLIS } from "../../security/certificates/certificates.ts";
+import { outranks } from "../../security/identity.ts";
+import {
+  credentialOf,
+  datesOf,
+  type PresentedCredential,
+} from "../../security/presented-credential.ts";
+import { accessOf } from "../../security/roles.ts";
+import { CREDENTIAL, type CredentialRecord } from "../../state/access/credential.ts";
+import { USER } from "../../state/access/user.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+import {
+  type CredentialRequest,
+  grantCredential,
+  isLongLivedCertificate,
+  isRenewable,
+  ONLY_USERS,
+} from "./credential-grant.ts";
+import { needsLevel } from "./errors.ts";
+import { readUser } from "./read-user.ts";
+import { readNote, recordCredential } from "./record-credential.ts";
+
+/** Runs at the leader. Of the request only its key counts: the names are those that are asked for. */
+export async function issueCertificate(
+  context: ApiContext,
+  caller: Caller,
+  request: IssueCertificateRequest,
+): Promise<Result<IssueCertificateResponse, NlError>> {
+  const user = readUser(request);
+  if (!user.ok) return user;
+  const note = readNote(request.note);
+  if (!note.ok) return note;
+  const wanted = { kind: "certificate", user: user.value } as const;
+  return certify(context, caller, { wanted, requestPem: request.requestPem, note: note.value });
+}
+
+/** Runs at the leader. As long as somebody has a certificate they need nobody for the next one. */
+export function renewCertificate(
+  context: ApiContext,
+  caller: Caller,
+  { requestPem }: RenewCertificateRequest,
+): Promise<Result<IssueCertificateResponse, NlError>> {
+  const id = caller.shown === null ? "" : credentialOf(caller.shown);
+  const note = context.replica.view.records(CREDENTIAL).get(id)?.note ?? "";
+  return certify(context, caller, { wanted: { kind: "renewal" }, requestPem, note });
+}
+
+/** Runs at the leader, too. The role stays what was shown: it holds when the user's record is gone. */
+export async function logIn(
+  context: ApiContext,
+  caller: Caller,
+  { requestPem }: LogInRequest,
+): Promise<Result<LogInResponse, NlError>> {
+  const { principal } = caller;
+  if (principal.kind !== "user") return err(ONLY_USERS);
+  const wanted = { kind: "login" } as const;
+  const issued = await certify(context, caller, { wanted, requestPem, note: "nl login" });
+  if (!issued.ok) return issued;
+  const { nodes } = context.replica.view;
+  const servers = [...nodes.values()].filter(({ roles }) => roles.includes("server"));
+  const addresses = servers.map(({ rpcAddress }) => rpcAddress);
+  return ok({ ...issued.value, user: principal.name, role: principal.role, addresses });
+}
+
+async function certify(
+  context: ApiContext,
+  caller: Caller,
+  request: {
+    readonly wanted: CredentialRequest;
+    readonly requestPem: string;
+    readonly note: string;
+  },
+): Promise<Result<IssueCertificateResponse, NlError>> {
+  const rejection = needsLevel(
+    context.replica.view,
+    "certificates made by the cluster",
+    CREDENTIAL,
+  );
+  if (rejection !== null) return err(rejection);
+  const grant = grantCredential(context, caller, request.wanted);
+  if (!grant.ok) return grant;
+  const certified = await context.access.certify(grant.value, request.requestPem);
+  if (!certified.ok) return certified;
+  const { id: serial, expiresAt } = datesOf(new X509Certificate(certified.value));
+  const listed = await recordCredential(context, caller, {
+    kind: "add-credential",
+    credentialId: credentialOf({ kind: "certificate", id: serial }),
+    user: grant.value.user.name,
+    role: grant.value.user.role,
+    note: request.note,
+    expiresAt,
+  });
+  if (!listed.ok) return listed;
+  const { caPem } = context.certificates;
+  return ok({ certificatePem: certified.value, caPem, serial, expiresAt });
+}
+
+/** Those that the caller may revoke. */
+export async function listCredentials(
+  context: ApiContext,
+  caller: Caller,
+  _request: ListCredentialsRequest,
+): Promise<Result<ListCredentialsResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const now = context.platform.clock.now();
+  const { trustedSince } = context.certificates;
+  const mayManage = managedBy(context, caller, AccessService.listCredentials.path);
+  const credentials = [...view.records(CREDENTIAL).values()].filter(
+    ({ id, createdAt, expiresAt }) =>
+      createdAt >= trustedSince && expiresAt > now && !id.startsWith("session/") && mayManage(id),
+  );
+  return ok({ credentials, index: view.appliedIndex });
+}
+
+/** As the cluster makes them; a serial number may be that of another tool. */
+const CREDENTIAL_ID = /^(?:token\/[\w-]{16}|certificate\/[0-9a-f]{16,40}|session\/[0-9a-f]{32})$/;
+const TOKEN_MILLIS_MAX = 366 * 24 * 3_600_000;
+
+export async function revokeCredential(
+  context: ApiContext,
+  caller: Caller,
+  { id }: RevokeCredentialRequest,
+): Promise<Result<RevokeCredentialResponse, NlError>> {
+  const { view } = context.replica;
+  const rejection = needsLevel(view, "revoking", CREDENTIAL) ?? rejectRevoking(context, caller, id);
+  if (rejection !== null) return err(rejection);
+  const { shown } = caller;
+  const isSelf = shown !== null && ownId(shown) === id;
+  const longest = id.startsWith("certificate/") ? LEAF_MILLIS : TOKEN_MILLIS_MAX;
+  const expiresAt = isSelf
+    ? shown.expiresAt
+    : ((context.platform.clock.now() + longest) as UnixMillis);
+  const body = { kind: "revoke-credential", credentialId: id, expiresAt } as const;
+  // A session is on no list until it ends, so any user adds a record by logging out.
+  const revoked =
+    isSelf && !view.records(CREDENTIAL).has(id)
+      ? await recordCredential(context, caller, body)
+      : await proposeOne(context, caller, { body, subject: `revoking ${id}` });
+  return revoked.ok ? ok({ index: revoked.value.index }) : revoked;
+}
+
+function rejectRevoking(context: ApiContext, caller: Caller, id: string): NlError | null {
+  if (!CREDENTIAL_ID.test(id)) {
+    const sentence = "this is neither a token's id nor a certificate's serial number";
+    return nlError("invalid_argument", sentence, "nl token ls and nl certs ls show them");
+  }
+  const { shown } = caller;
+  if (!managedBy(context, caller, AccessService.revokeCredential.path)(id)) {
+    const hint =
+      shown?.kind === "certificate"
+        ? "nl token ls and nl certs ls list those that you can revoke"
+        : "without the admin role, a token can revoke only itself";
+    return nlError("forbidden", `you cannot revoke ${id.replace("/", " ")}`, hint);
+  }
+  if (shown === null || shown.kind === "token" || credentialOf(shown) !== id) return null;
+  // Else the last administrator could lock everybody out.
+  const sentence = "this is the certificate that you are using";
+  return nlError("wrong_state", sentence, "revoke it with another one: nl certs issue");
+}
+
+const ownId = (shown: PresentedCredential): string =>
+  (shown.kind === "session" && shown.endsWith) || credentialOf(shown);
+
+/**
+ * Which credentials the caller may list and revoke. The admin role reaches all. Otherwise a token or
+ * session reaches only itself, and a certificate those of its user that are no stronger than it is.
+ */
+function managedBy(context: ApiContext, caller: Caller, method: string): (id: string) => boolean {
+  const { principal, shown } = caller;
+  if (accessOf(principal, method) === "all") return () => true;
+  if (principal.kind !== "user" || shown === null) return () => false;
+  if (shown.kind !== "certificate") return (id) => id === ownId(shown);
+  const { view } = context.replica;
+  // A role in the user's record limits all their credentials alike.
+  const hasOneRole = (view.records(USER).get(principal.name)?.role ?? "") !== "";
+  const isLogin = !isRenewable(context, shown);
+  const isStronger = (record: CredentialRecord): boolean =>
+    (!hasOneRole && outranks(record.role || "admin", principal.role)) ||
+    (isLogin && isLongLivedCertificate(record));
+  return (id) => {
+    const record = view.records(CREDENTIAL).get(id);
+    return record?.user === principal.name && !isStronger(record);
+  };
+}

@@ -1,0 +1,101 @@
+import { firstLack, needsOf } from "../../model/constraints.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { isPlainReserved } from "../../model/node/plain-access.ts";
+import { isRestricted } from "../../model/restricted.ts";
+import { isRestrictedSpec, restrictSpec } from "../../state/access/restricted-spec.ts";
+import type { Attempt, ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+import type { CommandBody, SubmittedJob } from "../../state/command.ts";
+import { decodeSpec } from "../../state/jobs/spec-codec.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { isSameBytes } from "../../state/store/spec-table.ts";
+import type { Caller } from "../pipeline/caller.ts";
+
+/** Whatever runs under a node's own account can read the CA key, so it needs the admin role. */
+
+export const isAdmin = ({ principal }: Caller): boolean =>
+  principal.kind === "user" && principal.role === "admin";
+
+/** Marks the jobs in a command as restricted, unless an administrator submits them. */
+export function restrictJobs(body: CommandBody, caller: Caller, view: ClusterView): CommandBody {
+  const mark = <Job extends SubmittedJob>(job: Job): Job => {
+    const spec = specToStore(job, caller, view);
+    return spec === job.spec ? job : { ...job, spec };
+  };
+  if (body.kind === "submit-jobs") return { ...body, jobs: body.jobs.map(mark) };
+  if (body.kind !== "submit-flow") return body;
+  return { ...body, flow: { ...body.flow, jobs: body.flow.jobs.map(mark) } };
+}
+
+/** For a spec that is stored now and submitted later, by a schedule. */
+export const restrictFor = (caller: Caller, spec: Uint8Array): Uint8Array =>
+  isAdmin(caller) ? spec : restrictSpec(spec);
+
+/** Whether two specs are equal as their users wrote them. */
+export const isSameWork = (one: Uint8Array, other: Uint8Array): boolean =>
+  isSameBytes(one, other) || isSameBytes(restrictSpec(one), restrictSpec(other));
+
+function specToStore(job: SubmittedJob, caller: Caller, view: ClusterView): Uint8Array {
+  // A repeated submission creates nothing, and may come with another credential than the first.
+  const known = view.jobs.get(job.jobId)?.spec.bytes;
+  if (known !== undefined && isSameWork(known, job.spec)) return known;
+  const original = job.rerunOf === undefined ? undefined : view.jobs.get(job.rerunOf);
+  const wasRestricted = original !== undefined && isRestrictedSpec(original.spec.bytes);
+  return wasRestricted ? restrictSpec(job.spec) : restrictFor(caller, job.spec);
+}
+
+/** A program beside a job, and the job's input, get all the rights that the job has. */
+export function rejectEntry(caller: Caller, view: ClusterView, attempt: Attempt): NlError | null {
+  const job = view.jobs.get(attempt.jobId);
+  const node = view.nodes.get(attempt.nodeId);
+  if (isAdmin(caller) || job === undefined || node === undefined) return null;
+  // Until the node has reported its driver, it may be plain.
+  const mayBePlain = attempt.driver === "plain" || attempt.driver === "";
+  return usesAccount(specOf(job.spec), node, { principal: job.principal, mayBePlain })
+    ? needsAdmin(`job ${job.id}`, node)
+    : null;
+}
+
+/** A schedule, or a job or flow that is to run again. `subject` names it in the error. */
+type StoredWork = {
+  readonly subject: string;
+  readonly principal: string;
+  readonly specs: readonly Uint8Array[];
+};
+
+/** Starting stored work submits its jobs with the rights of the credential that defined it. */
+export function rejectStart(caller: Caller, view: ClusterView, work: StoredWork): NlError | null {
+  if (isAdmin(caller)) return null;
+  const { subject, principal, specs } = work;
+  for (const bytes of specs) {
+    const spec = decodeSpec(bytes);
+    if (!spec.ok) continue;
+    for (const node of view.nodes.values()) {
+      const hasSandbox = node.drivers.some((name) => name !== "plain" && name !== "docker");
+      const mayBePlain = spec.value.driver === "plain" || !hasSandbox;
+      if (usesAccount(spec.value, node, { principal, mayBePlain })) {
+        return needsAdmin(subject, node);
+      }
+    }
+  }
+  return null;
+}
+
+function usesAccount(
+  spec: JobSpec,
+  { labels }: NodeRecord,
+  { principal, mayBePlain }: { readonly principal: string; readonly mayBePlain: boolean },
+): boolean {
+  if (isRestricted(spec)) return false;
+  const acceptsPlain = spec.image === "" && (spec.driver === "auto" || spec.driver === "plain");
+  if (mayBePlain && acceptsPlain && isPlainReserved(labels)) return true;
+  const needs = needsOf(spec);
+  return firstLack(needs, labels, "") !== null && firstLack(needs, labels, principal) === null;
+}
+
+const needsAdmin = (subject: string, node: NodeRecord): NlError =>
+  nlError(
+    "forbidden",
+    `${subject} has access to node ${node.id} that requires the admin role`,
+    "use a certificate or token with the admin role",
+  );

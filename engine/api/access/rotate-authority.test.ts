@@ -1,0 +1,98 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { connect, type GrpcClient } from "../../client/grpc-client.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import {
+  certificateDirectory,
+  certificatesIn,
+  loadNodeIdentity,
+} from "../../security/certificates/certificate-files.ts";
+import { createKeyRequest } from "../../security/certificates/certificates.ts";
+import { caFingerprint } from "../../security/tokens/join-token.ts";
+import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
+
+/** The authority of a cluster changes while it serves. */
+
+const LIMIT_MILLIS = 60_000;
+
+let cluster: LiveCluster;
+const clients: GrpcClient[] = [];
+
+beforeAll(async () => {
+  cluster = await LiveCluster.start(3);
+  await cluster.leader();
+}, LIMIT_MILLIS);
+afterAll(async () => {
+  for (const client of clients) client.close();
+  await cluster.stop();
+});
+
+/** The same user with a certificate that they have asked for themselves. */
+async function renewed(client: GrpcClient, addresses = cluster.addresses): Promise<GrpcClient> {
+  const { requestPem, keyPem } = await createKeyRequest();
+  const { certificatePem, caPem } = value(await client.renewCertificate(requestPem));
+  const credentials = { ca: caPem, cert: certificatePem, key: keyPem };
+  const next = connect({ addresses, credentials, requestTimeoutMillis: 10_000 });
+  clients.push(next);
+  return next;
+}
+
+/** What the job's task was given of the secret. */
+async function secretOfJob(client: GrpcClient) {
+  const jobId = newJobId();
+  const spec = { ...specOf("exit", "0"), secrets: [{ name: "db", variable: "" }] };
+  value(await client.submitJob({ jobId, spec }));
+  value(await client.waitJob(jobId, AbortSignal.timeout(LIMIT_MILLIS)));
+  return cluster.nodes.map(({ tasks }) => tasks.secretsOf(jobId)?.[0]).find(Boolean);
+}
+
+async function statusWith(token: string, client: GrpcClient): Promise<number> {
+  const { webAddress } = value(await client.getStatus());
+  const headers = { authorization: `Bearer ${token}` };
+  return (await fetch(`${webAddress}/v1/whoami`, { headers })).status;
+}
+
+const tokenOf = async (client: GrpcClient): Promise<string> =>
+  value(await client.createToken({ user: "", role: "", lifetimeMillis: 0 })).token;
+
+test(
+  "another authority is trusted beside the old one, then alone: users, tokens, secrets and nodes follow",
+  async () => {
+    const old = await cluster.client({ user: "root" });
+    value(await old.setSecret({ name: "db", value: Buffer.from("hunter2"), users: [] }));
+    const opened = { kind: "open", name: "db", value: Buffer.from("hunter2") } as const;
+    const oldToken = await tokenOf(old);
+    const wrongState = { ok: false, error: { code: "wrong_state" } };
+    expect(await old.rotateAuthority({ finish: true })).toMatchObject(wrongState);
+
+    const begun = value(await old.rotateAuthority({ finish: false }));
+
+    expect(begun.ending).toMatchObject([{ user: "root", id: expect.stringMatching(/^token/) }]);
+    expect(value(await old.rotateAuthority({ finish: false })).fingerprint).toBe(begun.fingerprint);
+    expect(await secretOfJob(old)).toEqual(opened);
+    expect(await statusWith(oldToken, old)).toBe(200);
+    expect(await old.rotateAuthority({ finish: true })).toMatchObject(wrongState);
+    const next = await renewed(old);
+    const token = await tokenOf(next);
+
+    const finished = value(await next.rotateAuthority({ finish: true }));
+
+    expect(finished.fingerprint).toBe(begun.fingerprint);
+    const listed = value(await next.listCredentials()).credentials.map(({ id }) => id);
+    expect(begun.ending.filter(({ id }) => listed.includes(id))).toEqual([]);
+    expect(listed.length).toBeGreaterThan(0);
+    const late = await cluster.client({ requestTimeoutMillis: 5_000 });
+    expect(await late.getStatus()).toMatchObject({ ok: false, error: { code: "unauthenticated" } });
+    for (const { id, address } of cluster.nodes) {
+      const here = await renewed(next, [address]);
+      expect(await secretOfJob(here)).toEqual(opened);
+      expect([await statusWith(oldToken, here), await statusWith(token, here)]).toEqual([401, 200]);
+      // What it would start with.
+      const files = certificateDirectory(cluster.directoryOf(id));
+      const { caPem } = value(await loadNodeIdentity(files, Date.now() as UnixMillis));
+      expect([caFingerprint(caPem), certificatesIn(caPem).length]).toEqual([begun.fingerprint, 1]);
+    }
+    const follower = await cluster.follower(next);
+    expect(value(await next.transferLeader(follower.id)).leaderId).toBe(follower.id);
+  },
+  LIMIT_MILLIS,
+);

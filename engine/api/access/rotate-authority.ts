@@ -1,0 +1,219 @@
+import { X509Certificate } from "node:crypto";
+import {
+  type RotateAuthorityRequest,
+  type RotateAuthorityResponse,
+  UpkeepService,
+} from "../../../proto/gen/nl/v1/upkeep.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import {
+  type Authority,
+  createAuthority,
+  madeAt,
+} from "../../security/certificates/certificates.ts";
+import { credentialOf, datesOf } from "../../security/presented-credential.ts";
+import { caFingerprint } from "../../security/tokens/join-token.ts";
+import { CREDENTIAL } from "../../state/access/credential.ts";
+import type { NodeRecord } from "../../state/cluster-state.ts";
+import { SECRET } from "../../state/secrets/secret.ts";
+import { holdAuthorities, renewNode } from "../nodes/renew-node.ts";
+import { isWorker } from "../nodes/renew-worker.ts";
+import { asThisNode, callOneNode } from "../pipeline/call-node.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { needsLevel } from "./errors.ts";
+
+/** From this level on a secret can be sealed anew. */
+const RESEALING = { level: 3 };
+
+type Authorities = readonly Authority[];
+type Done = Result<unknown, NlError>;
+
+/**
+ * Runs at the leader. What has been reached is in the files of the servers: their first authority
+ * signs, and all are trusted. Each step is done by all of them before the next one begins, so that
+ * nobody ever shows what another one does not trust; where one does not answer it is done again.
+ */
+export async function rotateAuthority(
+  context: ApiContext,
+  caller: Caller,
+  { finish }: RotateAuthorityRequest,
+): Promise<Result<RotateAuthorityResponse, NlError>> {
+  const rejection = needsLevel(context.replica.view, "another authority", RESEALING);
+  if (rejection !== null) return err(rejection);
+  const leave = context.rotations.enter();
+  if (leave === null) return err(ANOTHER);
+  try {
+    const held = await context.certificates.authorities();
+    if (!held.ok) return err(nlError("refused", `the authority's files are ${held.error.kind}`));
+    return await (finish ? dropOld : trustNew)(context, caller, held.value);
+  } finally {
+    leave();
+  }
+}
+
+const ANOTHER = nlError("overloaded", "the authority is being changed already", "try again", 1_000);
+
+async function trustNew(
+  context: ApiContext,
+  caller: Caller,
+  held: Authorities,
+): Promise<Result<RotateAuthorityResponse, NlError>> {
+  const [signing, other] = held;
+  if (signing === undefined) return err(NO_KEY);
+  // Changes nothing, but shows that everybody is there.
+  const present = await tellAll(context, caller, held);
+  if (!present.ok) return present;
+  const added =
+    other === undefined ? await addAuthority(context, caller, signing) : ok(newestFirst(held));
+  if (!added.ok) return added;
+  const signs = await tellAll(context, caller, added.value);
+  const resealed = signs.ok ? await resealSecrets(context, caller) : signs;
+  return resealed.ok ? ok(answer(context, added.value)) : resealed;
+}
+
+/** In the order that it is to have: the new one is trusted by all before it signs anything. */
+async function addAuthority(
+  context: ApiContext,
+  caller: Caller,
+  old: Authority,
+): Promise<Result<Authorities, NlError>> {
+  const { clusterId } = old;
+  const { clock, timers } = context.platform;
+  // A certificate knows seconds only: what is given from this one on is of the new authority.
+  const since = ((Math.floor(clock.now() / 1_000) + 1) * 1_000) as UnixMillis;
+  const made = await createAuthority({ clusterId, now: since });
+  if (!made.ok) return err(NO_KEY);
+  const trusted = await tellAll(context, caller, [old, made.value]);
+  await new Promise<void>((resolve) => {
+    timers.after(Math.max(0, since - clock.now()), resolve);
+  });
+  if (trusted.ok) return ok([made.value, old]);
+  // Nobody has used it: the next try makes another one.
+  await tellAll(context, caller, [old]);
+  return trusted;
+}
+
+async function dropOld(
+  context: ApiContext,
+  caller: Caller,
+  held: Authorities,
+): Promise<Result<RotateAuthorityResponse, NlError>> {
+  const [signing, old] = newestFirst(held);
+  if (signing === undefined) return err(NOT_BEGUN);
+  if (old === undefined) {
+    return finished.has(context) ? ok(answer(context, [signing])) : err(NOT_BEGUN);
+  }
+  if (endsWithOld(context, caller, signing)) return err(WOULD_LOCK_OUT);
+  const trusted = await tellAll(context, caller, [signing, old]);
+  const shown = trusted.ok ? await renewAll(context, caller) : trusted;
+  const resealed = shown.ok ? await resealSecrets(context, caller) : shown;
+  const dropped = resealed.ok ? await tellAll(context, caller, [signing]) : resealed;
+  if (!dropped.ok) return dropped;
+  finished.add(context);
+  return ok(answer(context, [signing]));
+}
+
+/**
+ * Where it was done: the answer may be lost with a connection that the old authority had made, and then
+ * the same is asked again.
+ */
+const finished = new WeakSet<ApiContext>();
+
+/** A leader that ended in the middle may have left them in the other order. */
+const newestFirst = (held: Authorities): Authorities =>
+  [...held].sort((a, b) => madeAt(b) - madeAt(a));
+
+const NO_KEY = nlError("refused", "this node has no authority with its key", "ask another server");
+const NOT_BEGUN = nlError(
+  "wrong_state",
+  "no other authority is trusted yet: nothing can be dropped",
+  "nl certs rotate --authority",
+);
+const WOULD_LOCK_OUT = nlError(
+  "wrong_state",
+  "what you show was made by the old authority, and would end with it",
+  "a certificate of the new one, first: nl certs rotate",
+);
+
+/** What is on no list is older than the list. */
+function endsWithOld({ replica }: ApiContext, { shown }: Caller, signing: Authority): boolean {
+  const given = shown === null ? null : replica.view.records(CREDENTIAL).get(credentialOf(shown));
+  return (given?.createdAt ?? 0) < madeAt(signing);
+}
+
+function answer(context: ApiContext, [signing]: Authorities): RotateAuthorityResponse {
+  const { certificatePem = "" } = signing ?? {};
+  const { expiresAt } = datesOf(new X509Certificate(certificatePem));
+  const now = context.platform.clock.now();
+  const since = signing === undefined ? 0 : madeAt(signing);
+  const { trustedSince } = context.certificates;
+  const ending = [...context.replica.view.records(CREDENTIAL).values()].filter(
+    ({ createdAt, expiresAt, revoked }) =>
+      createdAt >= trustedSince && createdAt < since && expiresAt > now && !revoked,
+  );
+  return { fingerprint: caFingerprint(certificatePem), expiresAt, ending };
+}
+
+/** Fewer than there are channels to other nodes. */
+const ASKED_TOGETHER = 16;
+
+/** This server comes last: as long as another one has not answered, it knows what is left to do. */
+async function askAll(
+  context: ApiContext,
+  ask: (node: NodeRecord) => Promise<Done>,
+): Promise<Result<void, NlError>> {
+  const { nodeId, replica } = context;
+  const nodes = [...replica.view.nodes.values()].filter(({ roles }) => roles.length > 0);
+  const others = nodes.filter(({ id }) => id !== nodeId);
+  for (let at = 0; at < others.length; at += ASKED_TOGETHER) {
+    const answers = await Promise.all(others.slice(at, at + ASKED_TOGETHER).map(ask));
+    for (const one of answers) if (!one.ok) return one;
+  }
+  for (const self of nodes.filter(({ id }) => id === nodeId)) {
+    const own = await ask(self);
+    if (!own.ok) return own;
+  }
+  return ok(undefined);
+}
+
+function tellAll(context: ApiContext, caller: Caller, authorities: Authorities) {
+  const self = asThisNode(context, caller);
+  return askAll(context, (node): Promise<Done> => {
+    // Whoever holds the key of an authority can make nodes and users.
+    const keyOf = ({ keyPem }: Authority): string => (isWorker(node) ? "" : keyPem);
+    const request = {
+      authorities: authorities.map((one) => ({
+        certificatePem: one.certificatePem,
+        keyPem: keyOf(one),
+      })),
+    };
+    if (node.id === context.nodeId) return holdAuthorities(context, self, request);
+    return callOneNode(context, self, { node, rpc: UpkeepService.holdAuthorities, request });
+  });
+}
+
+const renewAll = (context: ApiContext, caller: Caller) =>
+  askAll(context, ({ id }) => renewNode(context, asThisNode(context, caller), { nodeId: id }));
+
+/** So that the old key opens nothing that is still in use. */
+async function resealSecrets(context: ApiContext, caller: Caller): Promise<Result<void, NlError>> {
+  const { vault, replica } = context;
+  for (const secret of [...replica.view.records(SECRET).values()]) {
+    if (await vault.isNewest(secret)) continue;
+    const { id: name, sealed: was } = secret;
+    const opened = await vault.open(name, secret);
+    // It could not be opened before either.
+    if (!opened.ok) continue;
+    const sealed = await vault.seal(name, opened.value);
+    if (!sealed.ok) return sealed;
+    const done = await proposeOne(context, caller, {
+      body: { kind: "reseal-secret", name, was, ...sealed.value },
+      subject: `sealing secret ${name} anew`,
+    });
+    if (!done.ok) return done;
+  }
+  return ok(undefined);
+}

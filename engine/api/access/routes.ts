@@ -1,0 +1,79 @@
+import { z } from "zod";
+import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
+import { ROLES } from "../../security/identity.ts";
+import { done } from "../http/records-schema.ts";
+import { type Route, translated } from "../http/route.ts";
+
+const role = z.enum(["", ...ROLES]);
+
+/** Who may come in, and by what. */
+export const ACCESS_ROUTES: readonly Route[] = [
+  translated(AccessService.listUsers, {
+    verb: "get",
+    path: "/v1/users",
+    summary: "Users whose role the cluster keeps",
+    request: () => ({}),
+    answer: z.looseObject({
+      users: z.array(z.looseObject({ name: z.string(), role, disabled: z.boolean() })),
+    }),
+    show: (response) => response,
+  }),
+  translated(AccessService.setUser, {
+    verb: "post",
+    path: "/v1/users/{id}",
+    summary: "Give a role, disable or enable",
+    body: z.strictObject({
+      role: role.default("").describe("empty: as it was"),
+      disabled: z.boolean().optional(),
+    }),
+    request: ({ id, body }) => ({ name: id, ...body }),
+    answer: done,
+    show: (response) => response,
+  }),
+  translated(AccessService.removeUser, {
+    verb: "delete",
+    path: "/v1/users/{id}",
+    summary: "What they show decides again",
+    request: ({ id }) => ({ name: id }),
+    answer: done,
+    show: (response) => response,
+  }),
+  translated(AccessService.logIn, {
+    verb: "post",
+    path: "/v1/login",
+    summary: "A certificate for an issuer's token",
+    body: z.strictObject({ requestPem: z.string().describe("PKCS #10") }),
+    request: ({ body }) => body,
+    answer: z.looseObject({
+      certificatePem: z.string(),
+      caPem: z.string(),
+      serial: z.string(),
+      expiresAt: z.number(),
+      user: z.string(),
+      role,
+      addresses: z.array(z.string()),
+    }),
+    show: (response) => response,
+  }),
+  translated(AccessService.listCredentials, {
+    verb: "get",
+    path: "/v1/credentials",
+    summary: "Tokens and certificates in use",
+    request: () => ({}),
+    answer: z.looseObject({
+      credentials: z.array(
+        z.looseObject({ id: z.string(), user: z.string(), role, revoked: z.boolean() }),
+      ),
+    }),
+    show: (response) => response,
+  }),
+  translated(AccessService.revokeCredential, {
+    verb: "post",
+    path: "/v1/credentials/revoke",
+    summary: "It opens nothing any more",
+    body: z.strictObject({ id: z.string().describe("token/ID or certificate/SERIAL") }),
+    request: ({ body }) => body,
+    answer: done,
+    show: (response) => response,
+  }),
+];

@@ -1,0 +1,156 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import type { WatchEvent } from "../../client/client.ts";
+import type { GrpcClient } from "../../client/grpc-client.ts";
+import { connect } from "../../client/grpc-client.ts";
+import { createKeyRequest } from "../../security/certificates/certificates.ts";
+import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
+
+/**
+ * Who may come in, as a cluster of two nodes sees them: the leader, and one that asks it. `whoAmI` needs
+ * all that was acked: a node that has answered it knows the rest.
+ */
+
+let cluster: LiveCluster;
+let admin: GrpcClient;
+let addresses: readonly string[];
+
+beforeAll(async () => {
+  cluster = await LiveCluster.start(2);
+  const [leader, follower] = [await cluster.leader(), await cluster.follower()];
+  addresses = [leader.address, follower.address];
+  admin = await cluster.client({ user: "root" });
+});
+afterAll(() => cluster.stop());
+
+const submit = (client: GrpcClient) =>
+  client.submitJob({ jobId: newJobId(), spec: specOf("exit", "0") });
+
+const code = (why: string) => ({ ok: false, error: { code: why } });
+
+async function lastOf<T>(items: AsyncIterable<T>): Promise<T | undefined> {
+  let last: T | undefined;
+  for await (const item of items) last = item;
+  return last;
+}
+
+describe("a user's record", () => {
+  test("outranks the role of a certificate at every node, and lets it hold again", async () => {
+    const clients = await Promise.all(
+      addresses.map((address) =>
+        cluster.client({ addresses: [address], user: "bob", role: "viewer" }),
+      ),
+    );
+
+    for (const client of clients) expect(await submit(client)).toMatchObject(code("forbidden"));
+    value(await admin.setUser({ name: "bob", role: "submitter" }));
+    for (const client of clients) {
+      expect(await client.whoAmI()).toMatchObject({
+        value: { user: "bob", role: "submitter", shown: "certificate", shownRole: "viewer" },
+      });
+      expect(await submit(client)).toMatchObject({ ok: true });
+    }
+    value(await admin.removeUser("bob"));
+    for (const client of clients) {
+      expect(await client.whoAmI()).toMatchObject({ value: { role: "viewer" } });
+      expect(await submit(client)).toMatchObject(code("forbidden"));
+    }
+  });
+
+  test("makes no token open more than it was made for, but less", async () => {
+    const client = await cluster.client({ user: "tom", role: "operator" });
+    const wish = { user: "", role: "viewer", lifetimeMillis: 0 };
+    const [weak, strong] = [
+      value(await client.createToken(wish)).token,
+      value(await client.createToken({ ...wish, role: "" })).token,
+    ];
+    const address = value(await admin.getStatus()).webAddress;
+    const roleOf = async (token: string): Promise<string> => {
+      const headers = { authorization: `Bearer ${token}` };
+      const answer = (await (await fetch(`${address}/v1/whoami`, { headers })).json()) as object;
+      return "role" in answer ? String(answer.role) : JSON.stringify(answer);
+    };
+
+    value(await admin.setUser({ name: "tom", role: "submitter" }));
+
+    expect([await roleOf(weak), await roleOf(strong)]).toEqual(["viewer", "submitter"]);
+  });
+
+  test("keeps a disabled user out, until they are enabled", async () => {
+    const eve = await cluster.client({ user: "eve", role: "operator" });
+
+    value(await admin.setUser({ name: "eve", role: "", disabled: true }));
+    const disabled = await eve.whoAmI();
+    value(await admin.setUser({ name: "eve", role: "", disabled: false }));
+
+    expect(disabled).toMatchObject(code("forbidden"));
+    expect(await eve.whoAmI()).toMatchObject({ value: { role: "operator" } });
+  });
+
+  test("ends what lasts when its caller may not do it any more", async () => {
+    const ida = await cluster.client({ user: "ida", role: "submitter" });
+    const jobId = newJobId();
+    value(await ida.submitJob({ jobId, spec: specOf("hold") }));
+    const refused = Promise.withResolvers<WatchEvent>();
+    const attached = Promise.withResolvers<void>();
+    const wish = { jobs: true, nodes: false, status: false, jobId: "", finishedLimit: 0 };
+    const watching = ida.watch(wish, (event) => {
+      if (event.kind === "attached") attached.resolve();
+      if (event.kind === "refused") refused.resolve(event);
+    });
+    const following = lastOf(ida.readOutput({ jobId, follow: true }, AbortSignal.timeout(50_000)));
+    await attached.promise;
+
+    value(await admin.setUser({ name: "ida", role: "", disabled: true }));
+
+    expect(await refused.promise).toMatchObject({ error: { code: "forbidden" } });
+    expect(await following).toMatchObject(code("forbidden"));
+    watching.stop();
+  });
+
+  test("never leaves a cluster without an administrator", async () => {
+    const refused = await admin.setUser({ name: "root", role: "", disabled: true });
+
+    expect(refused).toMatchObject({ error: { hint: expect.stringContaining("--role admin") } });
+  });
+});
+
+describe("a certificate", () => {
+  test("is made for a key that never left its user, is listed, and can be revoked", async () => {
+    const { requestPem, keyPem } = await createKeyRequest();
+    const wish = { user: "ann", role: "submitter", requestPem, note: "laptop" };
+    const { certificatePem, caPem, serial } = value(await admin.issueCertificate(wish));
+    const ann = connect({
+      addresses,
+      credentials: { ca: caPem, cert: certificatePem, key: keyPem },
+      requestTimeoutMillis: 10_000,
+    });
+
+    expect(await ann.whoAmI()).toMatchObject({ value: { user: "ann", shownId: serial } });
+    const id = `certificate/${serial}`;
+    const { credentials } = value(await ann.listCredentials());
+    expect(credentials).toMatchObject([{ id, user: "ann", note: "laptop", revoked: false }]);
+    expect(await ann.revokeCredential(id)).toMatchObject(code("wrong_state"));
+    expect(await admin.revokeCredential("token/mistyped")).toMatchObject(code("invalid_argument"));
+    value(await admin.revokeCredential(id));
+    expect(await ann.whoAmI()).toMatchObject(code("unauthenticated"));
+    ann.close();
+  });
+
+  test("takes the browser sessions along that it has opened", async () => {
+    const user = "zoe";
+    const zoe = await cluster.client({ user });
+    const { url } = value(await zoe.createLogin());
+    const login = await fetch(url, { redirect: "manual" });
+    const cookie = login.headers.get("set-cookie")?.split(";")[0] ?? "";
+    const ask = () => fetch(new URL("/v1/whoami", url), { headers: { cookie } });
+    const shown = value(await zoe.whoAmI());
+
+    expect(await (await ask()).json()).toMatchObject({ user, shown: "session" });
+    value(await admin.revokeCredential(`certificate/${shown.shownId}`));
+    for (const address of addresses) {
+      value(await (await cluster.client({ addresses: [address] })).listNodes());
+    }
+
+    expect((await ask()).status).toBe(401);
+  });
+});

@@ -1,0 +1,101 @@
+import type {
+  ListUsersRequest,
+  ListUsersResponse,
+  RemoveUserRequest,
+  RemoveUserResponse,
+  SetUserRequest,
+  SetUserResponse,
+} from "../../../proto/gen/nl/v1/access.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { isName, ROLES } from "../../security/identity.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import { credentialRights } from "../../state/access/owner-rights.ts";
+import { USER } from "../../state/access/user.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { ACCESS_LEVEL } from "../../state/feature-level.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { rejectionError } from "../pipeline/errors.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+import { isOwner } from "./as-owner.ts";
+import { needsLevel } from "./errors.ts";
+import { NO_NAME, NO_ROLE } from "./read-user.ts";
+
+/** Those of whom the cluster says something: others come in with the role that they show. */
+export async function listUsers(
+  context: ApiContext,
+  caller: Caller,
+  _request: ListUsersRequest,
+): Promise<Result<ListUsersResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const users = [...view.records(USER).values()]
+    .sort((a, b) => (a.id < b.id ? -1 : 1))
+    .map(({ id: name, ...rest }) => ({ name, ...rest }));
+  return ok({ users, index: view.appliedIndex });
+}
+
+export async function setUser(
+  context: ApiContext,
+  caller: Caller,
+  request: SetUserRequest,
+): Promise<Result<SetUserResponse, NlError>> {
+  const { name, disabled = null } = request;
+  const rejection = needsLevel(context.replica.view, "users", USER);
+  if (rejection !== null) return err(rejection);
+  if (!isName(name)) return err(NO_NAME);
+  const role = (["", ...ROLES] as const).find((known) => known === request.role);
+  if (role === undefined) return err(NO_ROLE);
+  const set = await proposeOne(context, caller, {
+    body: { kind: "set-user", name, role, disabled },
+    subject: `the change of user ${name}`,
+  });
+  return set.ok ? ok({ index: set.value.index }) : set;
+}
+
+export async function removeUser(
+  context: ApiContext,
+  caller: Caller,
+  { name }: RemoveUserRequest,
+): Promise<Result<RemoveUserResponse, NlError>> {
+  if (!isName(name)) return err(NO_NAME);
+  // A cluster of the first level has none, and does not know the command.
+  if (!context.replica.view.records(USER).has(name)) {
+    return err(rejectionError({ kind: "unknown-user", name }));
+  }
+  const subject = `removing user ${name}`;
+  // Removing one's own record may be rejected as the last administrator, and must then change nothing.
+  const isSelf = isOwner(caller, { principal: `user/${name}` });
+  const { replica } = context;
+  // First, so that no run starts between the removal and the pause.
+  for (const { id } of isSelf ? [] : schedulesToPause(replica.view, name, replica.time())) {
+    const body = { kind: "pause-schedule", name: id, paused: true, mayChangeAny: true } as const;
+    const paused = await proposeOne(context, caller, { body, subject });
+    if (!paused.ok) return paused;
+  }
+  const removed = await proposeOne(context, caller, {
+    body: { kind: "remove-user", name },
+    subject,
+  });
+  return removed.ok ? ok({ index: removed.value.index }) : removed;
+}
+
+/**
+ * Without the user's record, nothing would stop their schedules. Those that no listed credential
+ * could have created are paused; a user who can still submit jobs can resume them.
+ */
+function schedulesToPause(view: ClusterView, name: string, now: number): readonly Schedule[] {
+  const { maySubmit, mayBeAdmin } = credentialRights(view, name, now);
+  // From `ACCESS_LEVEL` on, the removal itself takes admin rights from their schedules.
+  const keepsTooMuch = !mayBeAdmin && view.featureLevel < ACCESS_LEVEL;
+  return [...view.records(SCHEDULE).values()].filter(
+    (schedule) =>
+      mayAccess({ principal: `user/${name}` }, schedule) &&
+      !schedule.paused &&
+      (!maySubmit || (schedule.mayUseAll && keepsTooMuch)),
+  );
+}

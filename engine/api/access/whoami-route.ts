@@ -1,0 +1,34 @@
+import { z } from "zod";
+import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
+import { ROLES } from "../../security/identity.ts";
+import { problemResponse } from "../http/problem.ts";
+import { callApi, json, NOTHING, type Route } from "../http/route.ts";
+
+const role = z.enum(ROLES);
+
+export const whoamiRoute: Route = {
+  verb: "get",
+  path: "/v1/whoami",
+  query: NOTHING,
+  body: {},
+  serves: [AccessService.whoAmI.path],
+  summary: "Who the caller is, and which node was asked",
+  answer: {
+    "application/json": z.looseObject({
+      user: z.string(),
+      role,
+      node: z.string(),
+      cluster: z.string(),
+      shown: z.enum(["certificate", "token", "session"]).describe("by what they are known"),
+      shownId: z.string().describe("to revoke it; of a session, the certificate that opened it"),
+      shownRole: role.describe("which the cluster's record of the user may outrank"),
+      expiresAt: z.number().describe("in milliseconds since 1970"),
+    }),
+  },
+  handle: async (call) => {
+    const who = await callApi(call, AccessService.whoAmI, {});
+    if (!who.ok) return problemResponse(who.error);
+    const { nodeId: node, clusterId: cluster } = call.deps;
+    return json({ ...who.value, node, cluster });
+  },
+};

@@ -1,0 +1,182 @@
+import {
+  ClusterService,
+  Digest,
+  type Latency,
+  type PeerStatus,
+} from "../../../proto/gen/nl/v1/cluster.ts";
+import { pollDelayMillis } from "../../lib/poll-delay.ts";
+import type { Index, NodeId } from "../../model/ids.ts";
+import { formatPrincipal } from "../../security/identity.ts";
+import type { ApiDeps } from "../pipeline/context.ts";
+import type { NodeContact } from "../pipeline/leader-duties.ts";
+import type { Leadership } from "../pipeline/leadership.ts";
+import { latencyMessage } from "./latency.ts";
+
+const POLL_MILLIS = 1_000;
+/** Nobody has looked at it for so long: then it is asked for more rarely. */
+const UNUSED_MILLIS = 10_000;
+const UNUSED_POLL_MILLIS = 5_000;
+/** A digest that is older says nothing any more. */
+const DIGEST_AGE_MILLIS_MAX = 10_000;
+
+type Received = {
+  readonly digest: Digest;
+  /** When the leader was asked: what it answered is at least as new. */
+  readonly askedAtMillis: number;
+  readonly leader: NodeId;
+};
+
+type Told = { readonly logWrite: Latency | undefined; readonly atMillis: number };
+
+/**
+ * What only the leader knows, on every other node: asked for once a second while somebody looks,
+ * with its age. On the leader itself there is nothing to ask; it learns how the logs of the others do.
+ */
+export class DigestCache {
+  readonly #deps: ApiDeps;
+  readonly #leadership: Leadership;
+  #received: Received | null = null;
+  /** By who asked this node, while it leads. */
+  readonly #told = new Map<NodeId, Told>();
+  /** Null: since this node started, nobody has confirmed what it holds. */
+  #freshAtMillis: number | null = null;
+  #usedAtMillis: number;
+  #askedAtMillis = Number.NEGATIVE_INFINITY;
+  #cancelPoll: (() => void) | null = null;
+
+  constructor(deps: ApiDeps, leadership: Leadership) {
+    this.#deps = deps;
+    this.#leadership = leadership;
+    this.#usedAtMillis = deps.platform.clock.monotonicMillis();
+  }
+
+  start(): void {
+    const { clock, timers } = this.#deps.platform;
+    const millis = pollDelayMillis(clock.monotonicMillis(), POLL_MILLIS);
+    this.#cancelPoll = timers.after(millis, () => {
+      this.#poll();
+      this.start();
+    });
+  }
+
+  stop(): void {
+    this.#cancelPoll?.();
+    this.#cancelPoll = null;
+  }
+
+  /**
+   * At most this long ago, this node's state held everything that was committed; null: unknown. A
+   * leader is asked, too: it may have been frozen, and another one be at work.
+   */
+  ageMillis(): number | null {
+    const now = this.#noteUse();
+    this.#noteFreshness();
+    return this.#freshAtMillis === null ? null : Math.max(0, Math.round(now - this.#freshAtMillis));
+  }
+
+  /** A quorum has confirmed that this node's state holds all that was committed at `millis`. */
+  confirm(millis: number): void {
+    this.#freshAtMillis = Math.max(this.#freshAtMillis ?? millis, millis);
+  }
+
+  /** What the leader has heard of the nodes; empty when that is not known. */
+  hearings(): ReadonlyMap<NodeId, NodeContact> {
+    if (this.#leadership.leads) return this.#deps.duties.hearings();
+    const known = this.#current();
+    const hearings = new Map<NodeId, NodeContact>();
+    if (known === null) return hearings;
+    for (const node of known.digest.nodes) {
+      hearings.set(node.nodeId as NodeId, {
+        lastHeardMillis: node.lastHeardMillis + known.ageMillis,
+        suspect: node.suspect,
+        lowOnDisk: node.lowDisk,
+      });
+    }
+    return hearings;
+  }
+
+  /** Another server asks, and says how long writes to its log take. */
+  hear(nodeId: NodeId, logWrite: Latency | undefined): void {
+    this.#told.set(nodeId, { logWrite, atMillis: this.#deps.platform.clock.monotonicMillis() });
+  }
+
+  /** As that server said last; undefined once that is too long ago. */
+  logWriteOf(nodeId: NodeId): Latency | undefined {
+    const told = this.#told.get(nodeId);
+    if (told === undefined) return undefined;
+    const ageMillis = this.#deps.platform.clock.monotonicMillis() - told.atMillis;
+    if (ageMillis <= DIGEST_AGE_MILLIS_MAX) return told.logWrite;
+    this.#told.delete(nodeId);
+    return undefined;
+  }
+
+  /** The leader's view of its peers, when this node follows and has it. */
+  peers(): { readonly peers: readonly PeerStatus[]; readonly ageMillis: number } | null {
+    const known = this.#current();
+    const peers = known?.digest.status?.peers;
+    return known && peers ? { peers, ageMillis: known.ageMillis } : null;
+  }
+
+  #current(): { readonly digest: Digest; readonly ageMillis: number } | null {
+    const now = this.#noteUse();
+    const received = this.#received;
+    if (received === null || this.#leadership.leaderNode()?.id !== received.leader) return null;
+    const ageMillis = Math.max(0, Math.round(now - received.askedAtMillis));
+    return ageMillis > DIGEST_AGE_MILLIS_MAX ? null : { digest: received.digest, ageMillis };
+  }
+
+  #noteUse(): number {
+    this.#usedAtMillis = this.#deps.platform.clock.monotonicMillis();
+    return this.#usedAtMillis;
+  }
+
+  #noteFreshness(): void {
+    const committed = this.#received?.digest.status?.commitIndex ?? Number.POSITIVE_INFINITY;
+    if (this.#received !== null && this.#deps.replica.view.appliedIndex >= (committed as Index)) {
+      this.confirm(this.#received.askedAtMillis);
+    }
+  }
+
+  #isDue(now: number, leader: NodeId): boolean {
+    if (this.#received?.leader !== leader) return true;
+    const isUnused = now - this.#usedAtMillis >= UNUSED_MILLIS;
+    return !isUnused || now - this.#askedAtMillis >= UNUSED_POLL_MILLIS;
+  }
+
+  #poll(): void {
+    const now = this.#deps.platform.clock.monotonicMillis();
+    this.#noteFreshness();
+    const route = this.#leadership.route();
+    if (route.kind !== "other" || !this.#isDue(now, route.nodeId)) return;
+    this.#askedAtMillis = now;
+    this.#deps.leaderLink.call(
+      route,
+      {
+        principal: formatPrincipal({ kind: "node", nodeId: this.#deps.nodeId }),
+        shown: null,
+        method: ClusterService.getDigest.path,
+        request: ClusterService.getDigest.requestSerialize({
+          lowDisk: this.#deps.diskShortage() !== null,
+          logWrite: latencyMessage(this.#deps.replica.latencies().logWrite),
+        }),
+        timeoutMillis: POLL_MILLIS,
+      },
+      (answer) => {
+        if (!answer.ok) return;
+        const digest = decodeDigest(answer.value);
+        if (digest === null) return;
+        this.#received = { digest, askedAtMillis: now, leader: route.nodeId };
+        this.#noteFreshness();
+      },
+    );
+  }
+}
+
+function decodeDigest(bytes: Uint8Array): Digest | null {
+  try {
+    return Digest.decode(bytes);
+  } catch {
+    // A leader of another version may answer what this node cannot read: then nothing is known.
+    return null;
+  }
+}

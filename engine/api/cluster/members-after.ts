@@ -1,0 +1,11 @@
+import type { NodeId } from "../../model/ids.ts";
+import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
+
+/** The servers that live, beginning with the one after this: every node finds the same next one. */
+export function membersAfter(view: ClusterView, nodeId: NodeId): readonly NodeRecord[] {
+  const nodes = [...view.nodes.values()].filter(
+    ({ id, liveness, roles }) => id !== nodeId && liveness === "alive" && roles.includes("server"),
+  );
+  const place = (id: NodeId): string => `${id < nodeId ? 1 : 0}${id}`;
+  return nodes.sort((left, right) => (place(left.id) < place(right.id) ? -1 : 1));
+}

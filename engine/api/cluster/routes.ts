@@ -1,0 +1,150 @@
+import { z } from "zod";
+import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
+import { QueueService } from "../../../proto/gen/nl/v1/queue.ts";
+import { count, duration, flag } from "../http/input.ts";
+import { done, logEntry, member, node, status } from "../http/records-schema.ts";
+import { type Route, translated } from "../http/route.ts";
+import { USES_MAX } from "./joining.ts";
+
+const DRAIN_MILLIS = 3_600_000;
+const QUEUE_LIMIT = 100;
+const LOG_LIMIT = 20;
+const LOG_LIMIT_MAX = 1_000;
+
+const queued = z.looseObject({
+  id: z.string(),
+  position: z.number().describe("among those that may start; 0: something else keeps it"),
+  waitingFor: z.string(),
+});
+
+const deadline = duration.default(DRAIN_MILLIS).describe("running work may finish until then: 1h");
+
+/** Nodes, and the Raft group behind them. */
+export const CLUSTER_ROUTES: readonly Route[] = [
+  translated(NodesService.listNodes, {
+    verb: "get",
+    path: "/v1/nodes",
+    summary: "The nodes and what they have room for",
+    query: z.strictObject({ stale: flag.default(false) }),
+    request: ({ query }) => query,
+    answer: z.looseObject({ nodes: z.array(node), index: z.number() }),
+    show: (response) => response,
+  }),
+  translated(QueueService.listQueue, {
+    verb: "get",
+    path: "/v1/queue",
+    summary: "What waits, in the order in which it starts",
+    query: z.strictObject({
+      limit: count(LOG_LIMIT_MAX).default(QUEUE_LIMIT),
+      cursor: z.string().default("").describe("nextCursor of the page before"),
+    }),
+    request: ({ query }) => query,
+    answer: z.looseObject({ jobs: z.array(queued), total: z.number(), nextCursor: z.string() }),
+    show: (response) => response,
+  }),
+  translated(QueueService.explainJob, {
+    verb: "get",
+    path: "/v1/jobs/{id}/explain",
+    summary: "Why a job waits, node by node",
+    request: ({ id }) => ({ jobId: id }),
+    answer: z.looseObject({ id: z.string(), state: z.string(), waitingFor: z.string() }),
+    show: (response) => response,
+  }),
+  translated(NodesService.drainNode, {
+    verb: "post",
+    path: "/v1/nodes/{id}/drain",
+    summary: "Take a node out of work",
+    body: z.strictObject({ deadline, message: z.string().default("") }),
+    request: ({ id, body }) => ({
+      nodeId: id,
+      deadlineMillis: body.deadline,
+      message: body.message,
+    }),
+    answer: done,
+    show: (response) => response,
+  }),
+  translated(NodesService.undrainNode, {
+    verb: "post",
+    path: "/v1/nodes/{id}/undrain",
+    summary: "Let a node take work again",
+    request: ({ id }) => ({ nodeId: id }),
+    answer: done,
+    show: (response) => response,
+  }),
+  translated(ClusterService.getStatus, {
+    verb: "get",
+    path: "/v1/status",
+    summary: "The cluster as the asked node sees it",
+    request: () => ({}),
+    answer: status,
+    show: (response) => response,
+  }),
+  translated(ClusterService.listMembers, {
+    verb: "get",
+    path: "/v1/members",
+    summary: "Who is in the cluster, with which vote",
+    request: () => ({}),
+    answer: z.looseObject({ members: z.array(member), tolerates: z.number() }),
+    show: (response) => response,
+  }),
+  translated(ClusterService.promoteMember, {
+    verb: "post",
+    path: "/v1/members/{id}/promote",
+    summary: "Let a learner vote",
+    request: ({ id }) => ({ nodeId: id }),
+    answer: done,
+    show: (response) => response,
+  }),
+  translated(ClusterService.removeMember, {
+    verb: "post",
+    path: "/v1/members/{id}/leave",
+    summary: "Drain a node and let it go",
+    body: z.strictObject({ deadline }),
+    request: ({ id, body }) => ({ nodeId: id, deadlineMillis: body.deadline }),
+    answer: done,
+    show: (response) => response,
+  }),
+  translated(ClusterService.createJoinToken, {
+    verb: "post",
+    path: "/v1/join-tokens",
+    summary: "Make a token that lets a node join",
+    body: z.strictObject({
+      expires: duration.default(DRAIN_MILLIS),
+      uses: z.number().int().min(1).max(USES_MAX, `must be at most ${USES_MAX}`).default(1),
+      role: z.enum(["server", "worker"]).default("server").describe("a worker has no vote"),
+    }),
+    request: ({ body }) => ({ role: body.role, lifetimeMillis: body.expires, uses: body.uses }),
+    answer: z.looseObject({ token: z.string(), tokenId: z.string(), expiresAt: z.number() }),
+    show: (response) => response,
+  }),
+  translated(ClusterService.revokeJoinToken, {
+    verb: "delete",
+    path: "/v1/join-tokens/{id}",
+    summary: "Nobody joins with it any more",
+    request: ({ id }) => ({ tokenId: id }),
+    answer: done,
+    show: (response) => response,
+  }),
+  translated(ClusterService.transferLeader, {
+    verb: "post",
+    path: "/v1/transfer-leader",
+    summary: "Hand leadership to another node",
+    body: z.strictObject({ to: z.string().default("").describe("empty: the most caught-up") }),
+    request: ({ body }) => body,
+    answer: z.looseObject({ leaderId: z.string(), term: z.number() }),
+    show: (response) => response,
+  }),
+  translated(ClusterService.listLog, {
+    verb: "get",
+    path: "/v1/log",
+    summary: "Entries of the Raft log, the last ones or from",
+    query: z.strictObject({
+      from: count(Number.MAX_SAFE_INTEGER).default(0),
+      limit: count(LOG_LIMIT_MAX).default(LOG_LIMIT),
+    }),
+    request: ({ query }) => ({ startIndex: query.from, limit: query.limit }),
+    answer: z.looseObject({ entries: z.array(logEntry), commitIndex: z.number() }),
+    show: (response) => response,
+  }),
+];

@@ -1,0 +1,73 @@
+import type { SavedPiece } from "../../../proto/gen/nl/v1/cluster.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { Index } from "../../model/ids.ts";
+import type { StorageError } from "../../platform/log-store.ts";
+import type { HeldSnapshot, HoldFailure } from "../../replica/snapshots/snapshot-holds.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { readView } from "../pipeline/read.ts";
+
+const CHUNK_BYTES = 256 * 1024;
+
+/** Everything that was acked before the call, at the pace of its reader. */
+export async function* saveSnapshot(
+  context: ApiContext,
+  caller: Caller & { readonly signal: AbortSignal },
+): AsyncGenerator<Result<SavedPiece, NlError>> {
+  const read = await readView(context, caller, false);
+  if (!read.ok) return yield read;
+  const held = await hold(context, read.value.view.appliedIndex);
+  if (!held.ok) return yield err(notMade(held.error));
+  try {
+    yield* chunksOf(held.value, caller.signal);
+  } finally {
+    held.value.release();
+  }
+}
+
+async function* chunksOf(
+  held: HeldSnapshot,
+  signal: AbortSignal,
+): AsyncGenerator<Result<SavedPiece, NlError>> {
+  yield ok({ kind: { $case: "snapshot", value: headOf(held) } });
+  for (let offset = 0; !signal.aborted; ) {
+    const chunk = await readAt(held, offset);
+    if (!chunk.ok) return yield err(unreadable(chunk.error.detail));
+    if (chunk.value.length === 0) return;
+    offset += chunk.value.length;
+    yield ok({ kind: { $case: "data", value: chunk.value } });
+  }
+}
+
+const hold = (
+  { replica }: ApiContext,
+  atLeast: Index,
+): Promise<Result<HeldSnapshot, HoldFailure>> =>
+  new Promise((resolve) => replica.holdSnapshot(atLeast, resolve));
+
+const readAt = (held: HeldSnapshot, offset: number): Promise<Result<Uint8Array, StorageError>> =>
+  new Promise((resolve) => held.read(offset, CHUNK_BYTES, resolve));
+
+function headOf({ snapshot }: HeldSnapshot) {
+  const { index, term, conf, id, bytes, sha256 } = snapshot;
+  const members = {
+    voters: [...conf.voters],
+    votersOutgoing: [...conf.votersOutgoing],
+    learners: [...conf.learners],
+    learnersNext: [...conf.learnersNext],
+    autoLeave: conf.autoLeave,
+  };
+  return { index, term, conf: members, id, bytes, sha256 };
+}
+
+function notMade(failure: HoldFailure): NlError {
+  if (failure.kind === "stopped") {
+    return nlError("unreachable", "this node has stopped working on its log", "ask another node");
+  }
+  const code = failure.kind === "full" ? "low_disk" : "refused";
+  return nlError(code, `no snapshot could be made: ${failure.detail}`, "ask another node");
+}
+
+const unreadable = (why: string): NlError =>
+  nlError("refused", `the snapshot of this node cannot be read: ${why}`, "ask another node");

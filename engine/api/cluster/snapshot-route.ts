@@ -1,0 +1,41 @@
+import { z } from "zod";
+import { ClusterService, type SavedPiece } from "../../../proto/gen/nl/v1/cluster.ts";
+import type { Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { encodeSnapshotHead } from "../../model/wire/snapshot-head.ts";
+import { begin } from "../http/begin.ts";
+import { problemResponse } from "../http/problem.ts";
+import { NOTHING, type Route } from "../http/route.ts";
+import { streamOf } from "../http/stream-of.ts";
+
+export const snapshotRoute: Route = {
+  verb: "get",
+  path: "/v1/snapshot",
+  query: NOTHING,
+  body: {},
+  summary: "Everything the cluster knows, as the file that nl snapshot restore takes",
+  serves: [ClusterService.saveSnapshot.path],
+  answer: { "application/octet-stream": z.string().describe("nl snapshot inspect checks it") },
+  async handle(call) {
+    const chunks = await begin(call, call.deps.api.saveSnapshot(call.caller));
+    if (!chunks.ok) return problemResponse(chunks.error);
+    call.lastsLong();
+    const headers = {
+      "content-type": "application/octet-stream",
+      "content-disposition": 'attachment; filename="nl.snap"',
+    };
+    return new Response(streamOf(fileOf(chunks.value)), { headers });
+  },
+};
+
+async function* fileOf(
+  chunks: AsyncIterable<Result<SavedPiece, NlError>>,
+): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    // Half a file must not pass for a whole one: the connection breaks here.
+    if (!chunk.ok) throw new Error(chunk.error.message);
+    const { kind } = chunk.value;
+    if (kind?.$case === "snapshot") yield encodeSnapshotHead(kind.value);
+    if (kind?.$case === "data") yield kind.value;
+  }
+}

@@ -1,0 +1,243 @@
+import { describe, expect, test } from "bun:test";
+import type { NodeId, PeerId } from "../../model/ids.ts";
+import type { Replica } from "../../replica/replica.ts";
+import { FEATURE_LEVEL, FEATURE_LEVEL_FIRST } from "../../state/feature-level.ts";
+import { Leadership } from "../pipeline/leadership.ts";
+import { FakeNode } from "../testing/fake-node.ts";
+import { getDigest, statusMessage } from "./status.ts";
+
+/** A leader of three that has committed something, after some heartbeats. */
+function leader(): FakeNode {
+  const node = new FakeNode({ size: 3 });
+  for (let i = 0; i < 10; i++) {
+    propose(node);
+    node.cluster.world.advance(200);
+  }
+  return node;
+}
+
+function propose({ context }: FakeNode): void {
+  const body = { kind: "undrain-node", nodeId: "n1" as NodeId } as const;
+  context.replica.propose({ principal: "user/test:admin", body }, () => {});
+}
+
+type Proposal = Parameters<Replica["propose"]>[0];
+
+function registrationOf({ context }: FakeNode, id: string, featureLevel: number): Proposal {
+  const known = context.replica.view.nodes.get(id as NodeId);
+  if (known === undefined) throw new Error(`no ${id}`);
+  const node = { ...known, nodeId: known.id, featureLevel };
+  return { principal: "user/test:admin", body: { kind: "register-node", node } };
+}
+
+function followersOf({ cluster, peerId }: FakeNode) {
+  const [first, second] = cluster.nodes.filter((node) => node.peerId !== peerId);
+  if (first === undefined || second === undefined) throw new Error("two followers");
+  return [first, second] as const;
+}
+
+function statusOf(peerId: PeerId, { context }: FakeNode) {
+  return statusMessage(context).peers.find((peer) => peer.peerId === peerId);
+}
+
+describe("the status of a leader", () => {
+  test("says how far every member is, and how long its heartbeats take", () => {
+    const { context } = leader();
+
+    const { peers, nodeId, lastIndex } = statusMessage(context);
+
+    const others = peers.filter((peer) => peer.nodeId !== nodeId);
+    expect(others).toHaveLength(2);
+    for (const peer of others) {
+      expect(peer).toMatchObject({
+        role: "follower",
+        progress: "replicate",
+        matchIndex: lastIndex,
+        nextIndex: lastIndex + 1,
+        inflight: 0,
+        inflightBytes: 0,
+        applyLag: 0,
+        active: true,
+        known: true,
+      });
+      expect(peer.session).toBeGreaterThan(0);
+      // Two hops of a millisecond each.
+      expect(peer.heartbeat?.count).toBeGreaterThan(5);
+      expect(peer.heartbeat).toMatchObject({ p50Micros: 2_000, maxMicros: 2_000 });
+    }
+  });
+
+  test("says how far behind a member is that hears nothing", () => {
+    const node = leader();
+    const { network, world } = node.cluster;
+    const [deaf, other] = followersOf(node);
+    const { lastIndex } = statusMessage(node.context);
+    network.cut(deaf.peerId);
+
+    // Three entries that the others commit, and one that has only just left.
+    for (const millis of [10, 10, 10, 0]) {
+      propose(node);
+      world.advance(millis);
+    }
+
+    expect(statusOf(deaf.peerId, node)).toMatchObject({
+      matchIndex: lastIndex,
+      lag: 4,
+      applyLag: 3,
+      inflight: 4,
+    });
+    expect(statusOf(other.peerId, node)).toMatchObject({ lag: 1, inflight: 1 });
+    const bytes = statusOf(other.peerId, node)?.inflightBytes ?? 0;
+    expect(bytes).toBeGreaterThan(0);
+    expect(statusOf(deaf.peerId, node)?.inflightBytes).toBe(4 * bytes);
+  });
+
+  test("does not take a member's absence for a slow heartbeat", () => {
+    const node = leader();
+    const { cluster } = node;
+    const [absent] = followersOf(node);
+    absent.replica.stop({ handOver: false }, () => {});
+    // Longer than a heartbeat is remembered.
+    cluster.world.advance(150_000);
+    expect(statusOf(absent.peerId, node)?.heartbeat?.count).toBe(0);
+
+    cluster.restart(absent);
+    cluster.world.advance(1_000);
+
+    const { heartbeat } = statusOf(absent.peerId, node) ?? {};
+    expect(heartbeat?.count).toBeGreaterThan(5);
+    expect(heartbeat?.maxMicros).toBe(2_000);
+  });
+
+  test("names a member whose clock is wrong, until it is set", () => {
+    const node = leader();
+    const [{ peerId, nodeId }] = followersOf(node);
+    const { network, world } = node.cluster;
+
+    network.aheadMillis.set(peerId, -3 * 3_600_000);
+    world.advance(500);
+    const { warnings } = statusMessage(node.context);
+    network.aheadMillis.clear();
+    world.advance(500);
+
+    expect(warnings).toEqual([
+      `clocks disagree: ${nodeId} is 3h00m behind the others; schedules wait until the wrong one is set`,
+    ]);
+    expect(statusMessage(node.context).warnings).toEqual([]);
+  });
+
+  test("names the node that keeps the cluster at an older feature level", () => {
+    const node = leader();
+    const of = (nodeId: string, featureLevel: number) =>
+      node.context.replica.propose(registrationOf(node, nodeId, featureLevel), () => {});
+
+    of("n1", FEATURE_LEVEL);
+    of("n2", FEATURE_LEVEL_FIRST);
+    node.cluster.world.advance(10_000);
+
+    expect(statusMessage(node.context).warnings).toEqual([
+      "feature level 1; n2 runs an older nl or holds it back",
+    ]);
+  });
+
+  test("says what its own log is like, and how long it takes", () => {
+    const { context } = leader();
+
+    const status = statusMessage(context);
+
+    expect(status).toMatchObject({
+      firstIndex: 2,
+      durableIndex: status.lastIndex,
+      snapshotIndex: 1,
+      votedFor: status.nodeId,
+      diskStalled: false,
+      transferee: "",
+      uncommittedBytes: 0,
+    });
+    // The fake disk takes a millisecond, a commit as long as the slower of disk and network.
+    expect(status.logWrite).toMatchObject({ p50Micros: 1_000, maxMicros: 1_000 });
+    expect(status.commit?.count).toBe(10);
+    expect(status.commit?.p50Micros).toBeGreaterThanOrEqual(2_000);
+    expect(status.commit?.maxMicros).toBeLessThanOrEqual(5_000);
+    expect(status.apply?.count).toBeGreaterThan(0);
+    expect(status.loopLag).toMatchObject({ maxMicros: 0 });
+  });
+});
+
+test("says how long every member's disk takes, as long as it hears of it", async () => {
+  const node = leader();
+  const { context } = node;
+  const [other] = followersOf(node);
+  const logWrite = { count: 9, p50Micros: 5_000, p99Micros: 7_000, maxMicros: 8_000 };
+  const caller = { ...node.caller, principal: { kind: "node", nodeId: other.nodeId } } as const;
+  const seen = () =>
+    Object.fromEntries(
+      statusMessage(context).peers.map((peer) => [peer.nodeId, peer.logWrite?.p50Micros]),
+    );
+
+  await node.settle(getDigest(context, caller, { lowDisk: false, logWrite }));
+
+  expect(seen()).toMatchObject({ [context.nodeId]: 1_000, [other.nodeId]: 5_000 });
+  node.cluster.world.advance(11_000);
+  expect(seen()[other.nodeId]).toBeUndefined();
+});
+
+test("a follower knows from the leader how its own heartbeats do", () => {
+  const node = leader();
+  const { peers } = statusMessage(node.context);
+  const other = node.cluster.nodes.find(({ nodeId }) => nodeId !== node.context.nodeId);
+  if (other === undefined) throw new Error("a follower");
+  const leadership = new Leadership(other.replica, node.cluster.world.timers);
+  leadership.start();
+  const digests = { peers: () => ({ peers, ageMillis: 5 }) };
+  Object.assign(node.context, { ...other, leadership, digests });
+
+  const own = statusMessage(node.context).peers.find(({ nodeId }) => nodeId === other.nodeId);
+
+  expect(own).toMatchObject({ role: "follower", progress: "replicate", lag: 0 });
+  expect(own?.heartbeat?.p50Micros).toBe(2_000);
+});
+
+test.each([
+  ["its own", 0],
+  ["another's", 1],
+])("a follower knows from the leader that %s clock is wrong", (_, place) => {
+  const node = leader();
+  const [other] = followersOf(node);
+  const wrong = followersOf(node)[place] ?? other;
+  node.cluster.network.aheadMillis.set(wrong.peerId, 3 * 3_600_000 + 5_000);
+  node.cluster.world.advance(500);
+  const { peers } = statusMessage(node.context);
+  const leadership = new Leadership(other.replica, node.cluster.world.timers);
+  leadership.start();
+  const digests = { peers: () => ({ peers, ageMillis: 5 }) };
+  Object.assign(node.context, { ...other, leadership, digests });
+
+  expect(statusMessage(node.context).warnings).toEqual([
+    `clocks disagree: ${wrong.nodeId} is 3h00m ahead of the others; schedules wait until the wrong one is set`,
+  ]);
+});
+
+test("a follower that the leader has told nothing yet does not vouch for the others", () => {
+  const node = leader();
+  const other = node.cluster.nodes.find(({ nodeId }) => nodeId !== node.context.nodeId);
+  if (other === undefined) throw new Error("a follower");
+  const leadership = new Leadership(other.replica, node.cluster.world.timers);
+  leadership.start();
+  Object.assign(node.context, { ...other, leadership, digests: { peers: () => null } });
+
+  const roles = statusMessage(node.context).peers.map(({ role }) => role);
+
+  expect(roles.sort()).toEqual(["follower", "leader", "unknown"]);
+});
+
+test("a loop that was blocked says so in its lag", () => {
+  const { context, cluster } = leader();
+
+  cluster.world.stall(700);
+  cluster.world.advance(200);
+
+  const { loopLag } = statusMessage(context);
+  expect(loopLag?.maxMicros).toBeGreaterThan(500_000);
+  expect(loopLag?.p50Micros).toBe(10);
+});

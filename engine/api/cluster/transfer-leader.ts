@@ -1,0 +1,77 @@
+import type {
+  TransferLeaderRequest,
+  TransferLeaderResponse,
+} from "../../../proto/gen/nl/v1/cluster.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { TransferOutcome } from "../../replica/replica.ts";
+import { isName } from "../../security/identity.ts";
+import type { NodeRecord } from "../../state/cluster-state.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { noLeader, unknownNode } from "../pipeline/errors.ts";
+
+/** Runs at the leader. */
+export async function transferLeader(
+  context: ApiContext,
+  _caller: Caller,
+  request: TransferLeaderRequest,
+): Promise<Result<TransferLeaderResponse, NlError>> {
+  const target = request.to === "" ? mostCaughtUp(context) : named(context, request.to);
+  if (!target.ok) return target;
+  const { id: nodeId, peerId, rpcAddress: address } = target.value;
+  if (nodeId === context.nodeId) {
+    return err(nlError("wrong_state", `node ${nodeId} leads already`, "name another node"));
+  }
+  return new Promise((resolve) => {
+    context.leaderLink.greet({ nodeId, address }, () =>
+      context.replica.transferLeader(peerId, (done) => {
+        if (done.ok) resolve(ok({ leaderId: nodeId, term: done.value }));
+        else resolve(err(done.error === "not-leader" ? noLeader() : failed(nodeId, done.error)));
+      }),
+    );
+  });
+}
+
+function named(context: ApiContext, to: string): Result<NodeRecord, NlError> {
+  const node = isName(to) ? context.replica.view.nodes.get(to as NodeId) : undefined;
+  if (node === undefined) return err(unknownNode(to.replaceAll(/[^\w.-]/g, "?")));
+  const { conf } = context.replica.status().raft;
+  if (conf.voters.includes(node.peerId)) return ok(node);
+  return err(
+    nlError("wrong_state", `node ${to} has no vote`, "leadership can go to a voting server only"),
+  );
+}
+
+/** Who drains would give leadership away again at once. */
+function mostCaughtUp({ replica }: ApiContext): Result<NodeRecord, NlError> {
+  const nodes = [...replica.view.nodes.values()].filter(({ drain }) => drain === null);
+  for (const peerId of replica.successors()) {
+    const node = nodes.find((one) => one.peerId === peerId);
+    if (node !== undefined) return ok(node);
+  }
+  return err(
+    nlError(
+      "transfer_failed",
+      "no other voting server is connected, or all others drain",
+      "nl status shows the peers",
+    ),
+  );
+}
+
+function failed(nodeId: NodeId, outcome: TransferOutcome): NlError {
+  switch (outcome) {
+    case "target-behind":
+      return transferFailed(`node ${nodeId} did not catch up in time`);
+    case "timed-out":
+      return transferFailed(`node ${nodeId} did not take over in time`);
+    case "lost-leadership":
+      return transferFailed("this node lost leadership to another node meanwhile");
+    case "done":
+      return transferFailed("leadership moved without an answer");
+  }
+}
+
+const transferFailed = (message: string): NlError =>
+  nlError("transfer_failed", message, "nl status shows who leads; try again");

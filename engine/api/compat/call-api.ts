@@ -1,0 +1,50 @@
+import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { Clock } from "../../platform/clock.ts";
+import type { Random } from "../../platform/random.ts";
+import type { Api } from "../pipeline/api.ts";
+import type { Caller } from "../pipeline/caller.ts";
+
+/** Who asks, and the node that they ask. */
+export type CompatCall = {
+  readonly api: Api;
+  readonly caller: Caller;
+  readonly nodeId: NodeId;
+  readonly platform: { readonly clock: Clock; readonly random: Random };
+};
+
+type Rpc<Req, Res> = {
+  readonly path: string;
+  readonly requestSerialize: (request: Req) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => Res;
+};
+
+/** By the same door as everybody: there the caller is judged and the request measured. */
+export async function callApi<Req, Res>(
+  { api, caller }: CompatCall,
+  rpc: Rpc<Req, Res>,
+  request: Req,
+): Promise<Result<Res, NlError>> {
+  const answer = await api.call(rpc.path, caller, rpc.requestSerialize(request));
+  return answer.ok ? ok(rpc.responseDeserialize(asBuffer(answer.value))) : answer;
+}
+
+/** Nodes by the numbers that Raft knows them by; the clients of nomad-lite know no names. */
+export type Numbers = {
+  readonly of: (nodeId: string) => number;
+  /** Undefined: no node has it. */
+  readonly named: (number: number) => string | undefined;
+};
+
+export async function callForNumbers(compatCall: CompatCall): Promise<Result<Numbers, NlError>> {
+  const listed = await callApi(compatCall, NodesService.listNodes, { stale: true });
+  if (!listed.ok) return listed;
+  const { nodes } = listed.value;
+  return ok({
+    of: (nodeId) => nodes.find(({ id }) => id === nodeId)?.peerId ?? 0,
+    named: (number) => nodes.find(({ peerId }) => peerId === number)?.id,
+  });
+}

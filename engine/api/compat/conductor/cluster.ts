@@ -1,0 +1,73 @@
+import type {
+  GetClusterHealthResponse,
+  ListWorkersRequest,
+  ListWorkersResponse,
+} from "../../../../proto/gen/compat/conductor.ts";
+import { ClusterService } from "../../../../proto/gen/nl/v1/cluster.ts";
+import { JobsService, ListJobsRequest } from "../../../../proto/gen/nl/v1/jobs.ts";
+import { type Node, NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
+import { ok, type Result } from "../../../lib/result.ts";
+import type { NlError } from "../../../model/error-code.ts";
+import { type CompatCall, callApi } from "../call-api.ts";
+
+/** For their number alone. */
+const DEAD_LETTERS = ListJobsRequest.fromPartial({ deadLetters: true, limit: 1, stale: true });
+
+export async function getClusterHealth(
+  compatCall: CompatCall,
+): Promise<Result<GetClusterHealthResponse, NlError>> {
+  const status = await callApi(compatCall, ClusterService.getStatus, {});
+  if (!status.ok) return status;
+  const workers = await askWorkers(compatCall);
+  if (!workers.ok) return workers;
+  const dead = await callApi(compatCall, JobsService.listJobs, DEAD_LETTERS);
+  if (!dead.ok) return dead;
+  const { leaderId, nodeId, role, counts } = status.value;
+  const leader = workers.value.nodes.find(({ id }) => id === leaderId);
+  return ok({
+    leaderId,
+    leaderAddress: leader?.rpcAddress ?? "",
+    isLeader: leaderId === nodeId,
+    workerCount: workers.value.workers.length,
+    activeWorkerCount: workers.value.workers.filter((one) => statusOf(one) === "active").length,
+    pendingJobs: counts?.pending ?? 0,
+    runningJobs: (counts?.running ?? 0) + (counts?.assigned ?? 0),
+    dlqJobs: dead.value.total,
+    raftState: `${role.charAt(0).toUpperCase()}${role.slice(1)}`,
+  });
+}
+
+export async function listWorkers(
+  compatCall: CompatCall,
+  { statusFilter }: ListWorkersRequest,
+): Promise<Result<ListWorkersResponse, NlError>> {
+  const found = await askWorkers(compatCall);
+  if (!found.ok) return found;
+  const workers = found.value.workers
+    .filter((one) => statusFilter === "" || statusOf(one) === statusFilter)
+    .map((one) => ({
+      id: one.id,
+      address: one.rpcAddress,
+      maxConcurrentJobs: one.slots,
+      activeJobs: one.running + one.assigned,
+      status: statusOf(one),
+      lastHeartbeat: new Date(compatCall.platform.clock.now() - one.lastHeardMillis),
+      capabilities: { ...one.labels, drivers: one.drivers.join(",") },
+    }));
+  return ok({ workers, total: workers.length });
+}
+
+type Found = { readonly nodes: readonly Node[]; readonly workers: readonly Node[] };
+
+async function askWorkers(compatCall: CompatCall): Promise<Result<Found, NlError>> {
+  const listed = await callApi(compatCall, NodesService.listNodes, { stale: false });
+  if (!listed.ok) return listed;
+  const { nodes } = listed.value;
+  return ok({ nodes, workers: nodes.filter(({ roles }) => roles.includes("worker")) });
+}
+
+/** In their words: active, suspected, failed; one that drains takes no work, as a failed one. */
+function statusOf({ liveness, eligibility }: Node): string {
+  if (liveness === "suspect") return "suspected";
+  return liveness === "alive" && eligibility === "ready" ? "active" : "failed";
+}

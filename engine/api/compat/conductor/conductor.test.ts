@@ -1,0 +1,226 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
+import {
+  type Job,
+  MasterServiceClient,
+  MasterServiceService as RPC,
+} from "../../../../proto/gen/compat/conductor.ts";
+import { attemptId, type JobId, type UnixMillis } from "../../../model/ids.ts";
+import { issueClientCertificate } from "../../../security/certificates/certificates.ts";
+import { freePorts, LiveCluster, value } from "../../testing/live-cluster.ts";
+
+/** What a released client of Conductor does: its calls by their numbers. */
+
+let cluster: LiveCluster;
+let plain: MasterServiceClient;
+let web: string;
+const clients: MasterServiceClient[] = [];
+
+beforeAll(async () => {
+  const [plainPort = 0] = await freePorts(1);
+  const compat = [{ clients: ["conductor"], plainPort, role: "operator" }] as const;
+  cluster = await LiveCluster.start(1, { compat });
+  await cluster.leader();
+  plain = connected(`127.0.0.1:${plainPort}`);
+  web = value(await (await cluster.client()).getStatus()).webAddress;
+});
+
+afterAll(async () => {
+  for (const client of clients) client.close();
+  await cluster.stop();
+});
+
+const SUBMISSION = {
+  type: "test_sleep",
+  payload: Buffer.from('{"seconds": 2}'),
+  priority: 5,
+  maxRetries: 0,
+  timeoutSeconds: 60,
+};
+
+test("a job of a type has its payload, and its output when it is over", async () => {
+  const { jobId, status: first } = await call(plain, RPC.submitJob, SUBMISSION);
+  const running = await once(jobId, "running");
+  finish(jobId, Buffer.from([0, 255]), 0);
+  const done = await once(jobId, "completed");
+
+  expect(first).toBe("success");
+  expect(running).toMatchObject({
+    type: "test_sleep",
+    priority: 5,
+    maxRetries: 0,
+    timeoutSeconds: 60,
+    assignedTo: "n1",
+    retryCount: 0,
+    errorMessage: "",
+    result: undefined,
+  });
+  expect(running.payload.toString()).toBe('{"seconds": 2}');
+  expect(done.result).toMatchObject({ success: true, error: "" });
+  expect(done.result?.output).toEqual(Buffer.from([0, 255]));
+  expect(done.completedAt?.getTime()).toBeGreaterThan(Date.now() - 60_000);
+  const found = (await (await cluster.client()).getJob(jobId)) as { value: { job: object } };
+  expect(found.value.job).toMatchObject({ spec: { command: ["sleep", "2"], priority: 50 } });
+});
+
+test("the example of their README is accepted, with a network for its URL", async () => {
+  const client = await cluster.client();
+  const networkOf = async (text: string) => {
+    const request = { ...SUBMISSION, type: "image_processing", payload: Buffer.from(text) };
+    const { jobId } = await call(plain, RPC.submitJob, request);
+    value(await client.cancelJob(jobId));
+    return value(await client.getJob(jobId)).job?.spec?.network;
+  };
+
+  expect(await networkOf('{"url": "example.com/image.jpg"}')).toBe("bridge");
+  expect(await networkOf("test data")).toBe("");
+});
+
+test("what failed is in the dead-letter queue, and a retry is another job", async () => {
+  const { jobId } = await call(plain, RPC.submitJob, SUBMISSION);
+  await once(jobId, "running");
+  finish(jobId, Buffer.from(""), 3);
+  await once(jobId, "failed");
+  const dead = await call(plain, RPC.listDlq, { limit: 0, offset: 0 });
+  const { dlqJobs } = await call(plain, RPC.getClusterHealth, {});
+  const retried = await call(plain, RPC.retryFromDlq, { jobId });
+  const again = retried.message.split(" ").at(-1) ?? "";
+  await once(again, "running");
+  const cancelled = await call(plain, RPC.cancelJob, { jobId: again });
+  await once(again, "cancelled");
+  const newest = { statusFilter: "", limit: 1, offset: 0 };
+  const pages = [
+    await call(plain, RPC.listJobs, newest),
+    await call(plain, RPC.listJobs, { ...newest, offset: 1 }),
+    await call(plain, RPC.listJobs, { ...newest, statusFilter: "failed", limit: 0 }),
+  ];
+
+  expect(dead.jobs.map(({ id, errorMessage }) => [id, errorMessage])).toEqual([
+    [jobId, "exit code 3"],
+  ]);
+  expect(dlqJobs).toBe(1);
+  expect((await call(plain, RPC.listDlq, { limit: 0, offset: 0 })).total).toBe(0);
+  expect([retried.success, cancelled.success]).toEqual([true, true]);
+  expect(pages.map(({ jobs }) => jobs.map(({ id }) => id))).toEqual([[again], [jobId], [jobId]]);
+  expect(await rejection(RPC.retryFromDlq, { jobId: again })).toBe(status.FAILED_PRECONDITION);
+});
+
+test("refusals have their codes, and workers are told what takes their place", async () => {
+  const worker = { workerId: "w1", address: "", maxConcurrentJobs: 1, capabilities: {} };
+
+  await expect(call(plain, RPC.registerWorker, worker)).rejects.toThrow("nl agent --roles worker");
+  expect(await rejection(RPC.submitJob, { ...SUBMISSION, type: "none" })).toBe(status.NOT_FOUND);
+  const payload = Buffer.from('{"seconds": "long"}');
+  expect(await rejection(RPC.submitJob, { ...SUBMISSION, payload })).toBe(status.INVALID_ARGUMENT);
+  expect(await rejection(RPC.joinCluster, { nodeId: "", address: "" })).toBe(status.UNIMPLEMENTED);
+});
+
+test("the cluster tells its health, by gRPC and over HTTP", async () => {
+  const health = await call(plain, RPC.getClusterHealth, {});
+  const { workers } = await call(plain, RPC.listWorkers, { statusFilter: "active" });
+  const paths = ["/health", "/ready", "/cluster/status", "/failover/status"];
+  const answers = await Promise.all(paths.map((path) => fetch(`${web}${path}`)));
+
+  expect(health).toMatchObject({
+    leaderId: "n1",
+    isLeader: true,
+    raftState: "Leader",
+    workerCount: 1,
+    activeWorkerCount: 1,
+    leaderAddress: cluster.addresses[0],
+  });
+  expect(workers).toMatchObject([{ id: "n1", activeJobs: 0 }]);
+  expect(answers.map((answer) => answer.status)).toEqual([200, 200, 200, 200]);
+  expect(await answers[2]?.json()).toMatchObject({
+    state: "Leader",
+    servers: [{ id: "n1", suffrage: "Voter" }],
+  });
+  expect(await answers[3]?.json()).toMatchObject({ active_workers: ["n1"], failed_workers: [] });
+});
+
+test("with certificates, a token says who asks", async () => {
+  const now = Date.now() as UnixMillis;
+  const { authority } = cluster;
+  const made = { user: "bob", role: "viewer", now } as const;
+  const leaf = value(await issueClientCertificate(authority, made));
+  const pems = [authority.certificatePem, leaf.keyPem, leaf.certificatePem] as const;
+  const [ca, key, certificate] = pems.map((pem) => Buffer.from(pem));
+  const secure = connected(cluster.addresses[0] ?? "", credentials.createSsl(ca, key, certificate));
+  const sam = await cluster.client({ user: "sam", role: "submitter" });
+  const { token } = value(await sam.createToken({ user: "", role: "", lifetimeMillis: 0 }));
+  const bearer = (text: string): Metadata => {
+    const metadata = new Metadata();
+    metadata.set("authorization", `Bearer ${text}`);
+    return metadata;
+  };
+
+  await expect(call(secure, RPC.submitJob, SUBMISSION)).rejects.toThrow("viewer");
+  await expect(call(secure, RPC.submitJob, SUBMISSION, bearer("x"))).rejects.toMatchObject({
+    code: status.UNAUTHENTICATED,
+  });
+  const { jobId } = await call(secure, RPC.submitJob, SUBMISSION, bearer(token));
+  expect(value(await sam.getJob(jobId)).job?.principal).toBe("user/sam");
+});
+
+test("a list with a limit of 0 has every job, as their SDK expects", async () => {
+  await Promise.all(Array.from({ length: 101 }, () => call(plain, RPC.submitJob, SUBMISSION)));
+
+  const { jobs, total } = await call(plain, RPC.listJobs, {
+    statusFilter: "",
+    limit: 0,
+    offset: 0,
+  });
+
+  expect(total).toBeGreaterThan(100);
+  expect(jobs).toHaveLength(total);
+});
+
+function connected(address: string, tls = credentials.createInsecure()): MasterServiceClient {
+  const named = { "grpc.ssl_target_name_override": "nl-cluster" };
+  const client = new MasterServiceClient(address, tls, named);
+  clients.push(client);
+  return client;
+}
+
+type Rpc<Req, Res> = {
+  readonly path: string;
+  readonly requestSerialize: (request: Req) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => Res;
+};
+
+function call<Req, Res>(
+  client: MasterServiceClient,
+  { path, requestSerialize, responseDeserialize }: Rpc<Req, Res>,
+  request: Req,
+  metadata = new Metadata(),
+): Promise<Res> {
+  const { promise, resolve, reject } = Promise.withResolvers<Res>();
+  const codec = [requestSerialize, responseDeserialize] as const;
+  client.makeUnaryRequest(path, ...codec, request, metadata, (error, answer) => {
+    if (answer === undefined) reject(error);
+    else resolve(answer);
+  });
+  return promise;
+}
+
+const rejection = <Req, Res>(rpc: Rpc<Req, Res>, request: Req): Promise<status | null> =>
+  call(plain, rpc, request).then(
+    () => null,
+    (error: ServiceError) => error.code,
+  );
+
+/** Looks again until the job is there, as their SDK does. */
+async function once(jobId: string, wanted: string): Promise<Job> {
+  for (;;) {
+    const { job } = await call(plain, RPC.getJobStatus, { jobId });
+    const runs = cluster.nodes[0]?.tasks.running.includes(attemptId(jobId as JobId, 1)) === true;
+    if (job?.status === wanted && (wanted !== "running" || runs)) return job;
+  }
+}
+
+function finish(jobId: string, output: Buffer, exitCode: number): void {
+  const tasks = cluster.nodes[0]?.tasks;
+  const attempt = attemptId(jobId as JobId, 1);
+  tasks?.write(attempt, output);
+  tasks?.exit(attempt, exitCode);
+}

@@ -1,0 +1,53 @@
+import type { Job as TheirJob } from "../../../../proto/gen/compat/conductor.ts";
+import type { Job } from "../../../../proto/gen/nl/v1/jobs.ts";
+import { TYPE_LABEL } from "../../../model/template-labels.ts";
+import type { CompatCall } from "../call-api.ts";
+import { readBytes } from "../output.ts";
+
+/** Of the type `custom`; the others read theirs as their input. */
+const PAYLOAD_FILE = "/work/payload";
+
+/** Theirs goes from 0 to 10, nl's to 100; 5 is the middle of both. */
+const PRIORITY_STEP = 10;
+
+export const conductorPriority = (priority: number): number =>
+  Math.min(Math.max(priority, 0), 10) * PRIORITY_STEP;
+
+/** As lists have it: without attempts and output. */
+export function conductorJob(job: Job): TheirJob {
+  const { spec, state, detail, nodeId } = job;
+  return {
+    id: job.id,
+    type: spec?.labels[TYPE_LABEL] ?? "",
+    payload: payloadOf(job),
+    priority: Math.round((spec?.priority ?? 0) / PRIORITY_STEP),
+    status: state,
+    assignedTo: nodeId,
+    createdAt: timeOf(job.submittedAt),
+    startedAt: timeOf(job.startedAt),
+    completedAt: timeOf(job.finishedAt),
+    result: undefined,
+    retryCount: job.attempts.filter(({ cause }) => cause === "retry").length,
+    maxRetries: spec?.retries?.count ?? 0,
+    errorMessage: state === "failed" ? detail || reasonOf(job) : "",
+    timeoutSeconds: Math.round((spec?.timeoutMillis ?? 0) / 1_000),
+  };
+}
+
+export async function conductorJobWithResult(compatCall: CompatCall, job: Job): Promise<TheirJob> {
+  const theirs = conductorJob(job);
+  if (job.finishedAt === 0) return theirs;
+  const { output, error } = await readBytes(compatCall, job);
+  const durationMs = job.startedAt === 0 ? 0 : job.finishedAt - job.startedAt;
+  return { ...theirs, result: { success: job.state === "completed", output, error, durationMs } };
+}
+
+const reasonOf = ({ reason, exitCode }: Job): string =>
+  exitCode === undefined ? reason : `exit code ${exitCode}`;
+
+const timeOf = (millis: number): Date | undefined => (millis === 0 ? undefined : new Date(millis));
+
+function payloadOf({ spec }: Job): Buffer {
+  const file = spec?.files.find(({ path }) => path === PAYLOAD_FILE);
+  return Buffer.from(file?.content ?? spec?.stdin ?? "", "base64");
+}

@@ -1,0 +1,166 @@
+import type {
+  CancelJobRequest,
+  CancelJobResponse,
+  GetJobStatusRequest,
+  GetJobStatusResponse,
+  ListDLQRequest,
+  ListDLQResponse,
+  ListJobsRequest,
+  ListJobsResponse,
+  RetryFromDLQRequest,
+  RetryFromDLQResponse,
+  SubmitJobRequest,
+  SubmitJobResponse,
+} from "../../../../proto/gen/compat/conductor.ts";
+import {
+  type Job,
+  JobsService,
+  ListJobsRequest as ListNlJobs,
+} from "../../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import { fromFailure, type NlError, nlError } from "../../../model/error-code.ts";
+import { type JobId, mintJobId } from "../../../model/ids.ts";
+import { type JobSpec, levelOfSpec } from "../../../model/job-spec.ts";
+import { VERSION_LABEL } from "../../../model/template-labels.ts";
+import { specToMessage } from "../../../model/wire/spec-message.ts";
+import { unknownJob } from "../../pipeline/errors.ts";
+import { specByType } from "../../templates/spec-by-type.ts";
+import { type CompatCall, callApi } from "../call-api.ts";
+import { conductorJob, conductorJobWithResult, conductorPriority } from "./job.ts";
+
+const RETRIES_MAX = 1_000;
+
+/** Their types are templates, their payload is the payload of one. */
+export async function submitJob(
+  compatCall: CompatCall,
+  request: SubmitJobRequest,
+): Promise<Result<SubmitJobResponse, NlError>> {
+  const { type, payload, priority, maxRetries, timeoutSeconds } = request;
+  const typed = { name: type, parameters: {}, payload };
+  const spec = await specByType((rpc, asked) => callApi(compatCall, rpc, asked), typed);
+  if (!spec.ok) return spec;
+  const count = Math.min(Math.max(maxRetries, 0), RETRIES_MAX);
+  const jobId = await submit(compatCall, {
+    ...spec.value,
+    network: networkOf(spec.value),
+    priority: conductorPriority(priority),
+    retries: { ...spec.value.retries, count },
+    timeoutMillis: timeoutSeconds > 0 ? timeoutSeconds * 1_000 : spec.value.timeoutMillis,
+  });
+  if (!jobId.ok) return jobId;
+  // The status of the call, not of the job: their client takes anything else for a failure.
+  return ok({ jobId: jobId.value, status: "success", message: "the job is submitted" });
+}
+
+/** Their client has no `--network`, and a built-in type that is given a URL needs one. */
+function networkOf({ network, labels, env }: JobSpec): JobSpec["network"] {
+  const fetchesUrl = labels[VERSION_LABEL] === "nl" && (env["NL_PARAM_url"] ?? "") !== "";
+  return fetchesUrl ? "bridge" : network;
+}
+
+async function submit(compatCall: CompatCall, spec: JobSpec): Promise<Result<JobId, NlError>> {
+  const jobId = mintJobId((n) => compatCall.platform.random.below(n));
+  const jobs = [{ jobId, spec: specToMessage(spec) }];
+  const request = { jobs, featureLevel: levelOfSpec(spec) };
+  const submitted = await callApi(compatCall, JobsService.submitNewer, request);
+  if (!submitted.ok) return submitted;
+  const failure = submitted.value.outcomes[0]?.failure;
+  return failure === undefined ? ok(jobId) : err(fromFailure(failure));
+}
+
+export async function getJobStatus(
+  compatCall: CompatCall,
+  { jobId }: GetJobStatusRequest,
+): Promise<Result<GetJobStatusResponse, NlError>> {
+  const job = await askJob(compatCall, jobId);
+  return job.ok ? ok({ job: await conductorJobWithResult(compatCall, job.value) }) : job;
+}
+
+export async function cancelJob(
+  compatCall: CompatCall,
+  { jobId }: CancelJobRequest,
+): Promise<Result<CancelJobResponse, NlError>> {
+  const cancelled = await callApi(compatCall, JobsService.cancelJob, { jobId });
+  if (!cancelled.ok) return cancelled;
+  const isFinished = cancelled.value.state === "cancelled";
+  return ok({
+    success: true,
+    message: isFinished ? "the job is cancelled" : "the job is told to end",
+  });
+}
+
+export async function listJobs(
+  compatCall: CompatCall,
+  { statusFilter, ...page }: ListJobsRequest,
+): Promise<Result<ListJobsResponse, NlError>> {
+  const states = statusFilter === "" ? [] : [statusFilter];
+  return listPart(compatCall, { ...page, states, deadLetters: false });
+}
+
+export const listDlq = (
+  compatCall: CompatCall,
+  page: ListDLQRequest,
+): Promise<Result<ListDLQResponse, NlError>> =>
+  listPart(compatCall, { ...page, states: [], deadLetters: true });
+
+/** The same once more, as a job of its own: how the first one ended stays known. */
+export async function retryFromDlq(
+  compatCall: CompatCall,
+  { jobId }: RetryFromDLQRequest,
+): Promise<Result<RetryFromDLQResponse, NlError>> {
+  const found = await askJob(compatCall, jobId);
+  if (!found.ok) return found;
+  const { state } = found.value;
+  if (state !== "failed") {
+    return err(nlError("wrong_state", `job ${jobId} is ${state}: only what failed is tried again`));
+  }
+  const newJobId = mintJobId((n) => compatCall.platform.random.below(n));
+  const request = { jobId, newJobId, spec: undefined, onlyFailed: false };
+  const again = await callApi(compatCall, JobsService.rerunJob, request);
+  if (!again.ok) return again;
+  return ok({ success: true, message: `it runs again as ${newJobId}` });
+}
+
+async function askJob(compatCall: CompatCall, jobId: string): Promise<Result<Job, NlError>> {
+  const found = await callApi(compatCall, JobsService.getJob, { jobId, stale: false });
+  if (!found.ok) return found;
+  return found.value.job === undefined ? err(unknownJob(jobId)) : ok(found.value.job);
+}
+
+const PAGE_MAX = 1_000;
+/** What stands before the offset is read as well. */
+const READ_MAX = 20_000;
+
+async function listPart(
+  compatCall: CompatCall,
+  asked: {
+    readonly states: string[];
+    readonly deadLetters: boolean;
+    readonly limit: number;
+    readonly offset: number;
+  },
+): Promise<Result<ListJobsResponse, NlError>> {
+  const offset = Math.max(asked.offset, 0);
+  // Their SDK filters and counts on its side, with a limit of 0 (all) or 10,000.
+  const limit = asked.limit > 0 ? asked.limit : Math.max(READ_MAX - offset, 1);
+  if (offset + limit > READ_MAX) {
+    const sentence = `offset: at most ${READ_MAX} jobs are read`;
+    return err(nlError("invalid_argument", sentence, "all of them: nl ps"));
+  }
+  const jobs: Job[] = [];
+  let [cursor, total] = ["", 0];
+  do {
+    const request = ListNlJobs.fromPartial({
+      states: asked.states,
+      deadLetters: asked.deadLetters,
+      cursor,
+      limit: Math.min(offset + limit - jobs.length, PAGE_MAX),
+    });
+    const page = await callApi(compatCall, JobsService.listJobs, request);
+    if (!page.ok) return page;
+    jobs.push(...page.value.jobs);
+    cursor = page.value.nextCursor;
+    total = page.value.total;
+  } while (cursor !== "" && jobs.length < offset + limit);
+  return ok({ jobs: jobs.slice(offset).map(conductorJob), total });
+}

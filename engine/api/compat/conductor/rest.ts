@@ -1,0 +1,51 @@
+import type { Hono } from "hono";
+import { ClusterService } from "../../../../proto/gen/nl/v1/cluster.ts";
+import { problemResponse } from "../../http/problem.ts";
+import { type CompatCall, callApi } from "../call-api.ts";
+import type { Answering, Bound } from "../rest.ts";
+import { getClusterHealth, listWorkers } from "./cluster.ts";
+
+/** What Conductor's masters say of themselves beside /health, /ready and /metrics. */
+export function serveConductor(app: Hono<Bound>, answering: Answering): void {
+  app.get("/cluster/status", answering(showCluster));
+  app.get("/failover/status", answering(showFailover));
+}
+
+async function showCluster(compatCall: CompatCall): Promise<Response> {
+  const health = await getClusterHealth(compatCall);
+  if (!health.ok) return problemResponse(health.error);
+  const status = await callApi(compatCall, ClusterService.getStatus, {});
+  if (!status.ok) return problemResponse(status.error);
+  const listed = await callApi(compatCall, ClusterService.listMembers, {});
+  if (!listed.ok) return problemResponse(listed.error);
+  const { term, commitIndex, appliedIndex, lastIndex } = status.value;
+  return Response.json({
+    state: health.value.raftState,
+    leader: health.value.leaderAddress,
+    servers: listed.value.members.map(({ nodeId, rpcAddress, seat }) => ({
+      id: nodeId,
+      address: rpcAddress,
+      suffrage: seat === "voter" ? "Voter" : "Nonvoter",
+    })),
+    // As text, which theirs are as well.
+    stats: {
+      term: `${term}`,
+      commit_index: `${commitIndex}`,
+      applied_index: `${appliedIndex}`,
+      last_log_index: `${lastIndex}`,
+    },
+  });
+}
+
+async function showFailover(compatCall: CompatCall): Promise<Response> {
+  const found = await listWorkers(compatCall, { statusFilter: "" });
+  if (!found.ok) return problemResponse(found.error);
+  const idsOf = (wanted: string): readonly string[] =>
+    found.value.workers.filter(({ status }) => status === wanted).map(({ id }) => id);
+  return Response.json({
+    failure_detector: "running",
+    recovery_manager: "running",
+    active_workers: idsOf("active"),
+    failed_workers: idsOf("failed"),
+  });
+}

@@ -1,0 +1,103 @@
+import type {
+  DrainNodeResponse,
+  GetClusterStatusResponse,
+  GetRaftLogEntriesRequest,
+  GetRaftLogEntriesResponse,
+  TransferLeadershipRequest,
+  TransferLeadershipResponse,
+} from "../../../../proto/gen/compat/nomad_lite.ts";
+import { ClusterService } from "../../../../proto/gen/nl/v1/cluster.ts";
+import { type Job, JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
+import { NodesService } from "../../../../proto/gen/nl/v1/nodes.ts";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import type { NlError } from "../../../model/error-code.ts";
+import { unknownNode } from "../../pipeline/errors.ts";
+import { type CompatCall, callApi, callForNumbers } from "../call-api.ts";
+import { commandOf, submittedIn } from "./log-command.ts";
+
+const LOG_LIMIT = 100;
+
+export async function getClusterStatus(
+  compatCall: CompatCall,
+): Promise<Result<GetClusterStatusResponse, NlError>> {
+  const status = await callApi(compatCall, ClusterService.getStatus, {});
+  if (!status.ok) return status;
+  const listed = await callApi(compatCall, NodesService.listNodes, { stale: true });
+  if (!listed.ok) return listed;
+  const { nodes } = listed.value;
+  return ok({
+    currentTerm: status.value.term,
+    leaderId: nodes.find(({ id }) => id === status.value.leaderId)?.peerId ?? 0,
+    nodes: nodes
+      .map(({ peerId, rpcAddress, liveness }) => ({
+        nodeId: peerId,
+        address: rpcAddress,
+        isAlive: liveness === "alive",
+      }))
+      .sort((a, b) => a.nodeId - b.nodeId),
+  });
+}
+
+export async function getRaftLogEntries(
+  compatCall: CompatCall,
+  { startIndex, limit }: GetRaftLogEntriesRequest,
+): Promise<Result<GetRaftLogEntriesResponse, NlError>> {
+  const numbers = await callForNumbers(compatCall);
+  if (!numbers.ok) return numbers;
+  // Theirs begins with the first entry, nl's with the last ones.
+  const asked = { startIndex: startIndex || 1, limit: limit || LOG_LIMIT };
+  const log = await callApi(compatCall, ClusterService.listLog, asked);
+  if (!log.ok) return log;
+  const { entries, commitIndex, lastIndex, firstAvailableIndex } = log.value;
+  const known = { numbers: numbers.value, jobs: await jobsOf(compatCall, submittedIn(entries)) };
+  return ok({
+    entries: entries.map((entry) => ({
+      index: entry.index,
+      term: entry.term,
+      command: commandOf(entry, known),
+      isCommitted: entry.committed,
+    })),
+    commitIndex,
+    lastLogIndex: lastIndex,
+    firstAvailableIndex,
+  });
+}
+
+async function jobsOf(
+  compatCall: CompatCall,
+  ids: readonly string[],
+): Promise<ReadonlyMap<string, Job>> {
+  const found = ids.map((jobId) => callApi(compatCall, JobsService.getJob, { jobId, stale: true }));
+  const jobs = (await Promise.all(found)).flatMap((one) => (one.ok ? (one.value.job ?? []) : []));
+  return new Map(jobs.map((job) => [job.id, job]));
+}
+
+export async function transferLeadership(
+  compatCall: CompatCall,
+  { targetNodeId }: TransferLeadershipRequest,
+): Promise<Result<TransferLeadershipResponse, NlError>> {
+  const numbers = await callForNumbers(compatCall);
+  if (!numbers.ok) return numbers;
+  const to = targetNodeId === 0 ? "" : numbers.value.named(targetNodeId);
+  if (to === undefined) return err(unknownNode(String(targetNodeId)));
+  const moved = await callApi(compatCall, ClusterService.transferLeader, { to });
+  if (!moved.ok) return moved;
+  const { leaderId } = moved.value;
+  return ok({
+    success: true,
+    message: `node ${leaderId} leads`,
+    newLeaderId: numbers.value.of(leaderId),
+  });
+}
+
+/** Of the node that is asked. It answers at once: running work has an hour. */
+export async function drainNode(
+  compatCall: CompatCall,
+): Promise<Result<DrainNodeResponse, NlError>> {
+  const { nodeId } = compatCall;
+  const request = { nodeId, deadlineMillis: 0, message: "asked for by a client of nomad-lite" };
+  const drained = await callApi(compatCall, NodesService.drainNode, request);
+  if (!drained.ok) return drained;
+  const message = `node ${nodeId} takes no new work, and its jobs may finish. Back: nl undrain ${nodeId}`;
+  return ok({ success: true, message });
+}

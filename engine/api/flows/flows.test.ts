@@ -1,0 +1,268 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import type { Client, Job } from "../../client/client.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
+
+let cluster: LiveCluster;
+let client: Client;
+beforeAll(async () => {
+  cluster = await LiveCluster.start(1);
+  client = await cluster.client();
+}, 60_000);
+afterAll(() => cluster.stop());
+
+const specWith = (words: readonly string[], change: Partial<JobSpec>): JobSpec => ({
+  ...specOf(...words),
+  ...change,
+});
+const after = (...jobs: readonly string[]) => ({
+  after: jobs.map((job) => ({ job, when: "success" as const })),
+});
+const over = async (id: string): Promise<Job> =>
+  value(await client.waitJob(id, AbortSignal.timeout(50_000)));
+
+/** Submits a flow and waits for its end. */
+async function run(name: string, jobs: Readonly<Record<string, JobSpec>>): Promise<string> {
+  const flowId = newJobId();
+  const named = Object.entries(jobs).map(([job, spec]) => ({ name: job, spec }));
+  value(await client.submitFlow({ flowId, name, jobs: named }));
+  return flowId;
+}
+
+const statesOf = async (flow: string) => {
+  const { steps } = value(await client.getFlow(flow));
+  for (const { job } of steps) await over(job?.id ?? "");
+  const { steps: ended } = value(await client.getFlow(flow));
+  return Object.fromEntries(ended.map(({ name, job }) => [name, job?.state]));
+};
+
+describe("flows", () => {
+  test("run in their order, and again from what failed", async () => {
+    const id = await run("nightly", {
+      merge: specWith(["echo"], after("shards")),
+      shards: specWith(["exit", "3"], after("build")),
+      build: specOf("echo"),
+    });
+    expect(await statesOf(id)).toEqual({ build: "completed", shards: "failed", merge: "failed" });
+
+    const newFlowId = newJobId();
+    const again = { flow: "nightly", newFlowId, onlyFailed: true };
+    value(await client.rerunFlow(again));
+    expect(value(await client.rerunFlow(again)).existed).toBe(true);
+
+    expect(await statesOf(newFlowId)).toEqual({ shards: "failed", merge: "failed" });
+    const { steps: first } = value(await client.getFlow(id));
+    const letters = value(await client.listJobs({ deadLetters: true })).jobs;
+    expect(letters.some((job) => first.some((step) => step.job?.id === job.id))).toBe(false);
+    const { flows } = value(await client.listFlows("night*"));
+    expect(flows.map((flow) => [flow.id, flow.state])).toEqual([
+      [newFlowId, "failed"],
+      [id, "failed"],
+    ]);
+
+    const whole = newJobId();
+    value(await client.rerunFlow({ flow: "nightly", newFlowId: whole, onlyFailed: false }));
+    expect(Object.keys(await statesOf(whole))).toEqual(["build", "shards", "merge"]);
+  });
+
+  test("run again from what failed, with what the other elements of an array have left", async () => {
+    const array = { count: 2, maxParallel: 0, items: [], only: [] };
+    const id = await run("parts", {
+      shards: specWith(["exit", "3"], { array }),
+      merge: specWith(["echo"], after("shards")),
+    });
+    await statesOf(id);
+    const [before] = value(await client.getFlow(id)).steps;
+
+    const newFlowId = newJobId();
+    value(await client.rerunFlow({ flow: id, newFlowId, onlyFailed: true }));
+
+    const [shards, merge] = value(await client.getFlow(newFlowId)).steps;
+    expect(merge?.job?.spec?.after).toEqual([
+      { job: before?.job?.id ?? "", when: "any" },
+      { job: shards?.job?.id ?? "", when: "success" },
+    ]);
+
+    await statesOf(newFlowId);
+    const third = newJobId();
+    value(await client.rerunFlow({ flow: newFlowId, newFlowId: third, onlyFailed: true }));
+    const [newest, last] = value(await client.getFlow(third)).steps;
+    const runs = [before, shards, newest].map((step) => step?.job?.id);
+    expect(last?.job?.spec?.after.map(({ job }) => job)).toEqual(runs.map(String));
+  });
+
+  test("come in once under one id, and other jobs under it are refused", async () => {
+    const flowId = newJobId();
+    const submit = (...words: readonly string[]) =>
+      client.submitFlow({
+        flowId,
+        name: "once",
+        jobs: [{ name: "build", spec: specOf(...words) }],
+      });
+
+    expect(value(await submit("echo", "one")).existed).toBe(false);
+    expect(value(await submit("echo", "one")).existed).toBe(true);
+    expect(await submit("echo", "two")).toMatchObject({
+      ok: false,
+      error: { code: "job_conflict" },
+    });
+  });
+
+  test("that still run do not run again from what failed", async () => {
+    const id = await run("long", { one: specOf("hold"), two: specWith(["echo"], after("one")) });
+
+    const newFlowId = newJobId();
+    const refused = await client.rerunFlow({ flow: id, newFlowId, onlyFailed: true });
+
+    expect(refused).toMatchObject({ error: { code: "wrong_state" } });
+    for (const { job } of value(await client.getFlow(id)).steps) {
+      await client.cancelJob(job?.id ?? "");
+    }
+    await statesOf(id);
+  });
+
+  test("that go round in a circle, or name nothing, are refused by what is wrong", async () => {
+    const refused = async (jobs: Readonly<Record<string, JobSpec>>) => {
+      const named = Object.entries(jobs).map(([name, spec]) => ({ name, spec }));
+      const answer = await client.submitFlow({ flowId: newJobId(), name: "x", jobs: named });
+      return answer.ok ? "" : answer.error.message;
+    };
+
+    expect(
+      await refused({ a: specWith(["echo"], after("b")), b: specWith(["echo"], after("a")) }),
+    ).toBe("these jobs wait for one another: a → b → a");
+    expect(await refused({ a: specWith(["echo"], after("bild")) })).toBe(
+      "a: after names bild, which is no job of this flow",
+    );
+  });
+});
+
+describe("arrays", () => {
+  test("are one job in lists; their elements have names of their own, and fail alone", async () => {
+    const jobId = newJobId();
+    const array = { count: 3, maxParallel: 2, items: [], only: [] };
+    value(await client.submitJob({ jobId, spec: specWith(["exit", "1"], { array }) }));
+
+    const job = await over(jobId);
+
+    expect([job.state, job.reason, job.elements]).toEqual([
+      "failed",
+      "elements",
+      { total: 3, created: 3, completed: 0, failed: 3, cancelled: 0 },
+    ]);
+    const element = value(await client.getJob(`${jobId}/2`)).job;
+    expect([element?.array, element?.arrayIndex, element?.exitCode]).toEqual([jobId, 2, 1]);
+    const { jobs } = value(await client.listJobs({ name: job.spec?.name ?? "" }));
+    expect(jobs.filter((one) => one.array !== "")).toEqual([]);
+    expect(value(await client.listJobs({ array: jobId })).jobs).toHaveLength(3);
+    expect(await client.getJob(`${jobId}/9`)).toMatchObject({ error: { code: "not_found" } });
+  });
+});
+
+describe("a job that runs again waits for", () => {
+  const array = { count: 2, maxParallel: 0, items: [], only: [] };
+  const submit = async (spec: JobSpec): Promise<string> => {
+    const jobId = newJobId();
+    value(await client.submitJob({ jobId, spec }));
+    return jobId;
+  };
+  const again = async (jobId: string, change: { spec?: JobSpec; onlyFailed?: boolean } = {}) => {
+    const newId = newJobId();
+    const asked = { jobId, newJobId: newId, spec: null, onlyFailed: false, ...change };
+    value(await client.rerunJob(asked));
+    return newId;
+  };
+  const afterOf = async (id: string) => value(await client.getJob(id)).job?.spec?.after;
+
+  test("the array before it, and for each part of that which ran again", async () => {
+    const shards = await submit(specWith(["exit", "3"], { array }));
+    const merge = await submit(specWith(["echo"], after(shards)));
+    await over(merge);
+    const failed = await again(shards, { onlyFailed: true });
+    const element = await again(`${shards}/1`);
+    await Promise.all([over(failed), over(element)]);
+    const all = [shards, failed, element].map((job) => ({ job, when: "any" as const }));
+
+    expect(await afterOf(await again(merge))).toEqual(all);
+
+    const changed = await again(merge, { spec: specWith(["echo", "2"], after(shards)) });
+    expect(await afterOf(changed)).toEqual(all);
+    expect((await over(changed)).state).toBe("completed");
+  });
+
+  test("the newest run of the one before it, also while that runs", async () => {
+    const build = await submit(specOf("hold"));
+    const use = await submit(specWith(["echo"], after(build)));
+    value(await client.cancelJob(build));
+    await over(use);
+
+    const [second, third] = [await again(build), await again(build)];
+    const used = await again(use);
+
+    expect(await afterOf(used)).toEqual([{ job: third, when: "success" }]);
+    for (const id of [second, third]) value(await client.cancelJob(id));
+    expect((await over(used)).reason).toBe("dependency");
+  });
+});
+
+test("only what failed runs again where that is asked, also with changed fields", async () => {
+  const array = { count: 3, maxParallel: 0, items: [], only: [] };
+  const [done, part] = [newJobId(), newJobId()];
+  value(await client.submitJob({ jobId: done, spec: specOf("echo") }));
+  const spec = specWith(["exit", "3"], { array: { ...array, only: [1] } });
+  value(await client.submitJob({ jobId: part, spec }));
+  await Promise.all([over(done), over(part)]);
+  const live = newJobId();
+  value(await client.submitJob({ jobId: live, spec: specWith(["hold"], { array }) }));
+  const again = { newJobId: newJobId(), onlyFailed: true };
+
+  const refused = await client.rerunJob({ ...again, jobId: done, spec: null });
+  const early = await client.rerunJob({ ...again, jobId: live, spec: null });
+  value(await client.cancelJob(live));
+  const changed = specWith(["echo"], { array });
+  value(await client.rerunJob({ ...again, jobId: part, spec: changed }));
+
+  expect(refused).toMatchObject({ error: { code: "wrong_state" } });
+  expect(early).toMatchObject({ error: { message: `job ${live} is not over yet` } });
+  const job = await over(again.newJobId);
+  expect([job.state, job.spec?.array?.only]).toEqual(["completed", [1]]);
+});
+
+describe("dead letters", () => {
+  test("leave the list when the job is run again, or let be", async () => {
+    const [one, two] = [newJobId(), newJobId()];
+    for (const jobId of [one, two]) {
+      value(await client.submitJob({ jobId, spec: specOf("exit", "1") }));
+      await over(jobId);
+    }
+    const listed = async () =>
+      value(await client.listJobs({ deadLetters: true })).jobs.map(({ id }) => id);
+    expect(await listed()).toContain(one);
+    const submittedSince = Date.now() + 60_000;
+    const later = value(await client.listJobs({ deadLetters: true, submittedSince }));
+    expect(later.jobs).toEqual([]);
+
+    const again = newJobId();
+    value(await client.rerunJob({ jobId: one, newJobId: again, spec: null, onlyFailed: false }));
+    value(await client.dropDeadLetters([two]));
+
+    expect((await over(again)).rerunOf).toBe(one);
+    const left = await listed();
+    expect([one, two, again].map((id) => left.includes(id))).toEqual([false, false, true]);
+  });
+});
+
+test("what is held starts when it is released", async () => {
+  const [first, second] = [newJobId(), newJobId()];
+  const spec = specWith(["hold"], { concurrency: { key: "k", overlap: "queue" } });
+  value(await client.submitJob({ jobId: first, spec }));
+  value(await client.submitJob({ jobId: second, spec: { ...spec, command: ["echo"] } }));
+
+  expect(value(await client.holdJob(second)).reason).toBe("held");
+  value(await client.cancelJob(first));
+  await over(first);
+  expect(value(await client.getJob(second)).job?.reason).toBe("held");
+  expect(value(await client.releaseJob(second)).reason).toBe("queued");
+
+  expect((await over(second)).state).toBe("completed");
+});

@@ -1,0 +1,143 @@
+import { z } from "zod";
+import { type FlowInfo, FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { parseFlow } from "../../documents/flows/flow-document.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
+import { jobRecord } from "../../records/job-record.ts";
+import { chosenId } from "../http/chosen-id.ts";
+import { flowDocument } from "../http/documents-schema.ts";
+import { badSpec, flag, ownId, readSpecDocument } from "../http/input.ts";
+import { problemResponse } from "../http/problem.ts";
+import { job } from "../http/records-schema.ts";
+import {
+  type Call,
+  callApi,
+  IDEMPOTENCY_KEY,
+  json,
+  NOTHING,
+  type Route,
+  translated,
+} from "../http/route.ts";
+import { templatesFor, typedDocument } from "../templates/typed-document.ts";
+
+const FLOW_BYTES_MAX = 1024 * 1024;
+
+const info = z.looseObject({
+  id: z.string(),
+  name: z.string(),
+  state: z.enum(["running", "completed", "failed", "cancelled"]),
+  submittedAt: z.iso.datetime(),
+  by: z.string(),
+  counts: z.record(z.string(), z.number()).describe("how many of its jobs are in which state"),
+});
+
+const made = z.looseObject({
+  id: z.string(),
+  jobs: z.array(z.looseObject({ name: z.string(), jobId: z.string() })),
+});
+
+const infoRecord = ({ principal, submittedAt, ...flow }: FlowInfo) => ({
+  ...flow,
+  by: principal,
+  submittedAt: new Date(submittedAt).toISOString(),
+});
+
+export const FLOW_ROUTES: readonly Route[] = [
+  {
+    verb: "post",
+    path: "/v1/flows",
+    summary: "Submit jobs that wait for one another",
+    serves: [FlowsService.submitFlow.path],
+    header: IDEMPOTENCY_KEY,
+    query: NOTHING,
+    body: { "application/json": flowDocument },
+    answer: { "application/json": made },
+    handle: submit,
+  },
+  translated(FlowsService.listFlows, {
+    verb: "get",
+    path: "/v1/flows",
+    summary: "Flows, newest first",
+    query: z.strictObject({ name: z.string().default("").describe("* stands for any text") }),
+    request: ({ query }) => ({ name: query.name, stale: false }),
+    answer: z.looseObject({ flows: z.array(info) }),
+    show: ({ flows, index }) => ({ flows: flows.map(infoRecord), index }),
+  }),
+  translated(FlowsService.getFlow, {
+    verb: "get",
+    path: "/v1/flows/{id}",
+    summary: "A flow, by id or name, with its jobs",
+    request: ({ id }) => ({ flow: id, stale: false }),
+    answer: z.looseObject({
+      flow: info,
+      steps: z.array(z.looseObject({ name: z.string(), after: z.array(z.string()), job })),
+    }),
+    show: ({ flow, steps, index }) => ({
+      flow: flow === undefined ? null : infoRecord(flow),
+      steps: steps.map((step) => ({
+        ...step,
+        job: step.job === undefined ? null : jobRecord(step.job),
+      })),
+      index,
+    }),
+  }),
+  {
+    verb: "post",
+    path: "/v1/flows/{id}/cancel",
+    summary: "Cancel what is not over of a flow",
+    serves: [FlowsService.getFlow.path, JobsService.cancelJob.path],
+    query: NOTHING,
+    body: {},
+    answer: { "application/json": made.describe("the jobs that were not over") },
+    handle: cancel,
+  },
+  translated(FlowsService.rerunFlow, {
+    verb: "post",
+    path: "/v1/flows/{id}/rerun",
+    summary: "Run a flow again",
+    header: IDEMPOTENCY_KEY,
+    body: z.strictObject({
+      id: ownId.optional().describe("of the new flow: repeat it, or a key, to try again safely"),
+      onlyFailed: flag.default(false).describe("only the jobs that did not complete"),
+    }),
+    request: ({ id, body, newId }) => ({
+      flow: id,
+      newFlowId: body.id ?? newId,
+      onlyFailed: body.onlyFailed,
+    }),
+    answer: made,
+    show: ({ flowId: id, jobs, index }) => ({ id, jobs, index }),
+  }),
+];
+
+async function cancel(call: Call): Promise<Response> {
+  const found = await callApi(call, FlowsService.getFlow, { flow: call.id, stale: false });
+  if (!found.ok) return problemResponse(found.error);
+  const jobs: object[] = [];
+  // The last ones first: else the end of one would let the next begin.
+  for (const { name, job } of found.value.steps.toReversed()) {
+    if (job === undefined) continue;
+    const { id: jobId } = job;
+    const cancelled = await callApi(call, JobsService.cancelJob, { jobId });
+    if (cancelled.ok) jobs.push({ name, jobId });
+    else if (cancelled.error.code !== "already_over") return problemResponse(cancelled.error);
+  }
+  return json({ id: found.value.flow?.id ?? call.id, jobs });
+}
+
+async function submit(call: Call): Promise<Response> {
+  const document = await readSpecDocument(call.request, FLOW_BYTES_MAX);
+  if (!document.ok) return problemResponse(document.error);
+  const typed = await typedDocument(document.value, templatesFor(call));
+  if (!typed.ok) return problemResponse(typed.error);
+  const flow = parseFlow(typed.value.value, typed.value.written);
+  if (!flow.ok) return problemResponse(badSpec(flow.error));
+  const flowId = chosenId(call, "");
+  if (!flowId.ok) return problemResponse(flowId.error);
+  const jobs = flow.value.jobs.map(({ name, spec }) => ({ name, spec: specToMessage(spec) }));
+  const request = { flowId: flowId.value, name: flow.value.name, jobs };
+  const answer = await callApi(call, FlowsService.submitFlow, request);
+  if (!answer.ok) return problemResponse(answer.error);
+  const { flowId: id, ...rest } = answer.value;
+  return json({ id, ...rest }, 201);
+}

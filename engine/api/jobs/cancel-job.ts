@@ -1,0 +1,34 @@
+import type { CancelJobRequest, CancelJobResponse } from "../../../proto/gen/nl/v1/jobs.ts";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { unknownJob } from "../pipeline/errors.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+import { resolveJob } from "./resolve-job.ts";
+
+/** Runs at the leader. Repeating it is safe: an acked cancel stays as it is. */
+export async function cancelJob(
+  context: ApiContext,
+  caller: Caller,
+  request: CancelJobRequest,
+): Promise<Result<CancelJobResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const found = resolveJob(reading.value.view, request.jobId);
+  if (!found.ok) return found;
+  const { id } = found.value;
+  const rejection = rejectUnlessOwner(caller, JobsService.cancelJob.path, found.value);
+  if (rejection !== null) return err(rejection);
+
+  const cancelled = await proposeOne(context, caller, {
+    body: { kind: "cancel-job", jobId: id },
+    subject: `the cancellation of job ${id}`,
+  });
+  if (!cancelled.ok) return cancelled;
+  const job = context.replica.view.jobs.get(id);
+  if (job === undefined) return err(unknownJob(id));
+  return ok({ jobId: id, state: job.state, index: cancelled.value.index });
+}

@@ -1,0 +1,87 @@
+import { z } from "zod";
+import {
+  type ExchangeRequest,
+  type ExchangeResponse,
+  ProgramsService,
+} from "../../../proto/gen/nl/v1/programs.ts";
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { EMPTY_EXEC_REQUEST } from "../../model/wire/empty-exec-request.ts";
+import { readDocument, validate } from "../http/input.ts";
+import { problemResponse } from "../http/problem.ts";
+import { type Call, callApi, json, NOTHING, type Route } from "../http/route.ts";
+
+const BODY_BYTES_MAX = 1024 * 1024;
+/** Of both streams: whoever needs more has the program write a file. */
+const OUTPUT_BYTES_MAX = 1024 * 1024;
+const WAIT_MILLIS = 2_000;
+
+const body = z.strictObject({
+  command: z.array(z.string()).min(1).describe("the program and its arguments"),
+  input: z.string().default("").describe("what it reads"),
+});
+
+export const execRoute: Route = {
+  verb: "post",
+  path: "/v1/jobs/{id}/exec",
+  query: NOTHING,
+  summary: "Run a program in the place of a running job, to its end",
+  serves: [ProgramsService.exchange.path],
+  body: { "application/json": body },
+  answer: {
+    "application/json": z.looseObject({
+      exitCode: z.number(),
+      stdout: z.string(),
+      stderr: z.string(),
+      cut: z.boolean().describe("it wrote more than 1 MiB, and was ended"),
+    }),
+  },
+  handle: run,
+};
+
+async function run(call: Call): Promise<Response> {
+  const document = await readDocument(call.request, BODY_BYTES_MAX);
+  if (!document.ok) return problemResponse(document.error);
+  const wanted = validate(body, document.value);
+  if (!wanted.ok) return problemResponse(wanted.error);
+  call.lastsLong();
+  const { command, input } = wanted.value;
+  const exec = exchanging(call);
+  const begun = await exec({ command });
+  if (!begun.ok) return problemResponse(begun.error);
+  const { attempt } = begun.value;
+  // It may end without reading it.
+  void exec({ attempt, input: Buffer.from(input), inputEnd: true });
+  const ended = await readToEnd(exec, { attempt, gone: call.request.signal });
+  return ended.ok ? json(ended.value) : problemResponse(ended.error);
+}
+
+type Exchanging = (request: Partial<ExchangeRequest>) => Promise<Result<ExchangeResponse, NlError>>;
+
+async function readToEnd(
+  exec: Exchanging,
+  { attempt, gone }: { readonly attempt: number; readonly gone: AbortSignal },
+): Promise<Result<object, NlError>> {
+  const output: Readonly<Record<number, Buffer[]>> = { 1: [], 2: [] };
+  const text = (stream: number) => Buffer.concat(output[stream] ?? []).toString();
+  for (let outputOffset = 0, cut = false; ; ) {
+    const stop = cut || gone.aborted;
+    const news = await exec({ attempt, outputOffset, waitMillis: WAIT_MILLIS, stop });
+    if (!news.ok) return news;
+    const { exitCode } = news.value;
+    for (const { stream, data } of news.value.output) {
+      if (!cut) output[stream]?.push(asBuffer(data));
+      outputOffset += data.length;
+    }
+    cut ||= outputOffset > OUTPUT_BYTES_MAX;
+    if (exitCode !== undefined) return ok({ exitCode, stdout: text(1), stderr: text(2), cut });
+  }
+}
+
+function exchanging(call: Call): Exchanging {
+  const programId = crypto.randomUUID();
+  const named = { jobId: call.id, programId };
+  return (request) =>
+    callApi(call, ProgramsService.exchange, { ...EMPTY_EXEC_REQUEST, ...named, ...request });
+}

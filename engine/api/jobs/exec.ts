@@ -1,0 +1,94 @@
+import {
+  type ExchangeRequest,
+  type ExchangeResponse,
+  ProgramsService,
+} from "../../../proto/gen/nl/v1/programs.ts";
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { attemptId, type JobId } from "../../model/ids.ts";
+import type { TaskExec } from "../../platform/task-exec.ts";
+import type { Attempt, Job } from "../../state/cluster-state.ts";
+import { needsLevel } from "../access/errors.ts";
+import { rejectEntry } from "../access/node-account.ts";
+import { callRunningNode } from "../pipeline/call-node.ts";
+import { authorOf, type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { readView } from "../pipeline/read.ts";
+import { resolveJob } from "./resolve-job.ts";
+import { taskError } from "./task-error.ts";
+
+/** What one call may type, and what is said about it. */
+export const EXEC_BYTES_MAX = 1024 * 1024 + 64 * 1024;
+
+const rpc = ProgramsService.exchange;
+
+/**
+ * A program beside that of a running job: begun, typed to and listened to by calls that may all come
+ * again. Nothing of it is in the log, and its output is not kept.
+ */
+export async function exec(
+  context: ApiContext,
+  caller: Caller,
+  request: ExchangeRequest,
+): Promise<Result<ExchangeResponse, NlError>> {
+  const found = await findAttempt(context, caller, request);
+  if (!found.ok) return found;
+  const { jobId, number: attempt, id, nodeId } = found.value;
+  if (request.command.length > 0 && !caller.forwarded) {
+    context.onProgram({ by: authorOf(caller.principal), what: `a program beside ${id}` });
+  }
+  const exact = { ...request, jobId, attempt };
+  if (nodeId === context.nodeId) return answerExec(context.taskPrograms, exact);
+  return callRunningNode(context, caller, { nodeId, rpc, request: exact });
+}
+
+/** On the node that runs the job. */
+export async function answerExec(
+  programs: TaskExec,
+  { jobId, attempt, ...call }: ExchangeRequest,
+): Promise<Result<ExchangeResponse, NlError>> {
+  const id = attemptId(jobId as JobId, attempt);
+  const news = await programs.exchange({ ...call, attemptId: id });
+  if (!news.ok) return err(taskError(jobId, news.error));
+  const { output, exitCode, ...rest } = news.value;
+  const chunks = output.map((chunk) => ({ ...chunk, data: asBuffer(chunk.data) }));
+  return ok({ ...rest, exitCode, output: chunks, attempt });
+}
+
+/** One that is known here needs no round through the cluster for each chunk. */
+async function findAttempt(
+  context: ApiContext,
+  caller: Caller,
+  { jobId, attempt }: ExchangeRequest,
+): Promise<Result<Attempt, NlError>> {
+  let { view } = context.replica;
+  if (attempt === 0 || !view.jobs.has(jobId as JobId)) {
+    const reading = await readView(context, caller, false);
+    if (!reading.ok) return reading;
+    view = reading.value.view;
+  }
+  const job = resolveJob(view, jobId);
+  if (!job.ok) return job;
+  const rejection =
+    needsLevel(view, "programs beside a job") ?? rejectUnlessOwner(caller, rpc.path, job.value);
+  if (rejection !== null) return err(rejection);
+  const found = view
+    .attemptsOf(job.value.id)
+    .find(({ state, number }) => (attempt === 0 ? state === "running" : number === attempt));
+  if (found === undefined) return err(notRunning(job.value));
+  const needsAdmin = rejectEntry(caller, view, found);
+  return needsAdmin === null ? ok(found) : err(needsAdmin);
+}
+
+function notRunning({ id, state, links }: Job): NlError {
+  if (links !== null && links.elements !== null) {
+    return nlError(
+      "wrong_state",
+      `job ${id} is an array`,
+      `nl exec ${id}/0 names its first element`,
+    );
+  }
+  const sentence = `job ${id} is ${state}: programs run beside one that runs`;
+  return nlError("wrong_state", sentence, `nl inspect ${id}`);
+}

@@ -1,0 +1,119 @@
+import {
+  type GetJobRequest,
+  type GetJobResponse,
+  Job as JobMessage,
+} from "../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import type { ExpiredJob } from "../../state/store/expired-jobs.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { draining, overloaded } from "../pipeline/errors.ts";
+import { type Reading, readView } from "../pipeline/read.ts";
+import { jobMessage } from "./job-message.ts";
+import { redactJob } from "./redact-job.ts";
+import { resolveJob } from "./resolve-job.ts";
+import { whyWaiting } from "./why-waiting.ts";
+
+/** A wait is answered after this time at the latest, from a fresh read: the client asks again. */
+export const WAIT_MILLIS_MAX = 30_000;
+/** Calls that may wait for jobs at the same time. */
+export const WAITERS_MAX = 10_000;
+
+export async function getJob(
+  context: ApiContext,
+  caller: Caller,
+  request: GetJobRequest,
+): Promise<Result<GetJobResponse, NlError>> {
+  const reading = await readView(context, caller, request.stale);
+  if (!reading.ok) return reading;
+  const job = resolveJob(reading.value.view, request.jobId);
+  return job.ok ? ok(answer({ context, caller }, job.value, reading.value)) : job;
+}
+
+/** Answers when the job is over, or, when that takes too long, with the job as it is then. */
+export async function waitJob(
+  context: ApiContext,
+  caller: Caller,
+  request: GetJobRequest,
+): Promise<Result<GetJobResponse, NlError>> {
+  const first = await getJob(context, caller, request);
+  const jobId = first.ok ? (first.value.job?.id as JobId | undefined) : undefined;
+  if (jobId === undefined) return orEnd(context, request.jobId, first);
+  if (context.jobChanges.size >= WAITERS_MAX) return err(overloaded());
+  await waitUntilFinished(context, caller, jobId);
+  if (context.stopping.aborted) return err(draining(context.nodeId));
+  if (caller.signal?.aborted === true) return err(gaveUp(jobId));
+  return orEnd(context, jobId, await answerNow(context, caller, jobId));
+}
+
+/** A job whose record has gone has ended all the same: who waits for it gets its end. */
+function orEnd(
+  { replica: { view } }: ApiContext,
+  jobId: string,
+  answer: Result<GetJobResponse, NlError>,
+): Result<GetJobResponse, NlError> {
+  if (answer.ok || answer.error.code !== "expired") return answer;
+  const expired = view.expired(jobId as JobId);
+  if (expired === undefined) return answer;
+  return ok({ job: endMessage(expired), index: view.appliedIndex, ageMillis: 0 });
+}
+
+/** What is remembered of a job that has gone. */
+export const endMessage = ({ id, state, reason, exitCode, signal }: ExpiredJob): JobMessage =>
+  JobMessage.fromPartial({ id, state, reason, exitCode: exitCode ?? undefined, signal });
+
+/** From the local state when it says that the job is over: that never changes. Else read afresh. */
+async function answerNow(
+  context: ApiContext,
+  caller: Caller,
+  jobId: JobId,
+): Promise<Result<GetJobResponse, NlError>> {
+  const job = context.replica.view.jobs.get(jobId);
+  if (job !== undefined && isOver(job)) {
+    return ok(answer({ context, caller }, job, { view: context.replica.view, ageMillis: 0 }));
+  }
+  return getJob(context, caller, { jobId, stale: false });
+}
+
+function waitUntilFinished(context: ApiContext, caller: Caller, jobId: JobId): Promise<void> {
+  const { clock, timers } = context.platform;
+  const left = Math.min(WAIT_MILLIS_MAX, caller.deadlineMillis - clock.monotonicMillis());
+  return new Promise((resolve) => {
+    const check = (): void => {
+      const job = context.replica.view.jobs.get(jobId);
+      if (job === undefined || isOver(job)) finish();
+    };
+    const finish = (): void => {
+      cancelTimer();
+      stopListening();
+      context.stopping.removeEventListener("abort", finish);
+      caller.signal?.removeEventListener("abort", finish);
+      resolve();
+    };
+    const cancelTimer = timers.after(Math.max(left, 0), finish);
+    const stopListening = context.jobChanges.listen(jobId, check);
+    context.stopping.addEventListener("abort", finish);
+    caller.signal?.addEventListener("abort", finish);
+    check();
+  });
+}
+
+export const isOver = (job: Job): boolean =>
+  job.state === "completed" || job.state === "failed" || job.state === "cancelled";
+
+type Asked = { readonly context: ApiContext; readonly caller: Caller };
+
+function answer({ context, caller }: Asked, job: Job, reading: Reading): GetJobResponse {
+  const waitingFor = whyWaiting(context).inWords(job.id);
+  return {
+    job: redactJob(caller, job, jobMessage(job, reading.view, waitingFor)),
+    index: reading.view.appliedIndex,
+    ageMillis: reading.ageMillis,
+  };
+}
+
+export const gaveUp = (jobId: JobId): NlError =>
+  nlError("timed_out", `job ${jobId} is not over`, "wait longer, or see nl inspect");

@@ -1,0 +1,76 @@
+import {
+  type DropDeadLettersRequest,
+  type DropDeadLettersResponse,
+  type HoldJobRequest,
+  type HoldJobResponse,
+  JobsService,
+} from "../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { needsLevel } from "../access/errors.ts";
+import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { unknownJob } from "../pipeline/errors.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+import { resolveJob } from "./resolve-job.ts";
+
+type Holding = Promise<Result<HoldJobResponse, NlError>>;
+
+/** Run at the leader, and safe to repeat: a held job stays held. */
+export const holdJob = (context: ApiContext, caller: Caller, request: HoldJobRequest): Holding =>
+  change(context, caller, { ...request, kind: "hold-job", path: JobsService.holdJob.path });
+
+export const releaseJob = (context: ApiContext, caller: Caller, request: HoldJobRequest): Holding =>
+  change(context, caller, { ...request, kind: "release-job", path: JobsService.releaseJob.path });
+
+async function change(
+  context: ApiContext,
+  caller: Caller,
+  asked: HoldJobRequest & { readonly kind: "hold-job" | "release-job"; readonly path: string },
+): Holding {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const found = resolveJob(view, asked.jobId);
+  if (!found.ok) return found;
+  const { id } = found.value;
+  const rejection =
+    needsLevel(view, "holding jobs") ?? rejectUnlessOwner(caller, asked.path, found.value);
+  if (rejection !== null) return err(rejection);
+  const changed = await proposeOne(context, caller, {
+    body: { kind: asked.kind, jobId: id },
+    subject: `the change of job ${id}`,
+  });
+  if (!changed.ok) return changed;
+  const job = context.replica.view.jobs.get(id);
+  if (job === undefined) return err(unknownJob(id));
+  const { state, reason } = job;
+  return ok({ jobId: id, state, reason, index: changed.value.index });
+}
+
+/** All of them or, when one is not there, none; those that are no dead letters any more are done with. */
+export async function dropDeadLetters(
+  context: ApiContext,
+  caller: Caller,
+  request: DropDeadLettersRequest,
+): Promise<Result<DropDeadLettersResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const tooEarly = needsLevel(view, "dead letters");
+  if (tooEarly !== null) return err(tooEarly);
+  const jobIds = [];
+  for (const id of request.jobIds) {
+    const found = resolveJob(view, id);
+    if (!found.ok) return found;
+    const rejection = rejectUnlessOwner(caller, JobsService.dropDeadLetters.path, found.value);
+    if (rejection !== null) return err(rejection);
+    jobIds.push(found.value.id);
+  }
+  const dropped = await proposeOne(context, caller, {
+    body: { kind: "drop-dead-letters", jobIds },
+    subject: "the change",
+  });
+  return dropped.ok ? ok({ index: dropped.value.index }) : dropped;
+}

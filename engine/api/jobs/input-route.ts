@@ -1,0 +1,56 @@
+import { z } from "zod";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { problemResponse } from "../http/problem.ts";
+import { type Call, callApi, json, NOTHING, type Route } from "../http/route.ts";
+
+const CHUNK_BYTES_MAX = 1024 * 1024;
+
+export const inputRoute: Route = {
+  verb: "post",
+  path: "/v1/jobs/{id}/input",
+  query: NOTHING,
+  summary: "What an interactive job reads, from its first byte on: to send the same again is safe",
+  serves: [JobsService.writeInput.path],
+  body: { "application/octet-stream": z.string().describe("the bytes; the input ends with them") },
+  answer: {
+    "application/json": z.looseObject({
+      offset: z.number().describe("so many bytes were taken"),
+      closed: z.boolean().describe("the job reads no more"),
+    }),
+  },
+  handle: send,
+};
+
+/** As fast as the job reads: what waits here is one chunk. */
+async function send(call: Call): Promise<Response> {
+  call.lastsLong();
+  let offset = 0;
+  for await (const chunk of call.request.body ?? []) {
+    for (let rest: Uint8Array = chunk; rest.length > 0; ) {
+      const data = Buffer.from(rest.subarray(0, CHUNK_BYTES_MAX));
+      const answer = await write(call, { offset, data, end: false });
+      if (!answer.ok) return problemResponse(answer.error);
+      if (answer.value.closed) return json(answer.value);
+      // More than this chunk, when the same bytes had been sent before.
+      const taken = Math.min(Math.max(answer.value.offset - offset, 0), rest.length);
+      rest = rest.subarray(taken);
+      offset += taken;
+    }
+  }
+  return end(call, offset);
+}
+
+/** A job that has not started takes no end either. */
+async function end(call: Call, offset: number): Promise<Response> {
+  for (;;) {
+    const last = await write(call, { offset, data: Buffer.alloc(0), end: true });
+    if (!last.ok) return problemResponse(last.error);
+    const { waits, ...taken } = last.value;
+    if (waits !== true || call.request.signal.aborted) return json(taken);
+  }
+}
+
+const write = (
+  call: Call,
+  chunk: { readonly offset: number; readonly data: Buffer; readonly end: boolean },
+) => callApi(call, JobsService.writeInput, { jobId: call.id, ...chunk });

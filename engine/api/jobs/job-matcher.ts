@@ -1,0 +1,53 @@
+import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
+import { JobSpec_LabelsEntry as LabelMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { patternTest } from "../../lib/text-pattern.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import { fieldsOf } from "../../state/jobs/spec-wire-fields.ts";
+
+const NAME_FIELD = 1;
+const COMMAND_FIELD = 2;
+const LABELS_FIELD = 16;
+
+type Test = (job: Job) => boolean;
+
+/**
+ * What a request says of the jobs that it wants; without their earliest time, which ends the list.
+ * Decoding whole specs would stall the node.
+ */
+export function jobMatcher(request: ListJobsRequest): Test {
+  const { nodeId, name, labels, flow, array, submittedBefore, command } = request;
+  const states = new Set(request.states);
+  const tests: Test[] = [];
+  if (states.size > 0) tests.push((job) => states.has(job.state));
+  if (nodeId !== "") tests.push((job) => job.run?.nodeId === nodeId);
+  if (flow !== "") tests.push(({ links }) => links?.flow === flow);
+  // An array stands for its elements, which may be a hundred thousand.
+  tests.push(({ links }) => (links?.array ?? "") === array);
+  if (name !== "") tests.push(nameTest(name));
+  if (submittedBefore > 0) tests.push(({ submittedAt }) => submittedAt < submittedBefore);
+  if (command !== "") tests.push(({ spec }) => commandLine(spec.bytes).includes(command));
+  for (const label of labels) tests.push(labelTest(label));
+  return (job) => tests.every((holds) => holds(job));
+}
+
+function nameTest(name: string): Test {
+  const fits = patternTest(name);
+  return ({ spec }) => fits(fieldsOf(spec.bytes, NAME_FIELD).map(textOf).join(""));
+}
+
+const commandLine = (bytes: Uint8Array): string =>
+  fieldsOf(bytes, COMMAND_FIELD).map(textOf).join(" ");
+
+function labelTest(label: string): Test {
+  const equals = label.indexOf("=");
+  const key = equals < 0 ? label : label.slice(0, equals);
+  const wanted = equals < 0 ? null : label.slice(equals + 1);
+  return ({ spec }) =>
+    fieldsOf(spec.bytes, LABELS_FIELD).some((bytes) => {
+      const entry = LabelMessage.decode(bytes);
+      return entry.key === key && (wanted === null || entry.value === wanted);
+    });
+}
+
+const decoder = new TextDecoder();
+const textOf = (bytes: Uint8Array): string => decoder.decode(bytes);

@@ -1,0 +1,168 @@
+import type {
+  ArrayProgress,
+  Attempt as AttemptMessage,
+  Job as JobMessage,
+} from "../../../proto/gen/nl/v1/jobs.ts";
+import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { REDACTED } from "../../model/redacted.ts";
+import { withoutRestriction } from "../../model/restricted.ts";
+import { startProgress } from "../../scheduler/why-waiting.ts";
+import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/cluster-state.ts";
+import { sizeOf } from "../../state/flows/arrays.ts";
+
+/** In a summary a command is cut after about this many characters. */
+const SUMMARY_COMMAND_LENGTH = 256;
+/** Labels are told until they have so many characters together. */
+const SUMMARY_LABELS_LENGTH = 128;
+
+/** Decoded specs kept: a decoded one is several times its bytes, so not one per pending job. */
+const DECODED_MAX = 1_024;
+
+/** Equal specs share one record, so most rows of a list cost no decoding. */
+const decoded = new Map<SpecRecord, SpecMessage>();
+const summaries = new Map<SpecRecord, SpecMessage>();
+
+function specMessage(spec: SpecRecord): SpecMessage {
+  const known = decoded.get(spec);
+  if (known !== undefined) return known;
+  const message = withoutRestriction(SpecMessage.decode(spec.bytes));
+  if (decoded.size >= DECODED_MAX) decoded.clear();
+  decoded.set(spec, message);
+  return message;
+}
+
+/** A job with its whole spec and its attempts. */
+export function jobMessage(job: Job, view: ClusterView, waitingFor = ""): JobMessage {
+  return {
+    ...row(job, specMessage(job.spec)),
+    attempts: view.attemptsOf(job.id).map(attemptMessage),
+    waitingFor,
+  };
+}
+
+/** The environment shows its names only, files their paths. */
+export function withoutSecrets(message: JobMessage): JobMessage {
+  const { spec } = message;
+  return spec === undefined ? message : { ...message, spec: specWithoutSecrets(spec) };
+}
+
+export function specWithoutSecrets(spec: SpecMessage): SpecMessage {
+  const env = Object.fromEntries(Object.keys(spec.env).map((name) => [name, REDACTED]));
+  const files = spec.files.map((file) => ({ ...file, content: REDACTED }));
+  const stdin = spec.stdin === "" ? "" : REDACTED;
+  const notify = spec.notify.map((one) => ({ ...one, to: hideAddress(one.to) }));
+  return { ...spec, env, files, stdin, notify, upload: hiddenUpload(spec) };
+}
+
+const hiddenUpload = ({ upload }: SpecMessage): string => (upload === "" ? "" : REDACTED);
+
+/** Only the origin stays: the rest of a webhook address is often a password. */
+export function hideAddress(to: string): string {
+  if (to === "command") return to;
+  return URL.canParse(to) ? `${new URL(to).origin}/${REDACTED}` : REDACTED;
+}
+
+/** A job with its whole spec, without its attempts. */
+export const jobListMessage = (job: Job): JobMessage => row(job, specMessage(job.spec));
+
+/** A job as a table shows it: no attempts, environment, files or notices, many labels and a long command cut; of an array how large it is. */
+export const jobSummaryMessage = (job: Job, view: ClusterView): JobMessage => ({
+  ...row(job, summary(job.spec)),
+  submittedOrder: view.orderOf(job.id),
+  waitingFor: startProgress(view, job) ?? "",
+});
+
+function row(job: Job, spec: SpecMessage): JobMessage {
+  const run: Partial<JobRun> = job.run ?? {};
+  const { links } = job;
+  return {
+    id: job.id,
+    spec,
+    state: job.state,
+    reason: job.reason,
+    exitCode: run.exitCode ?? undefined,
+    signal: run.signal ?? "",
+    nodeId: run.nodeId ?? "",
+    principal: job.principal,
+    submittedAt: job.submittedAt,
+    startedAt: run.startedAt ?? 0,
+    finishedAt: run.finishedAt ?? 0,
+    submittedIndex: job.submittedIndex,
+    updatedIndex: job.updatedIndex,
+    attempts: [],
+    waitingFor: "",
+    detail: run.detail ?? "",
+    submittedOrder: 0,
+    flow: links?.flow ?? "",
+    rerunOf: links?.rerunOf ?? "",
+    array: links?.array ?? "",
+    arrayIndex: links?.index ?? 0,
+    elements: progressOf(job, spec),
+  };
+}
+
+function progressOf({ links }: Job, { array }: SpecMessage): ArrayProgress | undefined {
+  if (links === null || links.elements === null || array === undefined) return undefined;
+  return { total: sizeOf(array), ...links.elements };
+}
+
+function summary(spec: SpecRecord): SpecMessage {
+  const known = summaries.get(spec);
+  if (known !== undefined) return known;
+  const whole = withoutRestriction(SpecMessage.decode(spec.bytes));
+  const nothing = { env: {}, files: [], stdin: "", notify: [], upload: hiddenUpload(whole) };
+  const labels = firstOf(whole.labels);
+  const array = whole.array && { ...whole.array, count: sizeOf(whole.array), items: [], only: [] };
+  const message = { ...whole, ...nothing, labels, command: cut(whole.command), array };
+  if (summaries.size >= DECODED_MAX) summaries.clear();
+  summaries.set(spec, message);
+  return message;
+}
+
+/** As many as a table could show. */
+function firstOf(labels: SpecMessage["labels"]): SpecMessage["labels"] {
+  let room = SUMMARY_LABELS_LENGTH;
+  const shown = Object.entries(labels).filter(([name, value]) => {
+    room -= name.length + value.length;
+    return room >= 0;
+  });
+  return Object.fromEntries(shown);
+}
+
+function cut(command: readonly string[]): string[] {
+  const words: string[] = [];
+  let room = SUMMARY_COMMAND_LENGTH;
+  for (const word of command) {
+    if (word.length > room) {
+      words.push(`${word.slice(0, room)}…`);
+      break;
+    }
+    words.push(word);
+    room -= word.length + 1;
+    if (room <= 0) break;
+  }
+  return words;
+}
+
+function attemptMessage(attempt: Attempt): AttemptMessage {
+  return {
+    id: attempt.id,
+    number: attempt.number,
+    nodeId: attempt.nodeId,
+    fence: attempt.fence,
+    state: attempt.state,
+    cause: attempt.cause,
+    end: attempt.end ?? "",
+    exitCode: attempt.exitCode ?? undefined,
+    signal: attempt.signal,
+    detail: attempt.detail,
+    assignedAt: attempt.assignedAt,
+    startedAt: attempt.startedAt ?? 0,
+    finishedAt: attempt.finishedAt ?? 0,
+    stdoutBytes: attempt.stdoutBytes,
+    stderrBytes: attempt.stderrBytes,
+    outputAtLeast: attempt.outputAtLeast,
+    driver: attempt.driver,
+    peakMemoryBytes: attempt.peakMemoryBytes,
+  };
+}

@@ -1,0 +1,132 @@
+import type { ListJobsRequest, ListJobsResponse } from "../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { Index, JobId } from "../../model/ids.ts";
+import type { ClusterView, Job, JobState, Submission } from "../../state/cluster-state.ts";
+import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { readView } from "../pipeline/read.ts";
+import { jobMatcher } from "./job-matcher.ts";
+import { jobListMessage } from "./job-message.ts";
+import { redactJob } from "./redact-job.ts";
+import { whyWaiting } from "./why-waiting.ts";
+
+const PAGE_DEFAULT = 100;
+const PAGE_MAX = 1_000;
+/** A page is cut here, so that big specs cannot make a huge message. */
+const PAGE_BYTES_MAX = 1024 * 1024;
+const ROW_BYTES = 256;
+/** Rows looked at in one call: a filter that matches little may give a short page and a cursor. */
+const SCAN_MAX = 20_000;
+
+const STATES: ReadonlySet<string> = new Set<JobState>([
+  "pending",
+  "assigned",
+  "running",
+  "completed",
+  "failed",
+  "cancelled",
+]);
+
+/** Newest first. A page without `nextCursor` is the last one, however short the others were. */
+export async function listJobs(
+  context: ApiContext,
+  caller: Caller,
+  request: ListJobsRequest,
+): Promise<Result<ListJobsResponse, NlError>> {
+  const unknown = request.states.find((state) => !STATES.has(state));
+  if (unknown !== undefined) return err(unknownState());
+  const cursor = parseCursor(request.cursor);
+  if (!cursor.ok) return cursor;
+  const reading = await readView(context, caller, request.stale);
+  if (!reading.ok) return reading;
+  const { view, ageMillis } = reading.value;
+  const page = collect(chosen(view, request, cursor.value), request);
+  const isAll = cursor.value === null && page.nextCursor === "";
+  const why = whyWaiting(context);
+  const row = (job: Job) => ({ ...jobListMessage(job), waitingFor: why.inWords(job.id) });
+  return ok({
+    jobs: page.jobs.map((job) => redactJob(caller, job, row(job))),
+    nextCursor: page.nextCursor,
+    total: isAll ? page.jobs.length : countOf(view, request),
+    index: view.appliedIndex,
+    ageMillis,
+    filtered: true,
+  });
+}
+
+/** Dead letters have a list of their own, the others are looked through. */
+function* chosen(
+  view: ClusterView,
+  { deadLetters }: ListJobsRequest,
+  cursor: Submission | null,
+): Iterable<Job> {
+  if (!deadLetters) {
+    yield* view.newestFirst(cursor ?? undefined);
+    return;
+  }
+  const jobs = [...view.records(DEAD_LETTER).keys()].flatMap((id) => view.jobs.get(id) ?? []);
+  const after = cursor === null ? -1 : jobs.findIndex(({ id }) => id === cursor.id);
+  yield* after < 0 ? jobs.reverse() : jobs.slice(0, after).reverse();
+}
+
+function collect(
+  candidates: Iterable<Job>,
+  request: ListJobsRequest,
+): { readonly jobs: readonly Job[]; readonly nextCursor: string } {
+  const limit = Math.min(request.limit || PAGE_DEFAULT, PAGE_MAX);
+  const matches = jobMatcher(request);
+  const jobs: Job[] = [];
+  let bytes = 0;
+  let scanned = 0;
+  let last: Job | null = null;
+  for (const job of candidates) {
+    // Times never go back in the order of submission: all that follow are older.
+    const isOlder = job.submittedAt < request.submittedSince;
+    if (isOlder && !request.deadLetters) break;
+    const isFull = jobs.length >= limit || bytes >= PAGE_BYTES_MAX || scanned >= SCAN_MAX;
+    if (isFull && last !== null) return { jobs, nextCursor: formatCursor(last) };
+    scanned += 1;
+    last = job;
+    if (isOlder || !matches(job)) continue;
+    jobs.push(job);
+    bytes += job.spec.bytes.length + ROW_BYTES;
+  }
+  return { jobs, nextCursor: "" };
+}
+
+/** All jobs in these states; with a filter that has no index: 0, "not counted". */
+function countOf(view: ClusterView, request: ListJobsRequest): number {
+  const { nodeId, name, labels, flow, array, command, deadLetters } = request;
+  if (nodeId + name + flow + array + command !== "" || labels.length > 0) return 0;
+  if (request.submittedSince > 0 || request.submittedBefore > 0) return 0;
+  if (deadLetters) return request.states.length === 0 ? view.records(DEAD_LETTER).size : 0;
+  let total = 0;
+  // An array is one of them, as in the list.
+  for (const state of request.states.length === 0 ? STATES : new Set(request.states)) {
+    total += view.counts[state as JobState] - view.elementCounts[state as JobState];
+  }
+  return total;
+}
+
+/** The last job of the page before. */
+export const formatCursor = (job: {
+  readonly submittedIndex: number;
+  readonly id: string;
+}): string => `${job.submittedIndex}.${job.id}`;
+
+function parseCursor(text: string): Result<Submission | null, NlError> {
+  if (text === "") return ok(null);
+  const [, index, id] = /^(\d{1,16})\.([0-9a-z]{12})$/.exec(text) ?? [];
+  if (index === undefined || id === undefined) {
+    return err(notACursor());
+  }
+  return ok({ submittedIndex: Number(index) as Index, id: id as JobId });
+}
+
+export const notACursor = (): NlError =>
+  nlError("invalid_argument", "this is not a cursor", "take it from the page before");
+
+const unknownState = (): NlError =>
+  nlError("invalid_argument", "there is no such state", `one of ${[...STATES].join(", ")}`);

@@ -1,0 +1,12 @@
+import { type Job as JobMessage, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { mayAccess, type Owned } from "../../security/ownership.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import { actorOf, type Caller } from "../pipeline/caller.ts";
+import { withoutSecrets } from "./job-message.ts";
+
+/** Environment values, payloads and webhook addresses are visible to those who may read output. */
+export const maySeeValues = (caller: Caller, object: Owned): boolean =>
+  mayAccess(actorOf(caller, JobsService.readOutput.path), object);
+
+export const redactJob = (caller: Caller, job: Job, message: JobMessage): JobMessage =>
+  maySeeValues(caller, job) ? message : withoutSecrets(message);

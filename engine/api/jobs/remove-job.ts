@@ -1,0 +1,68 @@
+import {
+  JobsService,
+  type RemoveJobRequest,
+  type RemoveJobResponse,
+} from "../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { RETENTION_LEVEL } from "../../state/feature-level.ts";
+import { indexesOf } from "../../state/flows/element-id.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+import { resolveJob } from "./resolve-job.ts";
+
+/** What one entry removes: to apply it takes no node long. */
+const ELEMENTS_PER_ENTRY = 1_000;
+
+/** Runs at the leader. Repeating it is safe: what somebody has removed stays removed. */
+export async function removeJob(
+  context: ApiContext,
+  caller: Caller,
+  request: RemoveJobRequest,
+): Promise<Result<RemoveJobResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  if (view.featureLevel < RETENTION_LEVEL) return err(tooEarly());
+  const jobId = request.jobId as JobId;
+  if (view.expired(jobId)?.rule === "request") return ok({ jobId, index: view.appliedIndex });
+  const found = resolveJob(view, jobId);
+  if (!found.ok) return found;
+  const { id } = found.value;
+  const rejection = rejectUnlessOwner(caller, JobsService.removeJob.path, found.value);
+  if (rejection !== null) return err(rejection);
+  const subject = `the removal of job ${id}`;
+  // First: while the array is there, a second try finds those that the first one has left.
+  const elements = elementsOf(view, found.value);
+  for (let at = 0; at < elements.length; at += ELEMENTS_PER_ENTRY) {
+    const jobIds = elements.slice(at, at + ELEMENTS_PER_ENTRY);
+    const body = { kind: "collect-jobs", jobIds, rule: "request" } as const;
+    const collected = await proposeOne(context, caller, { body, subject });
+    if (!collected.ok) return collected;
+  }
+  const removed = await proposeOne(context, caller, {
+    body: { kind: "remove-job", jobId: id },
+    subject,
+  });
+  return removed.ok ? ok({ jobId: id, index: removed.value.index }) : removed;
+}
+
+/** Of an array that is over and may go: nobody would find them without it. */
+function elementsOf(view: ClusterView, job: Job): readonly JobId[] {
+  const { array } = specOf(job.spec);
+  if (array === null || !isJobFinished(job) || view.neededBy(job) !== null) return [];
+  return indexesOf(array).flatMap((index) => view.element(job.id, index)?.id ?? []);
+}
+
+const tooEarly = (): NlError =>
+  nlError(
+    "refused",
+    "jobs can be removed once every node of the cluster has this version of nl",
+    "nl help upgrades",
+  );

@@ -1,0 +1,23 @@
+import { expect, test } from "bun:test";
+import { elementId } from "../../state/flows/element-id.ts";
+import { job, node, TestCluster } from "../../state/testing/test-cluster.ts";
+import { rerunSpec } from "./rerun-job.ts";
+
+test("of an array that goes on only what has failed runs again, and at its end all that did not complete", () => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
+  cluster.submit(1, { array: { count: 5, maxParallel: 3, items: [], only: [] } });
+  for (const [index, exitCode] of [0, 1].entries()) {
+    const jobId = elementId(job(1), index);
+    const assignment = { jobId, number: 1, nodeId: node(1), cause: "first" } as const;
+    cluster.run({ kind: "assign-attempts", assignments: [assignment] });
+    for (const attempt of cluster.state.attemptsOf(jobId)) {
+      cluster.reportAttempt(attempt, { end: "exited", exitCode });
+    }
+  }
+  const failed = () =>
+    rerunSpec(cluster.state, cluster.job(1), { onlyFailed: true, after: [] }).array?.only;
+
+  expect(failed()).toEqual([1]);
+  cluster.cancel(1);
+  expect(failed()).toEqual([1, 2, 3, 4]);
+});

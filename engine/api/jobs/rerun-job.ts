@@ -1,0 +1,159 @@
+import {
+  JobsService,
+  type RerunJobRequest,
+  type SubmitJobResponse,
+} from "../../../proto/gen/nl/v1/jobs.ts";
+import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { ArraySpec, JobSpec } from "../../model/job-spec.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { expiredElement } from "../../state/flows/displaced-elements.ts";
+import { indexesOf } from "../../state/flows/element-id.ts";
+import { isElement } from "../../state/flows/job-relations.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { asOwner, auditOnBehalf, isOwner, nameOf } from "../access/as-owner.ts";
+import { needsLevel } from "../access/errors.ts";
+import { rerunDependencies } from "../flows/rerun-dependencies.ts";
+import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+import { mayUseAll } from "../secrets/secrets.ts";
+import { isOver } from "./get-job.ts";
+import { resolveJob } from "./resolve-job.ts";
+import { admitJob, submission } from "./submit/submit-job.ts";
+
+/** The same job once more, for the same owner. Its new id is the idempotency key. */
+export async function rerunJob(
+  context: ApiContext,
+  caller: Caller,
+  request: RerunJobRequest,
+): Promise<Result<SubmitJobResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const found = resolveJob(view, request.jobId);
+  if (!found.ok) return found;
+  const job = found.value;
+  const rejection =
+    needsLevel(view, "running a job again") ??
+    rejectUnlessOwner(caller, JobsService.rerunJob.path, job) ??
+    rejectChanged(caller, job, request) ??
+    rejectStreamed(job, request) ??
+    rejectLive(job, request);
+  if (rejection !== null) return err(rejection);
+  const { spec, newJobId } = request;
+  const original = { subject: `job ${job.id}`, principal: job.principal, jobs: [job] };
+  const submitter =
+    spec === undefined
+      ? asOwner(view, caller, original)
+      : ok({ caller, mayUseAll: mayUseAll(caller) });
+  if (!submitter.ok) return submitter;
+  const bytes = specBytes(view, job, request);
+  if (!bytes.ok) return bytes;
+  const admitted = admitJob(context, { jobId: newJobId, spec: bytes.value });
+  if (!admitted.ok) return admitted;
+  const submitted = await proposeOne(context, submitter.value.caller, {
+    body: submission([{ ...admitted.value, rerunOf: job.id }], submitter.value.mayUseAll),
+    subject: `the submission of job ${newJobId}`,
+  });
+  if (!submitted.ok) return submitted;
+  auditOnBehalf(context, caller, { owner: job, what: `rerun job ${job.id} as ${newJobId}` });
+  return ok({ jobId: newJobId, ...submitted.value });
+}
+
+/** It would run one user's command with another user's rights, whichever of them owned it. */
+function rejectChanged(caller: Caller, job: Job, { spec }: RerunJobRequest): NlError | null {
+  if (spec === undefined || isOwner(caller, job)) return null;
+  return nlError(
+    "forbidden",
+    `job ${job.id} belongs to ${nameOf(job)}: only its owner can rerun it with changes`,
+    "rerun it unchanged, or submit a copy under your own name",
+  );
+}
+
+function specBytes(
+  view: ClusterView,
+  job: Job,
+  { spec, onlyFailed }: RerunJobRequest,
+): Result<Uint8Array, NlError> {
+  const after = rerunDependencies(view, specOf(job.spec).after, job.principal);
+  const again = rerunSpec(view, job, { onlyFailed, after });
+  const isDone = job.state === "completed" || again.array?.only.length === 0;
+  if (onlyFailed && isDone) return err(nothingFailed(job));
+  const isPart = onlyFailed || isElement(job);
+  return ok(spec === undefined ? encodeSpec(again) : changedSpec(spec, job, { again, isPart }));
+}
+
+/** Somebody's own spec for it. What it says of other jobs as the job did holds as for every other try. */
+function changedSpec(
+  spec: SpecMessage,
+  job: Job,
+  { again, isPart }: { readonly again: JobSpec; readonly isPart: boolean },
+): Uint8Array {
+  const before = specOf(job.spec).after;
+  const isSame =
+    spec.after.length === before.length &&
+    before.every(({ job: id, when }, i) => {
+      const dependency = spec.after[i];
+      return dependency?.job === id && dependency.when === when;
+    });
+  const only = again.array?.only ?? [];
+  return SpecMessage.encode({
+    ...spec,
+    after: isSame ? [...again.after] : spec.after,
+    array: spec.array && { ...spec.array, only: isPart ? [...only] : spec.array.only },
+  }).finish();
+}
+
+/** The spec of another try, with what it waits for this time. */
+export function rerunSpec(
+  view: ClusterView,
+  job: Job,
+  { onlyFailed, after }: { readonly onlyFailed: boolean; readonly after: JobSpec["after"] },
+): JobSpec {
+  const spec = specOf(job.spec);
+  return { ...spec, held: false, after, array: arrayAgain(view, job, spec.array, onlyFailed) };
+}
+
+function arrayAgain(
+  view: ClusterView,
+  job: Job,
+  array: ArraySpec | null,
+  onlyFailed: boolean,
+): ArraySpec | null {
+  if (array === null) return null;
+  // An element alone keeps its index.
+  if (job.links !== null && isElement(job)) return { ...array, only: [job.links.index] };
+  if (!onlyFailed) return array;
+  const isDone = (index: number): boolean => {
+    const element = view.element(job.id, index) ?? expiredElement(view, job, index);
+    if (element?.state === "completed") return true;
+    // It may complete yet.
+    return !isJobFinished(job) && (element === undefined || !isJobFinished(element));
+  };
+  return { ...array, only: indexesOf(array).filter((index) => !isDone(index)) };
+}
+
+function rejectStreamed(job: Job, request: RerunJobRequest): NlError | null {
+  const isStreamed = request.spec === undefined && specOf(job.spec).interactive;
+  return isStreamed
+    ? nlError(
+        "wrong_state",
+        `job ${job.id} read its input from a stream, which is gone`,
+        "submit it anew, with its input",
+      )
+    : null;
+}
+
+/** What still runs has not failed, and would run twice. */
+const rejectLive = (job: Job, { onlyFailed }: RerunJobRequest): NlError | null =>
+  onlyFailed && !isOver(job)
+    ? nlError("wrong_state", `job ${job.id} is not over yet`, `once it is: nl wait ${job.id}`)
+    : null;
+
+const nothingFailed = ({ id }: Job): NlError =>
+  nlError("wrong_state", `nothing of job ${id} has failed`, `nl rerun ${id} runs it all again`);

@@ -1,0 +1,20 @@
+import { expect, test } from "bun:test";
+import { job, TestCluster } from "../../state/testing/test-cluster.ts";
+import { resolveJob } from "./resolve-job.ts";
+
+test("an element that is still to come is told from one that the array does not have", () => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
+  cluster.submit(1, { array: { count: 5, maxParallel: 1, items: [], only: [] } });
+  const found = (index: number) => {
+    const element = resolveJob(cluster.state, `${job(1)}/${index}`);
+    return element.ok ? element.value.links?.index : element.error.message;
+  };
+
+  expect([0, 4, 5].map(found)).toEqual([
+    0,
+    `element 4 of job ${job(1)} waits for those before it`,
+    `job ${job(1)} has no element 5`,
+  ]);
+  cluster.cancel(1);
+  expect(found(4)).toBe(`job ${job(1)} has no element 4`);
+});

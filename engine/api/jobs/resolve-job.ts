@@ -1,0 +1,70 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { isJobId } from "../../model/ids.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { expiredElement } from "../../state/flows/displaced-elements.ts";
+import { indexesOf } from "../../state/flows/element-id.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { expiredJob, unknownJob } from "../pipeline/errors.ts";
+
+/** Base32 without i, l, o, u: anything else, broken UTF-8 included, is no id. */
+const PREFIX = /^[0-9a-hjkmnp-tv-z]{4,12}$/;
+const ELEMENT = /^([0-9a-hjkmnp-tv-z]{4,12})\/(\d{1,6})$/;
+const CANDIDATES_MAX = 5;
+
+/** The job with this id, or the only one whose id begins so. */
+export function resolveJob(view: ClusterView, text: string): Result<Job, NlError> {
+  const [, array, index] = ELEMENT.exec(text) ?? [];
+  if (array !== undefined) return resolveElement(view, array, Number(index));
+  if (!PREFIX.test(text)) return err(notAnId(text));
+  if (isJobId(text)) {
+    const job = view.jobs.get(text);
+    if (job !== undefined) return ok(job);
+    const expired = view.expired(text);
+    return err(expired === undefined ? unknownJob(text) : expiredJob(expired));
+  }
+  const found = view.findByPrefix(text, CANDIDATES_MAX + 1);
+  const [job] = found;
+  if (job === undefined) return err(unknownJob(text));
+  return found.length === 1 ? ok(job) : err(ambiguous(text, found));
+}
+
+/** `ID/7`: the element with this index. */
+function resolveElement(view: ClusterView, text: string, index: number): Result<Job, NlError> {
+  const array = resolveJob(view, text);
+  if (!array.ok) return array;
+  const job = view.element(array.value.id, index);
+  if (job !== undefined) return ok(job);
+  const expired = expiredElement(view, array.value, index);
+  return err(expired === undefined ? noElement(array.value, index) : expiredJob(expired));
+}
+
+function noElement({ id, links, spec, state }: Job, index: number): NlError {
+  if (links === null || links.elements === null) {
+    return nlError("not_found", `job ${id} has no elements`, `nl inspect ${id}`);
+  }
+  const { array } = specOf(spec);
+  const isToCome = !isJobFinished({ state }) && array !== null && indexesOf(array).includes(index);
+  const words = isToCome
+    ? `element ${index} of job ${id} waits for those before it`
+    : `job ${id} has no element ${index}`;
+  return nlError("not_found", words, `nl ps --all --array ${id}`);
+}
+
+export const notAnId = (text: string): NlError =>
+  nlError(
+    "invalid_argument",
+    `"${text.slice(0, 20)}" is no job id: 12 characters of 0-9 and a-z without i, l, o and u`,
+    "give the whole id, or at least its first four characters",
+  );
+
+function ambiguous(text: string, found: readonly Job[]): NlError {
+  const ids = found.slice(0, CANDIDATES_MAX).map((job) => job.id);
+  const more = found.length > CANDIDATES_MAX ? ", …" : "";
+  return nlError(
+    "ambiguous_id",
+    `more than one job id begins with ${text}: ${ids.join(", ")}${more}`,
+    "give more characters",
+  );
+}

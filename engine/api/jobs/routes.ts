@@ -1,0 +1,161 @@
+import { z } from "zod";
+import { type HoldJobResponse, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { TASK_SIGNALS } from "../../model/task-signals.ts";
+import { jobDetail, jobRecord } from "../../records/job-record.ts";
+import { count, flag, ownId, since } from "../http/input.ts";
+import { done, JOB_STATES, job, jobWithAttempts } from "../http/records-schema.ts";
+import { IDEMPOTENCY_KEY, type Route, translated } from "../http/route.ts";
+import { outputRoute } from "../output/output-route.ts";
+import { execRoute } from "./exec-route.ts";
+import { inputRoute } from "./input-route.ts";
+import { submitRoute } from "./submit/submit-route.ts";
+
+const PAGE_MAX = 1_000;
+
+const stale = flag.default(false).describe("answer from the asked node at once, without a quorum");
+const whole = z.looseObject({ job: jobWithAttempts, index: z.number(), ageMillis: z.number() });
+
+type Found = ReturnType<typeof JobsService.getJob.responseDeserialize>;
+const showJob = ({ job: found, index, ageMillis }: Found) => ({
+  job: found === undefined ? null : jobDetail(found),
+  index,
+  ageMillis,
+});
+
+const held = z.looseObject({ id: z.string(), state: z.enum(JOB_STATES), reason: z.string() });
+const showHeld = ({ jobId: id, ...rest }: HoldJobResponse) => ({ id, ...rest });
+
+export const JOB_ROUTES: readonly Route[] = [
+  submitRoute,
+  translated(JobsService.listJobs, {
+    verb: "get",
+    path: "/v1/jobs",
+    summary: "Jobs, newest first, page by page",
+    query: z.strictObject({
+      state: z
+        .string()
+        .default("")
+        .describe(`any of ${JOB_STATES.join(", ")}, with commas`),
+      node: z.string().default(""),
+      name: z.string().default("").describe("* stands for any text"),
+      label: z.string().default("").describe("KEY=VALUE or KEY, with commas: all of them"),
+      since: since.optional().describe("submitted in the last 90s, 2h or 7d, or since a date"),
+      until: since.optional().describe("submitted before"),
+      command: z.string().default("").describe("text that is in its command line"),
+      flow: z.string().default("").describe("submitted with this flow (its id)"),
+      array: z.string().default("").describe("elements of this array (its id)"),
+      deadLetters: flag.default(false).describe("failed for good, and nobody has seen to it"),
+      limit: count(PAGE_MAX).default(100),
+      cursor: z.string().default("").describe("nextCursor of the page before"),
+      stale,
+    }),
+    request: ({ query }) => ({
+      states: query.state.split(",").filter(Boolean),
+      nodeId: query.node,
+      name: query.name,
+      limit: query.limit,
+      cursor: query.cursor,
+      stale: query.stale,
+      labels: query.label.split(",").filter(Boolean),
+      submittedSince: query.since ?? 0,
+      submittedBefore: query.until ?? 0,
+      command: query.command,
+      flow: query.flow,
+      array: query.array,
+      deadLetters: query.deadLetters,
+    }),
+    answer: z.looseObject({
+      jobs: z.array(job),
+      nextCursor: z.string().describe("empty: this is the last page"),
+      total: z.number().describe("of all pages; 0: a filter has matches on several, not counted"),
+    }),
+    show: (response) => ({ ...response, jobs: response.jobs.map(jobRecord) }),
+  }),
+  translated(JobsService.getJob, {
+    verb: "get",
+    path: "/v1/jobs/{id}",
+    summary: "Everything known about a job",
+    query: z.strictObject({ stale }),
+    request: ({ id, query }) => ({ jobId: id, stale: query.stale }),
+    answer: whole,
+    show: showJob,
+  }),
+  translated(JobsService.waitJob, {
+    verb: "get",
+    path: "/v1/jobs/{id}/wait",
+    summary: "Answers when the job is over, or after 30 s with the job as it is: ask again",
+    request: ({ id }) => ({ jobId: id, stale: false }),
+    answer: whole,
+    show: showJob,
+  }),
+  translated(JobsService.cancelJob, {
+    verb: "post",
+    path: "/v1/jobs/{id}/cancel",
+    summary: "Cancel a job",
+    request: ({ id }) => ({ jobId: id }),
+    answer: z.looseObject({ id: z.string(), state: z.enum(JOB_STATES) }),
+    show: ({ jobId: id, state, index }) => ({ id, state, index }),
+  }),
+  translated(JobsService.signalJob, {
+    verb: "post",
+    path: "/v1/jobs/{id}/signal",
+    summary: "Send a signal to a job that runs",
+    body: z.strictObject({ signal: z.string().default("TERM").describe(TASK_SIGNALS.join(", ")) }),
+    request: ({ id, body }) => ({ jobId: id, signal: body.signal }),
+    answer: z.looseObject({ id: z.string(), signal: z.string() }),
+    show: ({ jobId: id, signal }) => ({ id, signal }),
+  }),
+  translated(JobsService.removeJob, {
+    verb: "delete",
+    path: "/v1/jobs/{id}",
+    summary: "Remove a job that is over, with its output",
+    request: ({ id }) => ({ jobId: id }),
+    answer: z.looseObject({ id: z.string() }),
+    show: ({ jobId: id, index }) => ({ id, index }),
+  }),
+  translated(JobsService.holdJob, {
+    verb: "post",
+    path: "/v1/jobs/{id}/hold",
+    summary: "Keep a job that waits from starting",
+    request: ({ id }) => ({ jobId: id }),
+    answer: held,
+    show: showHeld,
+  }),
+  translated(JobsService.releaseJob, {
+    verb: "post",
+    path: "/v1/jobs/{id}/release",
+    summary: "Let a held job start",
+    request: ({ id }) => ({ jobId: id }),
+    answer: held,
+    show: showHeld,
+  }),
+  translated(JobsService.rerunJob, {
+    verb: "post",
+    path: "/v1/jobs/{id}/rerun",
+    summary: "Run a job again, under a new id",
+    header: IDEMPOTENCY_KEY,
+    body: z.strictObject({
+      id: ownId.optional().describe("of the new job: repeat it, or a key, to try again safely"),
+      onlyFailed: flag.default(false).describe("of an array: the elements that did not complete"),
+    }),
+    request: ({ id, body, newId }) => ({
+      jobId: id,
+      newJobId: body.id ?? newId,
+      onlyFailed: body.onlyFailed,
+      spec: undefined,
+    }),
+    answer: z.looseObject({ id: z.string(), existed: z.boolean() }),
+    show: ({ jobId: id, ...rest }) => ({ id, ...rest }),
+  }),
+  translated(JobsService.dropDeadLetters, {
+    verb: "delete",
+    path: "/v1/dead-letters/{id}",
+    summary: "A failed job has been seen to",
+    request: ({ id }) => ({ jobIds: [id] }),
+    answer: done,
+    show: (response) => response,
+  }),
+  outputRoute,
+  inputRoute,
+  execRoute,
+];

@@ -1,0 +1,79 @@
+import {
+  JobsService,
+  type SignalJobRequest,
+  type SignalJobResponse,
+} from "../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { AttemptId } from "../../model/ids.ts";
+import { parseSignal, TASK_SIGNALS } from "../../model/task-signals.ts";
+import type { Job } from "../../state/cluster-state.ts";
+import { needsLevel } from "../access/errors.ts";
+import { callRunningNode } from "../pipeline/call-node.ts";
+import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { readView } from "../pipeline/read.ts";
+import { resolveJob } from "./resolve-job.ts";
+import { taskError } from "./task-error.ts";
+
+/**
+ * Tells the program of a job something, at the node that runs it. Nothing of it is in the log: what
+ * the program makes of it is its own doing, its end included.
+ */
+export async function signalJob(
+  context: ApiContext,
+  caller: Caller,
+  request: SignalJobRequest,
+): Promise<Result<SignalJobResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const found = resolveJob(view, request.jobId);
+  if (!found.ok) return found;
+  const job = found.value;
+  const rpc = JobsService.signalJob;
+  const rejection = needsLevel(view, "sending signals") ?? rejectUnlessOwner(caller, rpc.path, job);
+  if (rejection !== null) return err(rejection);
+  const signal = parseSignal(request.signal);
+  if (signal === null) return err(unknownSignal(request.signal));
+  const attempt = view.attemptsOf(job.id).find(({ state }) => state === "running");
+  if (attempt === undefined) return err(notRunning(job, signal));
+  const { id, nodeId } = attempt;
+  const exact = { jobId: job.id, signal };
+  if (nodeId === context.nodeId) return signalHere(context, id, exact);
+  return callRunningNode(context, caller, { nodeId, rpc, request: exact });
+}
+
+/** Also on a node that only works. Null: none of its attempts runs here. */
+export async function signalHere(
+  { taskSignaller }: Pick<ApiContext, "taskSignaller">,
+  attemptId: AttemptId | null,
+  request: SignalJobRequest,
+): Promise<Result<SignalJobResponse, NlError>> {
+  const { jobId } = request;
+  const signal = parseSignal(request.signal);
+  if (signal === null) return err(unknownSignal(request.signal));
+  const told: Awaited<ReturnType<typeof taskSignaller.signalTask>> =
+    attemptId === null ? err(NOT_HERE) : await taskSignaller.signalTask(attemptId, signal);
+  return told.ok ? ok({ jobId, signal }) : err(taskError(jobId, told.error));
+}
+
+const NOT_HERE = { kind: "refused", detail: "its program does not run at this moment" } as const;
+
+function notRunning({ id, state, links }: Job, signal: string): NlError {
+  if (links !== null && links.elements !== null) {
+    return nlError("wrong_state", `job ${id} is an array`, `nl signal -s ${signal} --array ${id}`);
+  }
+  return nlError(
+    "wrong_state",
+    `job ${id} is ${state}: only one that runs takes signals`,
+    `nl inspect ${id}`,
+  );
+}
+
+const unknownSignal = (text: string): NlError =>
+  nlError(
+    "invalid_argument",
+    `there is no signal "${text.slice(0, 20)}" for jobs`,
+    `one of: ${TASK_SIGNALS.join(", ")}`,
+  );

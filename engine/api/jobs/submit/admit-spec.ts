@@ -1,0 +1,145 @@
+import { JobSpec as SpecMessage } from "../../../../proto/gen/nl/v1/spec.ts";
+import type { SpecError } from "../../../documents/jobs/spec-error.ts";
+import { validateSpec } from "../../../documents/jobs/spec-rules.ts";
+import { asBuffer } from "../../../lib/as-buffer.ts";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import { type NlError, nlError } from "../../../model/error-code.ts";
+import {
+  ARRAY_COUNT_MAX,
+  defaultMaxBackoffMillis,
+  type JobSpec,
+  levelOfSpec,
+  SPEC_BYTES_MAX,
+  SPEC_DEFAULTS,
+  secretsOf,
+} from "../../../model/job-spec.ts";
+import { decodeSpec, encodeSpec } from "../../../state/jobs/spec-codec.ts";
+
+/** Specs remembered as admitted, so that a thousand jobs of one spec are checked once. */
+const REMEMBERED_MAX = 512;
+const REMEMBERED_BYTES_MAX = 2 * 1024;
+
+/** The canonical bytes, and the feature level that they need. */
+type Admitted = {
+  readonly canonical: Uint8Array;
+  readonly level: number;
+  /** Names of those that the job wants, or that sign what is told of it. */
+  readonly secrets: readonly string[];
+  /** Who is to be told of its end. */
+  readonly notified: readonly string[];
+};
+
+/** By the bytes as they came (each a character). First in, first out. */
+const remembered = new Map<string, Admitted>();
+
+/**
+ * Checks a spec against the one schema, and gives its canonical bytes for the log. A cluster of an
+ * earlier `featureLevel` has members that would not do what a newer field says.
+ */
+export function admitSpec(bytes: Uint8Array, featureLevel: number): Result<Admitted, NlError> {
+  const bytesMax = SPEC_BYTES_MAX + indexBytes(ARRAY_COUNT_MAX);
+  if (bytes.length > bytesMax) return err(tooLarge(bytes.length));
+  const admitted = bytes.length > REMEMBERED_BYTES_MAX ? admitAfresh(bytes) : admitSmall(bytes);
+  if (!admitted.ok) return admitted;
+  const { level } = admitted.value;
+  return level > featureLevel ? err(tooNew(level, featureLevel)) : admitted;
+}
+
+function admitSmall(bytes: Uint8Array): Result<Admitted, NlError> {
+  const key = asBuffer(bytes).toString("latin1");
+  const known = remembered.get(key);
+  if (known !== undefined) return ok(known);
+  const admitted = admitAfresh(bytes);
+  if (admitted.ok) remember(key, admitted.value);
+  return admitted;
+}
+
+/** What is left to do of a large array is told by its indexes: beyond what its user may say. */
+const indexBytes = (count: number): number => count * 3;
+
+export const tooNew = (level: number, featureLevel: number): NlError =>
+  nlError(
+    "refused",
+    `the spec uses fields of feature level ${level}; this cluster runs at level ${featureLevel}`,
+    "upgrade every node, or leave out what is new: nl help upgrades",
+  );
+
+function remember(key: string, canonical: Admitted): void {
+  if (remembered.size >= REMEMBERED_MAX) {
+    for (const oldest of remembered.keys()) {
+      remembered.delete(oldest);
+      break;
+    }
+  }
+  remembered.set(key, canonical);
+}
+
+function admitAfresh(bytes: Uint8Array): Result<Admitted, NlError> {
+  const spec = readSpec(bytes);
+  const only = spec.ok ? (spec.value.array?.only.length ?? 0) : 0;
+  const ownBytes = bytes.length - indexBytes(only);
+  if (ownBytes > SPEC_BYTES_MAX) return err(tooLarge(ownBytes));
+  if (!spec.ok) return err(invalid({ field: "", message: spec.error, suggestion: "" }));
+  const valid = validateSpec(spec.value);
+  if (!valid.ok) return err(invalid(valid.error));
+  const canonical = encodeSpec(valid.value);
+  const canonicalBytes = canonical.length - indexBytes(only);
+  if (canonicalBytes > SPEC_BYTES_MAX) return err(tooLarge(canonicalBytes));
+  const secrets = secretsOf(valid.value);
+  const notified = valid.value.notify.map(({ to }) => to);
+  return ok({ canonical, secrets, notified, level: levelOfSpec(valid.value) });
+}
+
+/** Other people's clients send what they care about only; ours sends every field. */
+function readSpec(bytes: Uint8Array): Result<JobSpec, string> {
+  const spec = decodeSpec(bytes);
+  if (spec.ok) return spec;
+  const message = decodePartial(bytes);
+  if (message === null || message.driver !== "") return spec;
+  return decodeSpec(SpecMessage.encode(withDefaults(message)).finish());
+}
+
+function decodePartial(bytes: Uint8Array): SpecMessage | null {
+  try {
+    return SpecMessage.decode(bytes);
+  } catch {
+    // `decodeSpec` has said so already.
+    return null;
+  }
+}
+
+/** Zero means "not said" where zero is not a value. A priority of 0 cannot be told from none. */
+function withDefaults(message: SpecMessage): SpecMessage {
+  const { resources } = SPEC_DEFAULTS;
+  return {
+    ...message,
+    driver: SPEC_DEFAULTS.driver,
+    cpuMillis: message.cpuMillis || resources.cpuMillis,
+    memoryBytes: message.memoryBytes || resources.memoryBytes,
+    pids: message.pids || resources.pids,
+    timeoutMillis: message.timeoutMillis || SPEC_DEFAULTS.timeoutMillis,
+    startTimeoutMillis: message.startTimeoutMillis || SPEC_DEFAULTS.startTimeoutMillis,
+    killGraceMillis: message.killGraceMillis || SPEC_DEFAULTS.killGraceMillis,
+    retries: retriesWithDefaults(message.retries),
+    onLost: message.onLost || SPEC_DEFAULTS.onLost,
+    outputKeepBytes: message.outputKeepBytes || SPEC_DEFAULTS.outputKeepBytes,
+  };
+}
+
+function retriesWithDefaults(given: SpecMessage["retries"]): SpecMessage["retries"] {
+  if (given === undefined) return { ...SPEC_DEFAULTS.retries, onExit: [], notOnExit: [] };
+  const maxBackoffMillis = given.maxBackoffMillis || defaultMaxBackoffMillis(given.backoffMillis);
+  return { ...given, maxBackoffMillis };
+}
+
+function invalid(error: SpecError): NlError {
+  const subject = error.field === "" ? "the job spec" : error.field;
+  return nlError("invalid_spec", `${subject}: ${error.message}`, error.suggestion);
+}
+
+const tooLarge = (bytes: number): NlError =>
+  nlError(
+    "too_large",
+    `the job spec has ${bytes} bytes; at most ${SPEC_BYTES_MAX} are taken`,
+    "put large data where the job can fetch it",
+  );

@@ -1,0 +1,69 @@
+import { z } from "zod";
+import {
+  JobsService,
+  type SubmitJobRequest,
+  type SubmitOutcome,
+} from "../../../../proto/gen/nl/v1/jobs.ts";
+import { isMapping } from "../../../documents/flows/each-job.ts";
+import { parseJobSpec } from "../../../documents/jobs/job-spec-schema.ts";
+import { parseSpecDocument } from "../../../documents/jobs/spec-document.ts";
+import type { FindTemplate } from "../../../documents/templates/typed-jobs.ts";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import type { NlError } from "../../../model/error-code.ts";
+import type { JobId } from "../../../model/ids.ts";
+import { type JobSpec, levelOfSpec } from "../../../model/job-spec.ts";
+import { specToMessage } from "../../../model/wire/spec-message.ts";
+import { chosenId } from "../../http/chosen-id.ts";
+import { badDocument, badSpec, ownId, validate } from "../../http/input.ts";
+import { type Call, callApi } from "../../http/route.ts";
+import { templatesFor, typedDocument } from "../../templates/typed-document.ts";
+
+export type Submission = { readonly jobId: JobId; readonly spec: JobSpec };
+
+type OfMany = {
+  /** Tells the specs of one request apart. */
+  readonly part: string;
+  readonly find: FindTemplate;
+};
+
+/**
+ * A spec as YAML or JSON, with the id that it names, one that follows from the request's key, or a new
+ * one.
+ */
+export async function readSubmission(
+  call: Call,
+  text: string,
+  { part, find }: OfMany = { part: "", find: templatesFor(call) },
+): Promise<Result<Submission, NlError>> {
+  const document = await parseSpecDocument(text);
+  if (!document.ok) return err(badDocument(document.error));
+  const { value } = document.value;
+  const { id, ...fields } = isMapping(value) ? value : { id: undefined };
+  const own = { ...document.value, value: isMapping(value) ? fields : value };
+  const typed = await typedDocument(own, find);
+  if (!typed.ok) return typed;
+  const spec = parseJobSpec(typed.value.value, typed.value.written);
+  if (!spec.ok) return err(badSpec(spec.error));
+  const named = validate(z.strictObject({ id: ownId.optional() }), { id });
+  if (!named.ok) return named;
+  const jobId = named.value.id === undefined ? chosenId(call, part) : ok(named.value.id as JobId);
+  return jobId.ok ? ok({ jobId: jobId.value, spec: spec.value }) : jobId;
+}
+
+/** One outcome for each, in their order. */
+export async function submitAll(
+  call: Call,
+  submissions: readonly Submission[],
+): Promise<Result<readonly SubmitOutcome[], NlError>> {
+  const featureLevel = Math.max(...submissions.map(({ spec }) => levelOfSpec(spec)));
+  const jobs: SubmitJobRequest[] = submissions.map(({ jobId, spec }) => ({
+    jobId,
+    spec: specToMessage(spec),
+  }));
+  // A leader that is older than this node would drop the newer fields of the ordinary call.
+  const answer =
+    featureLevel > 1
+      ? await callApi(call, JobsService.submitNewer, { jobs, featureLevel })
+      : await callApi(call, JobsService.submitJobs, { jobs });
+  return answer.ok ? ok(answer.value.outcomes) : answer;
+}

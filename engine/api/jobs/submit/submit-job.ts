@@ -1,0 +1,202 @@
+import type {
+  SubmitJobResponse,
+  SubmitJobsResponse,
+  SubmitOutcome,
+} from "../../../../proto/gen/nl/v1/jobs.ts";
+import { assert } from "../../../lib/assert.ts";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import { type NlError, nlError } from "../../../model/error-code.ts";
+import { isJobId, type JobId } from "../../../model/ids.ts";
+import { mayNotify, type NotificationSettings } from "../../../model/notification-settings.ts";
+import type { Applied } from "../../../replica/replica.ts";
+import type { CommandBody, Outcome, SubmittedJob } from "../../../state/command.ts";
+import { FEATURE_LEVEL } from "../../../state/feature-level.ts";
+import type { Caller } from "../../pipeline/caller.ts";
+import type { ApiContext } from "../../pipeline/context.ts";
+import {
+  overloaded,
+  proposeError,
+  rejectionError,
+  type Unproposed,
+} from "../../pipeline/errors.ts";
+import { propose, proposeOne } from "../../pipeline/propose.ts";
+import { mayUseAll } from "../../secrets/secrets.ts";
+import { notAnId } from "../resolve-job.ts";
+import { admitSpec, tooNew } from "./admit-spec.ts";
+import type { Submission } from "./submission.ts";
+
+/** A log entry holds 512 KiB; some of it is the command's own frame. */
+export const ENTRY_SPEC_BYTES_MAX = 500 * 1024;
+/** Id, tags and lengths of one job in a command, and its restricted mark. */
+const JOB_FRAME_BYTES = 56;
+/** Applying one entry must stay well below the 5 ms that a turn may spend on it. */
+export const ENTRY_JOBS_MAX = 1_024;
+
+export async function submitJob(
+  context: ApiContext,
+  caller: Caller,
+  request: Submission,
+): Promise<Result<SubmitJobResponse, NlError>> {
+  const admitted = admitJob(context, request);
+  if (!admitted.ok) return admitted;
+  const { jobId } = admitted.value;
+  const submitted = await proposeOne(context, caller, {
+    body: submission([admitted.value], mayUseAll(caller)),
+    subject: `the submission of job ${jobId}`,
+  });
+  return submitted.ok ? ok({ jobId, ...submitted.value }) : submitted;
+}
+
+/** Many jobs in few entries; each job is answered on its own, in the order of the request. */
+export async function submitJobs(
+  context: ApiContext,
+  caller: Caller,
+  jobs: readonly Submission[],
+): Promise<Result<SubmitJobsResponse, NlError>> {
+  if (!context.replica.hasRoom()) return err(overloaded());
+  const outcomes: SubmitOutcome[] = new Array(jobs.length);
+  const entries = cutIntoEntries(context, jobs, outcomes);
+  await Promise.all(
+    entries.map(async (entry) => {
+      const applied = await submitEntry(context, caller, entry);
+      entry.forEach((slot, i) => {
+        outcomes[slot.position] = outcomeMessage(slot.job, applied, i);
+      });
+    }),
+  );
+  return ok({ outcomes });
+}
+
+/** The fields that its specs use may be newer than this nl: then they are not even seen here. */
+export async function submitNewer(
+  context: ApiContext,
+  caller: Caller,
+  request: { readonly jobs: readonly Submission[]; readonly level: number },
+): Promise<Result<SubmitJobsResponse, NlError>> {
+  if (request.level > FEATURE_LEVEL) return err(tooNew(request.level, FEATURE_LEVEL));
+  return submitJobs(context, caller, request.jobs);
+}
+
+/** A job of a batch, and where its answer belongs. */
+type Slot = { readonly position: number; readonly job: SubmittedJob };
+
+/** Groups the admissible jobs; the others get their outcome at once. */
+function cutIntoEntries(
+  context: ApiContext,
+  jobs: readonly Submission[],
+  outcomes: SubmitOutcome[],
+): readonly (readonly Slot[])[] {
+  const entries: Slot[][] = [];
+  let entry: Slot[] = [];
+  let room = 0;
+  jobs.forEach((request, position) => {
+    const admitted = admitJob(context, request);
+    if (!admitted.ok) {
+      outcomes[position] = refusedOutcome(request.jobId, admitted.error);
+      return;
+    }
+    const bytes = bytesOf(admitted.value);
+    if (bytes > room || entry.length >= ENTRY_JOBS_MAX) {
+      entry = [];
+      entries.push(entry);
+      room = ENTRY_SPEC_BYTES_MAX;
+    }
+    entry.push({ position, job: admitted.value });
+    room -= bytes;
+  });
+  return entries;
+}
+
+/**
+ * Proposes one entry of a batch, or of a stream. It waits for room instead of being refused: the
+ * first part of the batch may be in the log already.
+ */
+export async function submitEntry(
+  context: ApiContext,
+  caller: Caller,
+  entry: readonly { readonly job: SubmittedJob }[],
+): Promise<Result<Applied, Unproposed>> {
+  const jobs = entry.map((slot) => slot.job);
+  for (;;) {
+    const applied = await propose(context, caller, submission(jobs, mayUseAll(caller)));
+    const refused = !applied.ok && applied.error.kind === "overloaded";
+    if (!refused || !(await waitForQueueSpace(context, caller.deadlineMillis))) return applied;
+  }
+}
+
+/** False when there was no room until the deadline, or nobody waits for the answer any more. */
+export function waitForQueueSpace(context: ApiContext, deadlineMillis: number): Promise<boolean> {
+  const { clock, timers } = context.platform;
+  const left = deadlineMillis - clock.monotonicMillis();
+  if (left <= 0 || context.stopping.aborted) return Promise.resolve(false);
+  return new Promise((resolve) => {
+    const cancel = timers.after(left, () => resolve(false));
+    context.replica.whenRoom(() => {
+      cancel();
+      resolve(true);
+    });
+  });
+}
+
+/** The names of its secrets stand beside the spec as well as in it. */
+export const bytesOf = ({ spec, secrets }: SubmittedJob): number =>
+  spec.length * (secrets === undefined ? 1 : 2) + JOB_FRAME_BYTES;
+
+export const submission = (jobs: readonly SubmittedJob[], anySecret: boolean): CommandBody =>
+  anySecret && jobs.some(({ secrets }) => secrets !== undefined)
+    ? { kind: "submit-jobs", jobs, mayUseAll: true }
+    : { kind: "submit-jobs", jobs };
+
+/** Checks what a client sent and brings the spec into its canonical bytes. */
+export function admitJob(
+  { replica, notifications }: ApiContext,
+  request: Submission,
+): Result<SubmittedJob, NlError> {
+  const { jobId } = request;
+  if (!isJobId(jobId)) return err(notAnId(jobId));
+  const admitted = admitSpec(request.spec, replica.view.featureLevel);
+  if (!admitted.ok) return admitted;
+  const { canonical: spec, secrets, notified } = admitted.value;
+  const rejection = rejectNotified(notified, notifications);
+  if (rejection !== null) return err(rejection);
+  return ok(secrets.length === 0 ? { jobId, spec } : { jobId, spec, secrets });
+}
+
+/** Null: the node that leads sends to all of them. */
+export function rejectNotified(
+  notified: readonly string[],
+  notifications: NotificationSettings,
+): NlError | null {
+  for (const to of notified) {
+    const allowed = mayNotify(to, notifications);
+    if (!allowed.ok) return nlError("invalid_spec", `notify: ${allowed.error}`);
+  }
+  return null;
+}
+
+/** The answer to the `i`-th job of an entry. */
+export function outcomeMessage(
+  job: SubmittedJob,
+  applied: Result<Applied, Unproposed>,
+  i: number,
+): SubmitOutcome {
+  if (!applied.ok) {
+    const error = proposeError(applied.error, `the submission of job ${job.jobId}`);
+    return refusedOutcome(job.jobId, error);
+  }
+  const outcome = applied.value.outcomes[i];
+  assert(outcome !== undefined, "every submitted job has an outcome");
+  return answered(job.jobId, outcome);
+}
+
+function answered(jobId: JobId, outcome: Outcome): SubmitOutcome {
+  if (outcome.kind === "refused") return refusedOutcome(jobId, rejectionError(outcome.rejection));
+  return { jobId, index: outcome.index, existed: outcome.existed, failure: undefined };
+}
+
+export const refusedOutcome = (jobId: string, failure: NlError): SubmitOutcome => ({
+  jobId,
+  index: 0,
+  existed: false,
+  failure: { ...failure },
+});

@@ -1,0 +1,99 @@
+import { isBetweenSpecs, specLineError, withoutComma } from "../../../documents/jobs/spec-line.ts";
+import { err, type Result } from "../../../lib/result.ts";
+import { fromFailure, type NlError, nlError } from "../../../model/error-code.ts";
+import { versioned } from "../../../records/versioned.ts";
+import { problemOf } from "../../http/problem.ts";
+import type { Call } from "../../http/route.ts";
+import { streamOf } from "../../http/stream-of.ts";
+import { templatesFor } from "../../templates/typed-document.ts";
+import { readSubmission, type Submission, submitAll } from "./read-submission.ts";
+
+const BATCH = 256;
+const BATCH_BYTES_MAX = 1024 * 1024;
+const LINE_LENGTH_MAX = 128 * 1024;
+const LINES = /^application\/(jsonl|x-ndjson|json-seq|x-jsonlines)\b/i;
+
+export const isLines = (request: Request): boolean =>
+  LINES.test(request.headers.get("content-type") ?? "");
+
+/** Many clients read nothing until they have sent everything: answers to some 200,000 lines wait. */
+const ANSWERS_WAITING_BYTES = 16 * 1024 * 1024;
+
+type Line = { readonly number: number; readonly submission: Result<Submission, NlError> };
+
+/** Many jobs in one request: answered line by line, not far ahead of whoever reads the answers. */
+export async function submitLines(call: Call): Promise<Response> {
+  const headers = { "content-type": "application/jsonl" };
+  return new Response(streamOf(answers(call), ANSWERS_WAITING_BYTES), { headers });
+}
+
+async function* answers(call: Call): AsyncGenerator<string> {
+  for await (const batch of batches(call)) {
+    const admitted = batch.flatMap(({ submission }) => (submission.ok ? [submission.value] : []));
+    const outcomes = admitted.length === 0 ? null : await submitAll(call, admitted);
+    let at = 0;
+    const lines = batch.map(({ number: line, submission }) => {
+      if (!submission.ok) return rejection(line, null, submission.error);
+      const { jobId: id } = submission.value;
+      if (outcomes?.ok !== true) return rejection(line, id, outcomes?.error ?? UNANSWERED);
+      const outcome = outcomes.value[at++];
+      if (outcome?.failure !== undefined) return rejection(line, id, fromFailure(outcome.failure));
+      return versioned({ line, id, existed: outcome?.existed ?? false });
+    });
+    yield lines.map((line) => `${JSON.stringify(line)}\n`).join("");
+  }
+}
+
+const UNANSWERED = nlError("internal", "this line was not answered", "send it again with its id");
+
+/** With the id that it would have had: to send it again under the same one is safe. */
+const rejection = (line: number, id: string | null, error: NlError) =>
+  versioned({ line, ...(id === null ? {} : { id }), error: problemOf(error) });
+
+async function* batches(call: Call): AsyncGenerator<readonly Line[]> {
+  const find = templatesFor(call);
+  let batch: Line[] = [];
+  let bytes = 0;
+  for await (const { number, text } of linesOf(call.request)) {
+    if (text !== null && isBetweenSpecs(text)) continue;
+    batch.push({ number, submission: await readLine(call, text, { part: `/${number}`, find }) });
+    bytes += text?.length ?? 0;
+    if (batch.length < BATCH && bytes < BATCH_BYTES_MAX) continue;
+    yield batch;
+    batch = [];
+    bytes = 0;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+function readLine(
+  call: Call,
+  text: string | null,
+  ofMany: Parameters<typeof readSubmission>[2],
+): Promise<Line["submission"]> {
+  if (text === null) return Promise.resolve(err(tooLong()));
+  const fault = specLineError(text);
+  if (fault !== null) return Promise.resolve(err(nlError("invalid_spec", `the line ${fault}`)));
+  return readSubmission(call, withoutComma(text), ofMany);
+}
+
+const tooLong = (): NlError =>
+  nlError("too_large", `the line is longer than ${LINE_LENGTH_MAX} characters`, "one spec a line");
+
+/** Null stands for a line that is too long to be kept. */
+async function* linesOf(
+  request: Request,
+): AsyncGenerator<{ readonly number: number; readonly text: string | null }> {
+  const decoder = new TextDecoder();
+  let number = 0;
+  let rest = "";
+  for await (const chunk of request.body ?? []) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
+    // One letter too many is enough to know later that the line was too long.
+    rest = (lines.pop() ?? "").slice(0, LINE_LENGTH_MAX + 1);
+    for (const text of lines) yield { number: ++number, text: withinLimit(text) };
+  }
+  if (rest !== "") yield { number: number + 1, text: withinLimit(rest) };
+}
+
+const withinLimit = (text: string): string | null => (text.length > LINE_LENGTH_MAX ? null : text);

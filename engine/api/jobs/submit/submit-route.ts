@@ -1,0 +1,75 @@
+import { z } from "zod";
+import { JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
+import { fromFailure, nlError } from "../../../model/error-code.ts";
+import { jobDocument } from "../../http/documents-schema.ts";
+import { flag, invalid, queryOf, readText, validate } from "../../http/input.ts";
+import { problemResponse } from "../../http/problem.ts";
+import { type Call, IDEMPOTENCY_KEY, json, type Route } from "../../http/route.ts";
+import { readSubmission, submitAll } from "./read-submission.ts";
+import { isLines, submitLines } from "./submit-lines.ts";
+
+const DOCUMENT_BYTES_MAX = 256 * 1024;
+
+const QUERY = z.strictObject({
+  interactive: flag.default(false).describe("it reads what is sent to /v1/jobs/{id}/input"),
+});
+
+export const submitRoute: Route = {
+  verb: "post",
+  path: "/v1/jobs",
+  query: QUERY,
+  header: IDEMPOTENCY_KEY,
+  summary: "Submit a job, as a YAML or JSON document; many as JSON lines",
+  serves: [
+    JobsService.submitJob.path,
+    JobsService.submitJobs.path,
+    JobsService.submitNewer.path,
+    JobsService.submitStream.path,
+  ],
+  body: {
+    "application/json": jobDocument.extend({
+      id: z.string().optional().describe("of your own choice: the same again makes no second job"),
+    }),
+    "application/yaml": z.string(),
+    "application/jsonl": z.string().describe("one spec a line, each with an id if you like"),
+  },
+  answer: {
+    "application/json": z.looseObject({ id: z.string(), existed: z.boolean(), index: z.number() }),
+    "application/jsonl": z
+      .string()
+      .describe("one answer a line, in the order of the specs; to be read while they are sent"),
+  },
+  async handle(call) {
+    const query = validate(QUERY, queryOf(call.request.url));
+    if (!query.ok) return problemResponse(query.error);
+    const { interactive } = query.value;
+    if (!isLines(call.request)) return submitOne(call, interactive);
+    return interactive ? problemResponse(ONE_READS) : submitLines(call);
+  },
+};
+
+const ONE_READS = invalid("interactive: is for one job", "send each by itself");
+
+/** Each begins a line, and the type of the body does not say so. */
+const SEVERAL = /^\s*\{.*\}[ \t]*\r?\n\s*\{/;
+
+const NOT_ONE = nlError(
+  "invalid_spec",
+  "the body has several specs",
+  "send them as lines: curl -H 'Content-Type: application/jsonl'",
+);
+
+async function submitOne(call: Call, interactive: boolean): Promise<Response> {
+  const text = await readText(call.request, DOCUMENT_BYTES_MAX);
+  if (!text.ok) return problemResponse(text.error);
+  if (SEVERAL.test(text.value)) return problemResponse(NOT_ONE);
+  const submission = await readSubmission(call, text.value);
+  if (!submission.ok) return problemResponse(submission.error);
+  const { jobId, spec } = submission.value;
+  const outcomes = await submitAll(call, [{ jobId, spec: { ...spec, interactive } }]);
+  if (!outcomes.ok) return problemResponse(outcomes.error);
+  const [outcome] = outcomes.value;
+  if (outcome?.failure !== undefined) return problemResponse(fromFailure(outcome.failure));
+  const { existed, index } = { existed: false, index: 0, ...outcome };
+  return json({ id: jobId, existed, index }, existed ? 200 : 201);
+}

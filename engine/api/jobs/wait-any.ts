@@ -1,0 +1,76 @@
+import type { WaitAnyRequest, WaitAnyResponse } from "../../../proto/gen/nl/v1/calls.ts";
+import type { Job as JobMessage } from "../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { draining, overloaded, unknownJob } from "../pipeline/errors.ts";
+import { readView } from "../pipeline/read.ts";
+import { endMessage, gaveUp, isOver, WAIT_MILLIS_MAX, WAITERS_MAX } from "./get-job.ts";
+import { jobSummaryMessage } from "./job-message.ts";
+
+const JOBS_MAX = 5_000;
+/** After the first end: those that come with it need no answer of their own. */
+const GATHER_MILLIS = 100;
+
+/** For who waits for thousands of jobs: one call instead of one for each. */
+export async function waitAny(
+  context: ApiContext,
+  caller: Caller,
+  { jobIds }: WaitAnyRequest,
+): Promise<Result<WaitAnyResponse, NlError>> {
+  if (jobIds.length > JOBS_MAX) return err(tooMany(jobIds.length));
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const first = ended(reading.value.view, jobIds);
+  if (!first.ok || first.value.jobs.length > 0 || jobIds.length === 0) return first;
+  if (context.jobChanges.size >= WAITERS_MAX) return err(overloaded());
+  await someEnd(context, caller, new Set(jobIds));
+  if (context.stopping.aborted) return err(draining(context.nodeId));
+  if (caller.signal?.aborted === true) return err(gaveUp(jobIds[0] as JobId));
+  return ended(context.replica.view, jobIds);
+}
+
+/** What this node has applied of an end never changes. */
+function ended(view: ClusterView, jobIds: readonly string[]): Result<WaitAnyResponse, NlError> {
+  const jobs: JobMessage[] = [];
+  for (const id of jobIds) {
+    const job = view.jobs.get(id as JobId);
+    const expired = job === undefined ? view.expired(id as JobId) : undefined;
+    if (expired !== undefined) jobs.push(endMessage(expired));
+    else if (job === undefined) return err(unknownJob(id));
+    else if (isOver(job)) jobs.push({ ...jobSummaryMessage(job, view), spec: undefined });
+  }
+  return ok({ jobs });
+}
+
+/** Resolves a moment after the first end of them, or when nobody may wait any longer. */
+function someEnd(context: ApiContext, caller: Caller, jobIds: ReadonlySet<string>): Promise<void> {
+  const { clock, timers } = context.platform;
+  const left = Math.min(WAIT_MILLIS_MAX, caller.deadlineMillis - clock.monotonicMillis());
+  return new Promise((resolve) => {
+    let cancelGathering = (): void => {};
+    const finish = (): void => {
+      cancelTimer();
+      cancelGathering();
+      stopListening();
+      context.stopping.removeEventListener("abort", finish);
+      caller.signal?.removeEventListener("abort", finish);
+      resolve();
+    };
+    const cancelTimer = timers.after(Math.max(left, 0), finish);
+    const stopListening = context.jobChanges.listenToEnds((jobId) => {
+      if (jobId !== null && !jobIds.has(jobId)) return;
+      stopListening();
+      cancelGathering = timers.after(GATHER_MILLIS, finish);
+    });
+    context.stopping.addEventListener("abort", finish);
+    caller.signal?.addEventListener("abort", finish);
+    if (context.stopping.aborted || caller.signal?.aborted === true) finish();
+  });
+}
+
+const tooMany = (count: number): NlError =>
+  nlError("too_large", `${count} jobs in one call; at most ${JOBS_MAX}`, "use several calls");

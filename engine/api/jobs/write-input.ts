@@ -1,0 +1,89 @@
+import {
+  JobsService,
+  type WriteInputRequest,
+  type WriteInputResponse,
+} from "../../../proto/gen/nl/v1/jobs.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { Attempt, Job } from "../../state/cluster-state.ts";
+import { rejectEntry } from "../access/node-account.ts";
+import { callRunningNode } from "../pipeline/call-node.ts";
+import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { readView } from "../pipeline/read.ts";
+import { isOver } from "./get-job.ts";
+import { resolveJob } from "./resolve-job.ts";
+
+/** A chunk of 1 MiB, and what is said about it. */
+export const INPUT_BYTES_MAX = 1024 * 1024 + 1024;
+/** A job that has not started is waited for so long; then the client asks again. */
+const START_MILLIS = 2_000;
+
+/**
+ * A chunk of the input of a job with `interactive`, for the node that runs it. Nothing of it is in
+ * the log: who sends it keeps a chunk until it is taken, and may send it again through any node.
+ */
+export async function writeInput(
+  context: ApiContext,
+  caller: Caller,
+  request: WriteInputRequest,
+): Promise<Result<WriteInputResponse, NlError>> {
+  const found = await findJob(context, caller, request.jobId);
+  if (!found.ok) return found;
+  const rejection = rejectUnlessOwner(caller, JobsService.writeInput.path, found.value);
+  if (rejection !== null) return err(rejection);
+  // A few characters may be enough here, but not where no list of jobs is.
+  const exact = { ...request, jobId: found.value.id };
+  const attempt = await startedAttempt(context, found.value.id);
+  if (attempt === "over") return ok({ offset: request.offset, closed: true });
+  if (attempt === "waits") return ok({ offset: request.offset, closed: false, waits: true });
+  const needsAdmin = rejectEntry(caller, context.replica.view, attempt);
+  if (needsAdmin !== null) return err(needsAdmin);
+  // The caller may have lost access to the job while it was starting.
+  if (caller.signal?.aborted) return ok({ offset: request.offset, closed: false, waits: true });
+  const { nodeId } = attempt;
+  if (nodeId !== context.nodeId) {
+    return callRunningNode(context, caller, {
+      nodeId,
+      rpc: JobsService.writeInput,
+      request: exact,
+    });
+  }
+  const { offset, data, end } = request;
+  const taken = await context.inputWriter.writeInput({ attemptId: attempt.id, offset, data, end });
+  return taken.ok ? taken : err(nlError("unreachable", taken.error, "submit the job again"));
+}
+
+/** A job that this node knows needs no round through the cluster for each chunk. */
+async function findJob(
+  context: ApiContext,
+  caller: Caller,
+  jobId: string,
+): Promise<Result<Job, NlError>> {
+  const known = resolveJob(context.replica.view, jobId);
+  if (known.ok) return known;
+  const reading = await readView(context, caller, false);
+  return reading.ok ? resolveJob(reading.value.view, jobId) : reading;
+}
+
+async function startedAttempt(
+  context: ApiContext,
+  jobId: JobId,
+): Promise<Attempt | "over" | "waits"> {
+  const { replica, jobChanges, platform } = context;
+  const patience = new AbortController();
+  const cancel = platform.timers.after(START_MILLIS, () => patience.abort());
+  try {
+    for (;;) {
+      const job = replica.view.jobs.get(jobId);
+      if (job === undefined || isOver(job)) return "over";
+      const running = replica.view.attemptsOf(jobId).find(({ state }) => state === "running");
+      if (running !== undefined) return running;
+      if (patience.signal.aborted || context.stopping.aborted) return "waits";
+      await jobChanges.next(jobId, patience.signal);
+    }
+  } finally {
+    cancel();
+  }
+}

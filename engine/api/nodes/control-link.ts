@@ -1,0 +1,122 @@
+import type { AttemptReport as AttemptReportMessage } from "../../../proto/gen/nl/v1/command.ts";
+import { type HoldTasksResponse, HostsService } from "../../../proto/gen/nl/v1/hosts.ts";
+import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { AttemptId, Index, NodeId, Term } from "../../model/ids.ts";
+import type { Clock } from "../../platform/clock.ts";
+import type { Done } from "../../platform/completion.ts";
+import type { ControlLink } from "../../platform/control-link.ts";
+import type { HostLink, HostOrders } from "../../platform/host-link.ts";
+import type { Declined, StopReason, TaskStatus } from "../../platform/task-host.ts";
+import { registerToWire, reportToWire } from "../../state/command-codec.ts";
+import { decodeRequest, decodeSecrets } from "../../task-host/wire.ts";
+import type { Api } from "../pipeline/api.ts";
+
+/** A call with one answer, by its full name; on a server by its own API, elsewhere to any server. */
+export type CallServer = (path: string, request: Buffer) => Promise<Result<Uint8Array, NlError>>;
+
+/** A report is repeated anyway; waiting longer for one answer gains nothing. */
+const CALL_MILLIS = 8_000;
+
+/** Through this node's own API: the leader is here or one hop away. */
+export const callOwnApi =
+  ({ api, nodeId, clock }: { readonly api: Api; readonly nodeId: NodeId; readonly clock: Clock }) =>
+  (path: string, request: Buffer): Promise<Result<Uint8Array, NlError>> =>
+    api.call(
+      path,
+      {
+        principal: { kind: "node", nodeId },
+        shown: null,
+        deadlineMillis: clock.monotonicMillis() + CALL_MILLIS,
+        signal: null,
+        forwarded: false,
+      },
+      request,
+    );
+
+/** How the executor of a node reaches the leader. */
+export function createControlLink(call: CallServer): ControlLink {
+  const { heartbeat, report, register } = WorkerService;
+  return {
+    heartbeat: (beat, done) => {
+      const { index: stateIndex, hash: stateHash } = beat.stateMark;
+      const attemptIds = [...beat.attemptIds];
+      const request = heartbeat.requestSerialize({ ...beat, attemptIds, stateIndex, stateHash });
+      answer(call(heartbeat.path, request), done, (bytes) => {
+        const { term, commitIndex, ...rest } = heartbeat.responseDeserialize(bytes);
+        return { term: term as Term, commitIndex: commitIndex as Index, ...rest };
+      });
+    },
+    report: (reports, done) => {
+      const request = report.requestSerialize({ reports: reports.map(reportToWire) });
+      answer(call(report.path, request), done, (bytes) => {
+        return report.responseDeserialize(bytes).index as Index;
+      });
+    },
+    register: (node, done) => {
+      answer(
+        call(register.path, register.requestSerialize(registerToWire(node))),
+        done,
+        (bytes) => {
+          return register.responseDeserialize(bytes).index as Index;
+        },
+      );
+    },
+  };
+}
+
+/** How a node without a replica reaches the leader. */
+export function createHostLink(call: CallServer): HostLink {
+  const { path, requestSerialize, responseDeserialize } = HostsService.holdTasks;
+  return {
+    holdTasks: ({ nodeId, tasks, agent }, done) => {
+      const told = tasks.map((task) => taskToWire(nodeId, task));
+      const request = { nodeId, tasks: told, agent: agent ?? undefined };
+      answer(call(path, requestSerialize(request)), done, (bytes) =>
+        ordersFromWire(responseDeserialize(bytes)),
+      );
+    },
+  };
+}
+
+function ordersFromWire(wire: HoldTasksResponse): HostOrders {
+  const starts = wire.starts.flatMap((start) => {
+    const request = decodeRequest(start);
+    return request === null ? [] : [{ request, secrets: decodeSecrets(start) }];
+  });
+  return {
+    granted: wire.granted,
+    starts,
+    stops: wire.stops.map(({ attemptId, reason, graceMillis }) => ({
+      attemptId: attemptId as AttemptId,
+      reason: reason as StopReason,
+      graceMillis,
+    })),
+    declines: wire.declines.map(({ attemptId, fence, end }) => ({
+      attemptId: attemptId as AttemptId,
+      fence,
+      end: end as Declined["end"],
+    })),
+    settled: wire.settled.map((attemptId) => attemptId as AttemptId),
+    servers: wire.servers.map(({ nodeId, address }) => ({ nodeId: nodeId as NodeId, address })),
+  };
+}
+
+/** In the words of a report, which knows no way to a start or to an end. */
+function taskToWire(nodeId: NodeId, { phase, fence, ...task }: TaskStatus): AttemptReportMessage {
+  const told = { preparing: "starting", stopping: "running" } as const;
+  const reported = phase === "preparing" || phase === "stopping" ? told[phase] : phase;
+  return reportToWire({ ...task, fence: fence as Index, nodeId, phase: reported });
+}
+
+function answer<T>(
+  call: Promise<Result<Uint8Array, NlError>>,
+  done: Done<T, NlError>,
+  read: (bytes: Buffer) => T,
+): void {
+  call.then(
+    (result) => done(result.ok ? ok(read(Buffer.from(result.value))) : result),
+    (bug: unknown) => done(err(nlError("internal", `the call failed: ${String(bug)}`))),
+  );
+}

@@ -1,0 +1,54 @@
+import {
+  type HoldAuthoritiesRequest,
+  type HoldAuthoritiesResponse,
+  type RenewNodeRequest,
+  type RenewNodeResponse,
+  UpkeepService,
+} from "../../../proto/gen/nl/v1/upkeep.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import { caFingerprint } from "../../security/tokens/join-token.ts";
+import { callNamedNode } from "../pipeline/call-node.ts";
+import { type Caller, rejectNode } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { isWorker, renewWorker, unchanged } from "./renew-worker.ts";
+
+/** Answered by the node itself, one hop away at most. */
+export async function renewNode(
+  context: ApiContext,
+  caller: Caller,
+  request: RenewNodeRequest,
+): Promise<Result<RenewNodeResponse, NlError>> {
+  const rejection = rejectNode(caller, UpkeepService.renewNode.path, request.nodeId as NodeId);
+  if (rejection !== null) return err(rejection);
+  const { nodeId, certificates, platform } = context;
+  if (request.nodeId !== nodeId) {
+    const named = context.replica.view.nodes.get(request.nodeId as NodeId);
+    if (named !== undefined && isWorker(named)) return renewWorker(context, caller, named);
+    return callNamedNode(context, caller, { rpc: UpkeepService.renewNode, request });
+  }
+  const renewed = await certificates.renew();
+  if (!renewed.ok) return err(unchanged(nodeId, renewed.error));
+  const { id: serial, expiresAt } = renewed.value;
+  platform.logger.log("info", "this node has another certificate", { serial });
+  return ok({ nodeId, serial, expiresAt });
+}
+
+/** The leader tells each server. Whoever holds the key of an authority can make nodes and users. */
+export async function holdAuthorities(
+  context: ApiContext,
+  _caller: Caller,
+  { authorities }: HoldAuthoritiesRequest,
+): Promise<Result<HoldAuthoritiesResponse, NlError>> {
+  if (authorities.length === 0) return err(nlError("invalid_argument", "no authority is named"));
+  const { nodeId, certificates, platform } = context;
+  const held = await certificates.hold(authorities);
+  if (!held.ok) return err(unchanged(nodeId, held.error));
+  const [signing, other] = authorities.map((one) => caFingerprint(one.certificatePem));
+  platform.logger.log("info", "authorities", {
+    signing: signing ?? "",
+    trustedBeside: other ?? "",
+  });
+  return ok({});
+}

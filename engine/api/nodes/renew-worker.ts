@@ -1,0 +1,82 @@
+import {
+  type HoldAuthoritiesRequest,
+  type RenewNodeRequest,
+  type RenewNodeResponse,
+  UpkeepService,
+} from "../../../proto/gen/nl/v1/upkeep.ts";
+import { hostOf } from "../../lib/host-of.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { CertificateFileError } from "../../security/certificates/certificate-files.ts";
+import { certifyNode } from "../../security/certificates/certificates.ts";
+import type { HeldCertificates } from "../../security/certificates/held-certificates.ts";
+import type { NodeRecord } from "../../state/cluster-state.ts";
+import { asThisNode, callOneNode } from "../pipeline/call-node.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+
+/** A node that only works has no authority's key: it makes a request, which a server certifies. */
+
+export const isWorker = ({ roles }: Pick<NodeRecord, "roles">): boolean =>
+  roles.length > 0 && !roles.includes("server");
+
+/** Runs at any server. */
+export async function renewWorker(
+  context: ApiContext,
+  caller: Caller,
+  node: NodeRecord,
+): Promise<Result<RenewNodeResponse, NlError>> {
+  const self = asThisNode(context, caller);
+  const { id: nodeId, rpcAddress } = node;
+  const ask = (request: RenewNodeRequest) =>
+    callOneNode(context, self, { node, rpc: UpkeepService.renewNode, request });
+  const asked = await ask({ nodeId });
+  if (!asked.ok) return asked;
+  const authorities = await context.certificates.authorities();
+  const [signing] = authorities.ok ? authorities.value : [];
+  if (signing === undefined) return err(NO_KEY);
+  const certified = await certifyNode(signing, {
+    nodeId,
+    onlyWorks: true,
+    addresses: [hostOf(rpcAddress)],
+    now: context.platform.clock.now(),
+    requestPem: asked.value.requestPem ?? "",
+  });
+  if (!certified.ok) return err(nlError("refused", `node ${nodeId} sent no request`, UPGRADE));
+  return ask({ nodeId, certificatePem: certified.value });
+}
+
+const NO_KEY = nlError("refused", "this node has no authority with its key", "ask another server");
+const UPGRADE = "run the version there that the servers run";
+
+/** The same at the node itself. */
+export async function renewHere(
+  nodeId: NodeId,
+  certificates: HeldCertificates,
+  { certificatePem }: RenewNodeRequest,
+): Promise<Result<RenewNodeResponse, NlError>> {
+  if (certificatePem === undefined) {
+    return ok({ nodeId, serial: "", expiresAt: 0, requestPem: await certificates.request() });
+  }
+  const taken = await certificates.take(certificatePem);
+  if (!taken.ok) return err(unchanged(nodeId, taken.error));
+  const { id: serial, expiresAt } = taken.value;
+  return ok({ nodeId, serial, expiresAt });
+}
+
+export async function trustHere(
+  nodeId: NodeId,
+  certificates: HeldCertificates,
+  { authorities }: HoldAuthoritiesRequest,
+): Promise<Result<Record<string, never>, NlError>> {
+  const trusted = await certificates.trust(authorities.map((one) => one.certificatePem).join(""));
+  return trusted.ok ? ok({}) : err(unchanged(nodeId, trusted.error));
+}
+
+export const unchanged = (nodeId: NodeId, { kind, path }: CertificateFileError): NlError =>
+  nlError(
+    "refused",
+    `node ${nodeId} keeps the certificates that it has: ${path} is ${kind}`,
+    "make that file readable and its directory writable for the node",
+  );

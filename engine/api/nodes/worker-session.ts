@@ -1,0 +1,95 @@
+import type { AttemptReport as TaskMessage } from "../../../proto/gen/nl/v1/command.ts";
+import type { HoldTasksRequest, HoldTasksResponse } from "../../../proto/gen/nl/v1/hosts.ts";
+import type { StartTaskRequest } from "../../../proto/gen/nl/v1/task_host.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { LinkedNode } from "../../platform/leader-link.ts";
+import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { reportFromWire } from "../../state/command-codec.ts";
+import { isFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { encodeRequest } from "../../task-host/wire.ts";
+import { stageInputs } from "../output/stage-inputs.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { openSecrets } from "../secrets/secrets.ts";
+import { isSelf, readWire, rejectOther } from "./worker.ts";
+
+/** Runs at the leader, for a node that has no replicated state. */
+export async function holdTasks(
+  context: ApiContext,
+  caller: Caller,
+  request: HoldTasksRequest,
+): Promise<Result<HoldTasksResponse, NlError>> {
+  if (!isSelf(caller, request.nodeId)) return rejectOther(caller);
+  const tasks = readWire(() => request.tasks.map(taskFromWire));
+  if (!tasks.ok) return tasks;
+  const nodeId = request.nodeId as NodeId;
+  const beat = { nodeId, tasks: tasks.value, agent: request.agent ?? null };
+  const ordered = await new Promise<Parameters<HoldDone>[0]>((resolve) =>
+    context.duties.holdTasks(beat, resolve),
+  );
+  if (!ordered.ok) return ordered;
+  const { granted, starts, stops, declines, settled } = ordered.value;
+  const ready = await Promise.all(starts.map((start) => withInputs(context, start)));
+  return ok({
+    granted,
+    stops: [...stops],
+    declines: [...declines],
+    settled: [...settled],
+    starts: ready.flat(),
+    servers: [...serversOf(context.replica.view)],
+  });
+}
+
+/** The answer renews a lease: what is not gathered by then comes with one of the next. */
+const GATHER_MILLIS = 1_000;
+
+/** With its secrets, and with what the jobs before it have left, in an upload that is here. */
+async function withInputs(
+  context: ApiContext,
+  start: TaskRequest,
+): Promise<readonly StartTaskRequest[]> {
+  const { secrets, after } = start.spec;
+  const opened = secrets.length === 0 ? [] : await openSecrets(context, start);
+  if (after.length === 0) return [encodeRequest(start, opened)];
+  const late = new Promise<null>((resolve) => {
+    context.platform.timers.after(GATHER_MILLIS, () => resolve(null));
+  });
+  const brought = await Promise.race([stageInputs(context, start), late]);
+  if (brought === null || !brought.ok) return [];
+  noteGathered(context, brought.value);
+  return [encodeRequest(brought.value, opened)];
+}
+
+/** Above it, the entries of attempts that have ended are dropped. */
+const GATHERED_PRUNE_SIZE = 1_024;
+
+/** No spec names this upload, and the worker must be allowed to read it. */
+function noteGathered(
+  { gatheredFor, replica }: ApiContext,
+  { attemptId, spec }: TaskRequest,
+): void {
+  gatheredFor.set(attemptId, (gatheredFor.get(attemptId) ?? new Set<string>()).add(spec.upload));
+  if (gatheredFor.size <= GATHERED_PRUNE_SIZE) return;
+  for (const id of gatheredFor.keys()) {
+    const attempt = replica.view.attempt(id);
+    if (attempt === undefined || isFinished(attempt)) gatheredFor.delete(id);
+  }
+}
+
+type HoldDone = Parameters<ApiContext["duties"]["holdTasks"]>[1];
+
+/** Where a node that is none of them finds the cluster. */
+export const serversOf = ({ nodes }: ClusterView): readonly LinkedNode[] =>
+  [...nodes.values()]
+    .filter(({ roles, rpcAddress }) => roles.includes("server") && rpcAddress !== "")
+    .map(({ id, rpcAddress }) => ({ nodeId: id, address: rpcAddress }));
+
+function taskFromWire(wire: TaskMessage): TaskStatus {
+  const { nodeId: _, phase, ...task } = reportFromWire(wire);
+  if (phase === "declined") throw new Error("a task cannot be declined");
+  if (phase === "exited" && task.end === null) throw new Error("a task ended without an end");
+  return { ...task, phase };
+}

@@ -1,0 +1,78 @@
+import { z } from "zod";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { begin } from "../http/begin.ts";
+import { count, invalid, queryOf, validate } from "../http/input.ts";
+import { problemResponse } from "../http/problem.ts";
+import { type Call, json, type Route } from "../http/route.ts";
+import { streamOf } from "../http/stream-of.ts";
+import { downloadHeaders } from "./download-headers.ts";
+
+const QUERY = z.strictObject({
+  attempt: count(1_000_000).default(0).describe("default: the newest that has ended"),
+});
+
+const artifact = z.looseObject({
+  path: z.string().describe("relative to the directory where the job started, or absolute"),
+  sizeBytes: z.number(),
+  executable: z.boolean(),
+});
+
+export const ARTIFACT_ROUTES: readonly Route[] = [
+  {
+    verb: "get",
+    path: "/v1/jobs/{id}/artifacts",
+    query: QUERY,
+    body: {},
+    summary: "The files that a job has left",
+    serves: [JobsService.readArtifacts.path],
+    answer: { "application/json": z.looseObject({ artifacts: z.array(artifact) }) },
+    handle: list,
+  },
+  {
+    verb: "get",
+    path: "/v1/jobs/{id}/artifacts/{path}",
+    query: QUERY,
+    body: {},
+    summary: "One of the files that a job has left",
+    serves: [JobsService.readArtifacts.path],
+    answer: { "application/octet-stream": z.string().describe("the file as the job wrote it") },
+    handle: file,
+  },
+];
+
+async function list(call: Call): Promise<Response> {
+  const query = validate(QUERY, queryOf(call.request.url));
+  if (!query.ok) return problemResponse(query.error);
+  const request = { jobId: call.id, attempt: query.value.attempt, path: "", list: true };
+  const artifacts: z.output<typeof artifact>[] = [];
+  for await (const chunk of call.deps.api.readArtifacts(call.caller, request)) {
+    if (!chunk.ok) return problemResponse(chunk.error);
+    const { path, sizeBytes, executable } = chunk.value;
+    artifacts.push({ path, sizeBytes, executable });
+  }
+  return json({ artifacts });
+}
+
+async function file(call: Call): Promise<Response> {
+  const query = validate(QUERY, queryOf(call.request.url));
+  if (!query.ok) return problemResponse(query.error);
+  const request = { jobId: call.id, attempt: query.value.attempt, path: call.path };
+  for await (const head of call.deps.api.readArtifacts(call.caller, { ...request, list: true })) {
+    if (!head.ok) return problemResponse(head.error);
+    if (head.value.path !== call.path) return problemResponse(invalid("path: that is a directory"));
+  }
+  const reading = call.deps.api.readArtifacts(call.caller, { ...request, list: false });
+  const chunks = await begin(call, reading);
+  if (!chunks.ok) return problemResponse(chunks.error);
+  call.lastsLong();
+  const bytes = async function* (): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks.value) {
+      // Half a file must not pass for a whole one: the connection breaks here.
+      if (!chunk.ok) throw new Error(chunk.error.message);
+      if (chunk.value.data.length > 0) yield asBuffer(chunk.value.data);
+    }
+  };
+  const headers = downloadHeaders(call.path);
+  return new Response(streamOf(bytes()), { headers });
+}

@@ -1,0 +1,61 @@
+import { err, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { COPY_BYTES_MAX } from "../../platform/copy-store.ts";
+import type { Attempt, NodeRecord } from "../../state/cluster-state.ts";
+import { membersAfter } from "../cluster/members-after.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+
+/** Null = this node. */
+type Source = { readonly nodeId: string; readonly address: string } | null;
+
+/**
+ * What an attempt has left: from the node that ran it, or else from one that has a copy. `read` is
+ * asked anew for each, and goes on where the one before it ended.
+ */
+export async function* fromHolders<T>(
+  context: ApiContext,
+  attempt: Attempt,
+  read: (source: Source) => AsyncIterable<Result<T, NlError>>,
+): AsyncGenerator<Result<T, NlError>> {
+  let failure = noSource(attempt);
+  for (const { id, rpcAddress } of holdersOf(context, attempt)) {
+    const source = id === context.nodeId ? null : { nodeId: id, address: rpcAddress };
+    const failed = yield* untilFailure(read(source));
+    if (failed === null) return;
+    if (id === attempt.nodeId) failure = failed;
+  }
+  yield err(attempt.state === "exited" ? withoutCopy(failure) : failure);
+}
+
+/** One that is known to be lost is asked last: to find that out again takes long. */
+function holdersOf({ replica }: ApiContext, attempt: Attempt): readonly NodeRecord[] {
+  const { view } = replica;
+  const ran = view.nodes.get(attempt.nodeId);
+  const first = ran === undefined ? [] : [ran];
+  // Nothing is copied before the end.
+  const others = attempt.state === "exited" ? membersAfter(view, attempt.nodeId) : [];
+  return ran?.liveness === "lost" ? [...others, ...first] : [...first, ...others];
+}
+
+async function* untilFailure<T>(
+  items: AsyncIterable<Result<T, NlError>>,
+): AsyncGenerator<Result<T, NlError>, NlError | null> {
+  for await (const item of items) {
+    if (!item.ok) return item.error;
+    yield item;
+  }
+  return null;
+}
+
+const withoutCopy = (error: NlError): NlError => ({
+  ...error,
+  message: `${error.message}; no other node that answers has a copy`,
+  hint: `${error.hint === "" ? "" : `${error.hint}; `}up to ${COPY_BYTES_MAX / 1024 / 1024} MiB are copied once a job has ended`,
+});
+
+const noSource = (attempt: Attempt): NlError =>
+  nlError(
+    "unreachable",
+    `node ${attempt.nodeId}, which ran attempt ${attempt.id}, is not in the cluster any more`,
+    "its output was only there",
+  );

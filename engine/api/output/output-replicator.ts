@@ -1,0 +1,186 @@
+import type { Result } from "../../lib/result.ts";
+import { type AttemptId, attemptId, type JobId, parseAttemptId } from "../../model/ids.ts";
+import { COPY_BYTES_MAX } from "../../platform/copy-store.ts";
+import type { Attempt, ClusterView } from "../../state/cluster-state.ts";
+import type { Fact } from "../../state/fact.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { pinnedUploads } from "../../state/uploads/pinned-uploads.ts";
+import { membersAfter } from "../cluster/members-after.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { fetchUpload } from "../uploads/uploads.ts";
+
+/** Behind by more, the oldest are not copied: their nodes have most likely stayed. */
+const WAITING_MAX = 10_000;
+/** What ended longer ago is known from a log that is read again: it was copied then, or never. */
+const RECENT_MILLIS = 10 * 60_000;
+const SWEEP_MILLIS = 10 * 60_000;
+/** What could not be copied is tried again after this, which doubles: for an hour in all. */
+const RETRY_MILLIS = 60_000;
+const RETRIES_MAX = 6;
+
+type Retry = { readonly number: number; readonly cancel: () => void };
+
+/**
+ * Copies to this node what attempts on the node before it have left, so that it survives that node.
+ * One after the other, when they have ended: no job waits for it. And the directories that schedules need.
+ */
+export class OutputReplicator {
+  readonly #context: ApiContext;
+  readonly #waiting = new Set<AttemptId>();
+  readonly #retries = new Map<AttemptId, Retry>();
+  #isBusy = false;
+  #cancelSweep: () => void = () => undefined;
+
+  constructor(context: ApiContext) {
+    this.#context = context;
+  }
+
+  start(): void {
+    const { timers } = this.#context.platform;
+    this.#cancelSweep = timers.after(SWEEP_MILLIS, () => {
+      void this.#sweep().catch((error: unknown) => this.#warn("old copies stay", error));
+      void this.#fetchLasting().catch((error: unknown) =>
+        this.#warn("a directory is missing", error),
+      );
+      this.start();
+    });
+  }
+
+  stop(): void {
+    this.#cancelSweep();
+    this.#waiting.clear();
+    for (const { cancel } of this.#retries.values()) cancel();
+    this.#retries.clear();
+  }
+
+  onFacts(facts: readonly Fact[]): void {
+    for (const fact of facts) {
+      if (fact.kind === "job-removed") this.#removeAll(fact.jobId, fact.attempts);
+      if (fact.kind !== "attempt-changed" || fact.state !== "exited") continue;
+      this.#waiting.add(fact.attemptId);
+      const [oldest] = this.#waiting;
+      if (this.#waiting.size > WAITING_MAX && oldest !== undefined) this.#waiting.delete(oldest);
+    }
+    this.#begin();
+  }
+
+  #begin(): void {
+    if (!this.#isBusy && this.#waiting.size > 0) void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    this.#isBusy = true;
+    const { replica, stopping } = this.#context;
+    for (const id of this.#waiting) {
+      if (stopping.aborted) break;
+      this.#waiting.delete(id);
+      const attempt = replica.view.attempt(id);
+      try {
+        if (attempt !== undefined && this.#isMine(attempt, replica.view)) await this.#copy(attempt);
+        this.#retries.delete(id);
+      } catch (error) {
+        if (!stopping.aborted) this.#tryLater(id, error);
+      }
+    }
+    this.#isBusy = false;
+  }
+
+  #tryLater(id: AttemptId, error: unknown): void {
+    const number = (this.#retries.get(id)?.number ?? 0) + 1;
+    if (number > RETRIES_MAX || this.#retries.size > WAITING_MAX) {
+      this.#retries.delete(id);
+      this.#warn(`there is no copy of what ${id} left`, error);
+      return;
+    }
+    const cancel = this.#context.platform.timers.after(RETRY_MILLIS * 2 ** (number - 1), () => {
+      this.#waiting.add(id);
+      this.#begin();
+    });
+    this.#retries.set(id, { number, cancel });
+  }
+
+  #isMine(attempt: Attempt, view: ClusterView): boolean {
+    const { nodeId, platform } = this.#context;
+    if (attempt.nodeId === nodeId || membersAfter(view, attempt.nodeId)[0]?.id !== nodeId) {
+      return false;
+    }
+    const isRecent =
+      this.#retries.has(attempt.id) ||
+      (attempt.finishedAt ?? 0) > platform.clock.now() - RECENT_MILLIS;
+    const bytes = attempt.stdoutBytes + attempt.stderrBytes;
+    const isWorthIt = bytes > 0 || hasArtifacts(attempt, view);
+    return isRecent && isWorthIt && bytes <= COPY_BYTES_MAX;
+  }
+
+  async #copy(attempt: Attempt): Promise<void> {
+    const { replica, outputLink, copies, diskShortage, stopping: signal } = this.#context;
+    const { view } = replica;
+    const node = view.nodes.get(attempt.nodeId);
+    if (node === undefined) return;
+    const hindrance = node.liveness === "alive" ? diskShortage() : `${node.id} is silent`;
+    if (hindrance !== null) throw new Error(hindrance);
+    const source = { nodeId: node.id, address: node.rpcAddress };
+    const from = { attemptId: attempt.id, source, signal };
+    const place = { offset: 0, tailBytes: 0, follow: false, holds: false };
+    const files = { ...from, path: "" };
+    let bytes = attempt.stdoutBytes + attempt.stderrBytes;
+    const artifacts = () =>
+      hasArtifacts(attempt, view)
+        ? good(outputLink.readArtifacts({ ...files, list: false }))
+        : none();
+    if (hasArtifacts(attempt, view)) {
+      const list = outputLink.readArtifacts({ ...files, list: true });
+      for await (const { sizeBytes } of good(list)) bytes += sizeBytes;
+    }
+    await copies.keep(attempt.id, {
+      output: () => good(outputLink.read({ ...from, ...place })),
+      artifacts: bytes <= COPY_BYTES_MAX ? artifacts : null,
+    });
+  }
+
+  /** Copies go with the record of their job. */
+  #removeAll(jobId: JobId, attempts: number): void {
+    for (let number = 1; number <= attempts; number++) {
+      const removing = this.#context.copies.remove(attemptId(jobId, number));
+      removing.catch((error: unknown) => this.#warn("an old copy stays for now", error));
+    }
+  }
+
+  /** Those of jobs that went while this node was away, or while they were copied. */
+  async #sweep(): Promise<void> {
+    const { copies, replica } = this.#context;
+    for (const id of await copies.list()) {
+      const { jobId } = parseAttemptId(id);
+      if (!replica.view.jobs.has(jobId)) await copies.remove(id);
+    }
+  }
+
+  /** What schedules need outlives the servers that took it: each one has it. */
+  async #fetchLasting(): Promise<void> {
+    const { diskShortage, replica, stopping } = this.#context;
+    for (const hash of pinnedUploads(replica.view)) {
+      if (stopping.aborted || diskShortage() !== null) return;
+      await fetchUpload(this.#context, hash);
+    }
+  }
+
+  #warn(message: string, error: unknown): void {
+    this.#context.platform.logger.log("warn", message, { why: String(error) });
+  }
+}
+
+function hasArtifacts(attempt: Attempt, view: ClusterView): boolean {
+  const job = view.jobs.get(attempt.jobId);
+  return job !== undefined && specOf(job.spec).artifacts.length > 0;
+}
+
+async function* good<T>(
+  items: AsyncIterable<Result<T, { readonly message: string }>>,
+): AsyncGenerator<T> {
+  for await (const item of items) {
+    if (!item.ok) throw new Error(item.error.message);
+    yield item.value;
+  }
+}
+
+async function* none(): AsyncGenerator<never> {}

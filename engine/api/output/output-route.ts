@@ -1,0 +1,116 @@
+import { z } from "zod";
+import { JobsService, type OutputChunk } from "../../../proto/gen/nl/v1/jobs.ts";
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { begin } from "../http/begin.ts";
+import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
+import { problemOf, problemResponse } from "../http/problem.ts";
+import { type Call, LAST_EVENT_ID, type Route } from "../http/route.ts";
+import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
+import { streamOf } from "../http/stream-of.ts";
+import { withBeats } from "../http/with-beats.ts";
+import { downloadHeaders } from "./download-headers.ts";
+
+const TAIL_BYTES_MAX = 64 * 1024 * 1024;
+const STREAMS = ["", "stdout", "stderr"] as const;
+
+const QUERY = z.strictObject({
+  follow: flag.default(false).describe("go on until the job is over"),
+  stream: z.enum(["stdout", "stderr"]).optional().describe("only this one"),
+  attempt: count(1_000_000).default(0).describe("default: the newest"),
+  tail: count(TAIL_BYTES_MAX).default(0).describe("only about this many last bytes"),
+  since: z.string().default("").describe("the id of the last event seen"),
+});
+
+type Query = z.output<typeof QUERY>;
+
+export const outputRoute: Route = {
+  verb: "get",
+  path: "/v1/jobs/{id}/output",
+  query: QUERY,
+  body: {},
+  header: LAST_EVENT_ID,
+  summary: "What a job wrote: as events with Accept: text/event-stream, else the bytes themselves",
+  serves: [JobsService.readOutput.path],
+  answer: {
+    "application/octet-stream": z.string().describe("the bytes as the job wrote them"),
+    [EVENTS_TYPE]: z
+      .string()
+      .describe(
+        "output {attempt, stream, offset, skippedBytes, data}, its data in base64; end, or broken with a Problem",
+      ),
+  },
+  async handle(call) {
+    const query = validate(QUERY, queryOf(call.request.url));
+    if (!query.ok) return problemResponse(query.error);
+    const isForEvents = call.request.headers.get("accept")?.includes(EVENTS_TYPE) === true;
+    return isForEvents ? events(call, query.value) : bytes(call, query.value);
+  },
+};
+
+/** Everything from there on; a refusal comes at once. */
+function read(call: Call, query: Query, at: Position) {
+  const { follow } = query;
+  const tailBytes = at === START ? query.tail : 0;
+  const place = { attempt: at.attempt || query.attempt, offset: at.offset, tailBytes };
+  const untilJobOver = query.attempt === 0;
+  const request = { jobId: call.id, ...place, follow, untilJobOver, holds: false };
+  return begin(call, call.deps.api.readOutput(call.caller, request));
+}
+
+/** In the output of a job: an attempt, and an offset in it. */
+type Position = { readonly attempt: number; readonly offset: number };
+
+const START: Position = { attempt: 0, offset: 0 };
+
+async function bytes(call: Call, query: Query): Promise<Response> {
+  const chunks = await read(call, query, START);
+  if (!chunks.ok) return problemResponse(chunks.error);
+  call.lastsLong();
+  const wanted = async function* (): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks.value) {
+      // Half an answer must not pass for a whole one: the connection breaks here.
+      if (!chunk.ok) throw new Error(chunk.error.message);
+      const { stream, data } = chunk.value;
+      const isWanted = query.stream === undefined || query.stream === STREAMS[stream];
+      if (isWanted && data.length > 0) yield data;
+    }
+  };
+  const headers = downloadHeaders(`${call.id}.log`);
+  return new Response(streamOf(wanted()), { headers });
+}
+
+/** What a browser sends that has seen the end: answered so that it does not come again. */
+const ENDED = "end";
+
+async function events(call: Call, query: Query): Promise<Response> {
+  const since = resumePoint(call.request, query.since);
+  if (since === ENDED) return new Response(null, { status: 204 });
+  const position = parsePosition(since);
+  if (position === null) return problemResponse(invalid("since: not the id of an event"));
+  const chunks = await read(call, query, position);
+  if (!chunks.ok) return problemResponse(chunks.error);
+  const told = async function* (): AsyncGenerator<string> {
+    for await (const chunk of chunks.value) {
+      if (!chunk.ok) return yield sentEvent("broken", problemOf(chunk.error));
+      yield* eventsOf(chunk.value, query);
+    }
+    yield sentEvent("end", {}, ENDED);
+  };
+  const body = streamOf(withBeats(told(), call.deps.platform.timers));
+  return new Response(body, { headers: EVENT_HEADERS });
+}
+
+function* eventsOf(chunk: OutputChunk, query: Query): Generator<string> {
+  const { attempt, offset, data, skippedBytes } = chunk;
+  const stream = STREAMS[chunk.stream] ?? "";
+  const isWanted = query.stream === undefined || query.stream === stream;
+  if (!isWanted || (data.length === 0 && skippedBytes === 0)) return;
+  const record = { attempt, stream, offset, skippedBytes, data: asBuffer(data).toString("base64") };
+  yield sentEvent("output", record, `${attempt}.${offset + data.length}`);
+}
+
+function parsePosition(text: string): Position | null {
+  if (text === "") return START;
+  const [, attempt, offset] = /^(\d{1,7})\.(\d{1,15})$/.exec(text) ?? [];
+  return attempt === undefined ? null : { attempt: Number(attempt), offset: Number(offset) };
+}

@@ -1,0 +1,135 @@
+import type {
+  OutputChunk as ChunkMessage,
+  ReadOutputRequest,
+} from "../../../proto/gen/nl/v1/jobs.ts";
+import { InvariantError } from "../../lib/assert.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { attemptId, isJobId } from "../../model/ids.ts";
+import type { OutputChunk } from "../../platform/output-reader.ts";
+import type { Attempt } from "../../state/cluster-state.ts";
+import { notAnId } from "../jobs/resolve-job.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { draining } from "../pipeline/errors.ts";
+import { fromHolders } from "./output-holders.ts";
+import { outputOfCopy } from "./read-copy.ts";
+
+/** Larger chunks are cut, so that one reader cannot hold the connection for long. */
+const CHUNK_BYTES_MAX = 256 * 1024;
+const STREAMS = { none: 0, stdout: 1, stderr: 2 } as const;
+
+type AttemptRead = {
+  readonly attempt: Attempt;
+  readonly offset: number;
+  readonly tailBytes: number;
+  readonly follow: boolean;
+  readonly holds: boolean;
+  readonly signal: AbortSignal;
+};
+
+/** The output of one attempt, from whichever node has it. */
+export async function* attemptOutput(
+  context: ApiContext,
+  { attempt, ...read }: AttemptRead,
+): AsyncGenerator<Result<ChunkMessage, NlError>> {
+  let { offset, tailBytes } = read;
+  const chunks = fromHolders(context, attempt, (source) => {
+    const wanted = { ...read, attemptId: attempt.id, offset, tailBytes };
+    return source === null
+      ? localOutput(context, attempt, wanted)
+      : remoteOutput(context, attempt, { ...wanted, source });
+  });
+  for await (const chunk of chunks) {
+    if (chunk.ok) {
+      offset = chunk.value.offset + chunk.value.data.length;
+      tailBytes = 0;
+    }
+    yield chunk;
+  }
+}
+
+async function* remoteOutput(
+  context: ApiContext,
+  attempt: Attempt,
+  request: Parameters<ApiContext["outputLink"]["read"]>[0],
+): AsyncGenerator<Result<ChunkMessage, NlError>> {
+  for await (const chunk of context.outputLink.read(request)) {
+    if (!chunk.ok) return yield chunk;
+    yield* messages(context, chunk.value, attempt);
+  }
+}
+
+/** Where what this machine holds is read. */
+export type HeldHere = Pick<
+  ApiContext,
+  "nodeId" | "outputReader" | "artifactReader" | "stopping"
+> & {
+  readonly copies: Pick<ApiContext["copies"], "find">;
+  readonly platform: Pick<ApiContext["platform"], "clock">;
+};
+
+/** `Worker.ReadLocalOutput`: what this machine holds, for another node. */
+export async function* readLocalOutput(
+  context: HeldHere,
+  caller: Caller & { readonly signal: AbortSignal },
+  request: ReadOutputRequest,
+): AsyncGenerator<Result<ChunkMessage, NlError>> {
+  if (!isJobId(request.jobId)) return yield err(notAnId(request.jobId));
+  const { attempt: number, offset, tailBytes, follow, holds } = request;
+  const signal = AbortSignal.any([caller.signal, context.stopping]);
+  const id = attemptId(request.jobId, number);
+  const wanted = { attemptId: id, offset, tailBytes, follow, holds, signal };
+  yield* localOutput(context, { number, nodeId: context.nodeId }, wanted);
+  // The task goes on without this process: an end without a word would pass for that of its output.
+  if (context.stopping.aborted) yield err(draining(context.nodeId));
+}
+
+async function* localOutput(
+  context: HeldHere,
+  attempt: Pick<Attempt, "number" | "nodeId">,
+  read: Parameters<ApiContext["outputReader"]["read"]>[0],
+): AsyncGenerator<Result<ChunkMessage, NlError>> {
+  try {
+    const copy = await context.copies.find(read.attemptId);
+    const chunks = copy === null ? context.outputReader.read(read) : outputOfCopy(copy, read);
+    for await (const chunk of chunks) yield* messages(context, chunk, attempt);
+  } catch (error) {
+    if (error instanceof InvariantError || read.signal.aborted) throw error;
+    yield err(
+      nlError(
+        "not_found",
+        `the output of attempt ${read.attemptId} cannot be read on node ${context.nodeId} (${error instanceof Error ? error.message : String(error)})`,
+      ),
+    );
+  }
+}
+
+function* messages(
+  context: HeldHere,
+  chunk: OutputChunk,
+  attempt: Pick<Attempt, "number" | "nodeId">,
+): Generator<Result<ChunkMessage, NlError>> {
+  const at = context.platform.clock.now();
+  const { data } = chunk;
+  let from = 0;
+  do {
+    const to = Math.min(from + CHUNK_BYTES_MAX, data.length);
+    yield ok({
+      offset: chunk.offset + from,
+      stream: STREAMS[chunk.stream],
+      data: data.subarray(from, to),
+      ...(from === 0 ? gapOf(chunk, attempt.nodeId) : NO_GAP),
+      at,
+      complete: chunk.complete && to === data.length,
+      attempt: attempt.number,
+      written: [...(chunk.written ?? [])],
+    });
+    from = to;
+  } while (from < data.length);
+}
+
+const NO_GAP = { skippedBytes: 0, skippedCause: "", nodeId: "" };
+
+const gapOf = ({ skippedBytes, skippedCause }: OutputChunk, nodeId: string) =>
+  skippedBytes === 0 ? NO_GAP : { skippedBytes, skippedCause, nodeId };

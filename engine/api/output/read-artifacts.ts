@@ -1,0 +1,127 @@
+import {
+  JobsService,
+  type ArtifactPiece as PieceMessage,
+  type ReadArtifactsRequest,
+} from "../../../proto/gen/nl/v1/jobs.ts";
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { InvariantError } from "../../lib/assert.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { attemptId, isJobId } from "../../model/ids.ts";
+import type { ArtifactChunk, ArtifactRequest } from "../../platform/artifact-reader.ts";
+import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
+import { notAnId, resolveJob } from "../jobs/resolve-job.ts";
+import { type Caller, rejectUnlessOwner } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { readView } from "../pipeline/read.ts";
+import { fromHolders } from "./output-holders.ts";
+import type { HeldHere } from "./output-source.ts";
+import { artifactsOfCopy } from "./read-copy.ts";
+
+type Reader = Caller & { readonly signal: AbortSignal };
+type Chunks = AsyncGenerator<Result<PieceMessage, NlError>>;
+
+/** The artifacts of a job wherever it ran, through any node. */
+export async function* readArtifacts(
+  context: ApiContext,
+  caller: Reader,
+  request: ReadArtifactsRequest,
+): Chunks {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return yield reading;
+  const { view } = reading.value;
+  const job = resolveJob(view, request.jobId);
+  if (!job.ok) return yield job;
+  const rejection = rejectUnlessOwner(caller, JobsService.readArtifacts.path, job.value);
+  if (rejection !== null) return yield err(rejection);
+  const attempt = endedAttempt(view, job.value, request.attempt);
+  if (!attempt.ok) return yield attempt;
+  const wanted = { path: plain(request.path), list: request.list, signal: caller.signal };
+  let isThere = request.path === "";
+  for await (const chunk of artifactsOf(context, attempt.value, wanted)) {
+    isThere = true;
+    yield chunk.ok ? ok(message(chunk.value)) : chunk;
+  }
+  if (!isThere) yield err(noArtifact(job.value, request.path));
+}
+
+/** From the node that ran the attempt, or from where a copy is. */
+export async function* artifactsOf(
+  context: ApiContext,
+  attempt: Attempt,
+  { signal, ...wanted }: Omit<ArtifactRequest, "attemptId"> & { readonly signal: AbortSignal },
+): AsyncGenerator<Result<ArtifactChunk, NlError>> {
+  const request = { ...wanted, attemptId: attempt.id };
+  let sent = 0;
+  const chunks = fromHolders(context, attempt, (source) =>
+    from(
+      sent,
+      source === null
+        ? here(context, request)
+        : context.outputLink.readArtifacts({ ...request, source, signal }),
+    ),
+  );
+  for await (const chunk of chunks) {
+    sent += 1;
+    yield chunk;
+  }
+}
+
+/** `Worker.ReadLocalArtifacts`: what this machine holds, for another node. */
+export async function* readLocalArtifacts(
+  context: HeldHere,
+  { jobId, attempt, path, list }: ReadArtifactsRequest,
+): Chunks {
+  if (!isJobId(jobId)) return yield err(notAnId(jobId));
+  for await (const chunk of here(context, { attemptId: attemptId(jobId, attempt), path, list })) {
+    yield chunk.ok ? ok(message(chunk.value)) : chunk;
+  }
+}
+
+async function* here(
+  context: HeldHere,
+  request: ArtifactRequest,
+): AsyncGenerator<Result<ArtifactChunk, NlError>> {
+  try {
+    const copy = await context.copies.find(request.attemptId);
+    const { artifactReader } = context;
+    const chunks =
+      copy === null ? artifactReader.readArtifacts(request) : artifactsOfCopy(copy, request);
+    for await (const chunk of chunks) yield ok(chunk);
+  } catch (error) {
+    if (error instanceof InvariantError) throw error;
+    const what = `the artifacts of attempt ${request.attemptId} cannot be read`;
+    yield err(nlError("not_found", `${what} on node ${context.nodeId}`, String(error)));
+  }
+}
+
+/** A copy has the same chunks in the same order: it goes on where the node that ran the job went. */
+async function* from<T>(place: number, chunks: AsyncIterable<Result<T, NlError>>) {
+  let count = 0;
+  for await (const chunk of chunks) {
+    count += 1;
+    if (count > place || !chunk.ok) yield chunk;
+  }
+}
+
+/** Artifacts are taken when an attempt has ended. */
+export function endedAttempt(
+  view: ClusterView,
+  job: Job,
+  number: number,
+): Result<Attempt, NlError> {
+  const attempts = view.attemptsOf(job.id);
+  const isWanted = (one: Attempt): boolean => number === 0 || one.number === number;
+  const found = attempts.findLast((one) => one.state === "exited" && isWanted(one));
+  if (found !== undefined) return ok(found);
+  const what = number === 0 ? `no attempt of job ${job.id}` : `attempt ${number} of job ${job.id}`;
+  const sentence = `${what} has ${number === 0 ? "" : "not "}ended here: artifacts are taken at its end`;
+  return err(nlError("wrong_state", sentence, `nl wait ${job.id}`));
+}
+
+const plain = (path: string): string => path.replace(/^(\.\/)+/, "").replace(/\/+$/, "");
+
+const message = (chunk: ArtifactChunk): PieceMessage => ({ ...chunk, data: asBuffer(chunk.data) });
+
+const noArtifact = (job: Job, path: string): NlError =>
+  nlError("not_found", `job ${job.id} has no artifact ${path}`, `nl cp --ls ${job.id}:`);

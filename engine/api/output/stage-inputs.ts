@@ -1,0 +1,303 @@
+import { mkdtemp, open, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pipeline, Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
+import { parseExactJson } from "../../lib/exact-json.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import {
+  isGzip,
+  isZlibError,
+  paddingAfter,
+  TAR_END_BYTES,
+  tarHeader,
+} from "../../lib/tar-header.ts";
+import { type JobId, parseAttemptId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { resultVariable } from "../../model/variable-name.ts";
+import type { ArtifactChunk } from "../../platform/artifact-reader.ts";
+import type { TaskRequest } from "../../platform/task-host.ts";
+import { UPLOAD_BYTES_MAX, UPLOAD_CHUNK_BYTES } from "../../platform/upload-store.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
+import { indexesOf } from "../../state/flows/element-id.ts";
+import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { fetchUpload } from "../uploads/uploads.ts";
+import { artifactsOf, endedAttempt } from "./read-artifacts.ts";
+
+/** What a job that ended before has left, and the directory in which it is found. */
+type Leaving = {
+  readonly directory: string;
+  readonly isElement: boolean;
+  readonly attempt: Attempt;
+  readonly result: string;
+};
+
+/** A JSON value goes into the environment as well. */
+const RESULT_BYTES_MAX = 64 * 1024;
+
+/** By what they were made of: the elements of an array all get the same. */
+const gathered = new Map<string, Promise<Result<MergedSettings, Failure>>>();
+const GATHERED_MAX = 64;
+/** Who asks again within this time is told the same: to find out that a node is silent takes long. */
+const FAILURE_MILLIS = 5_000;
+
+type MergedSettings = { readonly hash: string; readonly env: JobSpec["env"] };
+
+type Failure = { readonly why: string; readonly isLasting: boolean };
+
+/** Another try would end in the same way. */
+class PermanentError extends Error {}
+
+/**
+ * Brings what goes along with a job to this node: the directory that was uploaded for it, and what the jobs
+ * before it have left, each in a directory with its name. The error is one sentence, and holds for now: what
+ * cannot be had at all, or not for as long as the job may take to start, is `missing` in its request.
+ */
+export async function stageInputs(
+  context: ApiContext,
+  request: TaskRequest,
+): Promise<Result<TaskRequest, string>> {
+  const { spec } = request;
+  if (spec.upload !== "") await fetchUpload(context, spec.upload).catch(() => {});
+  const leavings = leavingsFor(context.replica.view, parseAttemptId(request.attemptId).jobId);
+  if (leavings.length === 0) return ok(request);
+  const key = [spec.upload, ...leavings.map(({ attempt }) => attempt.id)].join(" ");
+  const inputs = await shared(context, key, () => gather(context, spec.upload, leavings));
+  if (!inputs.ok) {
+    const { why, isLasting } = inputs.error;
+    return isLasting || isLate(context, request) ? ok({ ...request, missing: why }) : err(why);
+  }
+  const { hash: upload, env } = inputs.value;
+  return ok({ ...request, spec: { ...spec, upload, env: { ...spec.env, ...env } } });
+}
+
+function isLate({ replica }: ApiContext, { attemptId, spec }: TaskRequest): boolean {
+  const assignedAt = replica.view.attempt(attemptId)?.assignedAt ?? replica.time();
+  return replica.time() - assignedAt >= spec.startTimeoutMillis;
+}
+
+/** Gathered once for all that start with the same, and again when it was swept since. */
+async function shared(
+  context: ApiContext,
+  key: string,
+  gatherAll: () => Promise<Result<MergedSettings, Failure>>,
+): Promise<Result<MergedSettings, Failure>> {
+  const known = gathered.get(key);
+  if (known === undefined) {
+    const gathering = gatherAll();
+    remember(key, gathering);
+    const inputs = await gathering;
+    if (!inputs.ok) {
+      context.platform.timers.after(FAILURE_MILLIS, () => {
+        if (gathered.get(key) === gathering) gathered.delete(key);
+      });
+    }
+    return inputs;
+  }
+  const inputs = await known;
+  if (!inputs.ok || (await context.uploads.read(inputs.value.hash, 0)) !== null) return inputs;
+  if (gathered.get(key) === known) gathered.delete(key);
+  return shared(context, key, gatherAll);
+}
+
+function remember(key: string, inputs: Promise<Result<MergedSettings, Failure>>): void {
+  gathered.set(key, inputs);
+  for (const oldest of gathered.keys()) {
+    if (gathered.size <= GATHERED_MAX) return;
+    gathered.delete(oldest);
+  }
+}
+
+/** Of the same user only: what somebody else's job has left is theirs. */
+function leavingsFor(view: ClusterView, id: JobId): readonly Leaving[] {
+  const job = view.jobs.get(id);
+  if (job === undefined) return [];
+  const leavings = specOf(job.spec).after.flatMap((dependency) => {
+    const before = view.jobs.get(dependency.job as JobId);
+    return before !== undefined && mayAccess(job, before)
+      ? runsOf(view, before).flatMap((run) => leavingsOf(view, run))
+      : [];
+  });
+  // An element that ran again stands behind its former self, and takes its place.
+  const last = new Map(leavings.map((leaving) => [leaving.directory, leaving]));
+  return leavings.filter((one) => !one.isElement || last.get(one.directory) === one);
+}
+
+/** With what has run again since, and completed: of a single job the last run alone counts. */
+function runsOf(view: ClusterView, job: Job): readonly Job[] {
+  const again = view
+    .rerunsOf(job.id)
+    .filter((run) => mayAccess(job, run) && run.state === "completed");
+  return specOf(job.spec).array === null ? [job, ...again].slice(-1) : [job, ...again];
+}
+
+function leavingsOf(view: ClusterView, job: Job): readonly Leaving[] {
+  const { name, artifacts, array, result } = specOf(job.spec);
+  if (artifacts.length === 0 && result === "") return [];
+  const directory = name.replaceAll("/", "-") || job.id;
+  if (array === null) return leavingOf(view, job, { directory, result, isElement: false });
+  return indexesOf(array).flatMap((index) => {
+    const element = view.element(job.id, index);
+    const place = { directory: `${directory}/${index}`, result: "", isElement: true };
+    return element === undefined ? [] : leavingOf(view, element, place);
+  });
+}
+
+function leavingOf(
+  view: ClusterView,
+  job: Job,
+  place: Omit<Leaving, "attempt">,
+): readonly Leaving[] {
+  const attempt = endedAttempt(view, job, 0);
+  return attempt.ok ? [{ ...place, attempt: attempt.value }] : [];
+}
+
+/** One directory of all: first to disk, because an upload goes by the hash of the whole. */
+async function gather(
+  context: ApiContext,
+  upload: string,
+  leavings: readonly Leaving[],
+): Promise<Result<MergedSettings, Failure>> {
+  try {
+    const directory = await mkdtemp(join(tmpdir(), "nl-goods-"));
+    try {
+      return ok(await gatherIn(context, { directory, upload, leavings }));
+    } finally {
+      await rm(directory, { recursive: true, force: true });
+    }
+  } catch (cause) {
+    const why = `after: ${cause instanceof Error ? cause.message : String(cause)}`;
+    return err({ why, isLasting: cause instanceof PermanentError });
+  }
+}
+
+type GroupCommit = {
+  readonly directory: string;
+  readonly upload: string;
+  readonly leavings: readonly Leaving[];
+};
+
+async function gatherIn(
+  context: ApiContext,
+  { directory, upload, leavings }: GroupCommit,
+): Promise<MergedSettings> {
+  const file = await open(join(directory, "goods.tar"), "w+", 0o600);
+  try {
+    const hasher = new Bun.CryptoHasher("sha256");
+    let totalBytes = 0;
+    const write = async (bytes: Uint8Array): Promise<void> => {
+      totalBytes += bytes.length;
+      if (totalBytes > UPLOAD_BYTES_MAX) {
+        throw new PermanentError("what the jobs before it have left is more than 1 GiB");
+      }
+      hasher.update(bytes);
+      await file.appendFile(bytes);
+    };
+    await writeUpload(context, upload, write);
+    const env: Record<string, string> = {};
+    for (const leaving of leavings) Object.assign(env, await writeLeaving(context, leaving, write));
+    await write(Buffer.alloc(TAR_END_BYTES));
+    const hash = hasher.digest("hex");
+    for (let offset = 0; offset < totalBytes; offset += UPLOAD_CHUNK_BYTES) {
+      const buffer = Buffer.alloc(Math.min(UPLOAD_CHUNK_BYTES, totalBytes - offset));
+      await file.read(buffer, 0, buffer.length, offset);
+      const taken = await context.uploads.put({ hash, totalBytes, offset, data: buffer });
+      if (!taken.ok) throw new Error(taken.error.message);
+      if (taken.value.complete) break;
+    }
+    return { hash, env };
+  } finally {
+    await file.close();
+  }
+}
+
+type Write = (bytes: Uint8Array) => Promise<void>;
+
+/** As an uncompressed tar. The task host reads on past its end marker, where the inputs follow. */
+async function writeUpload(context: ApiContext, hash: string, write: Write): Promise<void> {
+  if (hash === "") return;
+  const first = await context.uploads.read(hash, 0);
+  const chunks = chunksOf(context, hash);
+  const isCompressed = first !== null && isGzip(first.data);
+  let bytes = 0;
+  try {
+    for await (const chunk of isCompressed ? gunzipped(chunks) : chunks) {
+      await write(chunk);
+      bytes += chunk.length;
+    }
+  } catch (error) {
+    if (!isZlibError(error)) throw error;
+    throw new PermanentError(`its upload is invalid gzip data (${error.message})`);
+  }
+  await write(Buffer.alloc(paddingAfter(bytes)));
+}
+
+async function* chunksOf({ uploads }: ApiContext, hash: string): AsyncGenerator<Uint8Array> {
+  for (let offset = 0; ; ) {
+    const chunk = await uploads.read(hash, offset);
+    if (chunk === null) throw new Error("no node that answers has its directory any more");
+    yield chunk.data;
+    offset += chunk.data.length;
+    if (offset >= chunk.totalBytes) return;
+  }
+}
+
+const gunzipped = (chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> =>
+  pipeline(Readable.from(chunks), createGunzip(), () => undefined);
+
+/** Returns what goes into the environment: `NL_RESULT_BUILD` of the job `build`. */
+async function writeLeaving(
+  context: ApiContext,
+  { directory, attempt, result }: Leaving,
+  write: Write,
+): Promise<JobSpec["env"]> {
+  const value: Uint8Array[] = [];
+  const request = { path: "", list: false, signal: context.stopping };
+  let left = 0;
+  for await (const found of artifactsOf(context, attempt, request)) {
+    if (!found.ok) throw unread(context, { directory, attempt }, found.error.message);
+    const { path, sizeBytes, offset, data } = found.value;
+    if (offset === 0 && left > 0) throw new Error(`a file of ${directory} is shorter than it was`);
+    await writeChunk(directory, found.value, write);
+    left = sizeBytes - offset - data.length;
+    if (path === result && sizeBytes <= RESULT_BYTES_MAX) value.push(data);
+  }
+  return value.length === 0
+    ? {}
+    : { [resultVariable(directory)]: asJson(directory, Buffer.concat(value)) };
+}
+
+/** A node that has left the cluster never comes back; but what it had may be on its way again. */
+function unread(
+  { replica }: ApiContext,
+  { directory, attempt }: Pick<Leaving, "directory" | "attempt">,
+  why: string,
+): Error {
+  const words = `what ${directory} left cannot be read: ${why}: nl rerun ${attempt.jobId} makes it again`;
+  const { view } = replica;
+  const array = view.jobs.get(attempt.jobId)?.links?.array || attempt.jobId;
+  const isComing = view.rerunsOf(array).some((again) => !isJobFinished(again));
+  const mayCome = isComing || view.nodes.has(attempt.nodeId);
+  return mayCome ? new Error(words) : new PermanentError(words);
+}
+
+async function writeChunk(directory: string, chunk: ArtifactChunk, write: Write): Promise<void> {
+  const { path, sizeBytes: size, executable: isExecutable, offset, data } = chunk;
+  const name = `${directory}/${path.replace(/^\/+/, "")}`;
+  const entry = { name, link: "", size, isExecutable, modifiedMillis: 0 };
+  if (offset === 0) for (const part of tarHeader(entry)) await write(part);
+  await write(data);
+  if (offset + data.length === size) await write(Buffer.alloc(paddingAfter(size)));
+}
+
+/** In one line. */
+function asJson(directory: string, bytes: Buffer): string {
+  try {
+    return JSON.stringify(parseExactJson(bytes));
+  } catch {
+    throw new PermanentError(`the result of ${directory} is no JSON`);
+  }
+}

@@ -1,0 +1,67 @@
+import { err, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { authorizeCaller } from "./authorize-caller.ts";
+import { authorOf, type Caller, rejectFormer, rejectMethod } from "./caller.ts";
+import type { ApiContext } from "./context.ts";
+import { draining } from "./errors.ts";
+import { readView } from "./read.ts";
+
+/** The one gate of every call: the caller as the cluster sees them today, if they may make it. */
+export function admitCaller<C extends Caller>(
+  context: ApiContext,
+  caller: C,
+  path: string,
+): Result<C, NlError> {
+  const admitted = authorize(context, caller, path);
+  if (!admitted.ok) noteRejection(context, caller, { path, rejection: admitted.error });
+  return admitted;
+}
+
+/**
+ * For who was refused by `admitCaller`'s rule on a node that may be behind: what they were given a moment
+ * ago counts, once it was acked.
+ */
+export async function admitAfterAll<C extends Caller>(
+  context: ApiContext,
+  caller: C,
+  path: string,
+): Promise<Result<C, NlError>> {
+  const isBehind = caller.principal.kind === "user" && !context.leadership.leads;
+  if (isBehind && !context.stopping.aborted) await readView(context, caller, false);
+  return admitCaller(context, caller, path);
+}
+
+export function authorize<C extends Caller>(
+  context: ApiContext,
+  caller: C,
+  path: string,
+): Result<C, NlError> {
+  const { stopping, nodeId } = context;
+  return stopping.aborted ? err(draining(nodeId)) : reauthorize(context, caller, path);
+}
+
+/** For a stream that is open: it may last for days, and goes on while the node stops. */
+export function reauthorize<C extends Caller>(
+  { replica, platform }: ApiContext,
+  caller: C,
+  path: string,
+): Result<C, NlError> {
+  const judged = authorizeCaller(caller, replica.view, platform.clock.now());
+  if (!judged.ok) return judged;
+  const rejection = rejectFormer(caller, path, replica.view) ?? rejectMethod(judged.value, path);
+  return rejection === null ? judged : err(rejection);
+}
+
+/** Of those who may not, whatever they ask for. Others are told what is wrong with it. */
+export function noteRejection(
+  { onRefused, rates }: ApiContext,
+  caller: Caller,
+  { path, rejection }: { readonly path: string; readonly rejection: NlError },
+): void {
+  const { code } = rejection;
+  if (code !== "forbidden" && code !== "unauthenticated") return;
+  rates.chargeRejection(caller);
+  // The path is a stranger's word until its method is known.
+  const what = path.slice(path.lastIndexOf(".") + 1).slice(0, 100);
+  onRefused({ by: authorOf(caller.principal), what, code });
+}

@@ -1,0 +1,305 @@
+import { ClusterService, type SavedPiece } from "../../../proto/gen/nl/v1/cluster.ts";
+import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
+import type {
+  ArtifactPiece,
+  OutputChunk,
+  ReadArtifactsRequest,
+  ReadOutputRequest,
+} from "../../../proto/gen/nl/v1/jobs.ts";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { type WatchRequest, WatchService } from "../../../proto/gen/nl/v1/watch.ts";
+import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { USER_LIMITS } from "../../model/user-limits.ts";
+import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
+import { DigestCache } from "../cluster/digest-cache.ts";
+import { saveSnapshot } from "../cluster/save-snapshot.ts";
+import { JobChanges } from "../jobs/job-changes.ts";
+import { type SubmitChannel, SubmitPipe } from "../jobs/submit/submit-stream.ts";
+import { OutputReplicator } from "../output/output-replicator.ts";
+import { readLocalOutput } from "../output/output-source.ts";
+import { readArtifacts, readLocalArtifacts } from "../output/read-artifacts.ts";
+import { readOutput } from "../output/read-output.ts";
+import { stageInputs } from "../output/stage-inputs.ts";
+import { UserGate } from "../quotas/user-gate.ts";
+import { openSecrets } from "../secrets/secrets.ts";
+import type { WatchSink } from "../watch/subscriber.ts";
+import { watch } from "../watch/watch.ts";
+import { WatchHub, type WatchSession } from "../watch/watch-hub.ts";
+import { admitAfterAll, admitCaller, authorize, noteRejection } from "./admit-caller.ts";
+import { callAtLeader } from "./at-leader.ts";
+import type { Caller } from "./caller.ts";
+import type { ApiContext, ApiDeps } from "./context.ts";
+import { overloaded } from "./errors.ts";
+import { answerForwarded } from "./forwarded.ts";
+import { Gate } from "./gate.ts";
+import { KeyedQueue } from "./keyed-queue.ts";
+import { Leadership } from "./leadership.ts";
+import { LongLivedCalls } from "./long-lived-calls.ts";
+import type { Method } from "./method.ts";
+import { METHODS, submitJobsMethod } from "./methods.ts";
+import { CallRates } from "./rate-limits.ts";
+
+/** Streams of a kind on one node; watchers are counted by the hub. */
+const READERS_MAX = 1_000;
+/** Other servers read for their users, each within its own limits. */
+const RELAYS_MAX = 5 * READERS_MAX;
+const SUBMIT_STREAMS_MAX = 1_000;
+const SAVERS_MAX = 4;
+
+type Reader = Caller & { readonly signal: AbortSignal };
+type Chunks = AsyncIterable<Result<OutputChunk, NlError>>;
+type Artifacts = AsyncIterable<Result<ArtifactPiece, NlError>>;
+
+/**
+ * The cluster's operations on this node. Every call is authorised here, whatever translated it;
+ * who is calling has been established by the translation.
+ */
+export interface Api {
+  start(): void;
+  /** New calls are sent elsewhere, those that last are ended. */
+  stop(): void;
+  /** A call with one answer. Requests and answers are messages of `proto/nl/v1`. */
+  call(path: string, caller: Caller, request: Buffer): Promise<Result<Uint8Array, NlError>>;
+  /** Where the leader is, when that is another node; else empty. */
+  leaderAddress(): string;
+  /** Null: the caller may call `path` today. The call itself is judged again. */
+  refuse(caller: Caller, path: string): Promise<NlError | null>;
+  /** A call that another server received and sent here, with the identity it verified. */
+  forwarded(caller: Caller, request: Buffer): Promise<Result<Uint8Array, NlError>>;
+  readOutput(caller: Reader, request: ReadOutputRequest): Chunks;
+  readLocalOutput(caller: Reader, request: ReadOutputRequest): Chunks;
+  readArtifacts(caller: Reader, request: ReadArtifactsRequest): Artifacts;
+  readLocalArtifacts(caller: Reader, request: ReadArtifactsRequest): Artifacts;
+  saveSnapshot(caller: Reader): AsyncIterable<Result<SavedPiece, NlError>>;
+  watch(
+    caller: Caller,
+    request: WatchRequest,
+    sink: WatchSink,
+  ): Promise<Result<WatchSession, NlError>>;
+  /** For a job that starts here: its directory, with what the jobs before it have left. */
+  stageInputs(request: TaskRequest): Promise<Result<TaskRequest, string>>;
+  /** For a job that starts here: what it may have of its secrets, or why not. */
+  openSecrets(request: TaskRequest): Promise<readonly TaskSecret[]>;
+  submitStream(caller: Caller, channel: SubmitChannel): Result<SubmitPipe, NlError>;
+}
+
+/** To be created once the replica has started, and started before the first call arrives. */
+export function createApi(deps: ApiDeps): Api {
+  const stopping = new AbortController();
+  const leadership = new Leadership(deps.replica, deps.platform.timers);
+  const digests = new DigestCache(deps, leadership);
+  const context: ApiContext = {
+    ...deps,
+    leadership,
+    digests,
+    jobChanges: new JobChanges(),
+    removals: new Gate(1),
+    rotations: new Gate(1),
+    turns: new KeyedQueue(),
+    gatheredFor: new Map(),
+    rates: new CallRates(deps.callsPerSecond, deps.platform.clock),
+    startedAtMillis: deps.platform.clock.monotonicMillis(),
+    stopping: stopping.signal,
+  };
+  const hub = new WatchHub(context);
+  const lasting = new LongLivedCalls(context);
+  const copyKeeper = new OutputReplicator(context);
+  deps.replica.listen({
+    onFacts: (facts, view) => {
+      context.jobChanges.onFacts(facts);
+      copyKeeper.onFacts(facts);
+      hub.onFacts(facts, view);
+      lasting.onFacts(facts);
+    },
+    onRestored: (view) => {
+      context.jobChanges.onRestored();
+      hub.onRestored(view);
+      lasting.judgeAll();
+    },
+  });
+  return {
+    start: () => {
+      leadership.start();
+      digests.start();
+      copyKeeper.start();
+    },
+    stop: () => {
+      stopping.abort();
+      digests.stop();
+      copyKeeper.stop();
+      hub.stop();
+    },
+    ...operations({ ...context, hub }, lasting),
+  };
+}
+
+function operations(
+  context: ApiContext & { readonly hub: WatchHub },
+  lasting: LongLivedCalls,
+): Omit<Api, "start" | "stop"> {
+  const admit = <C extends Caller>(caller: C, path: string) => admitCaller(context, caller, path);
+  const waits = new UserGate(USER_LIMITS.waits, "calls that wait for jobs");
+  const userStreams = new UserGate(USER_LIMITS.streams, "open streams");
+  const methods = new Map([...METHODS].map(([path, one]) => [path, noted(counted(one, waits))]));
+  const call: Api["call"] = async (path, asking, request) => {
+    const method = methods.get(path);
+    const tooOften = context.rates.refuse(asking);
+    if (tooOften !== null) {
+      context.onRateLimited();
+      return err(tooOften);
+    }
+    const early = authorize(context, asking, path);
+    const admitted = early.ok ? early : await admitAfterAll(context, asking, path);
+    if (!admitted.ok) return admitted;
+    const rejection = rejectCall(path, method, request.length);
+    if (method === undefined || rejection !== null) return err(rejection ?? unknownMethod(path));
+    const caller = admitted.value;
+    return answered({ context, lasting, asking }, method, { caller, request });
+  };
+  const streams = new Gate(SUBMIT_STREAMS_MAX);
+  return {
+    call,
+    leaderAddress: () => leaderAddress(context),
+    refuse: async (caller, path) => {
+      if (authorize(context, caller, path).ok) return null;
+      const admitted = await admitAfterAll(context, caller, path);
+      return admitted.ok ? null : admitted.error;
+    },
+    forwarded: (hop, request) => {
+      const caller = admit(hop, ForwardService.call.path);
+      if (!caller.ok) return Promise.resolve(caller);
+      return answerForwarded(call, hop, request);
+    },
+    ...longLivedOperations(context, lasting, userStreams),
+    stageInputs: (request) => stageInputs(context, request),
+    openSecrets: (request) => openSecrets(context, request),
+    submitStream: (asking, channel) => {
+      const admitted = admit(asking, JobsService.submitStream.path);
+      if (!admitted.ok) return admitted;
+      const left = enterBoth(admitted.value, userStreams, streams);
+      if (!left.ok) return left;
+      const onOver = left.value;
+      // As they came: each of their entries is judged by what is known then.
+      const pipe = { context, caller: asking, submitJobs: submitJobsMethod, channel, onOver };
+      return ok(new SubmitPipe(pipe));
+    },
+  };
+}
+
+function enterBoth(caller: Caller, own: UserGate, shared: Gate): Result<() => void, NlError> {
+  const leaveOwn = own.enter(caller);
+  if (!leaveOwn.ok) return leaveOwn;
+  const leaveShared = shared.enter();
+  const leave = (): void => {
+    leaveOwn.value();
+    leaveShared?.();
+  };
+  if (leaveShared !== null) return ok(leave);
+  leave();
+  return err(overloaded());
+}
+
+function counted(method: Method, waits: UserGate): Method {
+  if (!method.waits) return method;
+  return {
+    ...method,
+    run: (context, caller, request) =>
+      waits.answer(caller, () => method.run(context, caller, request)),
+  };
+}
+
+type Answering = {
+  readonly context: ApiContext;
+  readonly lasting: LongLivedCalls;
+  /** As they came: judged again while a call waits. */
+  readonly asking: Caller;
+};
+
+function answered(
+  { context, lasting, asking }: Answering,
+  method: Method,
+  { caller, request }: { readonly caller: Caller; readonly request: Buffer },
+): Promise<Result<Uint8Array, NlError>> {
+  if (method.place === "leader") return callAtLeader(context, method, { caller, request });
+  if (!method.waits) return method.run(context, caller, request);
+  return lasting.answer(asking, method.path, (current) => method.run(context, current, request));
+}
+
+type LongLived = Pick<
+  Api,
+  | "readOutput"
+  | "readLocalOutput"
+  | "readArtifacts"
+  | "readLocalArtifacts"
+  | "saveSnapshot"
+  | "watch"
+>;
+
+/** What is sent chunk by chunk, at the pace of its reader. */
+function longLivedOperations(
+  context: ApiContext & { readonly hub: WatchHub },
+  lasting: LongLivedCalls,
+  streams: UserGate,
+): LongLived {
+  const relays = new Gate(RELAYS_MAX);
+  const [readers, savers] = [new Gate(READERS_MAX), new Gate(SAVERS_MAX)];
+  const read = <T>(
+    caller: Reader,
+    { path }: { readonly path: string },
+    open: (caller: Reader) => AsyncIterable<Result<T, NlError>>,
+    gate = caller.principal.kind === "node" ? relays : readers,
+  ): AsyncIterable<Result<T, NlError>> =>
+    lasting.read(caller, { path, gate }, (admitted) =>
+      streams.read(admitted, () => open(admitted)),
+    );
+  return {
+    readOutput: (asking, request) =>
+      read(asking, JobsService.readOutput, (caller) => readOutput(context, caller, request)),
+    readLocalOutput: (asking, request) =>
+      read(asking, WorkerService.readLocalOutput, (caller) =>
+        readLocalOutput(context, caller, request),
+      ),
+    readArtifacts: (asking, request) =>
+      read(asking, JobsService.readArtifacts, (caller) => readArtifacts(context, caller, request)),
+    readLocalArtifacts: (asking, request) =>
+      read(asking, WorkerService.readLocalArtifacts, () => readLocalArtifacts(context, request)),
+    saveSnapshot: (asking) =>
+      read(asking, ClusterService.saveSnapshot, (caller) => saveSnapshot(context, caller), savers),
+    watch: (asking, request, sink) =>
+      lasting.watch(asking, { path: WatchService.watch.path, sink }, (caller, inner) =>
+        streams.watch(caller, inner, (counting) =>
+          watch(context, caller, { request, sink: counting }),
+        ),
+      ),
+  };
+}
+
+function leaderAddress({ leadership }: ApiContext): string {
+  const route = leadership.route();
+  return route.kind === "other" ? route.address : "";
+}
+
+/** Whether a job is the caller's own is seen only while it is answered. */
+const noted = (method: Method): Method => ({
+  ...method,
+  run: async (context, caller, request) => {
+    const answer = await method.run(context, caller, request);
+    if (!answer.ok) noteRejection(context, caller, { path: method.path, rejection: answer.error });
+    return answer;
+  },
+});
+
+function rejectCall(path: string, method: Method | undefined, bytes: number): NlError | null {
+  if (method === undefined) return unknownMethod(path);
+  if (bytes <= method.limitBytes) return null;
+  return nlError(
+    "too_large",
+    `the request has ${bytes} bytes; the limit of this call is ${method.limitBytes}`,
+    "send less at once",
+  );
+}
+
+const unknownMethod = (path: string): NlError =>
+  nlError("invalid_argument", `there is no method ${path.slice(0, 100)}`, "see proto/nl/v1");

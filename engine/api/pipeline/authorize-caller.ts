@@ -1,0 +1,74 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { outranks, type Role } from "../../security/identity.ts";
+import { credentialOf, type PresentedCredential } from "../../security/presented-credential.ts";
+import { CREDENTIAL } from "../../state/access/credential.ts";
+import { USER, type UserRecord } from "../../state/access/user.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { Caller } from "./caller.ts";
+
+/**
+ * The caller as the cluster sees them today: with the role that their record says, and refused when
+ * they are disabled, or when what they show has been revoked. Whoever passes a call on sends what was
+ * shown, not this, so that the next node judges for itself.
+ */
+export function authorizeCaller<C extends Caller>(
+  caller: C,
+  view: ClusterView,
+  now: UnixMillis,
+): Result<C, NlError> {
+  const { principal, shown } = caller;
+  if (principal.kind === "node") {
+    // A node that the table does not know gets the weaker rights.
+    const isServer = view.nodes.get(principal.nodeId)?.roles.includes("server") ?? false;
+    return ok({ ...caller, principal: { ...principal, isWorker: !isServer } });
+  }
+  const rejection = shown === null ? null : rejectPresented(shown, view, now);
+  if (rejection !== null) return err(rejection);
+  const record = view.records(USER).get(principal.name);
+  if (record === undefined) return shown?.needsRecord ? err(unknown(principal.name)) : ok(caller);
+  if (record.disabled) return err(disabled(principal.name));
+  const role = roleOf(record, shown) ?? principal.role;
+  return ok({ ...caller, principal: { ...principal, role } });
+}
+
+function rejectPresented(
+  shown: PresentedCredential,
+  view: ClusterView,
+  now: UnixMillis,
+): NlError | null {
+  const { kind, expiresAt } = shown;
+  // A connection may last longer than the certificate that opened it.
+  if (expiresAt <= now) {
+    return nlError("unauthenticated", `the ${kind} has expired`, ANOTHER[kind]);
+  }
+  const isRevoked = (id = ""): boolean => view.records(CREDENTIAL).get(id)?.revoked === true;
+  if (!isRevoked(credentialOf(shown)) && !isRevoked(shown.endsWith)) return null;
+  return nlError("unauthenticated", `the ${kind} was revoked`, ANOTHER[kind]);
+}
+
+/** Null: what the caller shows decides. */
+function roleOf(record: UserRecord, shown: PresentedCredential | null): Role | null {
+  if (record.role === "") return null;
+  // A token may have been made to open less than its user may do: it never opens more.
+  const isLess = shown?.kind === "token" && outranks(record.role, shown.role);
+  return isLess ? null : record.role;
+}
+
+const ANOTHER = {
+  certificate: "an administrator makes another: nl certs issue --user NAME --role ROLE",
+  token: "make another: nl token create",
+  session: "open another: nl ui",
+  login: "get another one from its issuer",
+} as const;
+
+const disabled = (name: string): NlError =>
+  nlError("forbidden", `user ${name} is disabled`, `an administrator says: nl user enable ${name}`);
+
+const unknown = (name: string): NlError =>
+  nlError(
+    "forbidden",
+    `the OpenID Connect token is valid, but ${name} is not a user of this cluster`,
+    `an administrator adds the user (nl user set ${name} --role viewer) or sets --oidc-require`,
+  );

@@ -1,0 +1,66 @@
+import { CallsService, type ManyAnswer } from "../../../proto/gen/nl/v1/calls.ts";
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { waitForQueueSpace } from "../jobs/submit/submit-job.ts";
+import { noteRejection } from "./admit-caller.ts";
+import { type Caller, rejectMethod } from "./caller.ts";
+import type { ApiContext } from "./context.ts";
+import { BATCH_BYTES_MAX, type Method, method } from "./method.ts";
+
+const CALLS_MAX = 1_024;
+/** Half of what may wait for the log: calls of others find room beside them. */
+const AT_ONCE = 128;
+
+/** Many calls of one of these methods in one: each is judged and answered on its own. */
+export const callMany = (methods: ReadonlyMap<string, Method>): Method =>
+  method(
+    CallsService.many,
+    { place: "leader", limitBytes: BATCH_BYTES_MAX },
+    async (context, caller, { method: path, requests }) => {
+      const one = methods.get(path);
+      if (one?.place !== "leader") return err(notForMany());
+      const rejection = rejectMethod(caller, path);
+      if (rejection !== null) return err(rejection);
+      if (requests.length > CALLS_MAX) return err(tooMany(requests.length));
+      const answers: ManyAnswer[] = [];
+      for (let at = 0; at < requests.length; at += AT_ONCE) {
+        const some = requests.slice(at, at + AT_ONCE);
+        answers.push(...(await Promise.all(some.map((bytes) => ask(context, caller, one, bytes)))));
+      }
+      return ok({ answers });
+    },
+  );
+
+async function ask(
+  context: ApiContext,
+  caller: Caller,
+  one: Method,
+  bytes: Uint8Array,
+): Promise<ManyAnswer> {
+  const answer = await answerWithRoom(context, caller, one, asBuffer(bytes));
+  if (answer.ok) return { response: asBuffer(answer.value), failure: undefined };
+  noteRejection(context, caller, { path: one.path, rejection: answer.error });
+  return { response: Buffer.alloc(0), failure: { ...answer.error } };
+}
+
+/** Others of the same batch are in the log already: this one waits for room instead of being refused. */
+async function answerWithRoom(
+  context: ApiContext,
+  caller: Caller,
+  one: Method,
+  bytes: Buffer,
+): Promise<Result<Uint8Array, NlError>> {
+  if (bytes.length > one.limitBytes) return err(nlError("too_large", "a request is too large"));
+  for (;;) {
+    const answer = await one.run(context, caller, bytes);
+    if (answer.ok || answer.error.code !== "overloaded") return answer;
+    if (!(await waitForQueueSpace(context, caller.deadlineMillis))) return answer;
+  }
+}
+
+const notForMany = (): NlError =>
+  nlError("invalid_argument", "this method does not take many calls in one", "call it alone");
+
+const tooMany = (count: number): NlError =>
+  nlError("too_large", `${count} calls in one; at most ${CALLS_MAX}`, "send less at once");

@@ -1,0 +1,91 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { NodeRecord } from "../../state/cluster-state.ts";
+import type { Caller } from "./caller.ts";
+import type { ApiContext } from "./context.ts";
+import { unknownNode } from "./errors.ts";
+import { forwardedAs } from "./forwarded-as.ts";
+
+type Rpc<Req, Res> = {
+  readonly path: string;
+  readonly requestSerialize: (request: Req) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => Res;
+};
+
+type Asked<Req, Res> = { readonly rpc: Rpc<Req, Res>; readonly request: Req };
+
+/** It may have to write to a slow disk. */
+const ANSWER_MILLIS = 10_000;
+/** Longer than a task host waits for room. */
+const RUNNER_MILLIS = 5_000;
+
+/** What a server asks of others in its own name, for a caller whom it has judged. */
+export const asThisNode = ({ nodeId }: ApiContext, caller: Caller): Caller => ({
+  ...caller,
+  principal: { kind: "node", nodeId },
+  shown: null,
+  forwarded: false,
+});
+
+/** By the name that somebody gave. */
+export function callNamedNode<Req extends { readonly nodeId: string }, Res>(
+  context: ApiContext,
+  caller: Caller,
+  asked: Asked<Req, Res>,
+): Promise<Result<Res, NlError>> {
+  const { nodeId } = asked.request;
+  const node = context.replica.view.nodes.get(nodeId as NodeId);
+  if (node !== undefined) return callOneNode(context, caller, { node, ...asked });
+  const shown = nodeId.replaceAll(/[^\w.-]/g, "?").slice(0, 64);
+  return Promise.resolve(err(unknownNode(shown)));
+}
+
+/** Asks one node for what only that one can do. It judges the caller for itself. */
+export async function callOneNode<Req, Res>(
+  context: ApiContext,
+  caller: Caller,
+  asked: Asked<Req, Res> & { readonly node: NodeRecord },
+): Promise<Result<Res, NlError>> {
+  const answer = await callNode(context, caller, { ...asked, timeoutMillis: ANSWER_MILLIS });
+  if (answer.ok) return answer;
+  const { code } = answer.error;
+  return err(code === "no_leader" || code === "indefinite" ? silent(asked.node.id) : answer.error);
+}
+
+/** To the node that runs a job, which asks again whether this caller may. */
+export async function callRunningNode<Req, Res>(
+  context: ApiContext,
+  caller: Caller,
+  { nodeId, ...asked }: Asked<Req, Res> & { readonly nodeId: NodeId },
+): Promise<Result<Res, NlError>> {
+  const node = context.replica.view.nodes.get(nodeId);
+  const sentence = `node ${nodeId}, which runs the job, cannot be reached`;
+  const away = err(nlError("unreachable", sentence, "nl status shows which nodes are there"));
+  if (node === undefined || caller.forwarded) return away;
+  const answer = await callNode(context, caller, { ...asked, node, timeoutMillis: RUNNER_MILLIS });
+  return !answer.ok && answer.error.code === "no_leader" ? away : answer;
+}
+
+/** `no_leader`: nobody answered. The link speaks of the leader, to which it mostly leads. */
+function callNode<Req, Res>(
+  context: ApiContext,
+  caller: Caller,
+  asked: Asked<Req, Res> & { readonly node: NodeRecord; readonly timeoutMillis: number },
+): Promise<Result<Res, NlError>> {
+  const { node, rpc, timeoutMillis } = asked;
+  const request = rpc.requestSerialize(asked.request);
+  const call = { ...forwardedAs(caller), method: rpc.path, request, timeoutMillis };
+  return new Promise((resolve) => {
+    context.leaderLink.call({ nodeId: node.id, address: node.rpcAddress }, call, (answer) =>
+      resolve(answer.ok ? ok(rpc.responseDeserialize(Buffer.from(answer.value))) : answer),
+    );
+  });
+}
+
+const silent = (nodeId: string): NlError =>
+  nlError(
+    "unreachable",
+    `node ${nodeId} does not answer`,
+    "start it again and repeat this, or remove it: nl cluster leave NODE",
+  );

@@ -1,0 +1,45 @@
+import { ForwardRequest, ForwardResponse } from "../../../proto/gen/nl/v1/forward.ts";
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { parsePrincipal } from "../../security/identity.ts";
+import { parsePresented } from "../../security/presented-credential.ts";
+import type { Caller } from "./caller.ts";
+
+/** Answers a call of the principal inside, authorised like any other; it goes no further. */
+export async function answerForwarded(
+  call: (path: string, caller: Caller, bytes: Buffer) => Promise<Result<Uint8Array, NlError>>,
+  hop: Caller,
+  bytes: Buffer,
+): Promise<Result<Uint8Array, NlError>> {
+  const request = decode(bytes);
+  const asking = request && askingIn(request);
+  if (request === null || asking === null) {
+    return err(nlError("invalid_argument", "a forwarded call names who asks, and for what"));
+  }
+  const caller = { ...hop, ...asking, forwarded: true };
+  const answer = await call(request.method, caller, asBuffer(request.request));
+  if (!answer.ok) return answer;
+  return ok(ForwardResponse.encode({ response: answer.value }).finish());
+}
+
+/** Older servers do not say what was shown. What is said must be understood: it may be revoked. */
+function askingIn(request: ForwardRequest): Pick<Caller, "principal" | "shown"> | null {
+  const principal = parsePrincipal(request.principal);
+  if (principal === null) return null;
+  if (principal.kind === "node" || request.shown === "") return { principal, shown: null };
+  const shown = parsePresented(request.shown, principal.role, request.shownUntil as UnixMillis);
+  if (shown === null) return null;
+  const { shownEndsWith: endsWith } = request;
+  return { principal, shown: endsWith === "" ? shown : { ...shown, endsWith } };
+}
+
+function decode(bytes: Buffer): ForwardRequest | null {
+  try {
+    return ForwardRequest.decode(bytes);
+  } catch {
+    // The caller is told that its request makes no sense; why does not matter to a node.
+    return null;
+  }
+}

@@ -1,0 +1,190 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { formatPrincipal } from "../../security/identity.ts";
+import type { Owned } from "../../security/ownership.ts";
+import { CREDENTIAL } from "../../state/access/credential.ts";
+import { USER } from "../../state/access/user.ts";
+import type { Fact } from "../../state/fact.ts";
+import type { WatchSink } from "../watch/subscriber.ts";
+import type { WatchSession } from "../watch/watch-hub.ts";
+import { admitAfterAll, authorize, reauthorize } from "./admit-caller.ts";
+import { type Caller, rejectUnlessOwner } from "./caller.ts";
+import type { ApiContext } from "./context.ts";
+import { overloaded } from "./errors.ts";
+import type { Gate } from "./gate.ts";
+
+type Reader = Caller & { readonly signal: AbortSignal };
+
+type LongLived = {
+  readonly caller: Caller;
+  readonly path: string;
+  /** The ownership checks that the call has passed. */
+  readonly uses: { readonly method: string; readonly object: Owned }[];
+  readonly end: (why: NlError) => void;
+};
+
+/** Timers know no longer times than some weeks; and a clock may be set. */
+const POLL_MILLIS = 3_600_000;
+
+/** Calls that may last, some for days. Each ends when its caller may not make it any more. */
+export class LongLivedCalls {
+  readonly #context: ApiContext;
+  /** Each with what cancels its next look at the clock. */
+  readonly #open = new Map<LongLived, () => void>();
+
+  constructor(context: ApiContext) {
+    this.#context = context;
+  }
+
+  onFacts(facts: readonly Fact[]): void {
+    if (facts.some(isAboutAccess)) this.judgeAll();
+  }
+
+  /** Also after a snapshot was installed: no facts tell what it changed. */
+  judgeAll(): void {
+    for (const one of [...this.#open.keys()]) this.#judge(one);
+  }
+
+  #judge(one: LongLived): void {
+    const admitted = authorize(this.#context, one.caller, one.path);
+    const rejection = admitted.ok ? rejectUses(admitted.value, one) : admitted.error;
+    if (rejection !== null && this.#forget(one)) one.end(rejection);
+  }
+
+  /** The caller for the operation. Its role may be outdated by the time it checks an owner. */
+  #tracked(one: LongLived, caller: Caller, signal: AbortSignal): Reader {
+    const onOwnerCheck = (method: string, { principal }: Owned): void => {
+      one.uses.push({ method, object: { principal } });
+      this.#judge(one);
+    };
+    return { ...caller, signal, onOwnerCheck };
+  }
+
+  #keep(one: LongLived): void {
+    const { clock, timers } = this.#context.platform;
+    const { shown } = one.caller;
+    if (shown === null) {
+      this.#open.set(one, () => {});
+      return;
+    }
+    // What somebody shows expires without an entry in the log.
+    const leftMillis = Math.max(0, shown.expiresAt - clock.now());
+    const look = (): void => {
+      this.#keep(one);
+      this.#judge(one);
+    };
+    this.#open.set(one, timers.after(Math.min(leftMillis, POLL_MILLIS), look));
+  }
+
+  #forget(one: LongLived): boolean {
+    this.#open.get(one)?.();
+    return this.#open.delete(one);
+  }
+
+  async #admit<C extends Caller>(caller: C, path: string): Promise<Result<C, NlError>> {
+    const tooOften = this.#context.rates.refuse(caller);
+    if (tooOften !== null) return err(tooOften);
+    const early = authorize(this.#context, caller, path);
+    return early.ok ? early : admitAfterAll(this.#context, caller, path);
+  }
+
+  /** Counts from the first item that is asked for to the last, or to the reader's end. */
+  async *read<T>(
+    reader: Reader,
+    { path, gate }: { readonly path: string; readonly gate: Gate },
+    open: (caller: Reader) => AsyncIterable<Result<T, NlError>>,
+  ): AsyncGenerator<Result<T, NlError>> {
+    const caller = await this.#admit(reader, path);
+    if (!caller.ok) return yield caller;
+    const leave = gate.enter();
+    if (leave === null) return yield err(overloaded());
+    const refused = new AbortController();
+    const one = { caller: reader, path, uses: [], end: (why: NlError) => refused.abort(why) };
+    this.#keep(one);
+    try {
+      const signal = AbortSignal.any([reader.signal, refused.signal]);
+      for await (const item of open(this.#tracked(one, caller.value, signal))) {
+        // Not every source stops at the signal: files are read to their end.
+        if (refused.signal.aborted) break;
+        yield item;
+      }
+      if (refused.signal.aborted) yield err(refused.signal.reason as NlError);
+    } finally {
+      this.#forget(one);
+      leave();
+    }
+  }
+
+  /**
+   * A call with one answer that may be long in coming, and that can be repeated. It is repeated if
+   * the caller's role changed meanwhile, because the role decides what the answer shows.
+   */
+  async answer<T>(
+    asking: Caller,
+    path: string,
+    run: (caller: Reader) => Promise<Result<T, NlError>>,
+  ): Promise<Result<T, NlError>> {
+    const refused = new AbortController();
+    const one = { caller: asking, path, uses: [], end: (why: NlError) => refused.abort(why) };
+    const signal = AbortSignal.any([refused.signal, ...(asking.signal ? [asking.signal] : [])]);
+    this.#keep(one);
+    try {
+      let caller = reauthorize(this.#context, asking, path);
+      while (caller.ok) {
+        const before = formatPrincipal(caller.value.principal);
+        const answer = await run(this.#tracked(one, caller.value, signal));
+        if (refused.signal.aborted) return err(refused.signal.reason as NlError);
+        caller = reauthorize(this.#context, asking, path);
+        if (caller.ok && formatPrincipal(caller.value.principal) === before) return answer;
+      }
+      return caller;
+    } finally {
+      this.#forget(one);
+    }
+  }
+
+  async watch(
+    asking: Caller,
+    { path, sink }: { readonly path: string; readonly sink: WatchSink },
+    begin: (caller: Caller, sink: WatchSink) => Promise<Result<WatchSession, NlError>>,
+  ): Promise<Result<WatchSession, NlError>> {
+    const caller = await this.#admit(asking, path);
+    if (!caller.ok) return caller;
+    let forget = (): void => {};
+    const begun = await begin(caller.value, {
+      send: (frame) => sink.send(frame),
+      end: (error) => {
+        forget();
+        sink.end(error);
+      },
+    });
+    if (!begun.ok) return begun;
+    const { drained, close } = begun.value;
+    const end = (why: NlError): void => {
+      close();
+      sink.end(why);
+    };
+    const one = { caller: asking, path, uses: [], end };
+    this.#keep(one);
+    forget = () => void this.#forget(one);
+    return ok({
+      drained,
+      close: () => {
+        forget();
+        close();
+      },
+    });
+  }
+}
+
+function rejectUses(caller: Caller, { uses }: LongLived): NlError | null {
+  for (const { method, object } of uses) {
+    const rejection = rejectUnlessOwner(caller, method, object);
+    if (rejection !== null) return rejection;
+  }
+  return null;
+}
+
+const isAboutAccess = (fact: Fact): boolean =>
+  fact.kind === "record-changed" &&
+  (fact.recordKind === USER.name || fact.recordKind === CREDENTIAL.name);

@@ -1,0 +1,134 @@
+import { assert } from "../../lib/assert.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { Index } from "../../model/ids.ts";
+import type { Applied } from "../../replica/replica.ts";
+import { rejectJobIds } from "../../state/access/id-owners.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { Command, CommandBody, Outcome } from "../../state/command.ts";
+import { restrictJobs } from "../access/node-account.ts";
+import { hasLimits, isAddition, rejectOverLimit } from "../quotas/record-limits.ts";
+import { foreignUploads, newUploadOf, uploadsNamedBy } from "../uploads/upload-access.ts";
+import { authorOf, type Caller } from "./caller.ts";
+import type { ApiContext } from "./context.ts";
+import { notYourUpload, proposeError, rejectionError, type Unproposed } from "./errors.ts";
+
+/** What only adds to a cluster; everything else makes work end, or keeps the cluster going. */
+const ADDING: ReadonlySet<CommandBody["kind"]> = new Set([
+  "submit-jobs",
+  "submit-flow",
+  "fire-schedule",
+  "create-join-token",
+]);
+
+/**
+ * Proposes in the caller's name; answered after commit and apply. A leader that is low on disk takes
+ * nothing that only adds. Every command passes here, so this is where the uploads that it names
+ * and the per-user limits are checked.
+ */
+export function propose(
+  context: ApiContext,
+  caller: Caller,
+  wanted: CommandBody,
+): Promise<Result<Applied, Unproposed>> {
+  const body = restrictJobs(wanted, caller, context.replica.view);
+  const shortage = ADDING.has(body.kind) ? context.diskShortage() : null;
+  if (shortage !== null && context.leadership.leads) {
+    return Promise.resolve(err({ kind: "low-disk", shortage }));
+  }
+  const key = `uploads ${authorOf(caller.principal)}`;
+  const hashes = uploadsNamedBy(context.replica.view, body);
+  if (hashes.size === 0 && !context.turns.isBusy(key)) return withinLimits(context, caller, body);
+  // A later job may depend on an earlier one, so none overtakes a check that is under way.
+  const checked = context.turns.run(key, async () => {
+    const foreign = await foreignUploads(context, caller, hashes);
+    const applied = foreign.ok
+      ? withoutUploads(context, caller, { body, foreign: foreign.value })
+      : rejected(foreign.error);
+    // Wrapped, because the turn ends when the command is proposed, not when it is applied.
+    return { applied };
+  });
+  return checked.then(({ applied }) => applied);
+}
+
+/** Each job of a batch is rejected on its own; any other command as a whole. */
+async function withoutUploads(
+  context: ApiContext,
+  caller: Caller,
+  { body, foreign }: { readonly body: CommandBody; readonly foreign: ReadonlySet<string> },
+): Promise<Result<Applied, Unproposed>> {
+  const [first] = foreign;
+  if (first === undefined) return withinLimits(context, caller, body);
+  if (body.kind !== "submit-jobs") return rejected(notYourUpload(first));
+  const hashes = body.jobs.map((job) => newUploadOf(context.replica.view, job));
+  const jobs = body.jobs.filter((_, i) => !foreign.has(hashes[i] ?? ""));
+  if (jobs.length === 0) return rejected(notYourUpload(first));
+  const applied = await toLog(context, caller, { ...body, jobs });
+  if (!applied.ok) return applied;
+  const outcomes = [...applied.value.outcomes];
+  for (const [i, hash] of hashes.entries()) {
+    if (!foreign.has(hash)) continue;
+    outcomes.splice(i, 0, { kind: "refused", rejection: { kind: "not-your-upload", hash } });
+  }
+  return ok({ ...applied.value, outcomes });
+}
+
+const rejected = (error: NlError): Result<never, Unproposed> => err({ kind: "rejected", error });
+
+function withinLimits(
+  context: ApiContext,
+  caller: Caller,
+  body: CommandBody,
+): Promise<Result<Applied, Unproposed>> {
+  if (!isAddition(body) || !hasLimits(caller)) return toLog(context, caller, body);
+  // One at a time, or concurrent requests would all see the same free place.
+  return context.turns.run(`records ${authorOf(caller.principal)}`, async () => {
+    const error = rejectOverLimit(context.replica.view, caller, body);
+    return error === null ? toLog(context, caller, body) : rejected(error);
+  });
+}
+
+function toLog(
+  context: ApiContext,
+  caller: Caller,
+  body: CommandBody,
+): Promise<Result<Applied, Unproposed>> {
+  const command = { principal: authorOf(caller.principal), body };
+  return new Promise((resolve) => {
+    context.replica.propose(command, (applied) =>
+      resolve(applied.ok ? ok(withOwnIds(context.replica.view, command, applied.value)) : applied),
+    );
+  });
+}
+
+/**
+ * Below `ACCESS_LEVEL` the state machine answers "exists" for another user's job id, and changes
+ * nothing. Checking the outcome also catches an id that was taken while the entry was in flight.
+ */
+function withOwnIds(
+  view: ClusterView,
+  { principal, body }: Pick<Command, "principal" | "body">,
+  applied: Applied,
+): Applied {
+  if (body.kind !== "submit-jobs") return applied;
+  const outcomes = applied.outcomes.map((outcome, i): Outcome => {
+    const job = body.jobs[i];
+    if (job === undefined || outcome.kind !== "ok" || !outcome.existed) return outcome;
+    const rejection = rejectJobIds(view, principal, [job.jobId]);
+    return rejection === null ? outcome : { kind: "refused", rejection };
+  });
+  return { ...applied, outcomes };
+}
+
+/** Proposes a command with one outcome. `subject` names in errors what may still happen. */
+export async function proposeOne(
+  context: ApiContext,
+  caller: Caller,
+  proposal: { readonly body: CommandBody; readonly subject: string },
+): Promise<Result<{ readonly index: Index; readonly existed: boolean }, NlError>> {
+  const applied = await propose(context, caller, proposal.body);
+  if (!applied.ok) return err(proposeError(applied.error, proposal.subject));
+  const [outcome] = applied.value.outcomes;
+  assert(outcome !== undefined, "an applied command has an outcome");
+  return outcome.kind === "ok" ? ok(outcome) : err(rejectionError(outcome.rejection));
+}

@@ -1,0 +1,44 @@
+import { expect, test } from "bun:test";
+import type { NodeId, UnixMillis } from "../../model/ids.ts";
+import type { Caller } from "./caller.ts";
+import { CallRates } from "./rate-limits.ts";
+
+let now = 0;
+const clock = { now: () => now as UnixMillis, monotonicMillis: () => now };
+
+const callerOf = (principal: Caller["principal"], forwarded = false): Caller => ({
+  principal,
+  forwarded,
+  shown: null,
+  deadlineMillis: 0,
+  signal: null,
+});
+const user = (name: string): Caller => callerOf({ kind: "user", name, role: "viewer" });
+
+function allowed(rates: CallRates, caller: Caller, calls: number): number {
+  return Array.from({ length: calls }, () => rates.refuse(caller)).filter((one) => one === null)
+    .length;
+}
+
+test("a user who calls too often waits a little, and holds up nobody else", () => {
+  const rates = new CallRates(() => 10, clock);
+
+  expect(allowed(rates, user("eve"), 50)).toBe(20);
+  expect(rates.refuse(user("eve"))).toMatchObject({ code: "overloaded", retryAfterMillis: 100 });
+  expect(allowed(rates, user("bob"), 5)).toBe(5);
+  expect(allowed(rates, callerOf({ kind: "node", nodeId: "n1" as NodeId }), 500)).toBe(500);
+  expect(allowed(rates, { ...user("eve"), forwarded: true }, 500)).toBe(500);
+  now += 1_000;
+  expect(allowed(rates, user("eve"), 50)).toBe(10);
+});
+
+test("who asks for what they may not is told to wait much sooner, never for long", () => {
+  const rates = new CallRates(() => 1_000, clock);
+
+  for (let i = 0; i < 1_000; i++) rates.chargeRejection(user("eve"));
+  const refused = rates.refuse(user("eve"));
+  now += 2_100;
+
+  expect(refused?.retryAfterMillis).toBeLessThanOrEqual(2_101);
+  expect(rates.refuse(user("eve"))).toBeNull();
+});

@@ -1,0 +1,75 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { UNKNOWN_AGE_MILLIS } from "../../model/unknown-age.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { Caller } from "./caller.ts";
+import type { ApiContext } from "./context.ts";
+import { noLeader } from "./errors.ts";
+
+/** How long a call waits for a leader to appear before it is refused. */
+export const LEADER_WAIT_MILLIS = 2_000;
+/** Between two looks at a cluster without a leader, when no event tells. */
+export const LEADER_POLL_MILLIS = 100;
+
+/** A stale answer of this age or more asks for a newer confirmation first, for no longer than that. */
+const CONFIRMED_MILLIS = 1_000;
+const CONFIRM_WAIT_MILLIS = 100;
+
+export type Reading = {
+  readonly view: ClusterView;
+  /** How old the answer may be: 0 for a linearizable read, `UNKNOWN_AGE_MILLIS` when nobody knows. */
+  readonly ageMillis: number;
+};
+
+/**
+ * The view a read is answered from. Linearizable: everything acked before the call is in it.
+ * Stale: this node's state as it is, with its age.
+ */
+export async function readView(
+  context: ApiContext,
+  caller: Caller,
+  stale: boolean,
+): Promise<Result<Reading, NlError>> {
+  const { replica } = context;
+  if (stale) {
+    const ageMillis = await ageOfState(context);
+    return ok({ view: replica.view, ageMillis });
+  }
+  const { clock } = context.platform;
+  const giveUpAt = Math.min(caller.deadlineMillis, clock.monotonicMillis() + LEADER_WAIT_MILLIS);
+  for (;;) {
+    const { version } = context.leadership;
+    const failure = await barrier(context);
+    if (failure === null) return ok({ view: replica.view, ageMillis: 0 });
+    if (failure === "stopped") return err(stoppedHere());
+    const left = giveUpAt - clock.monotonicMillis();
+    if (left <= 0) return err(noLeader());
+    await context.leadership.changed(version, Math.min(left, LEADER_POLL_MILLIS));
+  }
+}
+
+async function ageOfState(context: ApiContext): Promise<number> {
+  const known = context.digests.ageMillis();
+  if (known !== null && known < CONFIRMED_MILLIS) return known;
+  await new Promise<void>((resolve) => {
+    const cancel = context.platform.timers.after(CONFIRM_WAIT_MILLIS, resolve);
+    void barrier(context).then(() => {
+      cancel();
+      resolve();
+    });
+  });
+  return context.digests.ageMillis() ?? UNKNOWN_AGE_MILLIS;
+}
+
+function barrier(context: ApiContext): Promise<"no-leader" | "timed-out" | "stopped" | null> {
+  const askedAtMillis = context.platform.clock.monotonicMillis();
+  return new Promise((resolve) => {
+    context.replica.readBarrier((done) => {
+      if (done.ok) context.digests.confirm(askedAtMillis);
+      resolve(done.ok ? null : done.error);
+    });
+  });
+}
+
+const stoppedHere = (): NlError =>
+  nlError("unreachable", "this node has stopped working on its log", "ask another node");

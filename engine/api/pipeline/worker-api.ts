@@ -1,0 +1,115 @@
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
+import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { AttemptId, NodeId } from "../../model/ids.ts";
+import type { InputWriter } from "../../platform/input-writer.ts";
+import type { ReloadSettings } from "../../platform/reload-settings.ts";
+import type { TaskExec } from "../../platform/task-exec.ts";
+import type { TaskSignaller } from "../../platform/task-signaller.ts";
+import type { HeldCertificates } from "../../security/certificates/held-certificates.ts";
+import { answerExec } from "../jobs/exec.ts";
+import { signalHere } from "../jobs/signal-job.ts";
+import { reloadHere } from "../nodes/reload-settings.ts";
+import { renewHere, trustHere } from "../nodes/renew-worker.ts";
+import { type HeldHere, readLocalOutput } from "../output/output-source.ts";
+import { readLocalArtifacts } from "../output/read-artifacts.ts";
+import type { Api } from "./api.ts";
+import type { Caller } from "./caller.ts";
+import { answerForwarded } from "./forwarded.ts";
+
+export type WorkerApiOptions = HeldHere & {
+  readonly inputWriter: InputWriter;
+  readonly taskSignaller: TaskSignaller;
+  readonly reloadSettings: ReloadSettings;
+  readonly taskPrograms: TaskExec;
+  /** Null: no attempt of that job runs here. */
+  readonly runningAttempt: (jobId: string) => AttemptId | null;
+  readonly certificates: HeldCertificates;
+  readonly isServer: (nodeId: NodeId) => boolean;
+};
+
+type Answering = (request: Buffer) => Promise<Result<Uint8Array, NlError>>;
+
+/**
+ * What a node that only works can be asked, and by servers alone: what its jobs have written and left,
+ * to pass on what they read and are told, and to read its settings again. Whether the user behind it
+ * may, the server has judged.
+ */
+export function createWorkerApi(options: WorkerApiOptions): Api {
+  const { nodeId, isServer } = options;
+  const elsewhere = nlError(
+    "refused",
+    `${nodeId} only works`,
+    "ask a server: nl node ls names them",
+  );
+  const reject = ({ principal }: Caller): NlError | null =>
+    principal.kind === "node" && isServer(principal.nodeId) ? null : elsewhere;
+  const none = async function* (): AsyncGenerator<Result<never, NlError>> {
+    yield err(elsewhere);
+  };
+  const answers = answersOf(options);
+  const answer: Api["call"] = async (path, _caller, bytes) =>
+    (await answers.get(path)?.(bytes)) ?? err(elsewhere);
+  return {
+    start: () => {},
+    stop: () => {},
+    call: async () => err(elsewhere),
+    leaderAddress: () => "",
+    refuse: async () => elsewhere,
+    forwarded: async (hop, request) => {
+      const rejection = reject(hop);
+      return rejection === null ? answerForwarded(answer, hop, request) : err(rejection);
+    },
+    readOutput: none,
+    readLocalOutput: (caller, request) =>
+      reject(caller) === null ? readLocalOutput(options, caller, request) : none(),
+    readArtifacts: none,
+    readLocalArtifacts: (caller, request) =>
+      reject(caller) === null ? readLocalArtifacts(options, request) : none(),
+    saveSnapshot: none,
+    watch: async () => err(elsewhere),
+    stageInputs: async (request) => ok(request),
+    openSecrets: async () => [],
+    submitStream: () => err(elsewhere),
+  };
+}
+
+/** What goes to the program of a job that runs here, and to the node itself. */
+function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
+  const { nodeId, inputWriter, taskPrograms, runningAttempt, certificates } = options;
+  return new Map([
+    answering(JobsService.writeInput, async ({ jobId, ...chunk }) => {
+      const attemptId = runningAttempt(jobId);
+      // What has ended reads no more.
+      if (attemptId === null) return ok({ offset: chunk.offset, closed: true });
+      const taken = await inputWriter.writeInput({ attemptId, ...chunk });
+      return taken.ok ? taken : err(nlError("unreachable", taken.error, "submit the job again"));
+    }),
+    answering(JobsService.signalJob, (request) =>
+      signalHere(options, runningAttempt(request.jobId), request),
+    ),
+    answering(UpkeepService.reloadSettings, () => reloadHere(options)),
+    answering(UpkeepService.renewNode, (asked) => renewHere(nodeId, certificates, asked)),
+    answering(UpkeepService.holdAuthorities, (asked) => trustHere(nodeId, certificates, asked)),
+    answering(ProgramsService.exchange, (request) => answerExec(taskPrograms, request)),
+  ]);
+}
+
+type Rpc<Req, Res> = {
+  readonly path: string;
+  readonly requestDeserialize: (bytes: Buffer) => Req;
+  readonly responseSerialize: (response: Res) => Buffer;
+};
+
+const answering = <Req, Res>(
+  rpc: Rpc<Req, Res>,
+  answer: (request: Req) => Promise<Result<Res, NlError>>,
+): readonly [string, Answering] => [
+  rpc.path,
+  async (bytes) => {
+    const answered = await answer(rpc.requestDeserialize(bytes));
+    return answered.ok ? ok(rpc.responseSerialize(answered.value)) : answered;
+  },
+];

@@ -1,0 +1,93 @@
+import type {
+  ListQuotasRequest,
+  ListQuotasResponse,
+  ListUsageRequest,
+  ListUsageResponse,
+  SetQuotaRequest,
+  SetQuotaResponse,
+  UsageOfDay,
+} from "../../../proto/gen/nl/v1/shares.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { isName } from "../../security/identity.ts";
+import { EVERYBODY, PROJECT_LABEL, QUOTA } from "../../state/quotas/quota.ts";
+import { LABEL_USAGE, USAGE, type Usage } from "../../state/quotas/usage.ts";
+import { needsLevel } from "../access/errors.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+
+const DAY_MILLIS = 86_400_000;
+
+/** The newest days first; of a day who had most first. */
+export async function listUsage(
+  context: ApiContext,
+  caller: Caller,
+  { since, byLabel }: ListUsageRequest,
+): Promise<Result<ListUsageResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const days = [...view.records(byLabel ? LABEL_USAGE : USAGE).values()]
+    .map(dayOf)
+    .filter(({ day }) => day > since - DAY_MILLIS)
+    .sort((a, b) => b.day - a.day || b.coreMillis - a.coreMillis);
+  return ok({ days, index: view.appliedIndex });
+}
+
+function dayOf({ id, ...had }: Usage): UsageOfDay {
+  const space = id.indexOf(" ");
+  return { day: Number(id.slice(0, space)) * DAY_MILLIS, subject: id.slice(space + 1), ...had };
+}
+
+/** Also those who have jobs and no quota of their own: for them holds that of everybody. */
+export async function listQuotas(
+  context: ApiContext,
+  caller: Caller,
+  _request: ListQuotasRequest,
+): Promise<Result<ListQuotasResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const known = view.records(QUOTA);
+  const others = [...view.owners.all()]
+    .filter((subject) => !isProject(subject))
+    .map((subject) => subject.slice("user/".length))
+    .filter((user) => !known.has(user))
+    .map((user) => ({ ...(known.get(EVERYBODY) ?? NO_LIMITS), id: user }));
+  const quotas = [...known.values(), ...others]
+    .sort((a, b) => (a.id < b.id ? -1 : 1))
+    .map(({ id: user, running, jobs, share }) => {
+      const now = view.owners.of(isProject(user) ? user : `user/${user}`);
+      const has = { runningNow: now.running, jobsNow: now.live, isOwn: known.has(user) };
+      return { user, running, jobs, share, ...has };
+    });
+  return ok({ quotas, index: view.appliedIndex });
+}
+
+export async function setQuota(
+  context: ApiContext,
+  caller: Caller,
+  { user, running, jobs, share }: SetQuotaRequest,
+): Promise<Result<SetQuotaResponse, NlError>> {
+  const tooEarly = needsLevel(context.replica.view, "a quota");
+  if (tooEarly !== null) return err(tooEarly);
+  if (user !== EVERYBODY && !isProject(user) && !isName(user)) return err(NO_NAME);
+  const set = await proposeOne(context, caller, {
+    body: { kind: "set-quota", user, running, jobs, share },
+    subject: `the quota of ${user}`,
+  });
+  return set.ok ? ok({ index: set.value.index, existed: set.value.existed }) : set;
+}
+
+const NO_LIMITS = { running: 0, jobs: 0, share: 0 };
+
+const isProject = (text: string): boolean =>
+  text.startsWith(`${PROJECT_LABEL}=`) && text.length > PROJECT_LABEL.length + 1;
+
+const NO_NAME = nlError(
+  "invalid_argument",
+  "a quota is of a user, of * for everybody without one, or of a label project=NAME",
+  "nl user ls",
+);

@@ -1,0 +1,62 @@
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { USER_LIMITS } from "../../model/user-limits.ts";
+import { mayAccess, type Owned } from "../../security/ownership.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { CommandBody } from "../../state/command.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { SECRET } from "../../state/secrets/secret.ts";
+import { TEMPLATE } from "../../state/templates/template.ts";
+import { authorOf, type Caller } from "../pipeline/caller.ts";
+
+type Table = {
+  readonly noun: string;
+  readonly limit: number;
+  readonly records: (view: ClusterView) => ReadonlyMap<string, Owned>;
+};
+
+/** By the command that adds a record to the table. */
+const TABLES = {
+  "set-secret": {
+    noun: "secret",
+    limit: USER_LIMITS.secrets,
+    records: (view) => view.records(SECRET),
+  },
+  "put-schedule": {
+    noun: "schedule",
+    limit: USER_LIMITS.schedules,
+    records: (view) => view.records(SCHEDULE),
+  },
+  "put-template": {
+    noun: "template",
+    limit: USER_LIMITS.templates,
+    records: (view) => view.records(TEMPLATE),
+  },
+} as const satisfies Partial<Record<CommandBody["kind"], Table>>;
+
+type Addition = { readonly kind: keyof typeof TABLES; readonly name: string };
+
+/** Administrators can remove what anybody has, so a limit would protect nobody from them. */
+export const hasLimits = ({ principal }: Caller): boolean =>
+  principal.kind === "user" && principal.role !== "admin";
+
+export const isAddition = (body: CommandBody): body is CommandBody & Addition =>
+  Object.hasOwn(TABLES, body.kind);
+
+/** Null when the record exists already, or the caller has room for one more. */
+export function rejectOverLimit(
+  view: ClusterView,
+  caller: Caller,
+  { kind, name }: Addition,
+): NlError | null {
+  const { noun, limit, records }: Table = TABLES[kind];
+  if (!hasLimits(caller) || records(view).has(name)) return null;
+  const actor = { principal: authorOf(caller.principal) };
+  // NAME@VERSION is an earlier version of a template.
+  const own = [...records(view)].filter(([id, one]) => !id.includes("@") && mayAccess(actor, one));
+  if (own.length < limit) return null;
+  return nlError(
+    "refused",
+    `cannot create ${noun} ${name}: you have ${own.length} ${noun}s, and the limit per user is ${limit}`,
+    `remove one that you no longer need: nl ${noun} rm NAME`,
+  );
+}

@@ -1,0 +1,86 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { authorOf, type Caller } from "../pipeline/caller.ts";
+import type { WatchSink } from "../watch/subscriber.ts";
+import type { WatchSession } from "../watch/watch-hub.ts";
+import { hasLimits } from "./record-limits.ts";
+
+const RETRY_MILLIS = 1_000;
+
+/** Limits how many calls of one kind each user has open on this node. */
+export class UserGate {
+  readonly #limit: number;
+  readonly #noun: string;
+  readonly #open = new Map<string, number>();
+
+  constructor(limit: number, noun: string) {
+    this.#limit = limit;
+    this.#noun = noun;
+  }
+
+  /** Returns how to leave, which counts once. */
+  enter(caller: Caller): Result<() => void, NlError> {
+    if (!hasLimits(caller)) return ok(() => {});
+    const user = authorOf(caller.principal);
+    const open = this.#open.get(user) ?? 0;
+    if (open >= this.#limit) {
+      const sentence = `you have ${open} ${this.#noun} on this node, which is the limit per user`;
+      return err(nlError("overloaded", sentence, "close some, or use another node", RETRY_MILLIS));
+    }
+    this.#open.set(user, open + 1);
+    let isInside = true;
+    return ok(() => {
+      if (!isInside) return;
+      isInside = false;
+      const left = (this.#open.get(user) ?? 1) - 1;
+      if (left === 0) this.#open.delete(user);
+      else this.#open.set(user, left);
+    });
+  }
+
+  async answer<T>(
+    caller: Caller,
+    run: () => Promise<Result<T, NlError>>,
+  ): Promise<Result<T, NlError>> {
+    const leave = this.enter(caller);
+    return leave.ok ? run().finally(leave.value) : leave;
+  }
+
+  async *read<T>(
+    caller: Caller,
+    open: () => AsyncIterable<Result<T, NlError>>,
+  ): AsyncGenerator<Result<T, NlError>> {
+    const leave = this.enter(caller);
+    if (!leave.ok) return yield leave;
+    try {
+      yield* open();
+    } finally {
+      leave.value();
+    }
+  }
+
+  async watch(
+    caller: Caller,
+    sink: WatchSink,
+    begin: (sink: WatchSink) => Promise<Result<WatchSession, NlError>>,
+  ): Promise<Result<WatchSession, NlError>> {
+    const leave = this.enter(caller);
+    if (!leave.ok) return leave;
+    const session = await begin({
+      send: (frame) => sink.send(frame),
+      end: (error) => {
+        leave.value();
+        sink.end(error);
+      },
+    });
+    if (!session.ok) {
+      leave.value();
+      return session;
+    }
+    const close = (): void => {
+      leave.value();
+      session.value.close();
+    };
+    return ok({ drained: session.value.drained, close });
+  }
+}

@@ -1,0 +1,105 @@
+import {
+  type PauseScheduleRequest,
+  type PauseScheduleResponse,
+  type RemoveScheduleRequest,
+  type RemoveScheduleResponse,
+  type RunScheduleRequest,
+  type RunScheduleResponse,
+  SchedulesService,
+} from "../../../proto/gen/nl/v1/schedules.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { isJobId, type JobId } from "../../model/ids.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import { rejectFlowIds } from "../../state/access/id-owners.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import { firingIds } from "../../state/schedules/schedule-command.ts";
+import { rejectStart } from "../access/node-account.ts";
+import { notAnId } from "../jobs/resolve-job.ts";
+import { actorOf, type Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { rejectionError } from "../pipeline/errors.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { unknownSchedule } from "./errors.ts";
+
+export async function removeSchedule(
+  context: ApiContext,
+  caller: Caller,
+  { name }: RemoveScheduleRequest,
+): Promise<Result<RemoveScheduleResponse, NlError>> {
+  // A cluster of an earlier level has none, and does not know the command.
+  if (!context.replica.view.records(SCHEDULE).has(name)) return err(unknownSchedule(name));
+  const mayChangeAny = actorOf(caller, SchedulesService.removeSchedule.path).anyOwner;
+  const removed = await proposeOne(context, caller, {
+    body: { kind: "remove-schedule", name, mayChangeAny },
+    subject: `removing schedule ${name}`,
+  });
+  return removed.ok ? ok({ index: removed.value.index }) : removed;
+}
+
+export async function pauseSchedule(
+  context: ApiContext,
+  caller: Caller,
+  { name, paused }: PauseScheduleRequest,
+): Promise<Result<PauseScheduleResponse, NlError>> {
+  if (!context.replica.view.records(SCHEDULE).has(name)) return err(unknownSchedule(name));
+  const mayChangeAny = actorOf(caller, SchedulesService.pauseSchedule.path).anyOwner;
+  return proposeOne(context, caller, {
+    body: { kind: "pause-schedule", name, paused, mayChangeAny },
+    subject: `${paused ? "pausing" : "resuming"} schedule ${name}`,
+  });
+}
+
+/** Runs at the leader, as if this were one of its times; the next one stays. */
+export async function runSchedule(
+  context: ApiContext,
+  caller: Caller,
+  { name, jobId }: RunScheduleRequest,
+): Promise<Result<RunScheduleResponse, NlError>> {
+  const { replica } = context;
+  const schedule = replica.view.records(SCHEDULE).get(name);
+  if (schedule === undefined) return err(unknownSchedule(name));
+  if (!isJobId(jobId)) return err(notAnId(jobId));
+  const actor = actorOf(caller, SchedulesService.runSchedule.path);
+  if (!mayAccess(actor, schedule)) return err(rejectionError({ kind: "not-your-schedule", name }));
+  const specs = schedule.jobs.map(({ spec }) => spec);
+  const work = { subject: `schedule ${name}`, principal: schedule.principal, specs };
+  const needsAdmin = rejectStart(caller, replica.view, work);
+  if (needsAdmin !== null) return err(needsAdmin);
+  const jobIds = firingIds(jobId, schedule.jobs.length);
+  const taken = rejectFlowIds(replica.view, schedule.principal, { flowId: jobId, jobIds });
+  if (taken !== null) return err(rejectionError(taken));
+  const instant = replica.time();
+  const ran = await proposeOne(context, caller, {
+    body: {
+      kind: "fire-schedule",
+      name,
+      revision: schedule.revision,
+      cause: "asked",
+      instant,
+      nextAt: null,
+      missedAt: null,
+      flowId: jobId,
+      jobIds,
+      mayChangeAny: actor.anyOwner,
+    },
+    subject: `the start of schedule ${name}`,
+  });
+  if (!ran.ok) return ran;
+  // Apply records a rejected submission in the history instead of rejecting the command.
+  const history = replica.view.records(SCHEDULE).get(name)?.history ?? [];
+  const firing = history.findLast((one) => one.instant === instant);
+  if (firing?.outcome === "refused") {
+    const message = `schedule ${name} cannot start: ${firing.detail}`;
+    return err(nlError("refused", message, `nl schedule get ${name}`));
+  }
+  return ok({ index: ran.value.index, jobIds: [...startedBy(context, name, jobId)] });
+}
+
+/** Those that apply let in; none while they wait for others. */
+function startedBy({ replica }: ApiContext, name: string, id: JobId): readonly JobId[] {
+  const schedule = replica.view.records(SCHEDULE).get(name);
+  const [first] = firingIds(id, schedule?.jobs.length ?? 1);
+  const started = schedule?.history.findLast(({ jobIds }) => jobIds.some((one) => one === first));
+  return started?.jobIds ?? [];
+}

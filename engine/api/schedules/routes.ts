@@ -1,0 +1,121 @@
+import { z } from "zod";
+import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
+import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { scheduleRecord } from "../../records/schedule-record.ts";
+import { scheduleDocument } from "../http/documents-schema.ts";
+import { badSpec, count, flag, queryOf, readSpecDocument, validate } from "../http/input.ts";
+import { problemResponse } from "../http/problem.ts";
+import { done } from "../http/records-schema.ts";
+import {
+  type Call,
+  callApi,
+  IDEMPOTENCY_KEY,
+  json,
+  type Route,
+  translated,
+} from "../http/route.ts";
+import { templatesFor, typedDocument } from "../templates/typed-document.ts";
+
+const DOCUMENT_BYTES_MAX = 256 * 1024;
+const NEXT_MAX = 1_000;
+
+const time = z.iso.datetime().nullable();
+
+const schedule = z.looseObject({
+  name: z.string(),
+  cron: z.string().nullable(),
+  timezone: z.string(),
+  paused: z.boolean(),
+  by: z.string().describe("whose it is, such as user/alice"),
+  nextAt: time,
+  lastAt: time,
+  history: z.array(z.looseObject({ at: time, outcome: z.string(), detail: z.string() })),
+});
+
+const putQuery = z.strictObject({ dryRun: flag.default(false) });
+
+const put = z.looseObject({
+  change: z.enum(["created", "changed", "same"]),
+  fields: z.array(z.string()).describe("what is different, by its name in the document"),
+  nextAt: time,
+});
+
+export const SCHEDULE_ROUTES: readonly Route[] = [
+  translated(SchedulesService.listSchedules, {
+    verb: "get",
+    path: "/v1/schedules",
+    summary: "Schedules, and when they come next",
+    request: () => ({}),
+    answer: z.looseObject({ schedules: z.array(schedule), index: z.number() }),
+    show: ({ schedules, index }) => ({ schedules: schedules.map(scheduleRecord), index }),
+  }),
+  translated(SchedulesService.getSchedule, {
+    verb: "get",
+    path: "/v1/schedules/{id}",
+    summary: "One, with its history and next times",
+    query: z.strictObject({ next: count(NEXT_MAX).default(0) }),
+    request: ({ id, query }) => ({ name: id, nextCount: query.next, after: 0 }),
+    answer: schedule.extend({ next: z.array(time) }),
+    show: ({ schedule: found, next }) => ({
+      ...(found === undefined ? {} : scheduleRecord(found)),
+      next: next.map((at) => new Date(at).toISOString()),
+    }),
+  }),
+  {
+    verb: "post",
+    path: "/v1/schedules/{id}",
+    summary: "Create or change a schedule",
+    serves: [SchedulesService.putSchedule.path],
+    query: putQuery,
+    body: {
+      "application/yaml": z.string().describe("as it stands in a file under its name"),
+      "application/json": scheduleDocument,
+    },
+    answer: { "application/json": put },
+    handle: putSchedule,
+  },
+  translated(SchedulesService.removeSchedule, {
+    verb: "delete",
+    path: "/v1/schedules/{id}",
+    summary: "Remove it; its jobs go on",
+    request: ({ id }) => ({ name: id }),
+    answer: done,
+    show: (response) => response,
+  }),
+  ...([true, false] as const).map((paused) =>
+    translated(SchedulesService.pauseSchedule, {
+      verb: "post",
+      path: `/v1/schedules/{id}/${paused ? "pause" : "resume"}`,
+      summary: paused ? "Start nothing until it is resumed" : "Go on",
+      request: ({ id }) => ({ name: id, paused }),
+      answer: done,
+      show: (response) => response,
+    }),
+  ),
+  translated(SchedulesService.runSchedule, {
+    verb: "post",
+    path: "/v1/schedules/{id}/run",
+    summary: "Start its jobs now",
+    header: IDEMPOTENCY_KEY,
+    request: ({ id, newId }) => ({ name: id, jobId: newId }),
+    answer: done.extend({ jobIds: z.array(z.string()) }),
+    show: (response) => response,
+  }),
+];
+
+async function putSchedule(call: Call): Promise<Response> {
+  const query = validate(putQuery, queryOf(call.request.url));
+  if (!query.ok) return problemResponse(query.error);
+  const document = await readSpecDocument(call.request, DOCUMENT_BYTES_MAX);
+  if (!document.ok) return problemResponse(document.error);
+  const typed = await typedDocument(document.value, templatesFor(call), { hasName: true });
+  if (!typed.ok) return problemResponse(typed.error);
+  const parsed = parseSchedule(call.id, typed.value.value, typed.value.written);
+  if (!parsed.ok) return problemResponse(badSpec(parsed.error));
+  const request = { schedule: scheduleToMessage(parsed.value), dryRun: query.value.dryRun };
+  const answer = await callApi(call, SchedulesService.putSchedule, request);
+  if (!answer.ok) return problemResponse(answer.error);
+  const { nextAt, ...rest } = answer.value;
+  return json({ ...rest, nextAt: nextAt === 0 ? null : new Date(nextAt).toISOString() });
+}

@@ -1,0 +1,78 @@
+import type {
+  ScheduleDefinition as DefinitionMessage,
+  Schedule as ScheduleMessage,
+} from "../../../proto/gen/nl/v1/schedules.ts";
+import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { withoutRestriction } from "../../model/restricted.ts";
+import { SCHEDULE_DEFAULTS, type When } from "../../model/schedule.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { Firing, Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
+import { specWithoutSecrets } from "../jobs/job-message.ts";
+
+/** So many of the newest starts stand in a list of schedules. */
+const LISTED_MAX = 8;
+
+/** How much is told of what the jobs of a schedule do. */
+export type Detail = "names" | "hidden" | "all";
+
+export const scheduleMessage = (
+  schedule: Schedule,
+  view: ClusterView,
+  detail: Detail,
+): ScheduleMessage => ({
+  definition: definitionMessage(schedule, detail),
+  principal: schedule.principal,
+  updatedAt: schedule.updatedAt,
+  nextAt: schedule.nextAt ?? 0,
+  lastAt: schedule.lastAt,
+  // What waited stands in the record where it has started, after later times.
+  history: schedule.history
+    .toSorted((a, b) => a.instant - b.instant)
+    .slice(detail === "names" ? -LISTED_MAX : 0)
+    .map((one) => firingMessage(one, view)),
+  waiting: [...schedule.waiting],
+});
+
+function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessage {
+  const { id: name, when, timezone, overlap, catchUpMax, jitterMillis, paused, jobs } = schedule;
+  return {
+    name,
+    timezone,
+    overlap,
+    catchUpMax,
+    jitterMillis,
+    paused,
+    cron: when.kind === "cron" ? when.cron : "",
+    everyMillis: when.kind === "every" ? when.everyMillis : 0,
+    at: when.kind === "at" ? when.at : 0,
+    jobs: jobs.map((job) => ({ name: job.name, spec: specMessage(job, detail) })),
+  };
+}
+
+function specMessage({ spec }: ScheduledJob, detail: Detail): SpecMessage | undefined {
+  if (detail === "names") return undefined;
+  const message = withoutRestriction(SpecMessage.decode(spec));
+  return detail === "all" ? message : specWithoutSecrets(message);
+}
+
+const firingMessage = ({ instant, outcome, detail, jobIds }: Firing, view: ClusterView) => ({
+  instant,
+  outcome,
+  detail,
+  jobs: jobIds.map((id) => ({ id, state: (view.jobs.get(id) ?? view.expired(id))?.state ?? "" })),
+});
+
+/** Zero and empty mean "not said": the times of a schedule are never zero. */
+export const whenOf = ({ cron, everyMillis, at }: DefinitionMessage): When => {
+  if (cron !== "") return { kind: "cron", cron };
+  return everyMillis > 0 ? { kind: "every", everyMillis } : { kind: "at", at: at as UnixMillis };
+};
+
+/** What other people's clients did not say. */
+export const withDefaults = (message: DefinitionMessage): DefinitionMessage => ({
+  ...message,
+  timezone: message.timezone || SCHEDULE_DEFAULTS.timezone,
+  overlap: message.overlap || SCHEDULE_DEFAULTS.overlap,
+  catchUpMax: message.catchUpMax ?? SCHEDULE_DEFAULTS.catchUpMax,
+});

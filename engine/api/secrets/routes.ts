@@ -1,0 +1,62 @@
+import { z } from "zod";
+import { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
+import { SECRET_BYTES_MAX } from "../../model/job-spec.ts";
+import { queryOf, readBytes, validate } from "../http/input.ts";
+import { problemResponse } from "../http/problem.ts";
+import { done } from "../http/records-schema.ts";
+import { type Call, callApi, json, type Route, translated } from "../http/route.ts";
+
+const users = z
+  .string()
+  .default("")
+  .describe("whose jobs may have it, with commas; empty: as before, or yours");
+
+const setQuery = z.strictObject({ users });
+
+const secret = z.looseObject({
+  name: z.string(),
+  users: z.array(z.string()),
+  updatedAt: z.number(),
+  principal: z.string().describe("who set it last, such as user/alice"),
+});
+
+/** Values come in as a body, byte by byte what they are, and never go out. */
+export const SECRET_ROUTES: readonly Route[] = [
+  translated(SecretsService.listSecrets, {
+    verb: "get",
+    path: "/v1/secrets",
+    summary: "The secrets you may use, without values",
+    request: () => ({}),
+    answer: z.looseObject({ secrets: z.array(secret), index: z.number() }),
+    show: (response) => response,
+  }),
+  {
+    verb: "post",
+    path: "/v1/secrets/{id}",
+    summary: "Keep a value for jobs",
+    serves: [SecretsService.setSecret.path],
+    query: setQuery,
+    body: { "application/octet-stream": z.string().describe("the value, as it is") },
+    answer: { "application/json": done.extend({ existed: z.boolean() }) },
+    handle: set,
+  },
+  translated(SecretsService.removeSecret, {
+    verb: "delete",
+    path: "/v1/secrets/{id}",
+    summary: "Forget a secret",
+    request: ({ id }) => ({ name: id }),
+    answer: done,
+    show: (response) => response,
+  }),
+];
+
+async function set(call: Call): Promise<Response> {
+  const query = validate(setQuery, queryOf(call.request.url));
+  if (!query.ok) return problemResponse(query.error);
+  const value = await readBytes(call.request, SECRET_BYTES_MAX);
+  if (!value.ok) return problemResponse(value.error);
+  const names = query.value.users.split(",").filter((name) => name !== "");
+  const request = { name: call.id, value: value.value, users: names };
+  const answer = await callApi(call, SecretsService.setSecret, request);
+  return answer.ok ? json(answer.value) : problemResponse(answer.error);
+}

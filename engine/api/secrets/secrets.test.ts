@@ -1,0 +1,104 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import type { GrpcClient } from "../../client/grpc-client.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
+
+/** Who may set, use and see a secret, and what a job that starts gets of it. */
+
+let cluster: LiveCluster;
+let alice: GrpcClient;
+let bob: GrpcClient;
+let admin: GrpcClient;
+
+beforeAll(async () => {
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  alice = await cluster.client({ user: "alice", role: "submitter" });
+  bob = await cluster.client({ user: "bob", role: "submitter" });
+  admin = await cluster.client({ user: "root", role: "admin" });
+});
+afterAll(() => cluster.stop());
+
+const set = (client: GrpcClient, name: string, text: string, users: readonly string[] = []) =>
+  client.setSecret({ name, value: Buffer.from(text), users });
+
+const wanting = (name: string, ...command: string[]): JobSpec => ({
+  ...specOf(...command),
+  secrets: [{ name, variable: "" }],
+});
+
+const submit = (client: GrpcClient, spec: JobSpec) => client.submitJob({ jobId: newJobId(), spec });
+
+/** What the task host was given with the job's first attempt. */
+async function given(client: GrpcClient, spec: JobSpec) {
+  const { jobId } = value(await submit(client, spec));
+  value(await client.waitJob(jobId, new AbortController().signal));
+  return cluster.nodes[0]?.tasks.secretsOf(jobId);
+}
+
+describe("a secret", () => {
+  test("opens for jobs of its users and of administrators; others are refused at once", async () => {
+    value(await set(alice, "db", "hunter2"));
+
+    const opened = [{ kind: "open", name: "db", value: Buffer.from("hunter2") }] as const;
+    expect(await given(alice, wanting("db", "echo"))).toEqual(opened);
+    expect(await given(admin, wanting("db", "echo"))).toEqual(opened);
+    expect(await submit(bob, wanting("db", "echo"))).toMatchObject({
+      ok: false,
+      error: { code: "forbidden", message: "your jobs may not have secret db" },
+    });
+    expect(await submit(alice, wanting("none", "echo"))).toMatchObject({
+      ok: false,
+      error: { code: "not_found", message: "there is no secret none" },
+    });
+  });
+
+  test("is listed for those whom it concerns, without its value", async () => {
+    value(await set(alice, "mine", "hunter2"));
+    value(await set(alice, "ours", "hunter2", ["alice", "bob"]));
+
+    const redactJob = async (client: GrpcClient) => value(await client.listSecrets()).secrets;
+
+    expect((await redactJob(bob)).map(({ name }) => name)).toEqual(["ours"]);
+    expect((await redactJob(admin)).map(({ name }) => name)).toContain("mine");
+    expect(JSON.stringify(await redactJob(admin))).not.toContain("hunter2");
+    expect(await set(bob, "ours", "his")).toMatchObject({
+      ok: false,
+      error: { code: "forbidden" },
+    });
+    expect((await bob.removeSecret("ours")).ok).toBe(false);
+  });
+
+  test("has a name, a size and users that can be", async () => {
+    const codes = [
+      await set(alice, "../db", "x"),
+      await set(alice, "db", ""),
+      await set(alice, "db", "x".repeat(64 * 1024 + 1)),
+      await set(alice, "db", "x", ["Al ice"]),
+    ].map((answer) => (answer.ok ? "" : answer.error.code));
+
+    expect(codes).toEqual([
+      "invalid_argument",
+      "invalid_argument",
+      "too_large",
+      "invalid_argument",
+    ]);
+    expect((await set(alice, "large", "x".repeat(64 * 1024))).ok).toBe(true);
+  });
+
+  test("that is for others by the time a job starts is not given, and the job is told why", async () => {
+    value(await set(alice, "late", "hunter2"));
+    const node = cluster.nodes[0]?.id ?? "";
+    value(await admin.drainNode({ nodeId: node, deadlineMillis: 60_000, message: "" }));
+    const { jobId } = value(await submit(alice, wanting("late", "echo")));
+
+    value(await set(alice, "late", "hunter2", ["bob"]));
+    value(await admin.undrainNode(node));
+    value(await alice.waitJob(jobId, new AbortController().signal));
+
+    const why = "secret late is for other users now";
+    expect(cluster.nodes[0]?.tasks.secretsOf(jobId)).toEqual([
+      { kind: "refused", name: "late", why },
+    ]);
+  });
+});

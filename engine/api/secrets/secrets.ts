@@ -1,0 +1,141 @@
+import type {
+  ListSecretsRequest,
+  ListSecretsResponse,
+  RemoveSecretRequest,
+  RemoveSecretResponse,
+  SetSecretRequest,
+  SetSecretResponse,
+} from "../../../proto/gen/nl/v1/secrets.ts";
+import { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
+import { isSecretName } from "../../documents/jobs/sandbox-rules.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { parseAttemptId } from "../../model/ids.ts";
+import { SECRET_BYTES_MAX } from "../../model/job-spec.ts";
+import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
+import { isName } from "../../security/identity.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import { accessOf } from "../../security/roles.ts";
+import { mayStillUse } from "../../state/access/owner-rights.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { isUserOf, SECRET } from "../../state/secrets/secret.ts";
+import { actorOf, type Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { rejectionError } from "../pipeline/errors.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+
+const USERS_MAX = 100;
+
+/** Runs at the leader. The clear value goes no further than this. */
+export async function setSecret(
+  context: ApiContext,
+  caller: Caller,
+  { name, value, users }: SetSecretRequest,
+): Promise<Result<SetSecretResponse, NlError>> {
+  const rejection = rejectLevel(context.replica.view) ?? rejectSetting(name, value, users);
+  if (rejection !== null) return err(rejection);
+  const sealed = await context.vault.seal(name, value);
+  if (!sealed.ok) return sealed;
+  const mayChangeAny = mayUseAll(caller);
+  const set = await proposeOne(context, caller, {
+    body: { kind: "set-secret", name, users, mayChangeAny, ...sealed.value },
+    subject: `setting secret ${name}`,
+  });
+  return set.ok ? ok({ index: set.value.index, existed: set.value.existed }) : set;
+}
+
+export async function listSecrets(
+  context: ApiContext,
+  caller: Caller,
+  _request: ListSecretsRequest,
+): Promise<Result<ListSecretsResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const actor = actorOf(caller, SecretsService.listSecrets.path);
+  const secrets = [...view.records(SECRET).values()]
+    .filter((one) => mayAccess(actor, one) || isUserOf(one, actor.principal))
+    .sort((a, b) => (a.id < b.id ? -1 : 1))
+    .map(({ id: name, users, updatedAt, principal }) => ({
+      name,
+      updatedAt,
+      principal,
+      users: [...users],
+    }));
+  return ok({ secrets, index: view.appliedIndex });
+}
+
+export async function removeSecret(
+  context: ApiContext,
+  caller: Caller,
+  { name }: RemoveSecretRequest,
+): Promise<Result<RemoveSecretResponse, NlError>> {
+  if (!isSecretName(name)) return err(NO_NAME);
+  // A cluster of the first level has none, and does not know the command.
+  if (!context.replica.view.records(SECRET).has(name)) {
+    return err(rejectionError({ kind: "unknown-secret", name }));
+  }
+  const removed = await proposeOne(context, caller, {
+    body: { kind: "remove-secret", name, mayChangeAny: mayUseAll(caller) },
+    subject: `removing secret ${name}`,
+  });
+  return removed.ok ? ok({ index: removed.value.index }) : removed;
+}
+
+const NO_NAME = nlError(
+  "invalid_argument",
+  "this cannot be the name of a secret",
+  "a-z 0-9 _ . -, at most 63 of them",
+);
+
+/** Also, change them. */
+export const mayUseAll = ({ principal }: Caller): boolean =>
+  accessOf(principal, SecretsService.setSecret.path) === "all";
+
+function rejectLevel({ featureLevel }: ClusterView): NlError | null {
+  if (featureLevel >= SECRET.level) return null;
+  return nlError(
+    "refused",
+    `secrets need feature level ${SECRET.level}; this cluster runs at level ${featureLevel}`,
+    "upgrade every node: nl help upgrades",
+  );
+}
+
+function rejectSetting(name: string, value: Uint8Array, users: readonly string[]): NlError | null {
+  if (!isSecretName(name)) return NO_NAME;
+  if (value.length === 0) {
+    const hint = `printf %s VALUE | nl secret set ${name}`;
+    return nlError("invalid_argument", `secret ${name} would be empty`, hint);
+  }
+  if (value.length > SECRET_BYTES_MAX) {
+    const sentence = `a secret has ${SECRET_BYTES_MAX / 1024} KiB at most`;
+    return nlError("too_large", sentence, "keep a key here, and what it opens elsewhere");
+  }
+  if (users.length > USERS_MAX || !users.every(isName)) {
+    return nlError("invalid_argument", `users: at most ${USERS_MAX} names`, "alice,bob");
+  }
+  return null;
+}
+
+/** For a job that starts here, or at a node that only works: a server opens its secrets. */
+export function openSecrets(
+  { replica, vault }: Pick<ApiContext, "replica" | "vault">,
+  { attemptId, spec }: TaskRequest,
+): Promise<readonly TaskSecret[]> {
+  const { view } = replica;
+  const job = view.jobs.get(parseAttemptId(attemptId).jobId);
+  const names = new Set(spec.secrets.map(({ name }) => name));
+  const open = async (name: string): Promise<TaskSecret> => {
+    const secret = view.records(SECRET).get(name);
+    if (secret === undefined) return refused(name, `secret ${name} was removed`);
+    if (job === undefined || !mayStillUse(view, secret, job)) {
+      return refused(name, `secret ${name} is for other users now`);
+    }
+    const opened = await vault.open(name, secret);
+    return opened.ok ? { kind: "open", name, value: opened.value } : refused(name, opened.error);
+  };
+  return Promise.all([...names].map(open));
+}
+
+const refused = (name: string, why: string): TaskSecret => ({ kind: "refused", name, why });

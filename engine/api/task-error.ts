@@ -1,8 +1,0 @@
-import { type NlError, nlError } from "../lib/error-code.ts";
-import type { TaskHostError } from "../platform/task-host.ts";
-
-/** What the task host of a job's node says of it. */
-export function taskError(jobId: string, { kind, detail }: TaskHostError): NlError {
-  const code = kind === "refused" ? "wrong_state" : "unreachable";
-  return nlError(code, `job ${jobId}: ${detail}`, `nl inspect ${jobId}`);
-}

@@ -1,0 +1,15 @@
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { Rejection } from "../../state/command.ts";
+import { type AccessRejection, accessRejection } from "../access/errors.ts";
+
+export const unknownTemplate = (name: string): NlError =>
+  nlError("not_found", `there is no template ${name}`, "nl template ls");
+
+type TemplateRejection = Extract<Rejection, { kind: "too-many-templates" | "unknown-template" }>;
+
+/** What concerns templates, or who may come in. */
+export function templateRejection(rejection: TemplateRejection | AccessRejection): NlError {
+  if (rejection.kind === "unknown-template") return unknownTemplate(rejection.name);
+  if (rejection.kind !== "too-many-templates") return accessRejection(rejection);
+  return nlError("refused", "the templates have no more room", "nl template rm NAME makes some");
+}

@@ -1,0 +1,124 @@
+import { z } from "zod";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { type Template, TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
+import { fromFailure } from "../../model/error-code.ts";
+import { chosenId } from "../http/chosen-id.ts";
+import { queryOf, readBytes, readDocument } from "../http/input.ts";
+import { problemResponse } from "../http/problem.ts";
+import { done } from "../http/records-schema.ts";
+import {
+  type Call,
+  callApi,
+  IDEMPOTENCY_KEY,
+  json,
+  NOTHING,
+  type Route,
+  translated,
+} from "../http/route.ts";
+import { submitAll } from "../jobs/submit/read-submission.ts";
+import { PAYLOAD_BYTES_MAX, specByType } from "./spec-by-type.ts";
+
+const parameter = z.looseObject({
+  name: z.string(),
+  type: z.enum(["string", "integer", "number", "boolean", "choice", "json"]),
+  required: z.boolean(),
+  default: z.string(),
+  choices: z.array(z.string()),
+  description: z.string(),
+});
+
+const template = z.looseObject({
+  name: z.string(),
+  version: z.number().describe("0: it comes with nl"),
+  description: z.string(),
+  parameters: z.array(parameter),
+  updatedAt: z.number(),
+  principal: z.string(),
+});
+
+const DOCUMENT_BYTES_MAX = 256 * 1024;
+
+export const TEMPLATE_ROUTES: readonly Route[] = [
+  translated(TemplatesService.listTemplates, {
+    verb: "get",
+    path: "/v1/templates",
+    summary: "Job files with parameters",
+    request: () => ({}),
+    answer: z.looseObject({ templates: z.array(template), index: z.number() }),
+    show: ({ templates, index }) => ({ templates: templates.map(withoutDefinition), index }),
+  }),
+  translated(TemplatesService.getTemplate, {
+    verb: "get",
+    path: "/v1/templates/{id}",
+    summary: "One template, NAME or NAME@VERSION",
+    request: ({ id }) => ({ name: id }),
+    answer: template.extend({ definition: z.looseObject({}) }),
+    show: (found) => ({ ...found, definition: JSON.parse(found.definition) as unknown }),
+  }),
+  {
+    verb: "post",
+    path: "/v1/templates/{id}",
+    summary: "Keep a template, as YAML or JSON",
+    serves: [TemplatesService.putTemplate.path],
+    query: NOTHING,
+    body: {
+      "application/json": z.looseObject({ parameters: z.array(parameter.partial()).optional() }),
+      "application/yaml": z.string(),
+    },
+    answer: {
+      "application/json": done.extend({ version: z.number(), unchanged: z.boolean() }),
+    },
+    handle: put,
+  },
+  translated(TemplatesService.removeTemplate, {
+    verb: "delete",
+    path: "/v1/templates/{id}",
+    summary: "Forget a template",
+    request: ({ id }) => ({ name: id }),
+    answer: done,
+    show: (response) => response,
+  }),
+  {
+    verb: "post",
+    path: "/v1/templates/{id}/jobs",
+    summary: "Submit a job by a template",
+    serves: [TemplatesService.renderTemplate.path, JobsService.submitNewer.path],
+    header: IDEMPOTENCY_KEY,
+    query: z.looseObject({}).describe("its parameters, by their names"),
+    body: {
+      "application/octet-stream": z
+        .string()
+        .describe("the payload, at most 4 MiB; a JSON object of parameters gives them, too"),
+    },
+    answer: {
+      "application/json": z.looseObject({ id: z.string(), existed: z.boolean() }),
+    },
+    handle: submit,
+  },
+];
+
+const withoutDefinition = ({ definition: _, ...rest }: Template) => rest;
+
+async function put(call: Call): Promise<Response> {
+  const document = await readDocument(call.request, DOCUMENT_BYTES_MAX);
+  if (!document.ok) return problemResponse(document.error);
+  const request = { name: call.id, definition: JSON.stringify(document.value), onlyCheck: false };
+  const answer = await callApi(call, TemplatesService.putTemplate, request);
+  return answer.ok ? json(answer.value) : problemResponse(answer.error);
+}
+
+async function submit(call: Call): Promise<Response> {
+  const payload = await readBytes(call.request, PAYLOAD_BYTES_MAX);
+  if (!payload.ok) return problemResponse(payload.error);
+  const typed = { name: call.id, parameters: queryOf(call.request.url), payload: payload.value };
+  const spec = await specByType((rpc, request) => callApi(call, rpc, request), typed);
+  if (!spec.ok) return problemResponse(spec.error);
+  const jobId = chosenId(call, "");
+  if (!jobId.ok) return problemResponse(jobId.error);
+  const outcomes = await submitAll(call, [{ jobId: jobId.value, spec: spec.value }]);
+  if (!outcomes.ok) return problemResponse(outcomes.error);
+  const [outcome] = outcomes.value;
+  if (outcome?.failure !== undefined) return problemResponse(fromFailure(outcome.failure));
+  const existed = outcome?.existed === true;
+  return json({ id: jobId.value, existed }, existed ? 200 : 201);
+}

@@ -1,0 +1,61 @@
+import { createHash } from "node:crypto";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { type JobSpec, SPEC_FILES_BYTES_MAX } from "../../model/job-spec.ts";
+import { carryLargePayload, payloadTar } from "../../model/large-payload.ts";
+import { specFromMessage } from "../../model/wire/spec-message.ts";
+import type { Rpc } from "../http/route.ts";
+
+/** For clients that send a whole payload in one request. */
+export const PAYLOAD_BYTES_MAX = 4 * 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
+
+/** Asks the API as the caller. */
+type Ask = <Req, Res>(rpc: Rpc<Req, Res>, request: Req) => Promise<Result<Res, NlError>>;
+
+type TypedJob = {
+  readonly name: string;
+  readonly parameters: Readonly<Record<string, string>>;
+  readonly payload: Uint8Array;
+};
+
+/** The job that a template gives, for protocols that have types of jobs. */
+export async function specByType(ask: Ask, typed: TypedJob): Promise<Result<JobSpec, NlError>> {
+  const { name, parameters, payload } = typed;
+  const isLarge = payload.length > SPEC_FILES_BYTES_MAX;
+  const rendered = await ask(TemplatesService.renderTemplate, {
+    name,
+    parameters: { ...parameters },
+    payload: payload.length === 0 || isLarge ? undefined : payload,
+  });
+  if (!rendered.ok) return rendered;
+  const { spec: message, payloadPlace } = rendered.value;
+  if (message === undefined) return err(nlError("internal", `template ${name} gave no job`));
+  const spec = specFromMessage(message);
+  if (!spec.ok) return err(nlError("invalid_spec", spec.error));
+  return isLarge ? withUpload(ask, spec.value, { payload, place: payloadPlace }) : spec;
+}
+
+async function withUpload(
+  ask: Ask,
+  spec: JobSpec,
+  { payload, place }: { readonly payload: Uint8Array; readonly place: string },
+): Promise<Result<JobSpec, NlError>> {
+  const carried = carryLargePayload(spec, place);
+  if (carried === null) {
+    const sentence = `the payload is larger than the 64 KiB that this template takes at ${place}`;
+    return err(nlError("too_large", sentence, "payload: /work/input in the template"));
+  }
+  const tar = payloadTar(carried, payload);
+  const hash = createHash("sha256").update(tar).digest("hex");
+  for (let offset = 0; offset < tar.length; offset += CHUNK_BYTES) {
+    const data = Buffer.from(tar.subarray(offset, offset + CHUNK_BYTES));
+    const request = { hash, totalBytes: tar.length, offset, data };
+    const put = await ask(JobsService.putUpload, request);
+    if (!put.ok) return put;
+    if (put.value.complete) break;
+  }
+  return ok({ ...carried.spec, upload: hash });
+}

@@ -1,0 +1,89 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import type { GrpcClient } from "../../client/grpc-client.ts";
+import { LiveCluster, newJobId, value } from "../testing/live-cluster.ts";
+
+/** Templates from the call to the job, over gRPC and REST. */
+
+let cluster: LiveCluster;
+let operator: GrpcClient;
+let submitter: GrpcClient;
+
+beforeAll(async () => {
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  operator = await cluster.client({ user: "olga", role: "operator" });
+  submitter = await cluster.client({ user: "sam", role: "submitter" });
+});
+afterAll(() => cluster.stop());
+
+const put = (client: GrpcClient, job: object) =>
+  client.putTemplate({ name: "greet", definition: JSON.stringify(job) });
+
+test("a template has versions, and its jobs say of which one they are", async () => {
+  const parameters = [{ name: "who" }];
+  value(await put(operator, { parameters, command: ["echo", "hi", "${who}"] }));
+  const second = { parameters, command: ["echo", "hello", "${who}"], labels: { team: "a" } };
+
+  const checked = { name: "greet", definition: JSON.stringify(second), onlyCheck: true };
+  expect(value(await operator.putTemplate(checked))).toMatchObject({
+    version: 2,
+    unchanged: false,
+  });
+  const changes = [value(await put(operator, second)), value(await put(operator, second))];
+  const render = async (name: string) =>
+    value(await submitter.renderTemplate({ name, parameters: { who: "bob" } })).spec;
+
+  expect(changes).toMatchObject([
+    { version: 2, unchanged: false },
+    { version: 2, unchanged: true },
+  ]);
+  expect(await render("greet")).toMatchObject({
+    name: "greet",
+    command: ["echo", "hello", "bob"],
+    labels: { team: "a", "nl.template": "greet", "nl.template-version": "2" },
+  });
+  expect(await render("greet@1")).toMatchObject({ command: ["echo", "hi", "bob"] });
+  expect(await render("greet@2")).toMatchObject({ command: ["echo", "hello", "bob"] });
+});
+
+test("is refused for what it says, and from who may not write it", async () => {
+  const codes = [
+    await put(submitter, { run: "true" }),
+    await put(operator, { run: "true", tmeout: "5m" }),
+    await operator.putTemplate({ name: "a@1", definition: '{"run": "true"}' }),
+    await submitter.renderTemplate({ name: "none", parameters: {} }),
+    await operator.removeTemplate("none"),
+  ].map((answer) => (answer.ok ? "" : answer.error.code));
+
+  expect(codes).toEqual([
+    "forbidden",
+    "invalid_spec",
+    "invalid_argument",
+    "not_found",
+    "not_found",
+  ]);
+});
+
+test("one request over REST makes a job of parameters and payload", async () => {
+  value(await put(operator, { parameters: [{ name: "who" }], run: "cat" }));
+  const { token } = value(await submitter.createToken({ user: "", role: "", lifetimeMillis: 0 }));
+  const address = value(await operator.getStatus()).webAddress;
+  const payload = Uint8Array.of(0, 255, 10);
+  const headers = { authorization: `Bearer ${token}`, "idempotency-key": newJobId() };
+  const ask = (body = payload) =>
+    fetch(`${address}/v1/templates/greet/jobs?who=bob`, { method: "POST", headers, body });
+
+  const first = await ask();
+  const { id } = (await first.json()) as { id: string };
+  const again = await ask();
+  const { job } = value(await submitter.getJob(id));
+
+  headers["idempotency-key"] = newJobId();
+  const large = (await (await ask(new Uint8Array(100_000))).json()) as { id: string };
+  const { job: carried } = value(await submitter.getJob(large.id));
+
+  expect(carried?.spec?.upload).toMatch(/^[0-9a-f]{64}$/);
+  expect(carried?.spec?.command.slice(0, 3)).toEqual(["sh", "-c", 'exec "$@" </work/payload']);
+  expect([first.status, again.status]).toEqual([201, 200]);
+  expect(job?.spec).toMatchObject({ stdin: payload.toBase64(), env: { NL_PARAM_who: "bob" } });
+});

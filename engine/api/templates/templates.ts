@@ -1,0 +1,218 @@
+import type {
+  GetTemplateRequest,
+  ListTemplatesRequest,
+  ListTemplatesResponse,
+  PutTemplateRequest,
+  PutTemplateResponse,
+  RemoveTemplateRequest,
+  RemoveTemplateResponse,
+  RenderTemplateRequest,
+  RenderTemplateResponse,
+  Template as TemplateMessage,
+} from "../../../proto/gen/nl/v1/templates.ts";
+import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
+import type { SpecError } from "../../documents/jobs/spec-error.ts";
+import { BUILT_IN_TEMPLATES } from "../../documents/templates/built-in-templates.ts";
+import type { Template } from "../../documents/templates/template.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { TYPE_LABEL, VERSION_LABEL } from "../../model/template-labels.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
+import { mayCall } from "../../security/roles.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { TEMPLATE, type TemplateRecord, versionId } from "../../state/templates/template.ts";
+import { needsLevel } from "../access/errors.ts";
+import type { Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { proposeOne } from "../pipeline/propose.ts";
+import { readView } from "../pipeline/read.ts";
+import { rejectOverLimit } from "../quotas/record-limits.ts";
+import { unknownTemplate } from "./errors.ts";
+import { templateWithoutValues } from "./template-values.ts";
+
+const NAME = /^[a-z0-9](?:[a-z0-9_.-]{0,61}[a-z0-9])?$/;
+const DEFINITION_BYTES_MAX = 64 * 1024;
+
+/** What it says is judged here, once: every later use finds a template that can be one. */
+export async function putTemplate(
+  context: ApiContext,
+  caller: Caller,
+  { name, definition, onlyCheck }: PutTemplateRequest,
+): Promise<Result<PutTemplateResponse, NlError>> {
+  const rejection =
+    needsLevel(context.replica.view, `template ${name}`, TEMPLATE) ??
+    rejectOverLimit(context.replica.view, caller, { kind: "put-template", name }) ??
+    (await rejectPut(name, definition));
+  if (rejection !== null) return err(rejection);
+  if (onlyCheck) return ok(changeOf(context.replica.view, name, definition));
+  const put = await proposeOne(context, caller, {
+    body: { kind: "put-template", name, definition },
+    subject: `template ${name}`,
+  });
+  if (!put.ok) return put;
+  const { index, existed: unchanged } = put.value;
+  const version = context.replica.view.records(TEMPLATE).get(name)?.version ?? 0;
+  return ok({ index, version, unchanged });
+}
+
+/** As the state machine would answer. */
+function changeOf(view: ClusterView, name: string, definition: string): PutTemplateResponse {
+  const known = view.records(TEMPLATE).get(name);
+  const unchanged = known?.definition === definition;
+  const version = (known?.version ?? 0) + (unchanged ? 0 : 1);
+  return { index: view.appliedIndex, version, unchanged };
+}
+
+async function rejectPut(name: string, definition: string): Promise<NlError | null> {
+  if (!NAME.test(name)) {
+    const sentence = `"${name}" cannot be the name of a template`;
+    return nlError("invalid_argument", sentence, "a-z 0-9 _ . -, at most 63 of them");
+  }
+  if (Buffer.byteLength(definition) > DEFINITION_BYTES_MAX) {
+    const sentence = `template ${name} is larger than ${DEFINITION_BYTES_MAX / 1024} KiB`;
+    return nlError("too_large", sentence, "put large data where the job can fetch it");
+  }
+  const template = await read(definition);
+  if (!template.ok) return wrong(name, template.error);
+  const { templateError } = await import("../../documents/templates/render-template.ts");
+  const fault = templateError(template.value);
+  return fault === null ? null : wrong(name, fault);
+}
+
+export async function getTemplate(
+  context: ApiContext,
+  caller: Caller,
+  { name }: GetTemplateRequest,
+): Promise<Result<TemplateMessage, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const record = find(reading.value.view, name);
+  return record === undefined ? err(unknownTemplate(name)) : ok(await shownTo(caller, record));
+}
+
+export async function listTemplates(
+  context: ApiContext,
+  caller: Caller,
+  _request: ListTemplatesRequest,
+): Promise<Result<ListTemplatesResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const { view } = reading.value;
+  const own = view.records(TEMPLATE);
+  const newest = [...own.values()].filter(({ id }) => !id.includes("@"));
+  const records = [...BUILT_IN.values()].filter(({ id }) => !own.has(id)).concat(newest);
+  const messages = await Promise.all(records.map((record) => shownTo(caller, record)));
+  const templates = messages
+    .map((message) => ({ ...message, definition: "" }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+  return ok({ templates, index: view.appliedIndex });
+}
+
+export async function removeTemplate(
+  context: ApiContext,
+  caller: Caller,
+  { name }: RemoveTemplateRequest,
+): Promise<Result<RemoveTemplateResponse, NlError>> {
+  // A cluster of an earlier level has none, and does not know the command.
+  if (!context.replica.view.records(TEMPLATE).has(name)) {
+    const isBuiltIn = BUILT_IN.has(name);
+    return err(isBuiltIn ? builtIn(name) : unknownTemplate(name));
+  }
+  const removed = await proposeOne(context, caller, {
+    body: { kind: "remove-template", name },
+    subject: `removing template ${name}`,
+  });
+  return removed.ok ? ok({ index: removed.value.index }) : removed;
+}
+
+const builtIn = (name: string): NlError =>
+  nlError("refused", `template ${name} comes with nl`, "one of the same name goes before it");
+
+/** The job that comes of it, with labels that say of which template and version it is. */
+export async function renderTemplate(
+  context: ApiContext,
+  caller: Caller,
+  { name, parameters, payload }: RenderTemplateRequest,
+): Promise<Result<RenderTemplateResponse, NlError>> {
+  const reading = await readView(context, caller, false);
+  if (!reading.ok) return reading;
+  const record = find(reading.value.view, name);
+  if (record === undefined) return err(unknownTemplate(name));
+  const template = await read(record.definition);
+  if (!template.ok) return err(wrong(name, template.error));
+  const { renderTemplate: render } = await import("../../documents/templates/render-template.ts");
+  const spec = render(template.value, { parameters, payload: payload ?? null });
+  if (!spec.ok) return err(wrong(name, spec.error));
+  const [type = ""] = record.id.split("@");
+  const labels = {
+    ...spec.value.labels,
+    [TYPE_LABEL]: type,
+    [VERSION_LABEL]: record.version === 0 ? "nl" : `${record.version}`,
+  };
+  const isNamed = template.value.job["name"] !== undefined;
+  const called = isNamed ? spec.value.name : type;
+  const message = specToMessage({ ...spec.value, name: called, labels });
+  return ok({ spec: message, payloadPlace: template.value.payload });
+}
+
+/** One of the cluster's own goes before one that comes with nl. */
+function find(view: ClusterView, name: string): TemplateRecord | undefined {
+  const own = view.records(TEMPLATE);
+  const newest = own.get(name) ?? BUILT_IN.get(name);
+  if (newest !== undefined) return newest;
+  const current = own.get(name.split("@")[0] ?? "");
+  return current !== undefined && versionId(current.id, current.version) === name
+    ? current
+    : undefined;
+}
+
+const BUILT_IN: ReadonlyMap<string, TemplateRecord> = new Map(
+  Object.entries(BUILT_IN_TEMPLATES).map(([id, definition]) => [
+    id,
+    { id, definition, version: 0, updatedAt: 0 as UnixMillis, principal: "" },
+  ]),
+);
+
+async function read(definition: string): Promise<Result<Template, SpecError>> {
+  const { readTemplate } = await import("../../documents/templates/template.ts");
+  return readTemplate(definition);
+}
+
+/** Whoever may submit jobs from a template gets its values with them; others do not see them. */
+async function shownTo(caller: Caller, record: TemplateRecord): Promise<TemplateMessage> {
+  const message = await messageOf(record);
+  const isBuiltIn = record.version === 0;
+  const maySeeValues = mayCall(caller.principal, TemplatesService.renderTemplate.path);
+  return isBuiltIn || maySeeValues ? message : templateWithoutValues(message);
+}
+
+async function messageOf(record: TemplateRecord): Promise<TemplateMessage> {
+  const { id, version, definition, updatedAt, principal } = record;
+  const template = await read(definition);
+  const { description, parameters } = template.ok ? template.value : UNREADABLE;
+  return {
+    name: id.split("@")[0] ?? "",
+    version,
+    definition,
+    updatedAt,
+    principal,
+    description,
+    parameters: parameters.map((one) => ({
+      ...one,
+      default: one.default ?? "",
+      choices: [...one.choices],
+    })),
+  };
+}
+
+/** Written by a later nl. */
+const UNREADABLE: Pick<Template, "description" | "parameters"> = {
+  description: "this nl cannot read it",
+  parameters: [],
+};
+
+function wrong(name: string, { field, message, suggestion }: SpecError): NlError {
+  const where = field === "" ? "" : `${field}: `;
+  return nlError("invalid_spec", `template ${name}: ${where}${message}`, suggestion);
+}

@@ -1,0 +1,62 @@
+import { z } from "zod";
+import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { nlError } from "../../model/error-code.ts";
+import { problemResponse } from "../http/problem.ts";
+import { type Call, callApi, json, NOTHING, type Route } from "../http/route.ts";
+
+const CHUNK_BYTES_MAX = 1024 * 1024;
+
+export const uploadRoute: Route = {
+  verb: "post",
+  path: "/v1/uploads/{id}",
+  query: NOTHING,
+  summary:
+    "A directory for jobs, as a tar; {id} is its SHA-256 in hex, and what a spec calls `upload`",
+  serves: [JobsService.putUpload.path],
+  body: { "application/x-tar": z.string().describe("the tar, with its length beforehand") },
+  answer: {
+    "application/json": z.looseObject({
+      offset: z.number().describe("so many bytes are here"),
+      complete: z.boolean(),
+    }),
+  },
+  handle: take,
+};
+
+/** To send the same again is safe, and goes on where it was cut off. */
+async function take(call: Call): Promise<Response> {
+  const totalBytes = Number(call.request.headers.get("content-length") ?? 0);
+  if (totalBytes === 0) return problemResponse(NO_LENGTH);
+  call.lastsLong();
+  const hash = call.id.toLowerCase();
+  const put = (offset: number, data: Buffer) =>
+    callApi(call, JobsService.putUpload, { hash, totalBytes, offset, data });
+  let answer = await put(0, Buffer.alloc(0));
+  for await (const { offset, data } of chunksOf(call.request)) {
+    if (!answer.ok) break;
+    const { offset: known, complete } = answer.value;
+    const isNew = !complete && offset + data.length > known;
+    if (isNew) answer = await put(known, data.subarray(known - offset));
+  }
+  if (!answer.ok) return problemResponse(answer.error);
+  return answer.value.complete ? json(answer.value) : problemResponse(CUT_OFF);
+}
+
+async function* chunksOf(request: Request) {
+  let offset = 0;
+  for await (const chunk of request.body ?? []) {
+    for (let rest: Uint8Array = chunk; rest.length > 0; rest = rest.subarray(CHUNK_BYTES_MAX)) {
+      const data = Buffer.from(rest.subarray(0, CHUNK_BYTES_MAX));
+      yield { offset, data };
+      offset += data.length;
+    }
+  }
+}
+
+const NO_LENGTH = nlError(
+  "invalid_argument",
+  "the request does not say how long the tar is",
+  "send a file: curl --data-binary @folder.tar",
+);
+
+const CUT_OFF = nlError("invalid_argument", "a part of the tar is missing", "send it again");

@@ -1,0 +1,107 @@
+import { ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { type Actor, mayAccess, type Owned } from "../../security/ownership.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { CommandBody, SubmittedJob } from "../../state/command.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import {
+  templateUploads,
+  uploadOf,
+  uploadOfRecord,
+  uploadsOfTemplate,
+} from "../../state/uploads/pinned-uploads.ts";
+import { membersAfter } from "../cluster/members-after.ts";
+import { authorOf, type Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { hasUploadAt } from "./uploads.ts";
+
+/** The uploads that a command names for the first time: those it takes over need no permission. */
+export function uploadsNamedBy(view: ClusterView, body: CommandBody): ReadonlySet<string> {
+  const hashes = new Set(namedBy(view, body));
+  hashes.delete("");
+  return hashes;
+}
+
+function namedBy(view: ClusterView, body: CommandBody): readonly string[] {
+  if (body.kind === "submit-jobs") return body.jobs.map((job) => newUploadOf(view, job));
+  if (body.kind === "submit-flow") return body.flow.jobs.map((job) => newUploadOf(view, job));
+  if (body.kind === "put-template") return uploadsOfTemplate(body.definition);
+  if (body.kind !== "put-schedule") return [];
+  const before = view.records(SCHEDULE).get(body.name)?.jobs ?? [];
+  const kept = new Set(before.map(({ spec }) => uploadOf(spec)));
+  return body.order.jobs.map(({ spec }) => uploadOf(spec)).filter((hash) => !kept.has(hash));
+}
+
+/** Empty for a rerun that keeps the upload of its job: who may rerun what is checked elsewhere. */
+export function newUploadOf(view: ClusterView, { spec, rerunOf }: SubmittedJob): string {
+  const hash = uploadOf(spec);
+  const before = rerunOf === undefined ? undefined : view.jobs.get(rerunOf);
+  return before !== undefined && uploadOfRecord(before.spec) === hash ? "" : hash;
+}
+
+/**
+ * Those of `hashes` that the caller may not name. A hash is no permission: the caller has sent the
+ * bytes to a server, or has a job or schedule with that upload, or a template shares it with
+ * everybody. An error: a server that may know more did not answer.
+ */
+export async function foreignUploads(
+  context: ApiContext,
+  caller: Caller,
+  hashes: ReadonlySet<string>,
+): Promise<Result<ReadonlySet<string>, NlError>> {
+  const { principal } = caller;
+  if (principal.kind !== "user") return ok(hashes);
+  const open = new Set<string>();
+  for (const hash of hashes) if (!(await context.uploads.has(hash, principal.name))) open.add(hash);
+  if (open.size === 0) return ok(open);
+  const { view } = context.replica;
+  const ofOthers = removeOwn(view, { principal: authorOf(principal) }, open);
+  for (const hash of open) {
+    // During an upgrade the upload may be on an older server only. Its word never opens another user's.
+    const trustsOlder = !ofOthers.has(hash);
+    const isOwn = await anyYes(
+      membersAfter(view, context.nodeId).map((node) =>
+        hasUploadAt(context, caller, { node, hash, trustsOlder }),
+      ),
+    );
+    if (!isOwn.ok) return isOwn;
+    if (isOwn.value) open.delete(hash);
+  }
+  return ok(open);
+}
+
+/**
+ * Removes from `hashes` those that the replicated state shows to be the actor's, or everybody's.
+ * Returns those that the jobs and schedules of other users name.
+ */
+function removeOwn(view: ClusterView, actor: Actor, hashes: Set<string>): ReadonlySet<string> {
+  const ofOthers = new Set<string>();
+  const note = (object: Owned, hash: string): void => {
+    if (mayAccess(actor, object)) hashes.delete(hash);
+    else if (hashes.has(hash)) ofOthers.add(hash);
+  };
+  for (const hash of templateUploads(view)) hashes.delete(hash);
+  for (const schedule of view.records(SCHEDULE).values()) {
+    for (const { spec } of schedule.jobs) note(schedule, uploadOf(spec));
+  }
+  for (const job of view.newestFirst()) {
+    if (hashes.size === 0) break;
+    note(job, uploadOfRecord(job.spec));
+  }
+  return ofOthers;
+}
+
+type Answer = Result<boolean, NlError>;
+
+/** The first yes, without waiting for a server that hangs; else the first error; else no. */
+function anyYes(answers: readonly Promise<Answer>[]): Promise<Answer> {
+  const yes = Promise.withResolvers<Answer>();
+  const all = Promise.all(
+    answers.map(async (pending) => {
+      const answer = await pending;
+      if (answer.ok && answer.value) yes.resolve(answer);
+      return answer;
+    }),
+  );
+  return Promise.race([yes.promise, all.then((got) => got.find((one) => !one.ok) ?? ok(false))]);
+}

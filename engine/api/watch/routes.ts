@@ -1,0 +1,137 @@
+import { z } from "zod";
+import type { Job } from "../../../proto/gen/nl/v1/jobs.ts";
+import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { jobDetail, jobRecord } from "../../records/job-record.ts";
+import { count, flag, queryOf, validate } from "../http/input.ts";
+import { problemOf, problemResponse } from "../http/problem.ts";
+import { type Call, LAST_EVENT_ID, type Route } from "../http/route.ts";
+import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
+import type { SharedFrame } from "./frames.ts";
+import type { WatchSink } from "./subscriber.ts";
+import type { WatchSession } from "./watch-hub.ts";
+
+const FINISHED_MAX = 10_000;
+
+const QUERY = z.strictObject({
+  jobs: flag.default(true).describe("0: without them"),
+  nodes: flag.default(true).describe("0: without them"),
+  status: flag.default(true).describe("once a second, how the cluster is; 0: without it"),
+  events: flag.default(false).describe("every change by itself as well, in order"),
+  job: z.string().default("").describe("only this one, with its attempts"),
+  finished: count(FINISHED_MAX).default(0).describe("so many that are over; default 1000"),
+  wholeArrays: flag.default(false).describe("an array is one row: its elements are left out"),
+  array: z.string().default("").describe("only the elements of this one"),
+  since: z.string().default("").describe("the id of the last event seen: go on after it"),
+});
+
+export const watchRoute: Route = {
+  verb: "get",
+  path: "/v1/watch",
+  query: QUERY,
+  body: {},
+  header: LAST_EVENT_ID,
+  summary: "What is there, then every change, as events; it resumes on any node",
+  serves: [WatchService.watch.path],
+  answer: {
+    [EVENTS_TYPE]: z
+      .string()
+      .describe(
+        "snapshot (the last says done) and delta {jobs, nodes, removedJobs, removedNodes}: what is in " +
+          "them replaces what had the same id; status; resync: forget all, it begins anew; end with a Problem",
+      ),
+  },
+  handle: async (call) => {
+    const query = validate(QUERY, queryOf(call.request.url));
+    return query.ok ? watch(call, query.value) : problemResponse(query.error);
+  },
+};
+
+async function watch(call: Call, query: z.output<typeof QUERY>): Promise<Response> {
+  const { job: jobId, finished: finishedLimit, since: _, ...wanted } = query;
+  const sinceRevision = resumePoint(call.request, query.since);
+  const reader = new Reader(jobId !== "");
+  const request = { ...wanted, sinceRevision, jobId, finishedLimit };
+  const begun = await call.deps.api.watch(call.caller, request, reader);
+  if (!begun.ok) return problemResponse(begun.error);
+  reader.connect(begun.value);
+  call.caller.signal.addEventListener("abort", begun.value.close, { once: true });
+  return new Response(reader.body, { headers: EVENT_HEADERS });
+}
+
+/** What may wait for a reader before the watch holds back. */
+const WAITING_BYTES_MAX = 64 * 1024;
+
+/** The end of a watch that a browser reads. */
+class Reader implements WatchSink {
+  readonly body: ReadableStream<Uint8Array>;
+  readonly #isDetailed: boolean;
+  readonly #encoder = new TextEncoder();
+  #controller: ReadableStreamDefaultController<Uint8Array> | null = null;
+  #session: WatchSession | null = null;
+  #isBehind = false;
+
+  constructor(isDetailed: boolean) {
+    this.#isDetailed = isDetailed;
+    this.body = new ReadableStream<Uint8Array>(
+      {
+        start: (controller) => {
+          this.#controller = controller;
+        },
+        pull: () => this.#onRoom(),
+        cancel: () => {
+          this.#controller = null;
+          this.#session?.close();
+        },
+      },
+      new ByteLengthQueuingStrategy({ highWaterMark: WAITING_BYTES_MAX }),
+    );
+  }
+
+  connect(session: WatchSession): void {
+    this.#session = session;
+    if (this.#controller === null) session.close();
+  }
+
+  send(frame: SharedFrame): boolean {
+    const controller = this.#controller;
+    if (controller === null) return false;
+    controller.enqueue(this.#encoder.encode(textOf(frame, this.#isDetailed)));
+    this.#isBehind = (controller.desiredSize ?? 0) <= 0;
+    return !this.#isBehind;
+  }
+
+  end(error: NlError): void {
+    this.#controller?.enqueue(this.#encoder.encode(sentEvent("end", problemOf(error))));
+    this.#controller?.close();
+    this.#controller = null;
+  }
+
+  #onRoom(): void {
+    if (!this.#isBehind) return;
+    this.#isBehind = false;
+    this.#session?.drained();
+  }
+}
+
+/** Written once for all readers of the same frame. */
+const written = new WeakMap<SharedFrame, string>();
+
+function textOf(frame: SharedFrame, isDetailed: boolean): string {
+  const known = written.get(frame);
+  if (known !== undefined) return known;
+  const { kind, revision } = frame.message;
+  const text = kind === undefined ? "" : sentEvent(kind.$case, dataOf(kind, isDetailed), revision);
+  written.set(frame, text);
+  return text;
+}
+
+/** Jobs that were submitted at one time are told apart by their order. */
+const jobRow = (job: Job) => ({ ...jobRecord(job), submittedOrder: job.submittedOrder });
+
+function dataOf(kind: NonNullable<SharedFrame["message"]["kind"]>, isDetailed: boolean): object {
+  if (kind.$case !== "snapshot" && kind.$case !== "delta") return kind.value;
+  const { jobs, ...others } = kind.value;
+  const shown: (job: Job) => object = isDetailed ? jobDetail : jobRow;
+  return { ...others, jobs: jobs.map(shown) };
+}

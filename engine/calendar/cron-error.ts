@@ -1,0 +1,98 @@
+import { Cron } from "croner";
+import { nearest } from "../lib/nearest.ts";
+
+/** The error and a suggested correction, which is empty if there is none. */
+export type CronError = { readonly message: string; readonly suggestion: string };
+
+const NICKNAMES = ["@hourly", "@daily", "@midnight", "@weekly", "@monthly", "@yearly", "@annually"];
+const WEEKDAYS = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
+const MONTHS = ["JAN", "FEB", "MAR", "APR", "MAY", "JUN", "JUL", "AUG", "SEP", "OCT", "NOV", "DEC"];
+
+/** The cron fields in order, with the largest value of each. */
+const FIELDS = [
+  { name: "minute", first: 0, last: 59, names: [] },
+  { name: "hour", first: 0, last: 23, names: [] },
+  { name: "day", first: 1, last: 31, names: [] },
+  { name: "month", first: 1, last: 12, names: MONTHS },
+  { name: "weekday", first: 0, last: 7, names: WEEKDAYS },
+] as const;
+type CronField = (typeof FIELDS)[number];
+
+const FIVE = "five: minute hour day month weekday";
+
+/** Null when the expression is valid. */
+export function cronError(cron: string): CronError | null {
+  if (isRight(cron)) return null;
+  const own = ownField(cron.trim());
+  if (own !== null) return { message: `"${cron}" says more than cron does`, suggestion: own };
+  if (cron.trim().startsWith("@")) {
+    const meant = nearest(cron.trim().toLowerCase(), NICKNAMES);
+    return fault(`"${cron}" is none of ${NICKNAMES.join(", ")}`, meant ?? "");
+  }
+  const daily = dailyAt(cron);
+  if (daily !== null) return fault(`"${cron}" is no cron expression`, daily);
+  const fields = cron.trim().split(/\s+/);
+  if (fields.length !== FIELDS.length) {
+    const meant =
+      fields.length > FIELDS.length ? fields.slice(-5) : [...fields, "*", "*", "*", "*"];
+    return fault(
+      `"${cron}" has ${fields.length} fields; cron has ${FIVE}`,
+      meant.slice(0, 5).join(" "),
+    );
+  }
+  const wrong = FIELDS.findIndex((_, at) => !isRight(only(fields, at)));
+  const field = FIELDS[wrong];
+  if (field === undefined) return fault(`"${cron}" is no cron expression`, "");
+  const written = fields[wrong] ?? "";
+  const { name, first, last, names } = field;
+  const words = names.length === 0 ? "" : `, or ${names[0]} to ${names.at(-1)}`;
+  const meant = repaired(written, field).map((text) => fields.with(wrong, text).join(" "));
+  return fault(
+    `"${written}" is no ${name} (${first} to ${last}${words})`,
+    meant.find(isRight) ?? "",
+  );
+}
+
+/** Detects extras that other schedulers allow in the expression but nl takes as separate fields. */
+function ownField(cron: string): string | null {
+  const [, zone, rest] = /^(?:CRON_)?TZ=(\S+)\s+(.+)$/.exec(cron) ?? [];
+  if (zone !== undefined) return `timezone: ${zone}, and cron: "${rest}"`;
+  // Minutes restart every hour, so a step longer than an hour does not work.
+  const [, minutes] = /^\*\/([1-9]\d*)(?:\s+\*){4}$/.exec(cron) ?? [];
+  if (minutes !== undefined) return `every: ${minutes}m, and no cron`;
+  const [, pause] = /^@every\s+(\S+)$/.exec(cron) ?? [];
+  return pause === undefined ? null : `every: ${pause}, and no cron`;
+}
+
+/** Converts a time of day, such as 2:15, to a cron expression; null for other text. */
+export function dailyAt(text: string): string | null {
+  const [, hour, minute] = /^(\d{1,2}):(\d{2})$/.exec(text.trim()) ?? [];
+  return hour === undefined ? null : `${Number(minute)} ${Number(hour)} * * *`;
+}
+
+/** croner parses any text with a colon as a date. */
+const isRight = (cron: string): boolean =>
+  !cron.includes(":") && Cron.validate(cron, { mode: "5-part" }).valid;
+
+const fault = (message: string, meant: string): CronError => ({
+  message,
+  suggestion: isRight(meant) ? `did you mean "${meant}"?` : 'for example "15 2 * * *"',
+});
+
+/** Checks one field by combining it with fields that are known to be valid. */
+const only = (fields: readonly string[], at: number): string =>
+  fields.map((field, i) => (i === at ? field : "*")).join(" ");
+
+/** Possible corrections, most likely first. */
+function repaired(written: string, field: CronField): readonly string[] {
+  const { first, last, names } = field;
+  // Hour 24 and minute 60 mean 0 of the next day or hour.
+  const within = (value: number): number =>
+    value === last + 1 && first === 0 ? 0 : Math.min(Math.max(value, first), last);
+  return [
+    written.replace(/\d+/g, (digits) => String(within(Number(digits)))),
+    written.replace(/^(\d+)-(\d+)$/, (_, from, to) => `${from}-${last},${first}-${to}`),
+    written.replace(/^(\d*)\/(\d+)$/, (_, from, step) => `${from || first}-${last}/${step}`),
+    written.replace(/[a-z]+/gi, (name) => nearest(name.toUpperCase().slice(0, 3), names) ?? name),
+  ];
+}

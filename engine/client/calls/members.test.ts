@@ -1,0 +1,44 @@
+import { afterEach, expect, test } from "bun:test";
+import { ListMembersResponse } from "../../../proto/gen/nl/v1/cluster.ts";
+import { nlError } from "../../model/error-code.ts";
+import { FakeServers } from "../testing/fake-server.ts";
+
+const servers = new FakeServers();
+afterEach(() => servers.stop());
+
+test("who removes the only node that was named finds out through the others", async () => {
+  const members = (address: string) => ({
+    value: ListMembersResponse.fromPartial({ members: [{ nodeId: "n2", rpcAddress: address }] }),
+  });
+  const stays = await servers.start({ unary: () => members("") });
+  const leaves = await servers.start({
+    unary: (request) =>
+      Object.hasOwn(request as object, "nodeId") ? { value: { index: 7 } } : members(stays.address),
+  });
+  const client = await servers.client([leaves.address]);
+
+  const removed = await client.removeMember({ nodeId: "n1", deadlineMillis: 0 });
+  await leaves.kill();
+
+  expect(removed.ok).toBe(true);
+  expect(await client.listMembers()).toMatchObject({ ok: true });
+});
+
+test("a node that has left before a lost answer was asked for again has left", async () => {
+  const gone = nlError("not_found", "it has left this cluster already");
+  const answers = [nlError("indefinite", "not confirmed in time"), gone, gone];
+  const members = [{ nodeId: "n3", rpcAddress: "127.0.0.1:1" }];
+  const server = await servers.start({
+    unary: (request) =>
+      Object.hasOwn(request as object, "nodeId")
+        ? (answers.shift() ?? null)
+        : { value: ListMembersResponse.fromPartial({ members }) },
+  });
+  const client = await servers.client([server.address]);
+
+  const left = await client.removeMember({ nodeId: "n3", deadlineMillis: 0 });
+  const again = await client.removeMember({ nodeId: "n3", deadlineMillis: 0 });
+
+  expect(left).toMatchObject({ ok: true });
+  expect(again).toMatchObject({ error: { code: "not_found" } });
+});

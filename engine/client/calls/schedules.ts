@@ -1,0 +1,45 @@
+import {
+  type GetScheduleResponse,
+  type ListSchedulesResponse,
+  type PauseScheduleResponse,
+  type PutScheduleResponse,
+  type RunScheduleResponse,
+  SchedulesService,
+} from "../../../proto/gen/nl/v1/schedules.ts";
+import type { Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { ScheduleDefinition } from "../../model/schedule.ts";
+import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { ONCE, READ, type UnaryCalls, WRITE } from "../unary-calls.ts";
+
+type Answer<T> = Promise<Result<T, NlError>>;
+
+export interface ScheduleCalls {
+  /** Creates or changes one; `dryRun`: only says what would change. */
+  putSchedule(schedule: ScheduleDefinition, dryRun: boolean): Answer<PutScheduleResponse>;
+  listSchedules(): Answer<ListSchedulesResponse>;
+  /** With `nextCount` of its times after `after`, Unix milliseconds; 0: from now on. */
+  getSchedule(
+    name: string,
+    next?: { readonly nextCount: number; readonly after: number },
+  ): Answer<GetScheduleResponse>;
+  removeSchedule(name: string): Answer<{ readonly index: number }>;
+  pauseSchedule(name: string, paused: boolean): Answer<PauseScheduleResponse>;
+  /** Its jobs now; the first one gets `jobId`, so that asking again starts nothing twice. */
+  runSchedule(name: string, jobId: JobId): Answer<RunScheduleResponse>;
+}
+
+export const scheduleCalls = (calls: UnaryCalls): ScheduleCalls => ({
+  putSchedule: (schedule, dryRun) => {
+    const request = { schedule: scheduleToMessage(schedule), dryRun };
+    return calls.call(SchedulesService.putSchedule, request, WRITE);
+  },
+  listSchedules: () => calls.call(SchedulesService.listSchedules, {}, READ),
+  getSchedule: (name, next = { nextCount: 0, after: 0 }) =>
+    calls.call(SchedulesService.getSchedule, { name, ...next }, READ),
+  removeSchedule: (name) => calls.call(SchedulesService.removeSchedule, { name }, ONCE),
+  pauseSchedule: (name, paused) =>
+    calls.call(SchedulesService.pauseSchedule, { name, paused }, WRITE),
+  runSchedule: (name, jobId) => calls.call(SchedulesService.runSchedule, { name, jobId }, WRITE),
+});

@@ -1,0 +1,46 @@
+import {
+  type ListTemplatesResponse,
+  type PutTemplateResponse,
+  type RenderTemplateResponse,
+  type Template,
+  TemplatesService,
+} from "../../../proto/gen/nl/v1/templates.ts";
+import type { Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { ONCE, READ, type UnaryCalls, WRITE } from "../unary-calls.ts";
+
+type Answer<T> = Promise<Result<T, NlError>>;
+
+/** Job files with parameters. A name may be `NAME@VERSION` where something is read. */
+export type TemplateCalls = {
+  /** `definition`: JSON. The same again changes nothing. */
+  putTemplate(request: {
+    readonly name: string;
+    readonly definition: string;
+    /** Only says what would come of it. */
+    readonly onlyCheck?: boolean;
+  }): Answer<PutTemplateResponse>;
+  getTemplate(name: string): Answer<Template>;
+  listTemplates(): Answer<ListTemplatesResponse>;
+  removeTemplate(name: string): Answer<{ readonly index: number }>;
+  /** The job that comes of it; nothing is submitted. */
+  renderTemplate(request: {
+    readonly name: string;
+    readonly parameters: Readonly<Record<string, string>>;
+    readonly payload?: Uint8Array;
+  }): Answer<RenderTemplateResponse>;
+};
+
+export const templateCalls = (calls: UnaryCalls): TemplateCalls => ({
+  putTemplate: (request) =>
+    calls.call(TemplatesService.putTemplate, { onlyCheck: false, ...request }, WRITE),
+  getTemplate: (name) => calls.call(TemplatesService.getTemplate, { name }, READ),
+  listTemplates: () => calls.call(TemplatesService.listTemplates, {}, READ),
+  removeTemplate: (name) => calls.call(TemplatesService.removeTemplate, { name }, ONCE),
+  renderTemplate: (request) =>
+    calls.call(
+      TemplatesService.renderTemplate,
+      { ...request, parameters: { ...request.parameters } },
+      READ,
+    ),
+});

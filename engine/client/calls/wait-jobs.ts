@@ -1,0 +1,55 @@
+import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
+import type { Job } from "../../../proto/gen/nl/v1/jobs.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import type { UnaryCalls } from "../unary-calls.ts";
+import { TRY_MILLIS, waitJob } from "./wait-job.ts";
+
+/** What one call may name. */
+const IDS_MAX = 5_000;
+/** Waits for one job each, for a node of an older nl. */
+const SINGLE_MAX = 256;
+
+type Answer = Result<readonly Job[], NlError>;
+/** Ids of jobs that one call waits for; those that are over go. */
+type Open = Set<string>;
+
+/** Jobs as they end, without their specs, until all are over. Ends with the first error. */
+export async function* waitJobs(
+  calls: UnaryCalls,
+  ids: readonly string[],
+  signal: AbortSignal,
+): AsyncGenerator<Answer> {
+  const asked = new Map<Open, Promise<{ readonly open: Open; readonly answer: Answer }>>();
+  const ask = (open: Open): void => {
+    const next = askSome(calls, [...open], signal);
+    asked.set(
+      open,
+      next.then((answer) => ({ open, answer })),
+    );
+  };
+  for (let at = 0; at < ids.length; at += IDS_MAX) ask(new Set(ids.slice(at, at + IDS_MAX)));
+  while (asked.size > 0) {
+    const { open, answer } = await Promise.race(asked.values());
+    if (signal.aborted) return;
+    if (!answer.ok) return yield answer;
+    for (const { id } of answer.value) open.delete(id);
+    if (open.size === 0) asked.delete(open);
+    else ask(open);
+    if (answer.value.length > 0) yield answer;
+  }
+}
+
+async function askSome(calls: UnaryCalls, jobIds: string[], signal: AbortSignal): Promise<Answer> {
+  const traits = { kind: "read", tryMillis: TRY_MILLIS, signal } as const;
+  const answer = await calls.call(CallsService.waitAny, { jobIds }, traits);
+  if (answer.ok) return ok(answer.value.jobs);
+  if (answer.error.code !== "refused") return answer;
+  const jobs: Job[] = [];
+  const some = jobIds.slice(0, SINGLE_MAX).map((id) => waitJob(calls, id, signal));
+  for (const one of await Promise.all(some)) {
+    if (!one.ok) return one;
+    jobs.push(one.value);
+  }
+  return ok(jobs);
+}

@@ -1,0 +1,14 @@
+import { createHash } from "node:crypto";
+import { BASE32, JOB_ID_LENGTH, type JobId } from "../../model/ids.ts";
+
+export const KEY_LENGTH_MAX = 255;
+
+/**
+ * The same key of the same caller is the same id on every node: nothing has to be remembered.
+ * `author` as it stands in the log, such as user/alice.
+ */
+export function idFromKey(author: string, key: string): JobId {
+  const digest = createHash("sha256").update(`${author}\n${key}`).digest();
+  const letters = [...digest.subarray(0, JOB_ID_LENGTH)].map((byte) => BASE32[byte % 32]);
+  return letters.join("") as JobId;
+}

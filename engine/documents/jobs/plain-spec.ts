@@ -1,0 +1,19 @@
+import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
+
+/** The spec of a job of which nothing is said but its command. */
+export const plainSpec = (command: readonly string[]): JobSpec => ({
+  ...SPEC_DEFAULTS,
+  name: nameOfProgram(command[0] ?? ""),
+  command,
+  image: "",
+  env: {},
+  labels: {},
+});
+
+const NAME_LENGTH_MAX = 40;
+
+/** The program's own name, when it is a plain word: a label for lists, nothing more. */
+export function nameOfProgram(line: string): string {
+  const program = line.trim().split(/\s/, 1)[0]?.split("/").at(-1) ?? "";
+  return /^[\w.+-]+$/.test(program) ? program.slice(0, NAME_LENGTH_MAX) : "job";
+}

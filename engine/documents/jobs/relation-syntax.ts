@@ -1,0 +1,167 @@
+import { nearest } from "../../lib/nearest.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import {
+  type ArraySpec,
+  type Concurrency,
+  type Dependency,
+  type JobSpec,
+  type Notify,
+  OVERLAPS,
+  WHENS,
+} from "../../model/job-spec.ts";
+import type { Written } from "../document-error.ts";
+import { notOneOf, type SpecError, specError } from "./spec-error.ts";
+
+/** What a document says about other jobs: each field has a short form and a long one. */
+
+type Relations = Pick<JobSpec, "notify" | "after" | "array" | "concurrency">;
+
+export type RelationsDocument = {
+  readonly notify?: unknown;
+  readonly after?: unknown;
+  readonly array?: unknown;
+  readonly concurrency?: unknown;
+};
+
+export function parseRelations(
+  document: RelationsDocument,
+  written: Written,
+): Result<Relations, SpecError> {
+  const notify = parseNotify(document.notify ?? []);
+  if (!notify.ok) return notify;
+  const after = parseAfter(document.after ?? []);
+  if (!after.ok) return after;
+  const array = parseArray(document.array, written);
+  if (!array.ok) return array;
+  const concurrency = parseConcurrency(document.concurrency);
+  if (!concurrency.ok) return concurrency;
+  return ok({
+    notify: notify.value,
+    after: after.value,
+    array: array.value,
+    concurrency: concurrency.value,
+  });
+}
+
+/** `command`, `https://hooks.example.com/x`, `[{to: …, when: "any", secret: NAME}]`. */
+function parseNotify(input: unknown): Result<readonly Notify[], SpecError> {
+  const items: readonly unknown[] = Array.isArray(input) ? input : [input];
+  const notify: Notify[] = [];
+  for (const item of items) {
+    const given = typeof item === "string" ? { to: item } : item;
+    const read = fieldsOf("notify", given, ["to", "when", "secret"]);
+    if (!read.ok) return read;
+    const { to, when = "failure", secret = "" } = read.value;
+    if (typeof to !== "string" || typeof secret !== "string") {
+      return err(specError("notify", "needs an address", "notify: https://hooks.example.com/x"));
+    }
+    const known = WHENS.find((word) => word === when);
+    if (known === undefined) return err(notOneOf("notify.when", WHENS, when));
+    notify.push({ to, when: known, secret });
+  }
+  return ok(notify);
+}
+
+/** `build`, `[build, {job: test, when: "any"}]`. */
+function parseAfter(input: unknown): Result<readonly Dependency[], SpecError> {
+  const items: readonly unknown[] = Array.isArray(input) ? input : [input];
+  const dependencies: Dependency[] = [];
+  for (const [i, item] of items.entries()) {
+    const dependency = parseDependency(items.length === 1 ? "after" : `after.${i}`, item);
+    if (!dependency.ok) return dependency;
+    dependencies.push(dependency.value);
+  }
+  return ok(dependencies);
+}
+
+function parseDependency(field: string, item: unknown): Result<Dependency, SpecError> {
+  const given = typeof item === "string" ? { job: item } : item;
+  const read = fieldsOf(field, given, ["job", "when"]);
+  if (!read.ok) return read;
+  const { job, when = "success" } = read.value;
+  if (typeof job !== "string" || job === "") {
+    return err(specError(field, "needs a job", "after: [build]"));
+  }
+  const known = WHENS.find((word) => word === when);
+  return known === undefined
+    ? err(notOneOf(`${field}.when`, WHENS, when))
+    : ok({ job, when: known });
+}
+
+/** `200`, `{count: 200, max_parallel: 20}`, `{items: [a, b]}`. */
+function parseArray(input: unknown, written: Written): Result<ArraySpec | null, SpecError> {
+  if (input === undefined) return ok(null);
+  const given = typeof input === "number" ? { count: input } : input;
+  const read = fieldsOf("array", given, ["count", "items", "max_parallel", "only"]);
+  if (!read.ok) return read;
+  const { count, items = [], max_parallel: maxParallel = 0, only = [] } = read.value;
+  const texts = parseItems(items, written);
+  if (!texts.ok) return texts;
+  if (!isListOf(only, isCount)) {
+    return err(specError("array.only", "must be a list of indexes", "only: [3, 7]"));
+  }
+  const size = count ?? texts.value.length;
+  if (!isCount(size) || !isCount(maxParallel)) {
+    const field = isCount(size) ? "array.max_parallel" : "array.count";
+    return err(specError(field, "must be a whole number", "array: 200"));
+  }
+  return ok({ count: size, maxParallel, items: texts.value, only });
+}
+
+/** A number is taken as it is written, or not at all: 3.10 is a version, and 3.1 is another one. */
+function parseItems(items: unknown, written: Written): Result<readonly string[], SpecError> {
+  if (!isListOf(items, isText)) {
+    return err(specError("array.items", "must be a list of texts", "items: [a.csv, b.csv]"));
+  }
+  const texts = items.map((item, i) =>
+    typeof item === "string" ? item : (written(["array", "items", `${i}`]) ?? `${item}`),
+  );
+  const odd = items.findIndex((item, i) => `${item}` !== texts[i]);
+  if (odd < 0) return ok(texts);
+  const field = `array.items.${odd}`;
+  return err(specError(field, `is the number ${items[odd]}`, `quote it: "${texts[odd]}"`));
+}
+
+/** `deploy`, `{key: deploy, overlap: replace}`. */
+function parseConcurrency(input: unknown): Result<Concurrency | null, SpecError> {
+  if (input === undefined) return ok(null);
+  const given = typeof input === "string" ? { key: input } : input;
+  const read = fieldsOf("concurrency", given, ["key", "overlap"]);
+  if (!read.ok) return read;
+  const { key, overlap = "queue" } = read.value;
+  if (typeof key !== "string") {
+    return err(specError("concurrency.key", "must be a text", "concurrency: deploy"));
+  }
+  const known = OVERLAPS.find((word) => word === overlap);
+  return known === undefined
+    ? err(notOneOf("concurrency.overlap", OVERLAPS, overlap))
+    : ok({ key, overlap: known });
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function fieldsOf(
+  field: string,
+  input: unknown,
+  known: readonly string[],
+): Result<Fields, SpecError> {
+  if (typeof input !== "object" || input === null || Array.isArray(input)) {
+    return err(specError(field, "is not understood", `fields: ${known.join(", ")}`));
+  }
+  for (const key of Object.keys(input)) {
+    if (known.includes(key)) continue;
+    const close = nearest(key, known);
+    const words = close === null ? `fields: ${known.join(", ")}` : `did you mean ${close}?`;
+    return err(specError(`${field}.${key}`, "is not a field", words));
+  }
+  return ok({ ...input });
+}
+
+const isListOf = <T>(input: unknown, is: (value: unknown) => value is T): input is readonly T[] =>
+  Array.isArray(input) && input.every(is);
+
+const isText = (value: unknown): value is string | number =>
+  typeof value === "string" || (typeof value === "number" && Number.isFinite(value));
+
+const isCount = (value: unknown): value is number =>
+  typeof value === "number" && Number.isSafeInteger(value) && value >= 0;

@@ -1,0 +1,200 @@
+import { describe, expect, test } from "bun:test";
+import fc from "fast-check";
+import { describeDocumentError } from "../document-error.ts";
+import { parseSpecDocument } from "./spec-document.ts";
+
+async function read(text: string): Promise<unknown> {
+  const result = await parseSpecDocument(text);
+  return result.ok ? result.value.value : describeDocumentError(result.error);
+}
+
+async function fault(text: string): Promise<string> {
+  const result = await parseSpecDocument(text);
+  return result.ok ? "accepted" : describeDocumentError(result.error);
+}
+
+describe("parseSpecDocument", () => {
+  test("YAML and JSON of the same document are the same", async () => {
+    const yaml = "run: echo hi\nenv:\n  A: '1'\nretries: {count: 2, on_exit: [1, 2]}\n";
+    const json = '{"run":"echo hi","env":{"A":"1"},"retries":{"count":2,"on_exit":[1,2]}}';
+
+    expect(await read(yaml)).toEqual(JSON.parse(json));
+    expect(await read(json)).toEqual(JSON.parse(json));
+  });
+
+  test.each([
+    "# a comment\n---\nrun: echo hi # a: 1\n",
+    "run: |\n  a: 1\n  a: 2\n\n  b: &x *y\nname: x\n",
+    "run: >-\n  folded\n  text: here\nname: x",
+    "run: echo one\n  * two\n  three\nname: x",
+    'run: "echo \\"a: b\\""\nname: x',
+    "run: 'it''s: fine'\nname: x",
+    "run: curl http://x:80/y\nname: x",
+    "command:\n- sh\n- -c\n- |\n  a: 1\n  a: 2\nname: x",
+    "command: [sh, -c, it's, 'a: b']\nname: x",
+    "jobs:\n- run: a\n  name: x\n- run: b\n  name: x\n",
+    "env:\n  A: '1'\nlabels:\n  A: '2'\n",
+    "run: x\r\nname: y\r\n",
+    "\uFEFFrun: x\n",
+    "env: {A: http://x:80, B: 'y'} # end\nname: x",
+    "run: x\n...\n",
+    "--- {run: a}",
+    "run: x\n---\n",
+    "run: x\rname: y\r",
+  ])("%j is read", async (text) => {
+    expect(await fault(text)).toBe("accepted");
+  });
+
+  test.each([
+    ["run: a\nrun: b", 'line 2 has the key "run" twice'],
+    ['run: a\n"run": b', "line 2 has the key"],
+    ["env:\n  A: '1'\n  A: '2'", "line 3 has the key"],
+    ["env: {A: '1', A: '2'}", "has the key"],
+    ["command: [sh, {a: 1, 'a': 2}]", "has the key"],
+    ['{"run":"a","run":"b"}', "has the key"],
+    ['{"run":"a","r\\u0075n":"b"}', "has the key"],
+    ['{"env":{"A":"1"},"labels":[{"x":1,"x":2}]}', "has the key"],
+    ["run: |\n  a\nrun: b", "line 3 has the key"],
+    ["run: 'a\n  b'\nrun: c", "line 3 has the key"],
+    ["jobs:\n- run: a\n  run: b", "line 3 has the key"],
+    ["a: &x [1]\nb: 2", "which is not read"],
+    ["a: [&x 1]", "which is not read"],
+    ["a: [*x]", "which is not read"],
+    ["a: {b: *x}", "which is not read"],
+    ["a:\n  - *x", "which is not read"],
+    ["&x a: 1", "which is not read"],
+    ["a: !!str 1", "tag"],
+    ["? a\n: 1", "complex key"],
+    ["run: a\n---\nrun: b", "another document"],
+    ["run: a\n...\nrun: b", "another document"],
+    ["%YAML 1.2\n---\nrun: a", "directive"],
+    ["run: 'a", "quote that does not end"],
+    ["run: a\0b", "NUL"],
+    ["", "empty"],
+    ["  \n", "empty"],
+  ])("%j is refused", async (text, words) => {
+    expect(await fault(text)).toContain(words);
+  });
+
+  test.each([
+    ['run: "x"\nrun: echo "a: b"', 'line 2 has ": " inside of a value', `run: 'echo "a: b"'`],
+    ['run: "my prog" --all', "line 1 goes on where its value has ended", `run: '"my prog" --all'`],
+    ["name: x\nrun: *.sh", "line 2 begins a value with *", "run: '*.sh'"],
+    ["run: @daily it's", "line 1 begins a value with a character", "run: '@daily it''s'"],
+    ['name:\u00A0x\nrun: "true"', "line 1 has a no-break space", ""],
+    ["env:\n\u00A0\u00A0A: b", "line 2 has a no-break space", ""],
+    ["run:\u00A0x", "line 1 has a no-break space", ""],
+    ["name: x\nrun: “echo x”", "line 2 has curly quotes", ""],
+    ["{“run”: “x”}", "line 1 has curly quotes", ""],
+    ["```yaml\nrun: x\n```", "line 1 is the fence", ""],
+    ["run: x\n```\n", "line 2 is the fence", ""],
+    ["env:\n\tA: b", "line 2 is indented with a tab", ""],
+    ["name: x\nrun: [a, b\nimage: y", "line 2 has a [ without its ]", ""],
+    ['{\n  "run": "x"\n', "line 1 has a { without its }", ""],
+    ['{"run": "x"\n "name": "y"}', "line 2 needs a comma", ""],
+    ['{"run": "a\nb"}', "line 1 has a line break in quotes", ""],
+    ['name: x\nrun: "abc\n', "line 2 has a quote that does not end", ""],
+    ["name:x\nrun:y", "line 1 is no field", "run: echo hello"],
+    ["name: x\nrun", "line 2 is no field", ""],
+    ["env:\n  A: b\n C: d", "line 3 does not begin in the column", ""],
+    ["run: a\n  name: b", "line 1 is followed by a line that is indented deeper", ""],
+    ['run: "C:\\dir"', "line 1 has a \\ in double quotes", ""],
+    ["name: x\nrun: a\uFFFDb", "line 2 has a byte that is not UTF-8", "save the file as UTF-8"],
+  ])("%j is refused with its line and the cause", async (text, sentence, suggestion) => {
+    const result = await parseSpecDocument(text);
+
+    expect(await fault(text)).toStartWith(sentence);
+    expect(result).toMatchObject({ ok: false, error: { suggestion } });
+  });
+
+  test("JSON is read with the comments and last commas that editors let pass", async () => {
+    const text =
+      '// nightly\n{\n  "run": "curl http://x /* y */, ]", /* a\n b */ "name": "x", // z\n}';
+
+    expect(await read(text)).toEqual({ run: "curl http://x /* y */, ]", name: "x" });
+    expect(await fault('{\n"run": "a", // b\n"run": "c",\n}')).toBe(
+      'line 3 has the key "run" twice',
+    );
+  });
+
+  test.each([
+    ["V: 3.10\nW: [0755, ~, 1e3]", ["3.10", "0755", "~", "1e3"]],
+    ['{"V": 3.10, "W": [755, null, 1e3]}', ["3.10", "755", "null", "1e3"]],
+  ])("%s knows how its values were written", async (text, sources) => {
+    const result = await parseSpecDocument(text);
+    const { written } = result.ok ? result.value : { written: () => null };
+
+    expect([["V"], ["W", "0"], ["W", "1"], ["W", "2"]].map(written)).toEqual(sources);
+    expect(written(["nothing", "there"])).toBeNull();
+  });
+
+  test("a name of digits is a name", async () => {
+    expect(await read("labels: {1.10: a, 0755: b, true: c}\nrun: x")).toEqual({
+      labels: { "1.10": "a", "0755": "b", true: "c" },
+      run: "x",
+    });
+  });
+
+  test.each([
+    ["JSON lists", "[".repeat(100_000)],
+    ["JSON mappings", '{"a":'.repeat(50_000)],
+    ["YAML dashes", "- ".repeat(50_000)],
+    ["YAML mappings", Array.from({ length: 200 }, (_, i) => `${" ".repeat(i)}a:`).join("\n")],
+    ["YAML brackets", `a: ${"[".repeat(100_000)}`],
+  ])("%s nested without end are refused", async (_, text) => {
+    expect(await fault(text)).toContain("nested deeper than 32 levels");
+  });
+
+  test("a text that would keep its reader busy is refused soon", async () => {
+    expect(await fault("}".repeat(200_000))).toContain("too far for YAML");
+  });
+
+  test("a document over 256 KiB is refused before it is read", async () => {
+    expect(await fault(`run: ${"x".repeat(256 * 1024)}`)).toContain("larger than 256 KiB");
+  });
+
+  test("whatever JSON can say is read as JSON.parse reads it", async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 6 })), async (value) => {
+        const text = JSON.stringify(value, null, 2);
+
+        expect(await read(text)).toEqual(JSON.parse(text));
+      }),
+    );
+  });
+
+  test("a YAML mapping is read whole, and refused as soon as one of its keys is repeated", async () => {
+    const key = fc.stringMatching(/^[a-z]{1,8}$/);
+    const scalar = fc.oneof(
+      fc.string().map((text) => JSON.stringify(text)),
+      fc.stringMatching(/^[a-z][a-z :/#-]{0,12}[a-z]$/).filter((text) => !/: | #/.test(text)),
+      fc.constantFrom("[a, b]", "{x: 1, y: 2}", "|\n  one: 1\n  one: 2", "'it''s'", "12"),
+    );
+    const mapping = fc.uniqueArray(fc.tuple(key, scalar), {
+      minLength: 1,
+      maxLength: 8,
+      selector: ([name]) => name,
+    });
+    await fc.assert(
+      fc.asyncProperty(mapping, fc.nat(), async (pairs, which) => {
+        const lines = pairs.map(([name, text]) => `${name}: ${text}`);
+        const repeated = pairs[which % pairs.length]?.[0] ?? "";
+
+        const value = await read(lines.join("\n"));
+
+        expect(typeof value === "object" ? Object.keys(Object(value)) : value).toEqual(
+          pairs.map(([name]) => name),
+        );
+        expect(await fault([...lines, `${repeated}: again`].join("\n"))).toContain("twice");
+      }),
+    );
+  });
+
+  test("any text is answered, never thrown at", async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.string({ unit: "binary", maxLength: 200 }), async (text) => {
+        expect(typeof (await parseSpecDocument(text)).ok).toBe("boolean");
+      }),
+    );
+  });
+});

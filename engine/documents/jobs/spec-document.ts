@@ -1,0 +1,39 @@
+import { err, type Result } from "../../lib/result.ts";
+import { type DocumentError, lineAt, type SpecDocument } from "../document-error.ts";
+import { readJson } from "../json-document.ts";
+
+const DOCUMENT_BYTES_MAX = 256 * 1024;
+
+/**
+ * The values of a YAML or JSON text, for `parseJobSpec` to judge. The parser of YAML is loaded only
+ * for what is no JSON (ADR-0019).
+ */
+export async function parseSpecDocument(
+  text: string,
+): Promise<Result<SpecDocument, DocumentError>> {
+  const clean = text.startsWith("\uFEFF") ? text.slice(1) : text;
+  const fault = rejectText(clean);
+  if (fault !== null) return err(fault);
+  const json = readJson(clean);
+  if (json !== null) return json;
+  const { readYaml } = await import("../yaml/yaml-document.ts");
+  return readYaml(clean);
+}
+
+function rejectText(text: string): DocumentError | null {
+  if (new TextEncoder().encode(text).length > DOCUMENT_BYTES_MAX) {
+    return whole(`the document is larger than ${DOCUMENT_BYTES_MAX / 1024} KiB`);
+  }
+  if (text.trim() === "") return whole("the document is empty", "run: echo hello");
+  const unreadable = text.search(/[\0\uFFFD\p{Cs}]/u);
+  if (unreadable === -1) return null;
+  const what = text[unreadable] === "\0" ? "a NUL byte" : "a byte that is not UTF-8";
+  const line = lineAt(text, unreadable);
+  return { line, sentence: `has ${what}`, suggestion: "save the file as UTF-8" };
+}
+
+const whole = (sentence: string, suggestion = ""): DocumentError => ({
+  line: 0,
+  sentence,
+  suggestion,
+});

@@ -1,0 +1,23 @@
+import { nearest } from "../../lib/nearest.ts";
+
+/** What is wrong with a job spec: one field, one sentence, and what to write instead (or nothing). */
+export type SpecError = {
+  /** As the user writes it, for example `resources.memory`; empty = the document as a whole. */
+  readonly field: string;
+  readonly message: string;
+  readonly suggestion: string;
+};
+
+export const specError = (field: string, message: string, suggestion = ""): SpecError => ({
+  field,
+  message,
+  suggestion,
+});
+
+/** For a field that takes one of a few words. */
+export function notOneOf(field: string, words: readonly string[], input: unknown): SpecError {
+  const close = typeof input === "string" ? nearest(input, words) : null;
+  const suggestion = close === null ? "" : `did you mean ${close}?`;
+  const sentence = `must be one of ${words.filter(Boolean).join(", ")}`;
+  return specError(field, sentence, suggestion);
+}

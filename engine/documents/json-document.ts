@@ -1,0 +1,76 @@
+import { ok, type Result } from "../lib/result.ts";
+import {
+  DEPTH_MAX,
+  type DocumentError,
+  errorAt,
+  type SpecDocument,
+  TOO_DEEP,
+} from "./document-error.ts";
+
+type Parsed = { readonly text: string; readonly value: unknown };
+
+/**
+ * The values of a JSON text, also with the comments and last commas that editors let pass. Null: it
+ * is not JSON.
+ */
+export function readJson(text: string): Result<SpecDocument, DocumentError> | null {
+  const parsed = parse(text) ?? (MAY_BE_JSON.test(text) ? parse(withoutExtras(text)) : null);
+  if (parsed === null) return null;
+  const structure = checkStructure(parsed.text);
+  if (!structure.ok) return structure;
+  const written = (path: readonly string[]): string | null => sourceAt(parsed.text, path);
+  return ok({ value: parsed.value, written, lineOf: () => 0 });
+}
+
+const MAY_BE_JSON = /^\s*(?:[{[]|\/[/*])/;
+
+function parse(text: string): Parsed | null {
+  try {
+    return { text, value: JSON.parse(text) };
+  } catch {
+    return null; // Where it ends to be JSON is told by who reads it as YAML.
+  }
+}
+
+const COMMENTS = /"(?:[^"\\]|\\.)*"|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)/g;
+const LAST_COMMAS = /"(?:[^"\\]|\\.)*"|,(?=\s*[}\]])/g;
+
+/** Blanks in their place, so that lines and columns stay. */
+function withoutExtras(text: string): string {
+  const blank = (found: string): string =>
+    found.startsWith('"') ? found : found.replace(/[^\n]/g, " ");
+  return text.replace(COMMENTS, blank).replace(LAST_COMMAS, blank);
+}
+
+const TOKENS = /"(?:[^"\\]|\\.)*"|[{}[\]:]/g;
+
+/** The parser keeps the last of two equal keys in silence, and follows any nesting. */
+function checkStructure(text: string): Result<null, DocumentError> {
+  const open: Set<string>[] = [];
+  let name = "";
+  for (const { 0: token, index: offset } of text.matchAll(TOKENS)) {
+    if (token.startsWith('"')) name = token;
+    else if (token === ":") {
+      const key = plainKey(name);
+      if (open.at(-1)?.has(key)) return errorAt({ text, offset }, `has the key ${key} twice`);
+      open.at(-1)?.add(key);
+    } else if (/[{[]/.test(token)) open.push(new Set());
+    else open.pop();
+    if (open.length > DEPTH_MAX) return errorAt({ text, offset }, TOO_DEEP);
+  }
+  return ok(null);
+}
+
+/** Both spellings of a key are one key. */
+const plainKey = (quoted: string): string =>
+  quoted.includes("\\") ? JSON.stringify(JSON.parse(quoted)) : quoted;
+
+/** Read once more, and only when a value is refused. */
+function sourceAt(text: string, path: readonly string[]): string | null {
+  let found: unknown = JSON.parse(text, sourceOf);
+  for (const key of path) found = Reflect.get(Object(found), key);
+  return typeof found === "string" ? found : null;
+}
+
+const sourceOf = (_key: string, value: unknown, context?: { readonly source?: string }): unknown =>
+  typeof value === "object" && value !== null ? value : context?.source;

@@ -1,0 +1,14 @@
+/** Schedule field descriptions for the manual and OpenAPI. All other fields belong to the job. */
+export const SCHEDULE_DESCRIPTIONS = {
+  cron: "Cron expression (minute, hour, day, month, weekday), or a shortcut such as `@daily`",
+  every: "Interval between runs, such as 10m; use instead of `cron`",
+  at: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`",
+  timezone: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)",
+  overlap:
+    "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both",
+  catch_up:
+    "Which missed runs to start: `latest`, `all` (up to 100), `none`, or a number of the most recent",
+  jitter: "Maximum delay added to each run, to spread out start times (default 0)",
+  paused: "`true` or `false`; if omitted, the schedule keeps its current state",
+  jobs: "Several jobs, by name; for a single job, put its fields directly in the schedule",
+} as const;

@@ -1,0 +1,108 @@
+import { describe, expect, test } from "bun:test";
+import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
+import { parseFlow } from "../flows/flow-document.ts";
+import { parseSchedule } from "./schedule-document.ts";
+
+const parsed = (input: unknown): ScheduleDefinition => {
+  const result = parseSchedule("nightly", input);
+  if (!result.ok) throw new Error(`${result.error.field}: ${result.error.message}`);
+  return result.value;
+};
+
+/** `field: message; suggestion` */
+function faultOf(input: unknown): string {
+  const result = parseSchedule("nightly", input);
+  if (result.ok) return "";
+  const { field, message, suggestion } = result.error;
+  return `${field}: ${message}; ${suggestion}`;
+}
+
+describe("a schedule in a file", () => {
+  test("is one job, named after it, with defaults for the rest", () => {
+    const schedule = parsed({ cron: " 15  2 * * * ", run: "make", timeout: "2m" });
+
+    expect(schedule).toMatchObject({
+      ...SCHEDULE_DEFAULTS,
+      name: "nightly",
+      jitterMillis: 0,
+      paused: null,
+      when: { kind: "cron", cron: "15 2 * * *" },
+      jobs: [{ name: "nightly", spec: { name: "nightly", timeoutMillis: 120_000 } }],
+    });
+  });
+
+  test("may have several jobs, and says when in three ways", () => {
+    const jobs = { build: { run: "make" }, check: { name: "lint", run: "make check" } };
+    const several = parsed({ every: "10m", overlap: "queue", catch_up: 5, jitter: "1m", jobs });
+    const once = parsed({ at: "2026-12-24 18:00", timezone: "Europe/Paris", run: "true" });
+
+    expect(several.jobs.map(({ name, spec }) => [name, spec.name])).toEqual([
+      ["build", "build"],
+      ["check", "lint"],
+    ]);
+    expect(several).toMatchObject({ overlap: "queue", catchUpMax: 5, jitterMillis: 60_000 });
+    expect(once.when).toEqual({ kind: "at", at: Date.parse("2026-12-24T17:00Z") as never });
+  });
+
+  test.each([
+    [{ cron: "0 25 * * *" }, 'cron: "25" is no hour (0 to 23); did you mean "0 23 * * *"?'],
+    [{ cron: "0 60 * * * *" }, "cron has five"],
+    [{ cron: "0 2 * * MOM" }, 'did you mean "0 2 * * MON"?'],
+    [{ cron: "CRON_TZ=Asia/Tokyo 0 2 * * *" }, 'timezone: Asia/Tokyo, and cron: "0 2 * * *"'],
+    [{ cron: "@every 5m" }, "every: 5m, and no cron"],
+    [{ cron: "*/90 * * * *" }, "every: 90m, and no cron"],
+    [{ cron: "@dayly" }, 'did you mean "@daily"?'],
+    [{ cron: "0 0 30 2 *" }, 'cron: "0 0 30 2 *" never comes'],
+    [{ cron: "@daily", timezone: "Paris" }, "did you mean Europe/Paris?"],
+    [{ cron: "@daily", timezone: "Europe/Pari" }, "did you mean Europe/Paris?"],
+    [{ cron: "@daily", every: "1h" }, "cron: stands beside every"],
+    [{}, "cron: is missing"],
+    [{ cron: 15 }, 'cron: must be text; quote it: "15"'],
+    [{ every: "5" }, "every: needs a unit"],
+    [{ every: "10ms" }, "every: must be from 1s to 366d"],
+    [{ cron: "2:15" }, 'cron: "2:15" is no cron expression; did you mean "15 2 * * *"?'],
+    [{ at: "2:15" }, 'at: "2:15" is no time; each day: cron: "15 2 * * *"'],
+    [{ cron: "@daily", paused: "yes" }, "paused: must be one of true, false"],
+    [{ at: "2026-02-30 10:00" }, 'at: "2026-02-30 10:00" is no time'],
+    [{ cron: "@daily", overlap: "skipp" }, "did you mean skip?"],
+    [{ cron: "@daily", catch_up: "last" }, "catch_up: must be one of latest, all, none"],
+    [{ cron: "@daily", catch_up: 101 }, "catch_up: must be at most 100"],
+    [{ cron: "*/5 * * * *", jitter: "5m" }, "jitter: must be shorter"],
+    [
+      { cron: "@daily", timezon: "UTC" },
+      "timezon: is not a field of a schedule; did you mean time",
+    ],
+    [{ cron: "@daily", comand: ["true"] }, "did you mean command?"],
+    [{ cron: "@daily", timeout: "2" }, "timeout: needs a unit"],
+    [{ cron: "@daily", jobs: { a: { run: "true" } } }, "run: stands beside jobs"],
+  ])("%j is refused with a way out", (fields, sentence) => {
+    expect(faultOf({ run: "true", ...fields })).toContain(sentence);
+  });
+
+  test("names the field of the job that is wrong", () => {
+    const wrong = { cron: "@daily", jobs: { build: { run: "make", timeout: 5 } } };
+
+    expect(faultOf(wrong)).toStartWith("jobs.build.timeout: ");
+  });
+});
+
+describe("notify beside jobs", () => {
+  const told = [{ to: "command", when: "failure", secret: "" }];
+
+  test("holds for each job that has none of its own", () => {
+    const jobs = { build: { run: "make" }, check: { run: "true", notify: [] } };
+
+    const both = parsed({ cron: "@daily", notify: "command", jobs }).jobs;
+    const flow = parseFlow({ notify: "command", jobs });
+
+    expect(both.map(({ spec }) => spec.notify)).toEqual([told, []] as never);
+    expect(flow).toMatchObject({ ok: true, value: { jobs: both } });
+  });
+
+  test("is named where it stands when it is wrong", () => {
+    const jobs = { build: { run: "make" } };
+
+    expect(faultOf({ cron: "@daily", notify: "nobody", jobs })).toStartWith("notify: ");
+    expect(faultOf({ cron: "@daily", image: "a", jobs })).toContain("write it in each of the jobs");
+  });
+});

@@ -1,0 +1,171 @@
+import { dailyAt } from "../../calendar/cron-error.ts";
+import { instantOf, timezoneError } from "../../calendar/time-zones.ts";
+import { nearest } from "../../lib/nearest.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import {
+  CATCH_UP_MAX,
+  OVERLAPS,
+  type Overlap,
+  type ScheduleDefinition,
+  type When,
+} from "../../model/schedule.ts";
+import type { Written } from "../document-error.ts";
+import { parseDuration } from "../durations.ts";
+import { parseJobs } from "../flows/flow-document.ts";
+import { FIELD_DESCRIPTIONS } from "../jobs/field-descriptions.ts";
+import { parseJobSpec } from "../jobs/job-spec-schema.ts";
+import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
+import { SCHEDULE_DESCRIPTIONS } from "./field-descriptions.ts";
+import { rejectSchedule } from "./schedule-rules.ts";
+
+const FIELDS = Object.keys(SCHEDULE_DESCRIPTIONS);
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const isMapping = (value: unknown): value is Fields =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+
+/** One schedule as it is written in a file; the error names its field, from the schedule on. */
+export function parseSchedule(
+  name: string,
+  input: unknown,
+  written: Written = () => null,
+): Result<ScheduleDefinition, SpecError> {
+  if (!isMapping(input)) {
+    return err(specError("", "a schedule is a mapping of fields", 'cron: "15 2 * * *"'));
+  }
+  const reader = new FieldReader(input);
+  const timezone = reader.text("timezone") ?? "UTC";
+  const schedule = {
+    name,
+    timezone,
+    when: reader.when(timezone),
+    overlap: reader.overlap(),
+    catchUpMax: reader.catchUp(),
+    jitterMillis: reader.duration("jitter") ?? 0,
+    paused: reader.paused(),
+  };
+  if (reader.fault !== null) return err(reader.fault);
+  const jobs = jobsOf(name, input, written);
+  if (!jobs.ok) return jobs;
+  const whole = { ...schedule, jobs: jobs.value };
+  const fault = rejectSchedule(whole);
+  return fault === null ? ok(whole) : err(fault);
+}
+
+type Jobs = ScheduleDefinition["jobs"];
+
+function jobsOf(name: string, input: Fields, written: Written): Result<Jobs, SpecError> {
+  const own = Object.entries(input).filter(([field]) => !FIELDS.includes(field));
+  const fault = own.map(([field]) => misspelt(field)).find((one) => one !== null);
+  if (fault != null) return err(fault);
+  const { jobs, notify } = input;
+  if (jobs === undefined) return jobOf(name, Object.fromEntries(own), written);
+  const beside = own.find(([field]) => field !== "notify");
+  if (beside !== undefined) {
+    return err(specError(beside[0], "stands beside jobs", "write it in each of the jobs"));
+  }
+  return parseJobs(jobs, notify, (path) => written(["jobs", ...path]));
+}
+
+/** Its name stands before it: a field of that name says something else in lists. */
+function jobOf(name: string, fields: unknown, written: Written): Result<Jobs, SpecError> {
+  const spec = parseJobSpec(isMapping(fields) ? { name, ...fields } : fields, written);
+  return spec.ok ? ok([{ name, spec: spec.value }]) : spec;
+}
+
+/** Fields of a job are judged as such. */
+function misspelt(field: string): SpecError | null {
+  if (Object.hasOwn(FIELD_DESCRIPTIONS, field)) return null;
+  const meant = nearest(field, FIELDS);
+  return meant === null
+    ? null
+    : specError(field, "is not a field of a schedule", `did you mean ${meant}?`);
+}
+
+/** Reads one field after the other, and keeps the first fault. */
+class FieldReader {
+  readonly #fields: Fields;
+  fault: SpecError | null = null;
+
+  constructor(fields: Fields) {
+    this.#fields = fields;
+  }
+
+  text(field: string): string | null {
+    const value = this.#fields[field];
+    if (value === undefined || typeof value === "string") return value ?? null;
+    this.#reject(specError(field, "must be text", `quote it: "${String(value)}"`));
+    return null;
+  }
+
+  duration(field: string): number | null {
+    const value = this.#fields[field];
+    if (value === undefined) return null;
+    const parsed = parseDuration(value);
+    if (parsed.ok) return parsed.value;
+    this.#reject(specError(field, parsed.error));
+    return null;
+  }
+
+  when(timezone: string): When {
+    const given = ["cron", "every", "at"].filter((field) => this.#fields[field] !== undefined);
+    const [cron, everyMillis] = [this.text("cron"), this.duration("every")];
+    if (given.length !== 1) {
+      const message = given.length === 0 ? "is missing" : `stands beside ${given[1]}`;
+      const wrong = given.length === 0 ? "cron" : (given[0] ?? "");
+      this.#reject(specError(wrong, message, "one of cron, every and at says when"));
+    }
+    if (cron !== null) return { kind: "cron", cron: cron.trim().replace(/\s+/g, " ") };
+    if (everyMillis !== null) return { kind: "every", everyMillis };
+    return this.#at(timezone);
+  }
+
+  overlap(): Overlap {
+    // Missed runs all become due at once: `skip` would drop all but the oldest.
+    const text = this.text("overlap") ?? (this.catchUp() > 1 ? "queue" : "skip");
+    const known = OVERLAPS.find((word) => word === text);
+    if (known === undefined) this.#reject(notOneOf("overlap", OVERLAPS, text));
+    return known ?? "skip";
+  }
+
+  catchUp(): number {
+    const value = this.#fields["catch_up"] ?? "latest";
+    const known = CATCH_UPS.get(String(value)) ?? (typeof value === "number" ? value : null);
+    if (known === null)
+      this.#reject(notOneOf("catch_up", [...CATCH_UPS.keys(), "a number"], value));
+    return known ?? 0;
+  }
+
+  paused(): boolean | null {
+    const value = this.#fields["paused"];
+    if (value === undefined || typeof value === "boolean") return value ?? null;
+    this.#reject(notOneOf("paused", ["true", "false"], value));
+    return null;
+  }
+
+  #at(timezone: string): When {
+    const text = this.text("at") ?? "";
+    const zone = timezoneError(timezone);
+    if (zone !== null) this.#reject(specError("timezone", zone.message, zone.suggestion));
+    const at = this.fault === null ? instantOf(text, timezone) : null;
+    if (at === null) {
+      const daily = dailyAt(text);
+      const hint = daily === null ? "at: 2026-12-24 18:00" : `each day: cron: "${daily}"`;
+      this.#reject(specError("at", `"${text}" is no time`, hint));
+    }
+    return { kind: "at", at: at ?? (0 as NonNullable<typeof at>) };
+  }
+
+  #reject(fault: SpecError): void {
+    this.fault ??= fault;
+  }
+}
+
+const CATCH_UPS: ReadonlyMap<string, number> = new Map([
+  ...([
+    ["latest", 1],
+    ["all", CATCH_UP_MAX],
+    ["none", 0],
+  ] as const),
+]);

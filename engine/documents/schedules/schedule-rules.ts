@@ -1,0 +1,80 @@
+import { cronError } from "../../calendar/cron-error.ts";
+import { nextInstants } from "../../calendar/instants.ts";
+import { timezoneError } from "../../calendar/time-zones.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { CATCH_UP_MAX, type ScheduleDefinition } from "../../model/schedule.ts";
+import { type SpecError, specError } from "../jobs/spec-error.ts";
+
+const NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
+const SECOND = 1_000;
+const YEAR = 366 * 86_400 * SECOND;
+const JOBS_MAX = 100;
+/** So many instants tell how close they come. */
+const INSTANTS_SEEN = 10;
+
+/** Of its jobs only the names: what they do has rules of its own. */
+type Ruled = Omit<ScheduleDefinition, "jobs"> & {
+  readonly jobs: readonly { readonly name: string }[];
+};
+type Rule = (schedule: Ruled) => SpecError | null;
+
+/** What a schedule may say, whoever wrote it. Null: all is well. */
+export function rejectSchedule(schedule: Ruled): SpecError | null {
+  for (const rule of RULES) {
+    const fault = rule(schedule);
+    if (fault !== null) return fault;
+  }
+  return null;
+}
+
+const isScheduleName = (name: string): boolean => NAME.test(name);
+
+const RULES: readonly Rule[] = [checkNames, checkZone, checkWhen, checkCatchUp, checkJitter];
+
+function checkNames({ name, jobs }: Ruled): SpecError | null {
+  if (jobs.length === 0) return specError("jobs", "are none", "run: echo hello");
+  if (jobs.length > JOBS_MAX) return specError("jobs", `are over ${JOBS_MAX}`);
+  if (isScheduleName(name)) return null;
+  const message = `"${name}" cannot be the name of a schedule`;
+  return specError("", message, "1 to 63 of letters, digits, _ . -");
+}
+
+function checkZone({ timezone }: Ruled): SpecError | null {
+  const fault = timezoneError(timezone);
+  return fault === null ? null : specError("timezone", fault.message, fault.suggestion);
+}
+
+function checkWhen({ when, timezone }: Ruled): SpecError | null {
+  if (when.kind === "at") return null;
+  if (when.kind === "every") {
+    const { everyMillis } = when;
+    const isFine =
+      Number.isSafeInteger(everyMillis) && everyMillis >= SECOND && everyMillis <= YEAR;
+    return isFine ? null : specError("every", "must be from 1s to 366d", "every: 10m");
+  }
+  const fault = cronError(when.cron);
+  if (fault !== null) return specError("cron", fault.message, fault.suggestion);
+  const timing = { when, timezone, startsAt: 0 as UnixMillis };
+  if (nextInstants(timing, 0 as UnixMillis, 1).length > 0) return null;
+  return specError("cron", `"${when.cron}" never comes`, "no month has that day");
+}
+
+function checkCatchUp({ catchUpMax }: Ruled): SpecError | null {
+  const isFine = Number.isSafeInteger(catchUpMax) && catchUpMax >= 0 && catchUpMax <= CATCH_UP_MAX;
+  return isFine
+    ? null
+    : specError("catch_up", `must be at most ${CATCH_UP_MAX}`, "catch_up: latest");
+}
+
+/** Else an instant would begin after the next one. */
+function checkJitter({ jitterMillis, when, timezone }: Ruled): SpecError | null {
+  if (jitterMillis === 0 || when.kind === "at") return null;
+  const instants = nextInstants(
+    { when, timezone, startsAt: 0 as UnixMillis },
+    0 as UnixMillis,
+    INSTANTS_SEEN,
+  );
+  const pauses = instants.slice(1).map((at, i) => at - (instants[i] ?? 0));
+  if (Number.isSafeInteger(jitterMillis) && jitterMillis < Math.min(...pauses)) return null;
+  return specError("jitter", "must be shorter than the time between two instants");
+}

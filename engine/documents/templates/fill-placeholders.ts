@@ -1,0 +1,158 @@
+import { nearest } from "../../lib/nearest.ts";
+import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { codeArguments } from "./code-readers.ts";
+import type { Values } from "./parameter-values.ts";
+import { PLACE } from "./placeholder.ts";
+import { evaluatedBy, wayOut, withVariables } from "./script-placeholders.ts";
+import type { Hazard } from "./shell-scanner.ts";
+
+export type Filling = {
+  readonly values: Values;
+  /** Where a value that is a number, or true or false, is to be one. */
+  readonly numbers: ReadonlySet<string>;
+  /** Parameters whose type allows arbitrary text. */
+  readonly freeTexts: ReadonlySet<string>;
+};
+
+/** Thrown and caught in this directory only: a place stands deep within a document. */
+export class BadPlaceholder extends Error {
+  readonly fault: SpecError;
+
+  constructor(fault: SpecError) {
+    super(fault.message);
+    this.fault = fault;
+  }
+}
+
+/**
+ * The fields of a job with the values of parameters at their places. A value stays one value: it fills a
+ * text or a part of one, and what the text means (a program's code, a list in short form) is decided
+ * before it comes in. Throws `BadPlaceholder`.
+ */
+export function fillPlaceholders(
+  job: Readonly<Record<string, unknown>>,
+  filling: Filling,
+): Readonly<Record<string, unknown>> {
+  const code = codeAt(job);
+  const fill = (value: unknown, path: readonly string[]): unknown => {
+    if (typeof value === "string") return fillText(value, { path, code, ...filling });
+    if (typeof value !== "object" || value === null) return value;
+    if (Array.isArray(value)) return value.map((one, at) => fill(one, [...path, `${at}`]));
+    return Object.fromEntries(
+      Object.entries(value).map(([key, inner]) => {
+        rejectPlaceholder(key, path, filling.values);
+        return [key, fill(inner, [...path, key])];
+      }),
+    );
+  };
+  return fill(job, []) as Readonly<Record<string, unknown>>;
+}
+
+type Here = Filling & { readonly path: readonly string[]; readonly code: Code };
+
+const WHOLE = /^\$\{([A-Za-z][A-Za-z0-9_]*)\}$/;
+
+function fillText(text: string, here: Here): unknown {
+  const { path, values, numbers, freeTexts } = here;
+  const field = path.join(".");
+  const code = here.code.get(field);
+  if (field === "run" || code?.isScript === true) {
+    const script = withVariables(text, {
+      isParameter: (name) => values.has(name),
+      isFreeText: (name) => freeTexts.has(name),
+    });
+    if (script.ok) return script.value;
+    throw rejected(field, script.error);
+  }
+  if (code !== undefined) {
+    const parameter = namesIn(text).find((name) => freeTexts.has(name));
+    if (parameter !== undefined)
+      throw rejected(field, { parameter, where: evaluatedBy(code.program) });
+    return text.replace(PLACE, (place, name: string) => values.get(name) ?? place);
+  }
+  const only = WHOLE.exec(text)?.[1];
+  if (hasOwnPlaceholders(path) && only === undefined) {
+    rejectInside(text, field, here);
+    return text;
+  }
+  const value = only === undefined ? undefined : values.get(only);
+  if (value !== undefined && numbers.has(field)) return plainValue(value);
+  return text.replace(PLACE, (place, name: string) => valueAt(place, name, here));
+}
+
+const namesIn = (text: string): readonly string[] =>
+  [...text.matchAll(PLACE)].map(([, name = ""]) => name);
+
+const rejected = (field: string, { parameter, where }: Hazard): BadPlaceholder =>
+  new BadPlaceholder(specError(field, `has \${${parameter}} ${where}`, wayOut(parameter)));
+
+const hasOwnPlaceholders = ([first]: readonly string[]): boolean =>
+  first === "files" || first === "stdin";
+
+function valueAt(place: string, name: string, { path, values }: Here): string {
+  const field = path.join(".");
+  const value = values.get(name);
+  if (value === undefined) {
+    if (hasOwnPlaceholders(path)) return place;
+    throw new BadPlaceholder(unknownPlaceholder(field, name, values));
+  }
+  if (SHORT_FORMS.has(path[0] ?? "") && value.includes(":")) {
+    throw new BadPlaceholder(specError(name, `must have no ":", for it stands in ${field}`));
+  }
+  return value;
+}
+
+/** `SOURCE:TARGET:ro`, `NAME:VARIABLE`: a colon in a value would begin another part. */
+const SHORT_FORMS: ReadonlySet<string> = new Set(["volumes", "secrets"]);
+
+/** Files and programs have `${…}` of their own, which stay. */
+function rejectInside(text: string, field: string, { values }: Here): void {
+  const found = text.matchAll(PLACE).find(([, name = ""]) => values.has(name));
+  if (found === undefined) return;
+  const [place, name] = found;
+  const message = `has ${place} in the middle of a text that a program reads`;
+  throw new BadPlaceholder(
+    specError(field, message, `the job has it in the variable NL_PARAM_${name}`),
+  );
+}
+
+function rejectPlaceholder(key: string, path: readonly string[], values: Values): void {
+  const found = key.matchAll(PLACE).find(([, name = ""]) => values.has(name));
+  if (found === undefined) return;
+  const field = [...path, key].join(".");
+  const message = `has ${found[0]} in a name, and a parameter fills only values`;
+  throw new BadPlaceholder(specError(field, message));
+}
+
+function unknownPlaceholder(field: string, name: string, values: Values): SpecError {
+  const close = nearest(name, [...values.keys()]);
+  const suggestion = close === null ? `parameters: [{name: ${name}}]` : `did you mean ${close}?`;
+  return specError(field, `has \${${name}}, which is no parameter`, suggestion);
+}
+
+/** As the schema would have read it in the document. */
+const plainValue = (text: string): unknown => {
+  if (text === "true" || text === "false") return text === "true";
+  return text.trim() !== "" && Number.isFinite(Number(text)) ? Number(text) : text;
+};
+
+/** The fields of `entrypoint` and `command` that a program evaluates. */
+type Code = ReadonlyMap<string, { readonly program: string; readonly isScript: boolean }>;
+
+function codeAt({ entrypoint, command }: Readonly<Record<string, unknown>>): Code {
+  const listed = (name: string, words: unknown) =>
+    Array.isArray(words) ? words.map((word, at) => ({ field: `${name}.${at}`, word })) : [];
+  const all = [...listed("entrypoint", entrypoint), ...listed("command", command)];
+  // An empty entrypoint only removes that of the image.
+  const fields = all[0]?.word === "" ? all.slice(1) : all;
+  const words = fields.map(({ word }) => String(word));
+  // Reversed, so that the outermost program decides: `ssh host sh -c …` is not a local script.
+  return new Map(
+    codeArguments(words)
+      .toReversed()
+      .map(({ index, reader, isScript }) => [
+        fields[index]?.field ?? "",
+        { program: words[reader] ?? "", isScript },
+      ]),
+  );
+}

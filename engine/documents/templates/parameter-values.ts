@@ -1,0 +1,92 @@
+import { nearest } from "../../lib/nearest.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type SpecError, specError } from "../jobs/spec-error.ts";
+import type { Parameter } from "./template.ts";
+
+export type Values = ReadonlyMap<string, string>;
+
+/** Every parameter with its value, given or by default. The error names a parameter and what it takes. */
+export function valuesOf(
+  parameters: readonly Parameter[],
+  given: Readonly<Record<string, string>>,
+): Result<Values, SpecError> {
+  const names = parameters.map(({ name }) => name);
+  const strange = Object.keys(given).find((name) => !names.includes(name));
+  if (strange !== undefined) return err(unknownParameter(strange, names));
+  const values = new Map<string, string>();
+  for (const parameter of parameters) {
+    const { name, required } = parameter;
+    const value = Object.hasOwn(given, name) ? given[name] : parameter.default;
+    if (value === null || value === undefined) {
+      if (required) return err(specError(name, `is missing: ${kindOf(parameter)}`, `-p ${name}=…`));
+      values.set(name, "");
+      continue;
+    }
+    const fault = valueError(parameter, value);
+    if (fault !== null) return err(specError(name, fault, `-p ${name}=…`));
+    values.set(name, value);
+  }
+  return ok(values);
+}
+
+function unknownParameter(name: string, names: readonly string[]): SpecError {
+  const close = nearest(name, names);
+  const known = names.length === 0 ? "there are none" : `there are ${names.join(", ")}`;
+  return specError(name, "is no parameter", close === null ? known : `did you mean ${close}?`);
+}
+
+/** Null: the parameter takes it. */
+export function valueError(parameter: Parameter, value: string): string | null {
+  return isFine(parameter, value)
+    ? null
+    : `must be ${kindOf(parameter)}, not ${JSON.stringify(shortened(value))}`;
+}
+
+function isFine({ type, choices }: Parameter, value: string): boolean {
+  switch (type) {
+    case "integer":
+      return /^-?\d+$/.test(value) && Number.isSafeInteger(Number(value));
+    case "number":
+      return /^-?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?$/.test(value);
+    case "boolean":
+      return value === "true" || value === "false";
+    case "choice":
+      return choices.includes(value);
+    case "json":
+      return isJson(value);
+    default:
+      return !value.includes("\0");
+  }
+}
+
+function kindOf({ type, choices }: Parameter): string {
+  switch (type) {
+    case "integer":
+      return "an integer";
+    case "number":
+      return "a number";
+    case "boolean":
+      return "a boolean, true or false";
+    case "choice":
+      return `a choice of ${choices.join(", ")}`;
+    case "json":
+      return "a json value";
+    default:
+      return "a string";
+  }
+}
+
+const SHOWN_MAX = 60;
+
+const shortened = (value: string): string =>
+  value.length > SHOWN_MAX ? `${value.slice(0, SHOWN_MAX)}…` : value;
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    // Not being JSON is an answer here.
+    return false;
+  }
+}

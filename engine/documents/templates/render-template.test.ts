@@ -1,0 +1,144 @@
+import { describe, expect, test } from "bun:test";
+import { renderTemplate, templateError } from "./render-template.ts";
+import { parseTemplate, type Template } from "./template.ts";
+
+const NASTY = 'x", "--more", "y: ${b}\nimage: evil';
+
+function template(input: Readonly<Record<string, unknown>>): Template {
+  const read = parseTemplate(input);
+  if (!read.ok) throw new Error(`${read.error.field}: ${read.error.message}`);
+  return read.value;
+}
+
+const render = (
+  input: Readonly<Record<string, unknown>>,
+  parameters: Readonly<Record<string, string>> = {},
+  payload: Uint8Array | null = null,
+) => renderTemplate(template(input), { parameters, payload });
+
+const sentence = (result: ReturnType<typeof render>): string =>
+  result.ok ? "" : `${result.error.field} ${result.error.message}`;
+
+describe("a template", () => {
+  test("gives a job whose values hold its parameters, as texts and as numbers", () => {
+    const job = {
+      parameters: [{ name: "n", type: "integer", default: 3 }, { name: "who" }],
+      command: ["greet", "--to=${who}", "${n}"],
+      priority: "${n}",
+      retries: "${n}",
+      env: { COUNT: "${n}" },
+      resources: { memory: "${n}0Mi" },
+    };
+
+    expect(render(job, { who: "bob" })).toMatchObject({
+      ok: true,
+      value: {
+        command: ["greet", "--to=bob", "3"],
+        priority: 3,
+        retries: { count: 3 },
+        env: { COUNT: "3", NL_PARAM_n: "3", NL_PARAM_who: "bob" },
+        resources: { memoryBytes: 30 * 1024 * 1024 },
+      },
+    });
+  });
+
+  test("keeps a value one value, whatever it says", () => {
+    const parameters = [{ name: "a" }, { name: "b", default: "B" }];
+    const words = render({ parameters, command: ["echo", "${a}", "-"] }, { a: NASTY });
+    const line = render({ parameters, command: ["bash", "-ec", "echo ${a}"] }, { a: NASTY });
+    const volume = { parameters, run: "ls", volumes: ["/srv/${a}:/data:ro"] };
+
+    expect(words).toMatchObject({ value: { command: ["echo", NASTY, "-"], image: "" } });
+    expect(line).toMatchObject({ value: { command: ["bash", "-ec", 'echo "${NL_PARAM_a}"'] } });
+    expect(sentence(render(volume, { a: "x:/etc" }))).toBe(
+      'a must have no ":", for it stands in volumes.0',
+    );
+  });
+
+  test("is no code of another program, and no part of a file", () => {
+    const parameters = [{ name: "a" }];
+    const wanted = [
+      { parameters, command: ["python3", "-c", "print('${a}')"] },
+      { parameters, command: ["sed", "s/x/${a}/", "/work/x"] },
+      { parameters, command: ["sh", "/work/x"], files: { "/work/x": "echo ${a} ${HOME}" } },
+      { parameters, run: "true", env: { "${a}": "x" } },
+    ];
+
+    expect(wanted.map((one) => templateError(template(one))?.field)).toEqual([
+      "command.2",
+      "command.1",
+      "files./work/x",
+      "env.${a}",
+    ]);
+    const words = { parameters, command: ["awk", "-F", "${a}", "{ print ${b} }"] };
+    expect(render(words, { a: "A" })).toMatchObject({
+      value: { command: ["awk", "-F", "A", "{ print ${b} }"] },
+    });
+    const whole = { parameters, run: "true", files: { "/work/x": "${a}", "/work/y": "${HOME}" } };
+    expect(render(whole, { a: "A" })).toMatchObject({
+      value: { files: [{ content: btoa("A") }, { content: btoa("${HOME}") }] },
+    });
+  });
+
+  test("says of a wrong parameter what it takes", () => {
+    const parameters = [
+      { name: "n", type: "integer", default: 1 },
+      { name: "kind", type: "choice", choices: ["png", "webp"], default: "png" },
+      { name: "on", type: "boolean", default: false },
+      { name: "data", type: "json", default: {} },
+      { name: "url" },
+    ];
+    const given = [{ n: "1.5" }, { kind: "gif" }, { on: "yes" }, { data: "{" }, {}, { ur: "" }];
+
+    const said = given.map((one) => sentence(render({ parameters, run: "true" }, one)));
+
+    expect(said).toEqual([
+      'n must be an integer, not "1.5"',
+      'kind must be a choice of png, webp, not "gif"',
+      'on must be a boolean, true or false, not "yes"',
+      'data must be a json value, not "{"',
+      "url is missing: a string",
+      "ur is no parameter",
+    ]);
+  });
+
+  test("is refused for what no parameter can mend", () => {
+    const parameters = [{ name: "a" }];
+    const faults = [
+      { parameters, run: "true", timeout: "${a}" },
+      { parameters, run: "true", tmeout: "5m" },
+      { parameters, run: "true", workdir: "${b}" },
+    ].map((one) => templateError(template(one))?.message);
+
+    expect(faults).toEqual([
+      undefined,
+      "is not a field of a job spec",
+      "has ${b}, which is no parameter",
+    ]);
+  });
+});
+
+describe("a payload", () => {
+  const bytes = Uint8Array.from({ length: 256 }, (_, byte) => byte);
+
+  test("reaches the job byte by byte, as its input or as a file", () => {
+    const content = bytes.toBase64();
+
+    expect(render({ run: "cat" }, {}, bytes)).toMatchObject({ value: { stdin: content } });
+    expect(render({ run: "cat", payload: "/work/in" }, {}, bytes)).toMatchObject({
+      value: { stdin: "", files: [{ path: "/work/in", content }] },
+    });
+  });
+
+  test("gives parameters when it is an object of them; what is given by name goes before", () => {
+    const job = { parameters: [{ name: "a" }, { name: "b", default: "" }], run: "true" };
+    const payload = new TextEncoder().encode('{"a": 1, "b": "two"}');
+
+    expect(render(job, { b: "B" }, payload)).toMatchObject({
+      value: { env: { NL_PARAM_a: "1", NL_PARAM_b: "B" } },
+    });
+    expect(sentence(render(job, {}, new TextEncoder().encode('{"a": 1, "c": 2}')))).toContain(
+      "a is",
+    );
+  });
+});

@@ -1,0 +1,113 @@
+import { parseExactJson } from "../../lib/exact-json.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { parseJobSpec, pathsOfNumbers } from "../jobs/job-spec-schema.ts";
+import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { validateSpec } from "../jobs/spec-rules.ts";
+import { BadPlaceholder, fillPlaceholders } from "./fill-placeholders.ts";
+import { type Values, valuesOf } from "./parameter-values.ts";
+import { variableOf } from "./placeholder.ts";
+import type { Parameter, Template } from "./template.ts";
+
+export type Given = {
+  readonly parameters: Readonly<Record<string, string>>;
+  /** Reaches the job as it is; null: there is none. */
+  readonly payload: Uint8Array | null;
+};
+
+/** The job that a template gives. A fault of a parameter has its name as the field. */
+export function renderTemplate(template: Template, given: Given): Result<JobSpec, SpecError> {
+  const { parameters } = template;
+  const named = { ...parametersIn(given.payload, parameters), ...given.parameters };
+  const values = valuesOf(parameters, named);
+  if (!values.ok) return values;
+  const spec = jobWith(template, values.value);
+  if (!spec.ok) return spec;
+  const variables = [...values.value].map(([name, value]) => [variableOf(name), value]);
+  const env = { ...spec.value.env, ...Object.fromEntries(variables) };
+  const whole = withPayload({ ...spec.value, env }, template.payload, given.payload);
+  return whole.ok ? validateSpec(whole.value) : whole;
+}
+
+/**
+ * Faults that no parameter can mend: found with a value of each kind, and only told of fields that have
+ * no place in them.
+ */
+export function templateError(template: Template): SpecError | null {
+  const values = new Map(template.parameters.map((one) => [one.name, sampleOf(one)]));
+  const spec = jobWith(template, values);
+  if (spec.ok) return null;
+  const field = spec.error.field.split(".")[0] ?? "";
+  const hasPlace = JSON.stringify(template.job[field] ?? "").includes("${");
+  return hasPlace && !spec.error.message.includes("${") ? null : spec.error;
+}
+
+function sampleOf({ type, choices, default: value }: Parameter): string {
+  if (value !== null) return value;
+  if (type === "boolean") return "true";
+  return type === "string" ? "text" : (choices[0] ?? "1");
+}
+
+/** Numbers, booleans and choices that are plain words cannot break out of the code around them. */
+const isFreeText = ({ type, choices }: Parameter): boolean =>
+  type === "string" || type === "json" || choices.some((choice) => /[^\w.,:/@+=-]/.test(choice));
+
+function jobWith({ job, parameters }: Template, values: Values): Result<JobSpec, SpecError> {
+  const freeTexts = new Set(parameters.filter(isFreeText).map(({ name }) => name));
+  try {
+    // First every value is a text; where the schema wants a number, it becomes one.
+    const numbers = pathsOfNumbers(
+      fillPlaceholders(job, { values, freeTexts, numbers: new Set() }),
+    );
+    return parseJobSpec(fillPlaceholders(job, { values, freeTexts, numbers }));
+  } catch (error) {
+    if (error instanceof BadPlaceholder) return err(error.fault);
+    throw error;
+  }
+}
+
+/** Clients that have nothing but a payload give parameters by it. */
+function parametersIn(
+  payload: Uint8Array | null,
+  parameters: readonly Parameter[],
+): Readonly<Record<string, string>> {
+  const fields = payload === null ? null : objectIn(payload);
+  const names = parameters.map(({ name }) => name);
+  if (fields === null || !Object.keys(fields).every((name) => names.includes(name))) return {};
+  const texts = Object.entries(fields).map(([name, value]) => {
+    if (typeof value === "string") return [name, value];
+    const text = JSON.stringify(value);
+    // JSON writers spell whole numbers as 1.0 or 1e3, too.
+    const isInteger = parameters.some((one) => one.name === name && one.type === "integer");
+    return [name, isInteger && Number.isSafeInteger(Number(text)) ? `${Number(text)}` : text];
+  });
+  return Object.fromEntries(texts);
+}
+
+const BRACE = 0x7b;
+
+function objectIn(payload: Uint8Array): object | null {
+  const first = payload.find((byte) => byte > 0x20);
+  if (first !== BRACE) return null;
+  try {
+    return parseExactJson(payload) as object;
+  } catch {
+    // Then it is data that begins with a brace.
+    return null;
+  }
+}
+
+function withPayload(
+  spec: JobSpec,
+  place: string,
+  payload: Uint8Array | null,
+): Result<JobSpec, SpecError> {
+  if (payload === null) return ok(spec);
+  const content = payload.toBase64();
+  if (place !== "stdin") {
+    const file = { path: place, content, executable: true };
+    return ok({ ...spec, files: [...spec.files, file] });
+  }
+  if (spec.stdin === "") return ok({ ...spec, stdin: content });
+  return err(specError("stdin", "is the template's own: it takes no payload", "payload: /work/in"));
+}

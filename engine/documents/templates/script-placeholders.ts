@@ -1,0 +1,86 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { codeArguments, programOf } from "./code-readers.ts";
+import { PLACE, variableOf } from "./placeholder.ts";
+import { type Hazard, parametersIn, type ShellCommand, ShellScanner } from "./shell-scanner.ts";
+
+export type Placeholders = {
+  readonly isParameter: (name: string) => boolean;
+  /** Its type allows arbitrary text, which a program could mistake for code. */
+  readonly isFreeText: (name: string) => boolean;
+};
+
+/**
+ * Rewrites each placeholder of a shell script to the quoted variable that holds its value, so that
+ * the shell treats the value as one word. Other `${…}` belong to the script. Fails where the value
+ * would be evaluated in spite of the quotes.
+ */
+export function withVariables(
+  script: string,
+  { isParameter, isFreeText }: Placeholders,
+): Result<string, Hazard> {
+  const [, first] = script.matchAll(PLACE).find(([, name = ""]) => isParameter(name)) ?? [];
+  if (first === undefined) return ok(script);
+  if (/<<|\$\(\(/.test(script)) {
+    return err({ parameter: first, where: "beside << or $((, where it cannot be quoted" });
+  }
+  const { output, hazards, commands } = new ShellScanner(script, isParameter);
+  const hazard = [...hazards, ...commands.flatMap(hazardsOf), ...generatedScripts(commands)].find(
+    ({ parameter }) => isFreeText(parameter),
+  );
+  if (hazard !== undefined) return err(hazard);
+  // `$'…'` is copied as it is, whatever the type of the parameter.
+  const skipped = hazards.find(({ where }) => where.includes("$'"));
+  return skipped === undefined ? ok(output) : err(skipped);
+}
+
+/** What to write instead of a placeholder that was rejected. */
+export const wayOut = (name: string): string =>
+  `let the program read the variable ${variableOf(name)}, as in sh -c 'echo "$${variableOf(name)}"': nl help templates`;
+
+export const evaluatedBy = (program: string): string =>
+  `where ${programOf(program)} would evaluate its value as code`;
+
+function hazardsOf(command: ShellCommand): readonly Hazard[] {
+  const { words, input } = withXargsInput(command);
+  const texts = words.map(({ text }) => text);
+  return codeArguments(texts).flatMap(({ index, reader }) => {
+    // `echo ${x} | grep sh` names a shell without running it.
+    const readsInput = reader === 0 || /^(?:sudo|env|exec|busybox|timeout)$/.test(texts[0] ?? "");
+    const parameters = words[index]?.parameters ?? (readsInput ? input : []);
+    return parameters.map((parameter) => ({ parameter, where: evaluatedBy(texts[reader] ?? "") }));
+  });
+}
+
+/** xargs turns its input into arguments: in place of the marker of `-I`, or at the end. */
+function withXargsInput({ words, input }: ShellCommand): Omit<ShellCommand, "outputs"> {
+  if (programOf(words[0]?.text ?? "") !== "xargs") return { words, input };
+  const line = words.map(({ text }) => text).join(" ");
+  const [option, marker = "{}"] = / -\w*I ?(\S+)| -i\b| --replace\b/.exec(line) ?? [];
+  if (option === undefined) {
+    return { words: [...words, { text: "input", parameters: [...input] }], input: [] };
+  }
+  const filled = words.map(({ text, parameters }) => ({
+    text,
+    parameters: text.includes(marker) ? [...parameters, ...input] : parameters,
+  }));
+  return { words: filled, input: [] };
+}
+
+const RUNS_FILE = /^(?:(?:ba|da|a|z|k)?sh|source|\.|python[\d.]*|perl|ruby|node)$/;
+
+/** `echo ${x} >job.sh; sh job.sh`: a value is written to a file that is run afterwards. */
+function generatedScripts(commands: readonly ShellCommand[]): readonly Hazard[] {
+  const written = new Map<string, readonly string[]>();
+  return commands.flatMap(({ words, input, outputs }) => {
+    const [program = "", ...args] = words.map(({ text }) => text);
+    const file = RUNS_FILE.test(programOf(program))
+      ? args.find((word) => !word.startsWith("-"))
+      : program;
+    const evaluated = written.get(file?.replace(/^\.\//, "") ?? "") ?? [];
+    const parameters = [...input, ...parametersIn(words)];
+    for (const output of parameters.length > 0 ? outputs : []) {
+      written.set(output.replace(/^\.\//, ""), parameters);
+    }
+    return evaluated.map((parameter) => ({ parameter, where: `in ${file}, which is run as code` }));
+  });
+}

@@ -1,0 +1,140 @@
+import { z } from "zod";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { Written } from "../document-error.ts";
+import { firstIssue } from "../jobs/job-spec-schema.ts";
+import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { valueError } from "./parameter-values.ts";
+
+/** Imports zod, as `job-spec-schema.ts` does: load it lazily. */
+
+const TYPES = ["string", "integer", "number", "boolean", "choice", "json"] as const;
+
+export type Parameter = {
+  readonly name: string;
+  readonly type: (typeof TYPES)[number];
+  /** As text, as every value; null: there is none. */
+  readonly default: string | null;
+  readonly required: boolean;
+  /** Of a `choice`. */
+  readonly choices: readonly string[];
+  readonly description: string;
+};
+
+/** A job file with parameters. */
+export type Template = {
+  readonly description: string;
+  readonly parameters: readonly Parameter[];
+  /** Where the bytes of a payload go: `stdin`, or the path of a file. */
+  readonly payload: string;
+  /** The fields of a job, with places for parameters in their values. */
+  readonly job: Readonly<Record<string, unknown>>;
+};
+
+const NAME = /^[A-Za-z][A-Za-z0-9_]{0,39}$/;
+const PARAMETERS_MAX = 64;
+
+const parameter = z.strictObject({
+  name: z.string(),
+  type: z.enum(TYPES).default("string"),
+  default: z.unknown().optional(),
+  required: z.boolean().optional(),
+  choices: z.array(z.string()).default([]),
+  description: z.string().default(""),
+});
+
+const head = z.object({
+  description: z.string().default(""),
+  parameters: z.array(parameter).default([]),
+  payload: z.string().default("stdin"),
+});
+
+const FIELDS = Object.keys(parameter.shape).join(", ");
+
+/** Reads a template but for its job, whose values are known only once there are parameters. */
+export function parseTemplate(
+  input: Readonly<Record<string, unknown>>,
+  written: Written = () => null,
+): Result<Template, SpecError> {
+  const result = head.safeParse(input, { reportInput: true });
+  if (!result.success) {
+    const [issue] = result.error.issues;
+    if (issue?.code !== "unrecognized_keys") return err(firstIssue(result.error.issues, written));
+    const field = [...issue.path, issue.keys[0]].join(".");
+    return err(specError(field, "is not a field of a parameter", `known fields: ${FIELDS}`));
+  }
+  const { description, payload } = result.data;
+  if (payload !== "stdin" && !payload.startsWith("/")) {
+    return err(specError("payload", "must be stdin or the path of a file", "payload: /work/input"));
+  }
+  const changed = changedDefault(result.data.parameters, written);
+  if (changed !== null) return err(changed);
+  const parameters = parametersOf(result.data.parameters);
+  if (!parameters.ok) return parameters;
+  const { description: _, parameters: __, payload: ___, ...job } = input;
+  return ok({ description, payload, parameters: parameters.value, job });
+}
+
+/** YAML reads `3.10` and `007` as numbers, which would reach the job as 3.1 and 7. */
+function changedDefault(
+  given: readonly z.infer<typeof parameter>[],
+  written: Written,
+): SpecError | null {
+  for (const [at, { type, default: value }] of given.entries()) {
+    if (typeof value !== "number" || (type !== "string" && type !== "choice")) continue;
+    const text = written(["parameters", `${at}`, "default"]) ?? `${value}`;
+    if (text === `${value}`) continue;
+    return specError(`parameters.${at}.default`, `is the number ${value}`, `quote it: "${text}"`);
+  }
+  return null;
+}
+
+function parametersOf(
+  given: readonly z.infer<typeof parameter>[],
+): Result<readonly Parameter[], SpecError> {
+  if (given.length > PARAMETERS_MAX) {
+    return err(specError("parameters", `are over ${PARAMETERS_MAX}`, "one of type json has many"));
+  }
+  const parameters: Parameter[] = [];
+  for (const [at, one] of given.entries()) {
+    const { default: value, required, ...rest } = one;
+    const text = value === undefined ? null : textOf(value);
+    const whole = { ...rest, default: text, required: required ?? text === null };
+    const fault = faultOf(whole, parameters);
+    if (fault !== null) {
+      return err(specError(`parameters.${at}.${fault.field}`, fault.message, fault.suggestion));
+    }
+    parameters.push(whole);
+  }
+  return ok(parameters);
+}
+
+function faultOf(one: Parameter, before: readonly Parameter[]): SpecError | null {
+  const { name, type, choices } = one;
+  if (!NAME.test(name)) {
+    return specError("name", "is no name", "a letter, then at most 39 letters, digits and _");
+  }
+  if (before.some((other) => other.name === name)) return specError("name", `${name} comes twice`);
+  if ((type === "choice") !== choices.length > 0) {
+    return specError("choices", "belong to the type choice", "type: choice, choices: [a, b]");
+  }
+  if (one.default === null) return null;
+  const fault = valueError(one, one.default);
+  return fault === null ? null : specError("default", fault);
+}
+
+/** A value as everybody gives it: on a command line there is only text. */
+export const textOf = (value: unknown): string =>
+  typeof value === "string" ? value : JSON.stringify(value);
+
+/** The JSON of a template, as it is kept. */
+export function readTemplate(definition: string): Result<Template, SpecError> {
+  try {
+    const input: unknown = JSON.parse(definition);
+    if (typeof input === "object" && input !== null && !Array.isArray(input)) {
+      return parseTemplate(input as Readonly<Record<string, unknown>>);
+    }
+  } catch {
+    // Told below, like other values that are no mapping.
+  }
+  return err(specError("", "is not a mapping in JSON", '{"run": "echo hello"}'));
+}

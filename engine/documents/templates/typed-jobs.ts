@@ -1,0 +1,162 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { TYPE_LABEL, VERSION_LABEL } from "../../model/template-labels.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
+import { definitionOf } from "../../records/definition.ts";
+import type { SpecDocument } from "../document-error.ts";
+import { eachJob, isMapping } from "../flows/each-job.ts";
+import { type SpecError, specError } from "../jobs/spec-error.ts";
+import type { Template } from "./template.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** `version` is empty for a template of the very document: it is not known before that is applied. */
+type Found = { readonly template: Template; readonly version: string };
+
+/** What the cluster has by this name; version 0 comes with nl. */
+type Ask = (
+  name: string,
+) => Promise<Result<{ readonly definition: string; readonly version: number }, NlError>>;
+
+export type FindTemplate = (name: string) => Promise<Result<Found, TemplateTypeError>>;
+
+export type TemplateTypeError =
+  | { readonly kind: "written"; readonly path: readonly string[]; readonly fault: SpecError }
+  /** By the cluster. */
+  | { readonly kind: "refused"; readonly error: NlError };
+
+/** Asks once for each: thousands of jobs may be of one type. */
+export function templatesBy(ask: Ask): FindTemplate {
+  const known = new Map<string, Found>();
+  return async (name) => {
+    const before = known.get(name);
+    if (before !== undefined) return ok(before);
+    const answer = await ask(name);
+    if (!answer.ok) return err({ kind: "refused", error: answer.error });
+    const { definition, version } = answer.value;
+    const { readTemplate } = await import("./template.ts");
+    const template = readTemplate(definition);
+    if (!template.ok) return err({ kind: "refused", error: unreadable(name, template.error) });
+    const found = { template: template.value, version: version === 0 ? "nl" : `${version}` };
+    known.set(name, found);
+    return ok(found);
+  };
+}
+
+/** Written by a later nl. */
+const unreadable = (name: string, { field, message, suggestion }: SpecError): NlError =>
+  nlError("invalid_spec", `template ${name}: ${field} ${message}`, suggestion);
+
+/**
+ * A document in which each job that says `type: NAME` has the fields that the template gives it, with its
+ * `parameters` and `payload`. What the job says itself goes before them.
+ */
+export async function withTypes(
+  document: SpecDocument,
+  find: FindTemplate,
+  {
+    hasName = false,
+  }: {
+    /** The one job of the document, by something outside of it. */ readonly hasName?: boolean;
+  } = {},
+): Promise<Result<SpecDocument, TemplateTypeError>> {
+  let fault: TemplateTypeError | null = null;
+  const value = await eachJob(document.value, async (job, path) => {
+    if (job["type"] === undefined || fault !== null) return job;
+    const typed = await typedJob(job, {
+      document,
+      path,
+      find,
+      hasName: hasName || path.length > 0,
+    });
+    if (typed.ok) return typed.value;
+    fault = typed.error;
+    return job;
+  });
+  return fault === null ? ok({ ...document, value }) : err(fault);
+}
+
+type TypedJobContext = {
+  readonly document: SpecDocument;
+  readonly path: readonly string[];
+  readonly find: FindTemplate;
+  readonly hasName: boolean;
+};
+
+async function typedJob(
+  { type, parameters = {}, payload, ...own }: Fields,
+  { document, path, find, hasName }: TypedJobContext,
+): Promise<Result<Fields, TemplateTypeError>> {
+  const wrong = (fault: SpecError): Result<never, TemplateTypeError> =>
+    err({ kind: "written", path, fault });
+  if (typeof type !== "string") return wrong(specError("type", "must be the name of a template"));
+  if (!isMapping(parameters)) {
+    return wrong(specError("parameters", "must be a mapping", "parameters: {width: 200}"));
+  }
+  if (typeof payload === "string" && !payload.isWellFormed()) {
+    return wrong(
+      specError("payload", "is not valid UTF-8", "send binary data with --payload FILE"),
+    );
+  }
+  const found = (await ownTemplate(document, type)) ?? (await find(type));
+  if (!found.ok) return found;
+  const [{ textOf }, { renderTemplate }] = await Promise.all([
+    import("./template.ts"),
+    import("./render-template.ts"),
+  ]);
+  const texts = Object.entries(parameters).map(([name, value]) => {
+    const text = typeof value === "number" ? document.written([...path, "parameters", name]) : null;
+    return [name, text ?? textOf(value)];
+  });
+  const { template, version } = found.value;
+  const spec = renderTemplate(template, {
+    parameters: Object.fromEntries(texts),
+    payload: payload === undefined ? null : Buffer.from(textOf(payload)),
+  });
+  if (!spec.ok) return wrong(inDocument(spec.error, template, parameters));
+  const fields = definitionOf(specToMessage(spec.value));
+  const [plainType] = type.split("@");
+  const from = { [TYPE_LABEL]: plainType, ...(version && { [VERSION_LABEL]: version }) };
+  const labels = { ...mapping(fields["labels"]), ...from };
+  // In a flow or a schedule a job has the name by which it stands there.
+  const called = template.job["name"] === undefined ? plainType : fields["name"];
+  const name = hasName ? {} : { name: called };
+  return ok({ ...name, ...overlaid({ ...fields, labels }, own) });
+}
+
+/** One of the document goes before that of the cluster, which may be older. Null: it has none. */
+async function ownTemplate(
+  document: SpecDocument,
+  name: string,
+): Promise<Result<Found, TemplateTypeError> | null> {
+  const own = mapping(mapping(document.value)["templates"])[name];
+  if (!isMapping(own)) return null;
+  const { parseTemplate } = await import("./template.ts");
+  const template = parseTemplate(own);
+  if (template.ok) return ok({ template: template.value, version: "" });
+  return err({ kind: "written", path: ["templates", name], fault: template.error });
+}
+
+/** A command and a line for a shell are two ways to say the same. */
+function overlaid({ name: _, run, command, ...given }: Fields, own: Fields): Fields {
+  const runs = own["run"] ?? own["command"];
+  const program = runs !== undefined ? {} : run === undefined ? { command } : { run };
+  const merged = ["env", "labels"].flatMap((field) =>
+    own[field] === undefined || isMapping(own[field])
+      ? [[field, { ...mapping(given[field]), ...mapping(own[field]) }]]
+      : [],
+  );
+  return { ...given, ...program, ...own, ...Object.fromEntries(merged) };
+}
+
+/** On a command line a parameter is a flag, and here a field. */
+function inDocument(fault: SpecError, { parameters }: Template, given: Fields): SpecError {
+  const [name = ""] = fault.field.split(".");
+  if (parameters.some((one) => one.name === name)) {
+    return specError(`parameters.${name}`, fault.message, `parameters: {${name}: …}`);
+  }
+  if (Object.hasOwn(given, name)) return { ...fault, field: `parameters.${name}` };
+  return { ...fault, field: "type", message: `gives no job: ${fault.field}: ${fault.message}` };
+}
+
+const mapping = (value: unknown): Fields => (isMapping(value) ? value : {});

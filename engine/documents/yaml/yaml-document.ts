@@ -1,0 +1,36 @@
+import { isNode, isScalar, type ParsedNode, parseAllDocuments } from "yaml";
+import { ok, type Result } from "../../lib/result.ts";
+import { type DocumentError, lineAt, type SpecDocument } from "../document-error.ts";
+import { explainYaml, noFields } from "./yaml-errors.ts";
+import { checkNodes } from "./yaml-nodes.ts";
+import { checkTokens } from "./yaml-tokens.ts";
+
+/** Keys are compared in `checkNodes`: the parser compares each with all others. */
+const OPTIONS = { prettyErrors: false, uniqueKeys: false, logLevel: "silent" } as const;
+
+/** The values of a YAML text that is one plain document. */
+export function readYaml(given: string): Result<SpecDocument, DocumentError> {
+  // Offsets stay as they are.
+  const text = given.replace(/\r(?!\n)/g, "\n");
+  const tokens = checkTokens(text);
+  if (!tokens.ok) return tokens;
+  const document = parseAllDocuments<ParsedNode>(text, OPTIONS)[0];
+  const [error] = document?.errors ?? [];
+  if (error !== undefined) return explainYaml(text, error);
+  const root = document?.contents ?? null;
+  if (document === undefined || root === null) return ok(NOTHING);
+  if (isScalar(root)) return noFields(text, root.range[0]);
+  const nodes = checkNodes(text, root);
+  if (!nodes.ok) return nodes;
+  const written = (path: readonly string[]): string | null => {
+    const node = document.getIn(path, true);
+    return isScalar(node) ? (node.source ?? null) : null;
+  };
+  const lineOf = (path: readonly string[]): number => {
+    const node = document.getIn(path, true);
+    return isNode(node) && node.range ? lineAt(text, node.range[0]) : 0;
+  };
+  return ok({ value: document.toJS(), written, lineOf });
+}
+
+const NOTHING: SpecDocument = { value: null, written: () => null, lineOf: () => 0 };

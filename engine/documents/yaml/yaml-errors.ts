@@ -1,0 +1,92 @@
+import type { YAMLError } from "yaml";
+import type { Result } from "../../lib/result.ts";
+import { type DocumentError, errorAt, lineAt } from "../document-error.ts";
+import { oddQuote, oddSpace } from "../odd-characters.ts";
+import { quotedLine } from "../quoted-line.ts";
+
+/** What the parser's complaint comes from, as a rule, in the words of who typed the line. */
+export function explainYaml(text: string, error: YAMLError): Result<never, DocumentError> {
+  const [offset] = error.pos;
+  const at = { text, offset };
+  const line = lineOf(text, offset);
+  const typed = typedOddly(line);
+  if (typed !== null) return errorAt(at, typed);
+  const cause = CAUSES.find(({ code, says, line: looks }) => {
+    if (code !== undefined && code !== error.code) return false;
+    return (says?.test(error.message) ?? true) && (looks?.test(line) ?? true);
+  });
+  if (cause === undefined) return errorAt(at, `cannot be read: ${error.message}`);
+  return errorAt(at, cause.sentence, cause.isQuotable === true ? quotedLine(at) : "");
+}
+
+/** A document that is one text: names and values were not told apart. */
+export function noFields(text: string, offset: number): Result<never, DocumentError> {
+  const typed = typedOddly(lineOf(text, offset));
+  if (typed !== null) return errorAt({ text, offset }, typed);
+  return errorAt({ text, offset }, NO_FIELD, "run: echo hello");
+}
+
+const lineOf = (text: string, offset: number): string =>
+  text.split("\n")[lineAt(text, offset) - 1] ?? "";
+
+/** Characters that look right, or came along from where the text was copied. */
+function typedOddly(line: string): string | null {
+  if (/^\s*(?:```|~~~)/.test(line))
+    return "is the fence of a text it was copied from: leave it out";
+  if (/^\s*\/[/*]/.test(line)) return "has a comment that does not begin with #";
+  const quote = line.split(/[\s:[{,]+/).find((word) => oddQuote(word) !== null);
+  return oddSpace(line) ?? (quote === undefined ? null : oddQuote(quote));
+}
+
+const NO_FIELD = 'is no field: write "name: value", with a space behind the colon';
+
+type Cause = {
+  readonly code?: YAMLError["code"];
+  readonly says?: RegExp;
+  /** What the line looks like. */
+  readonly line?: RegExp;
+  readonly sentence: string;
+  /** The line with its value in quotes is the way out. */
+  readonly isQuotable?: true;
+};
+
+/** The first that fits. */
+const CAUSES: readonly Cause[] = [
+  {
+    code: "BLOCK_AS_IMPLICIT_KEY",
+    line: /:\s.*:(?:\s|$)/,
+    sentence: 'has ": " inside of a value: quote the whole value',
+    isQuotable: true,
+  },
+  {
+    says: /at node end$/,
+    line: /["'\]}]\s*[^\s,]/,
+    sentence: "goes on where its value has ended: quote the whole value",
+    isQuotable: true,
+  },
+  {
+    code: "BAD_SCALAR_START",
+    sentence: "begins a value with a character that needs quotes",
+    isQuotable: true,
+  },
+  {
+    code: "BAD_DQ_ESCAPE",
+    sentence: "has a \\ in double quotes that means nothing: use single quotes, or write \\\\",
+  },
+  { code: "TAB_AS_INDENT", sentence: "is indented with a tab: use spaces" },
+  { says: /^Missing closing/, sentence: "has a quote that does not end" },
+  { says: /^Missing , between/, sentence: "needs a comma before it" },
+  { code: "BLOCK_IN_FLOW", sentence: "lacks a comma between two values" },
+  { says: /^Unexpected flow-\w+-end/, sentence: "closes a bracket that was not opened" },
+  { says: /^Comments must/, sentence: "needs a space before #, or quotes around the value" },
+  { says: /^Implicit map keys need/, sentence: NO_FIELD },
+  { code: "BAD_INDENT", sentence: "does not begin in the column of the lines that it belongs to" },
+  {
+    code: "BLOCK_AS_IMPLICIT_KEY",
+    sentence: "is followed by a line that is indented deeper: fields begin in the same column",
+  },
+  {
+    code: "MULTILINE_IMPLICIT_KEY",
+    sentence: "does not fit to the next line: fields begin in the same column",
+  },
+];

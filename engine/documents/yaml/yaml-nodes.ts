@@ -1,0 +1,70 @@
+import { isMap, isScalar, isSeq, type ParsedNode, Scalar, type YAMLMap } from "yaml";
+import { ok, type Result } from "../../lib/result.ts";
+import { DEPTH_MAX, type DocumentError, errorAt, TOO_DEEP } from "../document-error.ts";
+import { oddQuote, oddSpace } from "../odd-characters.ts";
+
+/**
+ * Refuses what the parser takes and nobody means: a key twice, and characters that only look like
+ * quotes or blanks. Keys become what was written: `1.10` is a name, not the number 1.1.
+ */
+export function checkNodes(text: string, root: ParsedNode): Result<null, DocumentError> {
+  const isFlow = !isScalar(root) && "flow" in root && root.flow === true;
+  return check({ text, isFlow }, root, 1);
+}
+
+type Source = {
+  readonly text: string;
+  /** The whole document is in brackets, as JSON is: a string has no line breaks there. */
+  readonly isFlow: boolean;
+};
+
+type Checked = Result<null, DocumentError>;
+
+function check(source: Source, node: ParsedNode | null, depth: number): Checked {
+  if (node === null) return ok(null);
+  const at = { text: source.text, offset: node.range[0] };
+  if (isScalar(node)) return checkScalar(source, node);
+  if (depth > DEPTH_MAX) return errorAt(at, TOO_DEEP);
+  if (isMap(node)) {
+    const keys = checkKeys(source, node);
+    if (!keys.ok) return keys;
+  }
+  const items = isMap(node) ? node.items.map(({ value }) => value) : isSeq(node) ? node.items : [];
+  for (const item of items) {
+    const checked = check(source, item as ParsedNode | null, depth + 1);
+    if (!checked.ok) return checked;
+  }
+  return ok(null);
+}
+
+function checkKeys({ text }: Source, map: YAMLMap.Parsed): Checked {
+  const names = new Set<string>();
+  for (const { key } of map.items) {
+    const at = { text, offset: key.range[0] };
+    if (!isScalar(key)) return errorAt(at, "has a list or a mapping as the name of a field");
+    const name = nameOf(key);
+    const odd = key.type === Scalar.PLAIN ? (oddSpace(name) ?? oddQuote(name)) : null;
+    if (odd !== null) return errorAt(at, odd);
+    if (names.has(name)) return errorAt(at, `has the key ${JSON.stringify(name)} twice`);
+    names.add(name);
+  }
+  return ok(null);
+}
+
+function nameOf(key: Scalar.Parsed): string {
+  if (typeof key.value !== "string") key.value = key.source ?? "";
+  return String(key.value);
+}
+
+function checkScalar(
+  { text, isFlow }: Source,
+  { type, range, source = "" }: Scalar.Parsed,
+): Checked {
+  const at = { text, offset: range[0] };
+  if (type === Scalar.PLAIN) {
+    const odd = oddQuote(source) ?? oddSpace(`${source.at(0) ?? ""}${source.at(-1) ?? ""}`);
+    return odd === null ? ok(null) : errorAt(at, odd);
+  }
+  const isBroken = isFlow && /(?<!\\)\n/.test(text.slice(range[0], range[1]));
+  return isBroken ? errorAt(at, "has a line break in quotes: write \\n") : ok(null);
+}

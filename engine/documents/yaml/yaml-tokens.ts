@@ -1,0 +1,118 @@
+import { CST, Lexer } from "yaml";
+import { ok, type Result } from "../../lib/result.ts";
+import { DEPTH_MAX, type DocumentError, errorAt, TOO_DEEP } from "../document-error.ts";
+import { quotedLine } from "../quoted-line.ts";
+
+/**
+ * Refuses what a job spec has no use for by its tokens, before anything is made of them: more than
+ * one document, anchors and aliases, tags, and nesting without end.
+ */
+export function checkTokens(text: string): Result<null, DocumentError> {
+  const check = new TokenCheck();
+  let count = 0;
+  for (const { type, token, offset } of tokensOf(text)) {
+    const at = { text, offset };
+    count += 1;
+    if (count > TOKENS_MAX) return errorAt(at, "is too far for YAML: write so much as JSON");
+    if (isUnclosed(type, token)) return errorAt(at, "has a quote that does not end");
+    const rejection = check.refuse(type, offset);
+    if (rejection === null) continue;
+    const where = { text, offset: rejection.offset ?? offset };
+    return errorAt(where, rejection.sentence, rejection.isQuotable ? quotedLine(at) : "");
+  }
+  const rejection = check.unclosed();
+  return rejection === null ? ok(null) : errorAt({ text, ...rejection }, rejection.sentence);
+}
+
+/** Composing them takes its time, and a node that is sent a document has other things to do. */
+const TOKENS_MAX = 20_000;
+
+type Token = { readonly type: TokenType; readonly token: string; readonly offset: number };
+
+/** With their places. A scalar comes as a mark and then as it stands, also when it looks like a mark. */
+function* tokensOf(text: string): Generator<Token> {
+  let offset = 0;
+  let isScalar = false;
+  for (const token of new Lexer().lex(text)) {
+    const type: TokenType = isScalar ? "text" : CST.tokenType(token);
+    isScalar = type === "scalar";
+    yield { type, token, offset };
+    if (!WITHOUT_LENGTH.has(type)) offset += token.length;
+  }
+}
+
+function isUnclosed(type: TokenType, token: string): boolean {
+  if (type === "double-quoted-scalar") return !/(?<!\\)(?:\\\\)*"$/.test(token.slice(1));
+  if (type !== "single-quoted-scalar") return false;
+  let count = 0;
+  while (count < token.length - 1 && token.at(-1 - count) === "'") count += 1;
+  return count % 2 === 0;
+}
+
+type TokenType = ReturnType<typeof CST.tokenType> | "text";
+
+type Rejection = {
+  readonly sentence: string;
+  readonly offset?: number;
+  readonly isQuotable?: true;
+};
+
+const WITHOUT_LENGTH: ReadonlySet<TokenType> = new Set(["doc-mode", "flow-error-end", "scalar"]);
+const BLANK: ReadonlySet<TokenType> = new Set([
+  ...(["doc-mode", "byte-order-mark", "space", "newline", "comment"] as const),
+]);
+
+const REFUSED: ReadonlyMap<TokenType, string> = new Map([
+  ["anchor", "begins a value with & (an anchor, which is not read): quote it"],
+  ["alias", "begins a value with * (an alias, which is not read): quote it"],
+  ["tag", "begins a value with ! (a tag, which is not read): quote it"],
+  ["explicit-key-ind", "has a complex key (? …)"],
+  ["directive-line", "begins with %, a directive: leave it out"],
+]);
+
+class TokenCheck {
+  readonly #brackets: { readonly offset: number; readonly type: TokenType }[] = [];
+  /** What opened a level on this line without a bracket. */
+  #levels = 0;
+  #hasContent = false;
+  /** Where the one document has ended. */
+  #endedAt: number | null = null;
+
+  refuse(type: TokenType, offset: number): Rejection | null {
+    if (type === "newline") this.#levels = 0;
+    if (type === "doc-start" || type === "doc-end") {
+      if (this.#hasContent) this.#endedAt ??= offset;
+      return null;
+    }
+    if (BLANK.has(type)) return null;
+    this.#hasContent = true;
+    if (this.#endedAt !== null) {
+      const sentence = "begins another document: write one job per file";
+      return { sentence, offset: this.#endedAt };
+    }
+    const sentence = REFUSED.get(type);
+    if (sentence === undefined) return this.#nest(type, offset);
+    return this.#brackets.length === 0 ? { sentence, isQuotable: true } : { sentence };
+  }
+
+  /** The innermost bracket that is still open. */
+  unclosed(): { readonly sentence: string; readonly offset: number } | null {
+    const bracket = this.#brackets.at(-1);
+    if (bracket === undefined) return null;
+    const [open, close] = bracket.type === "flow-map-start" ? ["{", "}"] : ["[", "]"];
+    const sentence = `has a ${open} without its ${close}, or with lines after it that are not indented`;
+    return { sentence, offset: bracket.offset };
+  }
+
+  #nest(type: TokenType, offset: number): Rejection | null {
+    if (type === "flow-error-end") return this.unclosed();
+    if (type === "flow-map-start" || type === "flow-seq-start") {
+      this.#brackets.push({ offset, type });
+    } else if (type === "flow-map-end" || type === "flow-seq-end") this.#brackets.pop();
+    else if (type === "seq-item-ind" || type === "map-value-ind") {
+      if (this.#brackets.length === 0) this.#levels += 1;
+    }
+    const isDeep = this.#brackets.length > DEPTH_MAX || this.#levels > DEPTH_MAX;
+    return isDeep ? { sentence: TOO_DEEP } : null;
+  }
+}

@@ -1,0 +1,229 @@
+import { beforeEach, expect, test } from "bun:test";
+import { err, ok } from "../lib/result.ts";
+import { nlError } from "../model/error-code.ts";
+import { type AttemptId, type JobId, NOBODY, type NodeId } from "../model/ids.ts";
+import type { HostLink } from "../platform/host-link.ts";
+import type { TaskRequest } from "../platform/task-host.ts";
+import { RemoteExecutor } from "./remote-executor.ts";
+import { EXECUTOR_DEFAULTS } from "./settings.ts";
+import { FakeTaskHost } from "./testing/fake-task-host.ts";
+import { WorkCluster } from "./testing/work-cluster.ts";
+
+const JOB = "0123456789ab";
+const WORKER = "w1" as NodeId;
+const HOP_MILLIS = 1;
+const AWAY = nlError("unreachable", "no server answers");
+
+/** One server that drains, so that a node without a replica gets the work. */
+let cluster: WorkCluster;
+let host: FakeTaskHost;
+let calls = 0;
+let slots = 4;
+let lowDisk = false;
+let rejections: string[] = [];
+let isCutOff = false;
+/** When not null, the first answer that orders a start is held here instead of delivered. */
+let delayed: (() => void)[] | null = null;
+let executor: RemoteExecutor;
+
+beforeEach(() => {
+  cluster = new WorkCluster(1);
+  cluster.settle();
+  const drain = { deadlineMillis: 1_000, message: "" };
+  cluster.proposeSoon({ kind: "drain-node", nodeId: "n1" as NodeId, ...drain });
+  host = new FakeTaskHost(cluster.world);
+  [calls, slots, lowDisk, rejections] = [0, 4, false, []];
+  isCutOff = false;
+  delayed = null;
+  executor = agent();
+  executor.start();
+  cluster.world.advance(2_000);
+});
+
+function agent(): RemoteExecutor {
+  const { clock, timers } = cluster.world;
+  const { duties } = cluster.leadingNode();
+  const link: HostLink = {
+    holdTasks: (beat, done) => {
+      calls += 1;
+      const answer: Parameters<typeof duties.holdTasks>[1] = (orders) => {
+        if (!orders.ok) return done(orders);
+        const starts = orders.value.starts.map((request) => ({ request, secrets: [] }));
+        const deliver = (): void => done(ok({ ...orders.value, starts, servers: [] }));
+        if (starts.length > 0 && delayed?.length === 0) delayed.push(deliver);
+        else timers.after(HOP_MILLIS, deliver);
+      };
+      const ask = () => (isCutOff ? done(err(AWAY)) : duties.holdTasks(beat, answer));
+      timers.after(HOP_MILLIS, ask);
+    },
+  };
+  return new RemoteExecutor({
+    nodeId: WORKER,
+    registration: {
+      peerId: NOBODY,
+      storeId: "store-w1",
+      roles: ["worker"],
+      labels: {},
+      rpcAddress: "127.0.0.1:7271",
+      httpAddress: "",
+      featureLevel: 3,
+      version: "test",
+      cpuMillis: 4_000,
+      memoryBytes: 4 * 1024 ** 3,
+      get slots() {
+        return slots;
+      },
+    },
+    taskHost: host,
+    link,
+    controlLink: { register: (node, done) => duties.register(node, done) },
+    clock,
+    timers,
+    logger: { log: () => {} },
+    stats: () => ({ memoryUsedBytes: 0, cpuUsedMillis: 0, lowDisk }),
+    onServers: () => {},
+    onRefused: ({ code }) => rejections.push(code),
+    settings: EXECUTOR_DEFAULTS,
+  });
+}
+
+test("work reaches it at once, and its end the log", () => {
+  cluster.submit(JOB);
+  cluster.world.advance(250);
+
+  expect(cluster.job(JOB)).toMatchObject({ state: "completed", run: { nodeId: WORKER } });
+  expect(host.starts).toHaveLength(1);
+});
+
+test("without work it asks about once a heartbeat, and is not lost", () => {
+  const before = calls;
+
+  cluster.world.advance(60_000);
+
+  const { view } = cluster.leadingNode().replica;
+  expect(view.nodes.get(WORKER)?.liveness).toBe("alive");
+  expect(calls - before).toBeLessThan(35);
+});
+
+test("with little room on its disk it gets no work, and its new slots are known", () => {
+  [slots, lowDisk] = [7, true];
+  cluster.world.advance(5_000);
+  cluster.submit(JOB);
+  cluster.world.advance(5_000);
+  const waiting = cluster.job(JOB)?.state;
+
+  lowDisk = false;
+  cluster.world.advance(5_000);
+
+  expect([waiting, cluster.job(JOB)?.state]).toEqual(["pending", "completed"]);
+  expect(cluster.leadingNode().replica.view.nodes.get(WORKER)?.slots).toBe(7);
+});
+
+test("it says whether a leader answers it", () => {
+  cluster.world.advance(2 * EXECUTOR_DEFAULTS.heartbeatMillis);
+  const before = executor.isLed;
+
+  isCutOff = true;
+  cluster.world.advance(EXECUTOR_DEFAULTS.termAfterMillis + 1_000);
+
+  expect([before, executor.isLed]).toEqual([true, false]);
+});
+
+test("once it is removed, it hears that it is no node any more", () => {
+  const leave = { kind: "leave-node", nodeId: WORKER, deadlineMillis: 1_000 } as const;
+  cluster.proposeSoon(leave);
+  cluster.world.advance(1_000);
+  cluster.proposeSoon({ kind: "forget-node", nodeId: WORKER });
+
+  cluster.world.advance(10_000);
+
+  expect(rejections).toEqual(["refused"]);
+});
+
+test("a cancel reaches its task", () => {
+  host.runMillis = 60_000;
+  cluster.submit(JOB);
+  cluster.world.advance(100);
+
+  cluster.proposeSoon({ kind: "cancel-job", jobId: JOB as JobId });
+  cluster.world.advance(500);
+
+  expect(cluster.job(JOB)?.state).toBe("cancelled");
+  expect(host.stops).toMatchObject([{ reason: "cancelled" }]);
+});
+
+test("the next life of its agent goes on with its tasks", () => {
+  host.runMillis = 5_000;
+  cluster.submit(JOB);
+  cluster.world.advance(100);
+
+  host.stop();
+  agent().start();
+  cluster.world.advance(6_000);
+
+  expect(cluster.job(JOB)?.state).toBe("completed");
+  expect([host.starts.length, host.declined.length]).toEqual([1, 0]);
+});
+
+test("what its host refuses is asked at a pace, and ends here once its start has taken too long", () => {
+  let starts = 0;
+  host.startTask = (_request, done) => {
+    starts += 1;
+    cluster.world.timers.soon(() => done(err({ kind: "refused", detail: "the disk is full" })));
+  };
+  host.decline = () => {};
+  cluster.submit(JOB, { startTimeoutMillis: 60_000 });
+
+  cluster.world.advance(50_000);
+  expect(cluster.attempt(`${JOB}.1`)?.state).toBe("assigned");
+  expect(starts).toBeLessThan(150);
+  cluster.world.advance(20_000);
+
+  const detail = "not started within 60 s: the disk is full";
+  expect(cluster.attempt(`${JOB}.1`)).toMatchObject({
+    state: "exited",
+    end: "agent-fault",
+    detail,
+  });
+});
+
+test("a start that is delayed until its lost node is back does not run", () => {
+  const calls: (() => void)[] = [];
+  const start = host.startTask.bind(host);
+  host.startTask = (...call) => calls.push(() => start(...call));
+  cluster.submit(JOB, { once: true });
+  cluster.world.advance(250);
+  isCutOff = true;
+  cluster.world.advance(40_000);
+  isCutOff = false;
+  cluster.world.advance(2_000);
+  expect(cluster.attempt(`${JOB}.1`)?.state).toBe("lost");
+
+  for (const call of calls) call();
+
+  expect(calls).toHaveLength(1);
+  expect(host.starts).toEqual([]);
+});
+
+test("a delayed order does not start an attempt that was given up", () => {
+  const start = host.startTask.bind(host);
+  host.startTask = (_request, done) => {
+    cluster.world.timers.soon(() => done(err({ kind: "refused", detail: "the disk is full" })));
+  };
+  host.decline = () => {};
+  delayed = [];
+  cluster.submit(JOB, { startTimeoutMillis: 1_000, once: true });
+  // Each change of another task causes a beat beside the one that waits for its answer.
+  for (let number = 1; number <= 10; number++) {
+    cluster.world.advance(500);
+    const attemptId = `ba9876543210.${number}` as AttemptId;
+    start({ attemptId, fence: 1 } as TaskRequest, () => {});
+  }
+  expect(cluster.job(JOB)?.state).toBe("failed");
+  host.startTask = start;
+
+  for (const deliver of delayed) deliver();
+
+  expect(delayed).toHaveLength(1);
+  expect(host.starts).not.toContain(`${JOB}.1` as AttemptId);
+});

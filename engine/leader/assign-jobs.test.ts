@@ -1,0 +1,113 @@
+import { describe, expect, test } from "bun:test";
+import { err } from "../lib/result.ts";
+import type { JobId } from "../model/ids.ts";
+import type { CommandBody } from "../state/command.ts";
+import { FEATURE_LEVEL } from "../state/feature-level.ts";
+import { encodeSpec } from "../state/jobs/spec-codec.ts";
+import { specWith } from "../state/testing/test-cluster.ts";
+import { LEADER_DEFAULTS } from "./settings.ts";
+import { LedCluster, numbered } from "./testing/led-cluster.ts";
+
+describe("a small job", () => {
+  test("is placed though thousands of jobs that no node can take are ahead of it", () => {
+    const cluster = new LedCluster(1);
+    cluster.register("n1");
+    const { replica } = cluster.leading().node;
+    const submit = (first: number, count: number, cpuMillis: number): void => {
+      const resources = { cpuMillis, memoryBytes: 2 ** 23, pids: 1 };
+      const spec = encodeSpec(specWith({ resources }));
+      const jobs = Array.from({ length: count }, (_, i) => ({ jobId: numbered(first + i), spec }));
+      replica.propose({ principal: "user/alice", body: { kind: "submit-jobs", jobs } }, () => {});
+      cluster.world.advance(20);
+    };
+
+    for (let first = 0; first < 5_000; first += 1_000) submit(first, 1_000, 64_000);
+    submit(5_000, 1, 100);
+    cluster.world.advance(1_000);
+
+    expect(replica.view.jobs.get(numbered(5_000))?.state).toBe("assigned");
+  });
+});
+
+test("a plan that the log has refused is made again", () => {
+  const cluster = new LedCluster(1);
+  cluster.register("n1");
+  const { replica } = cluster.leading().node;
+  const propose = replica.propose.bind(replica);
+  let plans = 0;
+  replica.propose = (proposal, done) => {
+    if (proposal.body.kind !== "assign-attempts" || ++plans > 1) propose(proposal, done);
+    else cluster.world.timers.soon(() => done(err({ kind: "overloaded" })));
+  };
+  const jobs = [{ jobId: numbered(1), spec: encodeSpec(specWith({})) }];
+
+  replica.propose({ principal: "user/alice", body: { kind: "submit-jobs", jobs } }, () => {});
+  cluster.world.advance(LEADER_DEFAULTS.planRetryMillis + 100);
+
+  expect(plans).toBe(2);
+  expect(replica.view.jobs.get(numbered(1))?.state).toBe("assigned");
+});
+
+test("a quota that is raised lets its user's jobs start, while nothing else happens", () => {
+  const cluster = new LedCluster(3);
+  for (const nodeId of ["n1", "n2", "n3"]) cluster.register(nodeId, FEATURE_LEVEL);
+  const { replica } = cluster.leading().node;
+  const run = (body: CommandBody): void => {
+    replica.propose({ principal: "user/alice", body }, () => {});
+    cluster.world.advance(100);
+  };
+  const jobs = [1, 2].map((number) => ({
+    jobId: numbered(number),
+    spec: encodeSpec(specWith()),
+  }));
+  const assigned = (): number => replica.view.counts.assigned;
+
+  run({ kind: "set-quota", user: "alice", running: 1, jobs: 0, share: 0 });
+  run({ kind: "submit-jobs", jobs });
+  expect(assigned()).toBe(1);
+  run({ kind: "set-quota", user: "alice", running: 2, jobs: 0, share: 0 });
+
+  expect(assigned()).toBe(2);
+});
+
+test("who submits a job is answered before anybody looks for a place for it", () => {
+  const cluster = new LedCluster(3);
+  cluster.register("n2");
+  const { replica } = cluster.leading().node;
+  const order: string[] = [];
+  const original = replica.propose.bind(replica);
+  replica.propose = (proposal, done) => {
+    if (proposal.body.kind === "assign-attempts") order.push("placed");
+    original(proposal, done);
+  };
+
+  const jobs = [{ jobId: numbered(1), spec: encodeSpec(specWith()) }];
+  replica.propose({ principal: "user/alice", body: { kind: "submit-jobs", jobs } }, () => {
+    // What is written in this turn leaves at its end.
+    cluster.world.timers.soon(() => order.push("answered"));
+  });
+  cluster.world.advance(100);
+
+  expect(order).toEqual(["answered", "placed"]);
+});
+
+describe("work after a node's process ended", () => {
+  test("goes to the nodes that answer, long before the other is lost", () => {
+    const cluster = new LedCluster(3);
+    for (const nodeId of ["n1", "n2", "n3"]) cluster.register(nodeId);
+    const { node } = cluster.leading();
+    const gone = cluster.nodes.find(({ nodeId }) => nodeId !== node.nodeId) ?? node;
+    cluster.network.cut(gone.peerId);
+    cluster.world.advance(4_000);
+
+    const jobs = Array.from({ length: 2 }, (_, i) => `00000000000${i}` as JobId);
+    const spec = encodeSpec(specWith());
+    const body = { kind: "submit-jobs", jobs: jobs.map((jobId) => ({ jobId, spec })) } as const;
+    node.replica.propose({ principal: "user/test:admin", body }, () => {});
+    cluster.world.advance(200);
+
+    const placedOn = jobs.map((id) => node.replica.view.jobs.get(id)?.run?.nodeId);
+    expect(placedOn).not.toContain(undefined);
+    expect(placedOn).not.toContain(gone.nodeId);
+  });
+});

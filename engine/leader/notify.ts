@@ -1,0 +1,175 @@
+import type { UnixMillis } from "../model/ids.ts";
+import type { Notify } from "../model/job-spec.ts";
+import type { EndedJob, Message } from "../platform/notifier.ts";
+import { mayStillUse, ownerRights } from "../state/access/owner-rights.ts";
+import type { ClusterView, Job } from "../state/cluster-state.ts";
+import type { Fact } from "../state/fact.ts";
+import { specOf } from "../state/jobs/spec-of.ts";
+import { NOTIFICATION, type Notification } from "../state/notifications/notification.ts";
+import { SECRET } from "../state/secrets/secret.ts";
+import type { Leadership } from "./leadership.ts";
+
+/** What ends within this time is told in one message. */
+const GATHER_MILLIS = 2_000;
+const JOBS_MAX = 100;
+const RETRY_MILLIS_MIN = 10_000;
+const RETRY_MILLIS_MAX = 600_000;
+/** After a day nobody wants to know any more. */
+const GIVE_UP_MILLIS = 24 * 3_600_000;
+
+/** Those who are told the same things: one receiver, of the jobs of one user, with one secret. */
+type Group = {
+  readonly key: string;
+  readonly to: string;
+  readonly secret: Message["secret"];
+  readonly notifications: Notification[];
+};
+
+/**
+ * Tells those whom jobs name of their ends. A notice stays in the state until its receiver has it, so
+ * one that was taken just before a leader died comes a second time: its jobs' ids tell.
+ */
+export class NotifyDuty {
+  readonly #leadership: Leadership;
+  /** Receivers that did not answer well, and the pause after the next try. */
+  readonly #pauses = new Map<string, number>();
+  readonly #resting = new Set<string>();
+  readonly #underWay = new Set<string>();
+  /** Whom each is for: thousands may wait for one receiver, and to decode their specs takes long. */
+  readonly #wanted = new WeakMap<Notification, Notify>();
+  #isGathering = false;
+
+  constructor(leadership: Leadership) {
+    this.#leadership = leadership;
+    this.#gather();
+  }
+
+  onFacts(facts: readonly Fact[]): void {
+    const isNews = (fact: Fact) =>
+      fact.kind === "record-changed" &&
+      fact.recordKind === NOTIFICATION.name &&
+      !this.#isDropped(fact.id);
+    if (facts.some(isNews)) this.#gather();
+  }
+
+  #isDropped(id: string): boolean {
+    return !this.#leadership.options.replica.view.records(NOTIFICATION).has(id);
+  }
+
+  #gather(): void {
+    if (this.#isGathering) return;
+    this.#isGathering = true;
+    this.#leadership.after(GATHER_MILLIS, () => {
+      this.#isGathering = false;
+      for (const group of this.#groups()) this.#tell(group);
+    });
+  }
+
+  #groups(): readonly Group[] {
+    const { view } = this.#leadership.options.replica;
+    const groups = new Map<string, Group>();
+    const gone: string[] = [];
+    for (const notification of view.records(NOTIFICATION).values()) {
+      const job = jobOf(view, notification);
+      const wanted = job && this.#wantedOf(job, notification);
+      if (job === undefined || wanted === undefined) {
+        gone.push(notification.id);
+        continue;
+      }
+      const secret = secretOf(view, job, wanted);
+      const key = [wanted.to, job.principal, secret?.name].join(" ");
+      if (this.#resting.has(key) || this.#underWay.has(notification.id)) continue;
+      const { to } = wanted;
+      const group = groups.get(key) ?? { key, to, secret, notifications: [] };
+      groups.set(key, group);
+      if (group.notifications.length < JOBS_MAX) group.notifications.push(notification);
+    }
+    if (gone.length > 0) this.#drop(gone);
+    return [...groups.values()];
+  }
+
+  #wantedOf(job: Job, notification: Notification): Notify | undefined {
+    const wanted = this.#wanted.get(notification) ?? wantedOf(job, notification);
+    if (wanted !== undefined) this.#wanted.set(notification, wanted);
+    return wanted;
+  }
+
+  #tell({ key, to, secret, notifications }: Group): void {
+    const { notifier, replica } = this.#leadership.options;
+    const { view } = replica;
+    const ids = notifications.map(({ id }) => id);
+    const jobs = notifications.flatMap(({ jobId }) => view.jobs.get(jobId) ?? []).map(told);
+    for (const id of ids) this.#underWay.add(id);
+    notifier.send({ to, secret, cluster: view.clusterName, jobs }, (problem) => {
+      if (this.#leadership.isOver) return;
+      if (problem === null) {
+        this.#pauses.delete(key);
+        this.#drop(ids);
+        // There may be more than one message holds.
+        this.#gather();
+      } else {
+        for (const id of ids) this.#underWay.delete(id);
+        this.#rest(key, notifications, problem);
+      }
+    });
+  }
+
+  #rest(key: string, notifications: readonly Notification[], problem: string): void {
+    const { logger, replica } = this.#leadership.options;
+    const before = (replica.time() - GIVE_UP_MILLIS) as UnixMillis;
+    const late = notifications.filter(({ endedAt }) => endedAt < before).map(({ id }) => id);
+    if (late.length > 0) this.#drop(late);
+    const millis = this.#pauses.get(key) ?? RETRY_MILLIS_MIN;
+    this.#pauses.set(key, Math.min(millis * 2, RETRY_MILLIS_MAX));
+    // The address may hold a token: the log does not name it.
+    logger.log("warn", "somebody could not be told that jobs have ended", {
+      jobs: notifications.length,
+      problem,
+      givenUp: late.length,
+      againInMillis: millis,
+    });
+    this.#resting.add(key);
+    this.#leadership.after(millis, () => {
+      this.#resting.delete(key);
+      this.#gather();
+    });
+  }
+
+  #drop(ids: readonly string[]): void {
+    this.#leadership.propose({ kind: "drop-notices", ids }, (proposed) => {
+      for (const id of ids) this.#underWay.delete(id);
+      // Told again, then: better twice than never.
+      if (!proposed.ok && !this.#leadership.isOver) this.#gather();
+    });
+  }
+}
+
+/** A notification is a request that a server makes for the owner, who must still be allowed to. */
+function jobOf(view: ClusterView, { jobId }: Notification): Job | undefined {
+  const job = view.jobs.get(jobId);
+  return job !== undefined && ownerRights(view, job.principal).maySubmit ? job : undefined;
+}
+
+const wantedOf = (job: Job, { id }: Notification): Notify | undefined =>
+  specOf(job.spec).notify[Number(id.slice(id.indexOf("/") + 1))];
+
+/** Null, so unsigned: there is none, it was removed, or the owner of the job may no longer use it. */
+function secretOf(view: ClusterView, job: Job, { secret }: Notify): Message["secret"] {
+  const known = secret === "" ? undefined : view.records(SECRET).get(secret);
+  return known === undefined || !mayStillUse(view, known, job)
+    ? null
+    : { name: known.id, sealed: known.sealed, sealedBy: known.sealedBy };
+}
+
+const told = ({ id, spec, state, reason, principal, submittedAt, run }: Job): EndedJob => ({
+  id,
+  name: specOf(spec).name,
+  state,
+  reason,
+  by: principal,
+  submittedAt,
+  exitCode: run?.exitCode ?? null,
+  node: run?.nodeId ?? null,
+  detail: run?.detail ?? "",
+  finishedAt: run?.finishedAt ?? null,
+});

@@ -1,0 +1,48 @@
+import type { NodeId, UnixMillis } from "../model/ids.ts";
+import { secretsOf } from "../model/job-spec.ts";
+import { lostWork } from "../scheduler/lost-work.ts";
+import { FLOWS_LEVEL } from "../state/feature-level.ts";
+import { encodeSpec } from "../state/jobs/spec-codec.ts";
+import type { Leadership } from "./leadership.ts";
+
+/** A node that only begins anew is back by then: so many times the silence after which one is lost. */
+const TIMEOUT = 3;
+
+/**
+ * Where a job cannot start because what others left for it is on a silent node, it has those others run
+ * again, in the name of who submitted them.
+ */
+export class RecomputeLostOutputs {
+  readonly #leadership: Leadership;
+  readonly #suspects: () => ReadonlySet<NodeId>;
+
+  constructor(leadership: Leadership, suspects: () => ReadonlySet<NodeId>) {
+    this.#leadership = leadership;
+    this.#suspects = suspects;
+  }
+
+  start(): void {
+    const { settings } = this.#leadership.options;
+    this.#leadership.after(settings.suspectMillis, () => {
+      this.#look();
+      this.start();
+    });
+  }
+
+  #look(): void {
+    const { replica, settings, logger } = this.#leadership.options;
+    const { view } = replica;
+    if (view.featureLevel < FLOWS_LEVEL) return;
+    const lost = [...view.nodes.values()].filter(({ liveness }) => liveness === "lost");
+    const silent = new Set([...this.#suspects(), ...lost.map(({ id }) => id)]);
+    const assignedBefore = (replica.time() - TIMEOUT * settings.lostMillis) as UnixMillis;
+    for (const { principal, spec, ...ids } of lostWork(view, { silent, assignedBefore })) {
+      const job = { ...ids, spec: encodeSpec(spec), secrets: secretsOf(spec) };
+      logger.log("info", "what a job left is on a silent node: it runs again", ids);
+      // Its former self was let in with them, and may still have them.
+      const mayUse = job.secrets.length > 0 ? ({ mayUseAll: true } as const) : {};
+      const body = { kind: "submit-jobs", jobs: [job], ...mayUse } as const;
+      replica.propose({ principal, body }, () => {});
+    }
+  }
+}

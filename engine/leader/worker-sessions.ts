@@ -1,0 +1,100 @@
+import { err, ok } from "../lib/result.ts";
+import type { NlError } from "../model/error-code.ts";
+import type { NodeId } from "../model/ids.ts";
+import type { Done } from "../platform/completion.ts";
+import type { HostBeat, HostOrders } from "../platform/host-link.ts";
+import type { Fact } from "../state/fact.ts";
+import { type Decided, decideForHost } from "./decide-for-host.ts";
+import { type Heartbeats, noLeader } from "./heartbeats.ts";
+import type { Leadership } from "./leadership.ts";
+import type { ReportBatcher } from "./report-batcher.ts";
+
+/** They fit into one entry, each with its longest sentence. */
+const REPORTS_AT_ONCE = 100;
+
+/** What the leader says; the secrets of what starts are added by who holds their key. */
+export type Orders = Omit<HostOrders, "starts" | "servers"> & Pick<Decided, "starts">;
+
+const NOT_GRANTED: Orders = { granted: false, starts: [], stops: [], declines: [], settled: [] };
+
+type Waiting = { readonly beat: HostBeat; readonly finish: () => void };
+
+/**
+ * Answers nodes that have no replicated state. Each answer follows a quorum round of its own, like
+ * that to a heartbeat; while there is nothing to do, it may wait for something.
+ */
+export class WorkerSessions {
+  readonly #leadership: Leadership;
+  readonly #heartbeats: Heartbeats;
+  readonly #reports: ReportBatcher;
+  readonly #waiting = new Set<Waiting>();
+
+  constructor(leadership: Leadership, heartbeats: Heartbeats, reports: ReportBatcher) {
+    this.#leadership = leadership;
+    this.#heartbeats = heartbeats;
+    this.#reports = reports;
+  }
+
+  receive(beat: HostBeat, done: Done<Orders, NlError>): void {
+    const waitMillis = beat.agent?.waitMillis ?? 0;
+    this.#ask(beat, { isUrgent: beat.agent !== null && waitMillis === 0 }, (answer) => {
+      if (answer.ok && waitMillis > 0 && isNothing(answer.value))
+        this.#wait(beat, waitMillis, done);
+      else done(answer);
+    });
+  }
+
+  onFacts(facts: readonly Fact[]): void {
+    if (this.#waiting.size === 0) return;
+    const changed = new Set(facts.map((fact) => this.#nodeOf(fact)));
+    for (const waiting of [...this.#waiting]) {
+      if (changed.has(waiting.beat.nodeId)) waiting.finish();
+    }
+  }
+
+  /** The leadership is over: whoever leads now must answer. */
+  end(): void {
+    for (const { finish } of [...this.#waiting]) finish();
+  }
+
+  #ask(
+    beat: HostBeat,
+    { isUrgent }: { readonly isUrgent: boolean },
+    done: Done<Orders, NlError>,
+  ): void {
+    this.#heartbeats.receiveFromWorker(beat, isUrgent, (answer) => {
+      if (!answer.ok || !answer.value.granted) {
+        done(answer.ok ? ok(NOT_GRANTED) : answer);
+        return;
+      }
+      const { replica } = this.#leadership.options;
+      const { reports, ...orders } = decideForHost(beat, replica.view, replica.time());
+      // Its tasks are told again with every beat until the log shows them.
+      for (let from = 0; from < reports.length; from += REPORTS_AT_ONCE) {
+        this.#reports.receive(reports.slice(from, from + REPORTS_AT_ONCE), () => {});
+      }
+      done(ok({ ...orders, granted: true }));
+    });
+  }
+
+  #wait(beat: HostBeat, millis: number, done: Done<Orders, NlError>): void {
+    const finish = (): void => {
+      if (!this.#waiting.delete(waiting)) return;
+      cancel();
+      if (this.#leadership.isOver) done(err(noLeader()));
+      else this.#ask(beat, { isUrgent: true }, done);
+    };
+    const waiting = { beat, finish };
+    this.#waiting.add(waiting);
+    const cancel = this.#leadership.after(millis, finish);
+  }
+
+  #nodeOf(fact: Fact): NodeId | null | undefined {
+    if (fact.kind === "attempt-changed" || fact.kind === "node-changed") return fact.nodeId;
+    if (fact.kind !== "job-changed") return undefined;
+    return this.#leadership.options.replica.view.jobs.get(fact.jobId)?.run?.nodeId;
+  }
+}
+
+const isNothing = ({ granted, starts, stops, declines, settled }: Orders): boolean =>
+  granted && starts.length + stops.length + declines.length + settled.length === 0;

@@ -1,2 +1,0 @@
-/** Stands where a value is that only its owner may see. */
-export const HIDDEN = "(hidden)";

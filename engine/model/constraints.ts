@@ -1,0 +1,136 @@
+import type { JobSpec, Volume } from "./job-spec.ts";
+import { type PlainAccess, plainLabels } from "./node/plain-access.ts";
+import type { Permissions } from "./permissions.ts";
+
+/**
+ * What a job needs of its node beyond room, and what a node has: labels, by which the leader places
+ * jobs and by which the node checks them again.
+ */
+export type Need = {
+  readonly label: string;
+  /** A directory that only may be read does not do. */
+  readonly writes: boolean;
+  /** The owner of a machine needs no permission for it. */
+  readonly isFreeToOwner: boolean;
+  /** Of the spec. */
+  readonly field: string;
+  /** Follows "no node offers …". */
+  readonly what: string;
+  /** What would give it to a node. */
+  readonly remedy: string;
+};
+
+export type NodeLabels = Readonly<Record<string, string>>;
+
+const OWNER = "nl.owner";
+const ROOT_USER = "nl.user/root";
+const HOST_NETWORK = "nl.network/host";
+const GPUS = "nl.gpus";
+const deviceLabel = (path: string): string => `nl.device/${path}`;
+const directoryLabel = (path: string): string => `nl.folder/${plainPath(path)}`;
+const volumeLabel = (name: string): string => `nl.volume/${name}`;
+
+/** The same directory has one spelling: no `//`, no `/./`, no slash at its end. */
+export const plainPath = (path: string): string =>
+  `/${path
+    .split("/")
+    .filter((part) => part !== "" && part !== ".")
+    .join("/")}`;
+
+export function labelsOfNode(
+  permissions: Permissions,
+  plainFor: PlainAccess = "nobody",
+): NodeLabels {
+  const {
+    rootUser,
+    hostNetwork,
+    gpus,
+    devices,
+    folders: directories,
+    volumes,
+    owner,
+  } = permissions;
+  return {
+    ...(owner === null ? {} : { [OWNER]: owner.principal }),
+    ...plainLabels(plainFor),
+    ...(rootUser ? { [ROOT_USER]: "" } : {}),
+    ...(hostNetwork ? { [HOST_NETWORK]: "" } : {}),
+    ...(gpus ? { [GPUS]: "" } : {}),
+    ...Object.fromEntries(devices.map((path) => [deviceLabel(path), ""])),
+    ...Object.fromEntries(
+      directories.map(({ path, readOnly }) => [directoryLabel(path), readOnly ? "ro" : "rw"]),
+    ),
+    ...Object.fromEntries(Object.keys(volumes).map((name) => [volumeLabel(name), ""])),
+  };
+}
+
+/** The first thing that a node with these labels does not have for this job, or null. */
+export const firstLack = (
+  needs: readonly Need[],
+  labels: NodeLabels,
+  principal: string,
+): Need | null =>
+  needs.find(({ label, writes, isFreeToOwner }) => {
+    if (isFreeToOwner && labels[OWNER] === principal) return false;
+    const has = labels[label];
+    return has === undefined || (writes && has === "ro");
+  }) ?? null;
+
+export function needsOf(spec: JobSpec): readonly Need[] {
+  const needs = spec.volumes.map(needOfVolume);
+  if (spec.network === "host") needs.push(HOST_NETWORK_NEED);
+  if (asksForRoot(spec.user)) needs.push(ROOT_NEED);
+  if (spec.gpus !== "") needs.push(GPUS_NEED);
+  for (const path of spec.devices) {
+    const what = `the device ${path}`;
+    const remedy = `nl agent --allow device=${path}`;
+    needs.push({ ...NEED, label: deviceLabel(path), field: "devices", what, remedy });
+  }
+  return needs;
+}
+
+/** By number or by name, as user or as group. */
+const asksForRoot = (user: string): boolean =>
+  user.split(":").some((part) => /^0+$/.test(part) || part === "root");
+
+const NEED = { writes: false, isFreeToOwner: false };
+
+const HOST_NETWORK_NEED: Need = {
+  ...NEED,
+  isFreeToOwner: true,
+  label: HOST_NETWORK,
+  field: "network",
+  what: "its own network",
+  remedy: "nl agent --allow host-network",
+};
+
+const ROOT_NEED: Need = {
+  ...NEED,
+  label: ROOT_USER,
+  field: "user",
+  what: "root as the user",
+  remedy: "nl agent --allow root-user",
+};
+
+const GPUS_NEED: Need = {
+  ...NEED,
+  label: GPUS,
+  field: "gpus",
+  what: "its GPUs",
+  remedy: "nl agent --allow gpus",
+};
+
+export const isDirectory = ({ source }: Volume): boolean => source.startsWith("/");
+
+function needOfVolume(volume: Volume): Need {
+  const { source, readOnly } = volume;
+  const field = "volumes";
+  if (!isDirectory(volume)) {
+    const remedy = `nl agent --volume ${source}=/PATH`;
+    return { ...NEED, label: volumeLabel(source), field, what: `the volume ${source}`, remedy };
+  }
+  const what = `the directory ${source}${readOnly ? "" : " for writing"} to this user`;
+  const remedy = `nl agent --folder ${plainPath(source)}`;
+  const label = directoryLabel(source);
+  return { label, writes: !readOnly, isFreeToOwner: true, field, what, remedy };
+}

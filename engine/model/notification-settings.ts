@@ -1,0 +1,36 @@
+import { err, ok, type Result } from "../lib/result.ts";
+
+/** Whom a node tells of the ends of jobs. */
+export type NotificationSettings = {
+  /** Host names, or `HOST:PORT` for that port alone; `*.example.com` stands for all below it. */
+  readonly hosts: readonly string[];
+  /** Gets messages on its standard input; null = there is none. */
+  readonly command: string | null;
+};
+
+export const NO_NOTIFICATIONS: NotificationSettings = { hosts: [], command: null };
+
+export const TO_COMMAND = "command";
+
+/** The error is one sentence with the way out. */
+export function mayNotify(to: string, settings: NotificationSettings): Result<URL | null, string> {
+  if (to === TO_COMMAND) {
+    return settings.command === null
+      ? err(
+          "this cluster has no command for notices: start its nodes with NL_NOTIFY_COMMAND=PROGRAM",
+        )
+      : ok(null);
+  }
+  const url = URL.canParse(to) ? new URL(to) : null;
+  if (url === null || !/^https?:$/.test(url.protocol)) return err("is no http or https address");
+  const { hostname } = url;
+  const place = `${hostname}:${url.port || (url.protocol === "http:" ? 80 : 443)}`;
+  const isAllowed = settings.hosts.some((host) =>
+    host.startsWith("*.") ? hostname.endsWith(host.slice(1)) : [hostname, place].includes(host),
+  );
+  return isAllowed
+    ? ok(url)
+    : err(
+        `this cluster sends nothing to ${hostname}: start its nodes with NL_NOTIFY_HOST=${hostname}`,
+      );
+}

@@ -1,0 +1,2 @@
+/** Stands where a value is that only its owner may see. */
+export const REDACTED = "(hidden)";

@@ -1,0 +1,13 @@
+/** What a call about a program beside a job says when it says nothing (`proto/nl/v1/programs.proto`). */
+export const EMPTY_EXEC_REQUEST = {
+  attempt: 0,
+  command: [] as string[],
+  columns: 0,
+  rows: 0,
+  waitMillis: 0,
+  stop: false,
+  inputOffset: 0,
+  input: Buffer.alloc(0),
+  inputEnd: false,
+  outputOffset: 0,
+};

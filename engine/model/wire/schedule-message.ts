@@ -1,0 +1,19 @@
+import type { ScheduleDefinition } from "../schedule.ts";
+import { specToMessage } from "./spec-message.ts";
+
+/** A definition as it travels: the shape of the generated message, which may not be imported here. */
+export function scheduleToMessage(schedule: ScheduleDefinition) {
+  const { name, when, timezone, overlap, catchUpMax, jitterMillis, paused, jobs } = schedule;
+  return {
+    name,
+    timezone,
+    overlap,
+    catchUpMax,
+    jitterMillis,
+    cron: when.kind === "cron" ? when.cron : "",
+    everyMillis: when.kind === "every" ? when.everyMillis : 0,
+    at: when.kind === "at" ? when.at : 0,
+    paused: paused ?? undefined,
+    jobs: jobs.map((job) => ({ name: job.name, spec: specToMessage(job.spec) })),
+  };
+}

@@ -1,0 +1,111 @@
+import { readFileSync } from "node:fs";
+import { escapeControls } from "../lib/clean-text.ts";
+import type { UnixMillis } from "../model/ids.ts";
+import type { Clock } from "../platform/clock.ts";
+import type { Logger, LogLevel, LogValue } from "../platform/logger.ts";
+import type { Random } from "../platform/random.ts";
+import type { Timers } from "../platform/timers.ts";
+
+/** The real world behind the small ports: the only place that reads clocks and draws chance. */
+
+/** How often the clock looks whether the machine slept. Late by this much is on the safe side. */
+const SUSPEND_CHECK_MILLIS = 1_000;
+/** /proc/uptime has a resolution of 10 ms: only a larger difference is a suspend. */
+const SUSPEND_MILLIS = 50;
+
+type Readings = {
+  readonly wallMillis: () => number;
+  /** Fine, but stops in suspend. */
+  readonly processMillis: () => number;
+  readonly bootMillis: () => number;
+};
+
+const REAL: Readings = {
+  wallMillis: () => Date.now(),
+  processMillis: () => performance.now(),
+  bootMillis,
+};
+
+/**
+ * Milliseconds since boot, counting suspend as leases must. The kernel's file is read once a second,
+ * and when the wall clock has moved on without the process clock; between two readings that one goes on.
+ */
+export function bunClock({ wallMillis, processMillis, bootMillis }: Readings = REAL): Clock {
+  let offset = bootMillis() - processMillis();
+  let checkedAt = processMillis();
+  let wallAhead = wallMillis() - checkedAt;
+  return {
+    now: () => wallMillis() as UnixMillis,
+    monotonicMillis() {
+      const now = processMillis();
+      const ahead = wallMillis() - now;
+      const mayHaveSlept = Math.abs(ahead - wallAhead) > SUSPEND_MILLIS;
+      if (mayHaveSlept || now - checkedAt > SUSPEND_CHECK_MILLIS) {
+        checkedAt = now;
+        wallAhead = ahead;
+        // In this order: a pause between the two readings must not look like a suspend.
+        const booted = bootMillis();
+        const slept = booted - (processMillis() + offset);
+        if (slept > SUSPEND_MILLIS) offset += slept;
+      }
+      return now + offset;
+    },
+  };
+}
+
+/** Falls back to the process clock where /proc is not there. */
+function bootMillis(): number {
+  try {
+    return Number.parseFloat(readFileSync("/proc/uptime", "utf8")) * 1000;
+  } catch {
+    return performance.now();
+  }
+}
+
+export function bunTimers(): Timers {
+  return {
+    after(millis, callback) {
+      const timer = setTimeout(callback, millis);
+      return () => clearTimeout(timer);
+    },
+    soon(callback) {
+      setImmediate(callback);
+    },
+  };
+}
+
+export function bunRandom(): Random {
+  const words = new Uint32Array(1);
+  return {
+    below(n) {
+      // Rejection keeps the choice uniform: the last, incomplete stretch of 2^32 is drawn again.
+      const limit = 2 ** 32 - (2 ** 32 % n);
+      for (;;) {
+        crypto.getRandomValues(words);
+        const word = words[0] ?? 0;
+        if (word < limit) return word % n;
+      }
+    },
+  };
+}
+
+const RANK: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, error: 3 };
+
+export type NodeLogger = Logger;
+
+/** JSON lines: control characters cannot survive the encoding, so nothing can forge a line. */
+export function bunLogger(options: {
+  readonly level: () => LogLevel;
+  readonly write: (line: string) => void;
+  readonly fields: Readonly<Record<string, LogValue>>;
+}): Logger {
+  return {
+    log(level, message, fields) {
+      if (RANK[level] < RANK[options.level()]) return;
+      const at = new Date().toISOString();
+      const line = JSON.stringify({ at, level, message, ...options.fields, ...fields });
+      // Fields contain users' text, and logs are read in terminals.
+      options.write(`${escapeControls(line)}\n`);
+    },
+  };
+}

@@ -1,0 +1,185 @@
+import { createHash } from "node:crypto";
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { assert } from "../lib/assert.ts";
+import { err, ok, type Result } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import { following, type NodeId, type PeerId, type Term, type UnixMillis } from "../model/ids.ts";
+import type { Clock } from "../platform/clock.ts";
+import type { Random } from "../platform/random.ts";
+import type { SnapshotMeta } from "../raft/types.ts";
+import {
+  type CertificateFileError,
+  certificateDirectory,
+  saveAuthority,
+  saveIdentity,
+} from "../security/certificates/certificate-files.ts";
+import {
+  type Authority,
+  createAuthority,
+  issueClientCertificate,
+  issueNodeCertificate,
+  type NameError,
+} from "../security/certificates/certificates.ts";
+import { isName } from "../security/identity.ts";
+import { deriveSealingKey, type SealingKey } from "../security/secrets/sealing.ts";
+import type { Bootstrap } from "../state/command.ts";
+import { type ClusterState, createState } from "../state/create-state.ts";
+import { FEATURE_LEVEL } from "../state/feature-level.ts";
+import { restoreState } from "../state/snapshot/restore-state.ts";
+import { encodeState } from "../state/snapshot/state-walk.ts";
+import { createClusterDirectories, type NewNode } from "../storage/data-directory.ts";
+import { nodeAddressesPath, nodeAddressesText, splitAddress } from "./node-addresses.ts";
+import { randomText } from "./random-text.ts";
+import { resealSecrets } from "./reseal-secrets.ts";
+
+/** Composes the directories of a whole new cluster: data, certificates, and a client's identity. */
+
+export type NewCluster = {
+  /** Made by this call; must not exist, or be empty. */
+  readonly directory: string;
+  readonly name: string;
+  readonly nodes: readonly {
+    readonly id: NodeId;
+    /** `host:port`, as the other members reach it. */
+    readonly rpcAddress: string;
+    readonly httpAddress: string;
+  }[];
+  /** User name of the administrator's certificate. */
+  readonly user: string;
+  readonly platform: { readonly clock: Clock; readonly random: Random };
+  /** Jobs to begin with, of another cluster; its state is used up. */
+  readonly saved?: SavedState;
+  /** Further files, written before the directory appears: name → content. */
+  readonly files: (clusterId: string) => Readonly<Record<string, string>>;
+};
+
+type SavedState = {
+  readonly state: ClusterState;
+  /** Of its last entry. */
+  readonly term: Term;
+  /** The key of the CA that its secrets are sealed with; null = they are not kept. */
+  readonly caKeyPem: string | null;
+};
+
+const BOOTSTRAP_TERM = 1 as Term;
+
+/** Answers the new cluster's id. After a crash there is the whole cluster or nothing. */
+export async function createCluster(plan: NewCluster): Promise<Result<string, NlError>> {
+  const { clock, random } = plan.platform;
+  const clusterId = `${plan.name}-${randomText(random, 8)}`;
+  // It stands in every certificate of the cluster.
+  if (!isName(clusterId)) return err(noClusterName(plan.name));
+  const bootstrap: Bootstrap = {
+    clusterId,
+    clusterName: plan.name,
+    at: clock.now(),
+    featureLevel: FEATURE_LEVEL,
+    members: plan.nodes.map(({ id, rpcAddress, httpAddress }, at) => ({
+      nodeId: id,
+      peerId: (at + 1) as PeerId,
+      storeId: newStoreId(random),
+      rpcAddress,
+      httpAddress,
+    })),
+  };
+  const authority = must(await createAuthority({ clusterId, now: bootstrap.at }));
+  if (plan.saved !== undefined) {
+    const { state, caKeyPem } = plan.saved;
+    const resealed = resealSecrets(state, caKeyPem, sealingKeyOf(authority));
+    if (!resealed.ok) return resealed;
+  }
+  const created = await createClusterDirectories({
+    directory: plan.directory,
+    nodes: newNodes(bootstrap, plan.saved),
+    populate: (staging) => populate(staging, plan, authority),
+  });
+  if (!created.ok) return err(nlError("refused", created.error.detail, "nothing was created"));
+  return ok(clusterId);
+}
+
+const noClusterName = (name: string): NlError =>
+  nlError(
+    "invalid_argument",
+    `a cluster cannot be named "${name}"`,
+    "a-z, 0-9, dot and dash, at most 54 of them",
+  );
+
+export const newStoreId = (random: Random): string => randomText(random, 24);
+
+/** What each founding member starts with: the same snapshot, its own identity. */
+export function newNodes(
+  bootstrap: Bootstrap,
+  saved?: Pick<SavedState, "state" | "term">,
+): readonly NewNode[] {
+  const state = saved === undefined ? createState(bootstrap) : restoreState(saved.state, bootstrap);
+  const snapshotBytes = encodeState(state);
+  const snapshot: SnapshotMeta = {
+    index: state.appliedIndex,
+    term: saved === undefined ? BOOTSTRAP_TERM : following(saved.term),
+    conf: {
+      voters: bootstrap.members.map(({ peerId }) => peerId),
+      votersOutgoing: [],
+      learners: [],
+      learnersNext: [],
+      autoLeave: false,
+    },
+    id: saved === undefined ? "founding" : "restored",
+    bytes: snapshotBytes.length,
+    sha256: createHash("sha256").update(snapshotBytes).digest("hex"),
+  };
+  return bootstrap.members.map(({ nodeId, peerId, storeId }) => ({
+    clusterId: bootstrap.clusterId,
+    nodeId,
+    peerId,
+    storeId,
+    snapshot,
+    snapshotBytes,
+  }));
+}
+
+function sealingKeyOf({ keyPem, clusterId }: Authority): SealingKey {
+  const key = deriveSealingKey(keyPem, clusterId);
+  assert(key !== null, "a new CA has a private key");
+  return key;
+}
+
+async function populate(staging: string, plan: NewCluster, authority: Authority): Promise<void> {
+  const now = plan.platform.clock.now();
+  for (const { id, rpcAddress, httpAddress } of plan.nodes) {
+    await writeNodeCertificates(staging, authority, { id, rpcAddress, now });
+    const addresses = nodeAddressesText({ rpcAddress, httpAddress });
+    await writeFile(nodeAddressesPath(join(staging, id)), addresses);
+  }
+  const client = must(
+    await issueClientCertificate(authority, { user: plan.user, role: "admin", now }),
+  );
+  const directory = join(staging, "client");
+  await mkdir(directory, { mode: 0o700 });
+  must(await saveIdentity(directory, "client", { ...client, caPem: authority.certificatePem }));
+  for (const [name, content] of Object.entries(plan.files(authority.clusterId))) {
+    await writeFile(join(staging, name), content, { mode: 0o600 });
+  }
+}
+
+async function writeNodeCertificates(
+  staging: string,
+  authority: Authority,
+  node: { readonly id: NodeId; readonly rpcAddress: string; readonly now: UnixMillis },
+): Promise<void> {
+  const { host } = splitAddress(node.rpcAddress);
+  const issued = must(
+    await issueNodeCertificate(authority, { nodeId: node.id, addresses: [host], now: node.now }),
+  );
+  const directory = certificateDirectory(join(staging, node.id));
+  await mkdir(directory, { mode: 0o700 });
+  must(await saveAuthority(directory, authority));
+  must(await saveIdentity(directory, "node", { ...issued, caPem: authority.certificatePem }));
+}
+
+/** What the disk refuses is its caller's to say. Any other failure in here is a bug. */
+function must<T>(result: Result<T, NameError | CertificateFileError>): T {
+  if (!result.ok && result.error.kind === "unreadable") throw result.error.cause;
+  assert(result.ok, `preparing a new cluster failed: ${JSON.stringify(result)}`);
+  return result.value;
+}

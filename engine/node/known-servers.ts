@@ -1,0 +1,43 @@
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { LinkedNode } from "../platform/leader-link.ts";
+import { syncPath } from "../storage/node-files.ts";
+
+const serversFile = (directory: string): string => join(directory, "servers.json");
+
+/** Only a node without a replica has to remember where the cluster is. */
+export const isWorkerOnly = (directory: string): boolean => existsSync(serversFile(directory));
+
+/** The servers of its cluster, as a node that only works has heard of them last. */
+export class KnownServers {
+  readonly #path: string;
+  #list: readonly LinkedNode[];
+
+  constructor(directory: string) {
+    this.#path = serversFile(directory);
+    this.#list = JSON.parse(readFileSync(this.#path, "utf8")) as readonly LinkedNode[];
+  }
+
+  get list(): readonly LinkedNode[] {
+    return this.#list;
+  }
+
+  learn(servers: readonly LinkedNode[]): void {
+    if (servers.length === 0 || JSON.stringify(servers) === JSON.stringify(this.#list)) return;
+    this.#list = servers;
+    try {
+      writeServers(this.#path, servers);
+    } catch {
+      // A full disk: the next start asks those of before, and one of them is likely to be there.
+    }
+  }
+}
+
+export const rememberServers = (directory: string, servers: readonly LinkedNode[]): void =>
+  writeServers(serversFile(directory), servers);
+
+function writeServers(path: string, servers: readonly LinkedNode[]): void {
+  writeFileSync(`${path}.new`, JSON.stringify(servers), { mode: 0o600 });
+  syncPath(`${path}.new`);
+  renameSync(`${path}.new`, path);
+}

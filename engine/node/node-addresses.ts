@@ -1,0 +1,79 @@
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { err, ok, type Result } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import type { NodeConfig } from "../model/node/node-config.ts";
+import { syncPath } from "../storage/node-files.ts";
+
+/** `host:port` of a node's two ports, as the other members reach it. */
+export type NodeAddresses = { readonly rpcAddress: string; readonly httpAddress: string };
+
+export type Endpoint = { readonly host: string; readonly port: number };
+
+/** Where a node listens that others reach at `address`: there, unless it is set to another host. */
+export const listeningEndpoint = (
+  address: string,
+  { bindHost }: Pick<NodeConfig, "bindHost">,
+): Endpoint => {
+  const { host, port } = splitAddress(address);
+  return { host: bindHost ?? host, port };
+};
+
+export const addressOfEndpoint = ({ host, port }: Endpoint): string =>
+  host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+
+/** An IPv6 address stands in brackets only together with a port: the system takes it without. */
+export function splitAddress(address: string): Endpoint {
+  const colon = address.lastIndexOf(":");
+  const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
+  return { host, port: Number(address.slice(colon + 1)) };
+}
+
+export const nodeAddressesPath = (nodeDirectory: string): string =>
+  join(nodeDirectory, "node.json");
+
+/**
+ * The file's text. It carries a checksum, since one rotten digit of a port would make a node that
+ * nobody finds; a file without one was written by hand and is taken as it is.
+ */
+export const nodeAddressesText = ({ rpcAddress, httpAddress }: NodeAddresses): string =>
+  JSON.stringify({ rpcAddress, httpAddress, check: checkOf({ rpcAddress, httpAddress }) });
+
+/** Takes the place of what was there, at once: a node may move. */
+export function writeNodeAddresses(nodeDirectory: string, addresses: NodeAddresses): void {
+  const path = nodeAddressesPath(nodeDirectory);
+  writeFileSync(`${path}.new`, nodeAddressesText(addresses), { mode: 0o600 });
+  // Else a power cut may leave an empty file, and a node that does not start.
+  syncPath(`${path}.new`);
+  renameSync(`${path}.new`, path);
+}
+
+export function readNodeAddresses(nodeDirectory: string): Result<NodeAddresses, NlError> {
+  const path = nodeAddressesPath(nodeDirectory);
+  const parsed = parse(path);
+  if (!parsed.ok) return parsed;
+  const { rpcAddress, httpAddress, check } = parsed.value;
+  if (typeof rpcAddress !== "string" || typeof httpAddress !== "string") {
+    return err(refused(`${path} does not name the node's addresses`));
+  }
+  const addresses = { rpcAddress, httpAddress };
+  if (check === undefined || check === checkOf(addresses)) return ok(addresses);
+  return err(refused(`${path} is damaged, or was changed by hand: then take its "check" out, too`));
+}
+
+function parse(path: string): Result<Readonly<Record<string, unknown>>, NlError> {
+  try {
+    const parsed: unknown = JSON.parse(readFileSync(path, "utf8"));
+    if (typeof parsed === "object" && parsed !== null) {
+      return ok(parsed as Readonly<Record<string, unknown>>);
+    }
+    return err(refused(`${path} does not name the node's addresses`));
+  } catch (cause) {
+    return err(refused(`cannot read ${path}: ${String(cause)}`));
+  }
+}
+
+const refused = (message: string): NlError => nlError("refused", message, "nothing was changed");
+
+const checkOf = ({ rpcAddress, httpAddress }: NodeAddresses): string =>
+  Bun.hash.crc32(`${rpcAddress} ${httpAddress}`).toString(16).padStart(8, "0");

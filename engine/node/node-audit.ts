@@ -1,0 +1,138 @@
+import { readFileSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { Clock } from "../platform/clock.ts";
+import type { Logger } from "../platform/logger.ts";
+import type { Timers } from "../platform/timers.ts";
+import type { Applied, Replica } from "../replica/replica.ts";
+import { AuditFile } from "../security/audit/audit-file.ts";
+import { type Denial, DenialCounts } from "../security/audit/denial-counts.ts";
+import type { Command, CommandBody, Outcome } from "../state/command.ts";
+import { describeCommand } from "../state/describe-command.ts";
+
+export type NodeAudit = {
+  readonly onRefused: (refused: Denial) => void;
+  /** What no entry of the log tells. */
+  readonly onProgram: (begun: { readonly by: string; readonly what: string }) => void;
+  /** Writes what waits. */
+  stop(): Promise<void>;
+};
+
+type Options = {
+  readonly directory: string;
+  readonly replica: Pick<Replica, "listen">;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+};
+
+const DIRECTORY = "audit";
+const SEEN_AFTER_MILLIS = 1_000;
+/** The snapshot that a cluster begins with. */
+const BOOTSTRAP_INDEX = 1;
+
+/** What the cluster does by itself, all the time, and follows from the rest. */
+const OWN_WORK: ReadonlySet<CommandBody["kind"]> = new Set([
+  "assign-attempts",
+  "report-attempts",
+  "collect-jobs",
+]);
+
+/**
+ * Every node writes down what it applies, so all of them say the same; what a node has refused only it
+ * can tell. To be started before the replica.
+ */
+export function startAudit({ directory, replica, clock, timers, logger }: Options): NodeAudit {
+  const onFailed = (reason: string): void => logger.log("warn", reason);
+  const open = (name: string): AuditFile =>
+    new AuditFile({ path: join(directory, DIRECTORY, `${name}.jsonl`), timers, onFailed });
+  const [applied, refused] = [open("applied"), open("refused")];
+  const add = (record: Parameters<AuditFile["add"]>[0]): void => refused.add(record);
+  const rejections = new DenialCounts({ timers, now: () => clock.now(), add });
+  const seenFile = join(directory, DIRECTORY, "seen");
+  const seen = new SeenIndex(seenFile, Number(applied.newest?.["index"] ?? 0), timers);
+  replica.listen({
+    onApplied: (batch) => {
+      for (const entry of batch) if (entry.index > seen.index) write(applied, seen, entry);
+    },
+  });
+  return {
+    onRefused: (one) => rejections.note(one),
+    onProgram: (begun) => add({ at: new Date(clock.now()).toISOString(), ...begun, outcome: "ok" }),
+    stop: async () => {
+      rejections.tell();
+      await Promise.all([applied.flush(), refused.flush()]);
+      await seen.save();
+    },
+  };
+}
+
+function write(file: AuditFile, seen: SeenIndex, { index, command, outcomes }: Applied): void {
+  if (index > seen.index + 1) {
+    const why = "a snapshot took their place here: another node has them";
+    file.add({ kind: "gap", from: seen.index + 1, to: index - 1, why });
+  }
+  seen.advance(index);
+  if (command === null || OWN_WORK.has(command.body.kind)) return;
+  file.add(recordOf(index, command, outcomes));
+}
+
+const recordOf = (index: number, command: Command, outcomes: readonly Outcome[]) => ({
+  index,
+  at: new Date(command.at).toISOString(),
+  by: command.principal,
+  what: describeCommand(command).line,
+  outcome: outcomeOf(outcomes),
+});
+
+function outcomeOf(outcomes: readonly Outcome[]): string {
+  if (outcomes.every(({ kind }) => kind === "ok")) return "ok";
+  const rejections = outcomes.flatMap((one) =>
+    one.kind === "refused" ? [one.rejection.kind] : [],
+  );
+  const kinds = [...new Set(rejections)].join(", ");
+  return outcomes.length === 1 ? kinds : `${rejections.length} of ${outcomes.length}: ${kinds}`;
+}
+
+/**
+ * How far the audit has come, also through entries that need no line. Without it a node that starts from
+ * its own snapshot could not tell whether something is missing.
+ */
+class SeenIndex {
+  readonly #path: string;
+  readonly #timers: Timers;
+  #index: number;
+  #isDue = false;
+
+  constructor(path: string, written: number, timers: Timers) {
+    this.#path = path;
+    this.#timers = timers;
+    this.#index = Math.max(BOOTSTRAP_INDEX, written, readNumber(path));
+  }
+
+  get index(): number {
+    return this.#index;
+  }
+
+  advance(index: number): void {
+    this.#index = index;
+    if (this.#isDue) return;
+    this.#isDue = true;
+    this.#timers.after(SEEN_AFTER_MILLIS, () => void this.save());
+  }
+
+  async save(): Promise<void> {
+    this.#isDue = false;
+    // The file of lines says when the disk refuses; at worst a gap is told that is none.
+    await writeFile(this.#path, `${this.#index}\n`, { mode: 0o600 }).catch(() => {});
+  }
+}
+
+function readNumber(path: string): number {
+  try {
+    return Number(readFileSync(path, "utf8")) || 0;
+  } catch {
+    // Not there yet: a new node, or one from before the audit.
+    return 0;
+  }
+}

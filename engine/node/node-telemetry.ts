@@ -1,0 +1,88 @@
+import type { NodeId } from "../model/ids.ts";
+import type { Clock } from "../platform/clock.ts";
+import type { DiskSpace } from "../platform/disk-space.ts";
+import type { Logger } from "../platform/logger.ts";
+import type { Timers } from "../platform/timers.ts";
+import type { Replica, RoleEvent } from "../replica/replica.ts";
+import type { HeldCertificates } from "../security/certificates/held-certificates.ts";
+import type { ClusterView, JobState } from "../state/cluster-state.ts";
+import type { Fact } from "../state/fact.ts";
+import { specOf } from "../state/jobs/spec-of.ts";
+import type { Figures } from "../telemetry/gauges.ts";
+import { spansOf } from "../telemetry/job-spans.ts";
+import { Metrics } from "../telemetry/metrics.ts";
+import { collectorOf, TraceExporter } from "../telemetry/trace-exporter.ts";
+
+type MetricsOptions = {
+  readonly disk: DiskSpace;
+  readonly clock: Clock;
+  readonly certificates: Pick<HeldCertificates, "ends">;
+};
+
+/** Joins telemetry to what it tells of. */
+export function startMetrics(
+  replica: Replica,
+  { disk, clock, certificates }: MetricsOptions,
+): Metrics {
+  const figures = (): Figures => {
+    const { raft, role, ready } = replica.status();
+    const { logWrite, commit, apply, loopLag } = replica.latencies();
+    return {
+      isLeader: role === "leader",
+      isReady: ready,
+      term: raft.term,
+      commitIndex: raft.commit,
+      lastIndex: raft.lastIndex,
+      snapshotIndex: raft.snapshotIndex,
+      uncommittedBytes: raft.uncommittedBytes,
+      isDiskWell: disk.shortage() === null && !raft.diskStalled,
+      certificateEnds: certificates.ends(),
+      latencies: { log_write: logWrite, commit, apply, loop_lag: loopLag },
+    };
+  };
+  let role: RoleEvent["role"] = replica.status().role;
+  const isLeader = () => role === "leader";
+  const startedAt = clock.now();
+  const metrics = new Metrics({ startedAt, isLeader, view: () => replica.view, figures });
+  replica.listen({
+    onFacts: (facts, view) => metrics.onFacts(facts, view),
+    onApplied: (batch) => metrics.onApplied(batch),
+    onRole: (event) => {
+      role = event.role;
+      metrics.raft.onLeader(event.leader);
+    },
+  });
+  return metrics;
+}
+
+type Tracing = {
+  readonly nodeId: NodeId;
+  readonly replica: Pick<Replica, "listen" | "status">;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+  readonly env: Readonly<Record<string, string | undefined>>;
+};
+
+/** Traces of jobs, where the environment names a collector: told by the node that leads. */
+export function startTraces({ nodeId, replica, clock, timers, logger, env }: Tracing): void {
+  const collector = collectorOf(env);
+  if (collector === null) return;
+  const exporter = new TraceExporter({ ...collector, timers, logger });
+  const startedAt = clock.now();
+  const onFacts = (facts: readonly Fact[], view: ClusterView): void => {
+    // After a start the log is read again: what is older was told then.
+    if (replica.status().role !== "leader" || view.appliedAt < startedAt) return;
+    for (const fact of facts) {
+      if (fact.kind !== "job-changed" || !isFinished(fact.state)) continue;
+      const job = view.jobs.get(fact.jobId);
+      if (job === undefined) continue;
+      const attempts = view.attemptsOf(job.id);
+      exporter.add(spansOf({ job, attempts, spec: specOf(job.spec), leaderId: nodeId }));
+    }
+  };
+  replica.listen({ onFacts });
+}
+
+const isFinished = (state: JobState): boolean =>
+  state === "completed" || state === "failed" || state === "cancelled";

@@ -1,0 +1,24 @@
+import { err } from "../lib/result.ts";
+import type { ArtifactReader } from "../platform/artifact-reader.ts";
+import type { InputWriter } from "../platform/input-writer.ts";
+import type { OutputReader } from "../platform/output-reader.ts";
+import type { TaskExec } from "../platform/task-exec.ts";
+import type { TaskSignaller } from "../platform/task-signaller.ts";
+
+/** All that reaches into the tasks of a machine, beside those that start and end them. */
+export type Reaching = OutputReader & ArtifactReader & InputWriter & TaskSignaller & TaskExec;
+
+const REFUSED = err({ kind: "refused", detail: "this node runs no jobs" } as const);
+
+/** Of a node that only serves: it has copies of output at most. */
+export const NULL_TASK_HOST: Reaching = {
+  read: nothingRanHere,
+  readArtifacts: nothingRanHere,
+  writeInput: async () => err("this node runs no jobs"),
+  signalTask: async () => REFUSED,
+  exchange: async () => REFUSED,
+};
+
+function nothingRanHere(): never {
+  throw new Error("no jobs run there");
+}

@@ -1,0 +1,187 @@
+import { X509Certificate } from "node:crypto";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { err, ok, type Result } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import type { NodeId } from "../model/ids.ts";
+import type { FileFinding } from "../offline/examine-node.ts";
+import type { DiskSpace } from "../platform/disk-space.ts";
+import type { StorageError } from "../platform/log-store.ts";
+import type { Logger } from "../platform/logger.ts";
+import type { SnapshotMeta } from "../raft/types.ts";
+import {
+  type CertificateFileError,
+  certificateDirectory,
+  loadAuthority,
+  loadNodeIdentity,
+  type TlsIdentity,
+} from "../security/certificates/certificate-files.ts";
+import { identify } from "../security/identity.ts";
+import { readIdentity } from "../storage/data-directory.ts";
+import { AMPLE_DISK, DiskWatch, releaseBallastWhenFull } from "../storage/disk/disk-watch.ts";
+import { SnapshotFiles } from "../storage/snapshots/snapshot-files.ts";
+import { WorkerLogStore } from "../storage/worker-log-store.ts";
+import { bunClock, bunTimers } from "./bun-platform.ts";
+import { readNodeAddresses } from "./node-addresses.ts";
+import type { NodeParts } from "./server.ts";
+import { storageStartError } from "./storage-error.ts";
+
+const CA_KEY = "ca-key.pem";
+
+type Opened = Pick<
+  NodeParts,
+  "identity" | "rpcAddress" | "httpAddress" | "directory" | "tls" | "logStore" | "snapshots"
+>;
+
+/** What a node's directory says about it: who it is, where it listens, its keys and its log. */
+export async function openNode(directory: string): Promise<Result<Opened, NlError>> {
+  releaseBallastWhenFull(directory);
+  const opened = await openWorker(directory);
+  if (!opened.ok) return opened;
+  const { clusterId, nodeId } = opened.value.identity;
+  return ok({
+    ...opened.value,
+    logStore: new WorkerLogStore({ directory, expected: { clusterId, nodeId } }),
+    snapshots: new SnapshotFiles(join(directory, "snapshots")),
+  });
+}
+
+/** The same of a node that keeps no log. */
+export async function openWorker(
+  directory: string,
+): Promise<Result<Omit<Opened, "logStore" | "snapshots">, NlError>> {
+  const identity = readIdentity(directory);
+  if (!identity.ok) return err(storageStartError(identity.error));
+  const addresses = readNodeAddresses(directory);
+  if (!addresses.ok) return addresses;
+  const tls = await loadCertificates(directory);
+  if (!tls.ok) return tls;
+  const { clusterId, nodeId } = identity.value;
+  if (!names(tls.value, clusterId, nodeId)) return err(foreignData(directory, identity.value));
+  return ok({
+    identity: identity.value,
+    ...addresses.value,
+    directory,
+    tls: tls.value,
+  });
+}
+
+/** Also the CA's key, where there is one: nobody would miss it before a newcomer needs it. */
+async function loadCertificates(directory: string): Promise<Result<TlsIdentity, NlError>> {
+  const certificates = certificateDirectory(directory);
+  const now = bunClock().now();
+  const tls = await loadNodeIdentity(certificates, now);
+  if (!tls.ok) return err(certificateRejection(tls.error));
+  if (!existsSync(join(certificates, CA_KEY))) return tls;
+  const authority = await loadAuthority(certificates, now);
+  if (authority.ok) return tls;
+  const what = `${join(certificates, CA_KEY)} is not the key of this cluster's CA`;
+  return err(nlError("refused", what, "every server has the same one: copy it from another"));
+}
+
+/** What lies beside a node's data, and what is wrong with it: looks only. */
+export async function checkSettings(directory: string): Promise<readonly FileFinding[]> {
+  const addresses = readNodeAddresses(directory);
+  const tls = await loadCertificates(directory);
+  return [
+    finding("node.json", addresses.ok ? null : addresses.error),
+    finding("certs", tls.ok ? null : tls.error),
+  ];
+}
+
+const finding = (file: string, error: NlError | null): FileFinding => ({
+  file,
+  state: error === null ? "whole" : "damaged",
+  detail: error === null ? "as it was written" : `${error.message} (${error.hint})`,
+});
+
+/** The room on a node's disk; null = it keeps everything in memory. */
+export function diskOf(options: {
+  readonly directory: string | null;
+  readonly minFreeBytes: () => number;
+  readonly logger: Logger;
+}): DiskSpace {
+  const { directory, minFreeBytes, logger } = options;
+  if (directory === null) return AMPLE_DISK;
+  return new DiskWatch({ directory, minFreeBytes, timers: bunTimers(), logger });
+}
+
+/** A node's data and its certificate must speak of the same node: else one was moved here. */
+function names(tls: TlsIdentity, clusterId: string, nodeId: NodeId): boolean {
+  const certificate = new X509Certificate(tls.certificatePem);
+  const named = identify(certificate.raw, clusterId);
+  return named.ok && named.value.kind === "node" && named.value.nodeId === nodeId;
+}
+
+const foreignData = (directory: string, owner: { clusterId: string; nodeId: NodeId }): NlError =>
+  nlError(
+    "refused",
+    `${directory} holds the data of ${owner.nodeId} in cluster ${owner.clusterId}, and its certificate is another node's`,
+    "nothing was changed: put the data back to where it belongs",
+  );
+
+/** Whose directory this is: looks only, and changes nothing. */
+export function ownerOf(
+  directory: string,
+): Result<{ readonly clusterId: string; readonly nodeId: NodeId }, NlError> {
+  const identity = readIdentity(directory);
+  return identity.ok ? identity : err(nlError("refused", identity.error.detail));
+}
+
+/** The same node with a log and snapshots that last as long as the process. */
+export async function openEphemeralNode(directory: string): Promise<Result<Opened, NlError>> {
+  const opened = await openNode(directory);
+  if (!opened.ok) return opened;
+  const { MemoryLogStore } = await import("../storage/memory-log-store.ts");
+  const { MemorySnapshots, snapshotMemory } = await import(
+    "../storage/snapshots/memory-snapshots.ts"
+  );
+  const booted = await bootOnce(opened.value.logStore);
+  if (!booted.ok) return booted;
+  const snapshot = booted.value;
+  const bytes = await readWhole(opened.value.snapshots, snapshot);
+  if (!bytes.ok) return bytes;
+  const timers = bunTimers();
+  return ok({
+    ...opened.value,
+    logStore: new MemoryLogStore({ timers, snapshot }),
+    snapshots: new MemorySnapshots(timers, snapshotMemory([[snapshot.id, bytes.value]])),
+  });
+}
+
+async function readWhole(
+  snapshots: NodeParts["snapshots"],
+  snapshot: SnapshotMeta,
+): Promise<Result<Uint8Array, NlError>> {
+  const read = await new Promise<Result<Uint8Array, StorageError>>((done) =>
+    snapshots.readChunk(snapshot, 0, snapshot.bytes, done),
+  );
+  return read.ok ? read : err(nlError("refused", read.error.detail, "nothing was changed"));
+}
+
+/** Reads the founding snapshot's record, and closes the log again. */
+async function bootOnce(logStore: NodeParts["logStore"]) {
+  const boot = await new Promise<Parameters<Parameters<typeof logStore.boot>[0]>[0]>((done) =>
+    logStore.boot(done),
+  );
+  await new Promise<void>((done) => logStore.close(() => done()));
+  if (!boot.ok) return err(nlError("refused", boot.error.detail));
+  const { snapshot } = boot.value;
+  return snapshot === null
+    ? err(nlError("refused", "the node has no founding snapshot"))
+    : ok(snapshot);
+}
+
+function certificateRejection(error: CertificateFileError): NlError {
+  const why = {
+    unreadable: "cannot be read",
+    malformed: "is not a certificate nl made",
+    expired: "has expired",
+    "key-mismatch": "does not belong to its key",
+    "other-authority": "is signed by another CA",
+  }[error.kind];
+  const hint =
+    "ca.pem is the same on every server: copy it from another. For the node's own pair " +
+    "there is no other: nl cluster leave, then join anew";
+  return nlError("refused", `${error.path} ${why}`, hint);
+}

@@ -1,0 +1,38 @@
+import { err, ok, type Result } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import { deriveSealingKey, type SealingKey, seal, unseal } from "../security/secrets/sealing.ts";
+import type { ClusterState } from "../state/create-state.ts";
+import { SECRET, type Secret } from "../state/secrets/secret.ts";
+
+/**
+ * Seals the secrets of a saved state for the cluster that it is to become. Without the key of the old
+ * cluster's CA nobody can open them: they go, and are to be set again.
+ */
+export function resealSecrets(
+  state: ClusterState,
+  oldKeyPem: string | null,
+  to: SealingKey,
+): Result<void, NlError> {
+  const secrets = state.table(SECRET);
+  const known = [...secrets.values()];
+  if (oldKeyPem === null) {
+    for (const { id } of known) secrets.remove(id);
+    return ok(undefined);
+  }
+  const from = deriveSealingKey(oldKeyPem, state.clusterId);
+  if (from === null) return err(rejection("this is not the private key of a CA"));
+  for (const secret of known) {
+    const resealed = reseal(secret, from, to);
+    if (!resealed.ok) return err(rejection(resealed.error));
+    secrets.put(resealed.value);
+  }
+  return ok(undefined);
+}
+
+function reseal(secret: Secret, from: SealingKey, to: SealingKey): Result<Secret, string> {
+  const opened = unseal(from, secret.id, secret);
+  return opened.ok ? ok({ ...secret, ...seal(to, secret.id, opened.value) }) : opened;
+}
+
+const rejection = (why: string): NlError =>
+  nlError("refused", why, "it is certs/ca-key.pem in the directory of each old server");

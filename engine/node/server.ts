@@ -1,0 +1,481 @@
+import { availableParallelism, loadavg } from "node:os";
+import { join } from "node:path";
+import { registerCompat } from "../api/compat/grpc.ts";
+import { registerApi } from "../api/grpc/register-api.ts";
+import { callOwnApi, createControlLink } from "../api/nodes/control-link.ts";
+import { type Api, createApi } from "../api/pipeline/api.ts";
+import { metered } from "../api/pipeline/metered.ts";
+import { createExecutor, type Executor } from "../executor/executor.ts";
+import { noTasks } from "../executor/no-tasks.ts";
+import { EXECUTOR_DEFAULTS } from "../executor/settings.ts";
+import { createLeaderDuties } from "../leader/leader-duties.ts";
+import { LEADER_DEFAULTS } from "../leader/settings.ts";
+import { err, ok, type Result } from "../lib/result.ts";
+import { labelsOfNode } from "../model/constraints.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import { NOBODY, type NodeId, type PeerId } from "../model/ids.ts";
+import type { DriverChoice } from "../model/job-spec.ts";
+import { COPIES_DIRECTORY, UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
+import type { NodeConfig } from "../model/node/node-config.ts";
+import { TASK_HOST_AWAY } from "../model/node-warnings.ts";
+import { NotificationSender } from "../notifications/notification-sender.ts";
+import type { ControlLink } from "../platform/control-link.ts";
+import type { DiskSpace } from "../platform/disk-space.ts";
+import type { LogStore, StorageError } from "../platform/log-store.ts";
+import type { Logger } from "../platform/logger.ts";
+import type { ReloadSettings } from "../platform/reload-settings.ts";
+import type { SnapshotStore } from "../platform/snapshot-store.ts";
+import type { TaskHost, TaskRequest } from "../platform/task-host.ts";
+import { recordedRaft } from "../raft/recorded-raft.ts";
+import type { RecordKeeper } from "../raft/recording.ts";
+import { createReplica } from "../replica/create-replica.ts";
+import type { Replica } from "../replica/replica.ts";
+import type { TlsIdentity } from "../security/certificates/certificate-files.ts";
+import type { HeldCertificates } from "../security/certificates/held-certificates.ts";
+import { supportedLevel } from "../state/feature-level.ts";
+import { specOf } from "../state/jobs/spec-of.ts";
+import { neededUploads } from "../state/uploads/pinned-uploads.ts";
+import { CopyFiles } from "../storage/job-data/copy-files.ts";
+import { UploadFiles } from "../storage/job-data/upload-files.ts";
+import { LastInputs } from "../storage/recording/last-inputs.ts";
+import { RecordingFile } from "../storage/recording/recording-file.ts";
+import { driverFallback } from "../task-host/drivers/driver-fallback.ts";
+import type { Metrics } from "../telemetry/metrics.ts";
+import type { GrpcServer } from "../transport/grpc/grpc-server.ts";
+import { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
+import { TlsTransport } from "../transport/tls-transport.ts";
+import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
+import { Listeners } from "./listeners.ts";
+import { memoryBytes, memoryUsedBytes } from "./machine-memory.ts";
+import { addressOfEndpoint, type Endpoint, listeningEndpoint } from "./node-addresses.ts";
+import { type NodeAudit, startAudit } from "./node-audit.ts";
+import { holdCertificates, type Links, linksOf, serverFor } from "./node-links.ts";
+import { startMetrics, startTraces } from "./node-telemetry.ts";
+import { NULL_TASK_HOST, type Reaching } from "./null-task-host.ts";
+import { storageStartError } from "./storage-error.ts";
+
+/** Composes one node out of its modules: no logic of its own. */
+
+export type NodeParts = {
+  readonly identity: {
+    readonly clusterId: string;
+    readonly nodeId: NodeId;
+    readonly peerId: PeerId;
+    readonly storeId: string;
+  };
+  /** `host:port`, as the other members reach it; it listens there. */
+  readonly rpcAddress: string;
+  readonly httpAddress: string;
+  /** Where a broken invariant leaves the inputs that led to it. */
+  readonly directory: string;
+  readonly tls: TlsIdentity;
+  readonly logStore: LogStore;
+  readonly snapshots: SnapshotStore;
+  readonly disk: DiskSpace;
+  /** Null on a node that only serves. */
+  readonly worker: (TaskHost & Reaching) | null;
+  /** What `reload` changes in it holds from then on: who needs it reads it here. */
+  readonly config: NodeConfig;
+  readonly reload: ReloadSettings;
+  readonly version: string;
+  readonly logger: Logger;
+};
+
+export type RunningNode = {
+  /** Hands leadership over, lets calls finish, closes the log. Tasks go on. */
+  stop(): Promise<void>;
+  /** Resolves when the node can not go on by itself: its disk failed, or a bug stopped apply. */
+  readonly failed: Promise<{ readonly reason: string; readonly error: StorageError | null }>;
+};
+
+/** Read of the state in one slice of a snapshot, beside the bound of its time. */
+const SNAPSHOT_SLICE_RECORDS = 4_096;
+const PROPOSALS_MAX = 256;
+const COMMIT_WAIT_MILLIS = 5_000;
+const DRAIN_CALLS_MILLIS = 1_000;
+
+export async function startNode(given: NodeParts): Promise<Result<RunningNode, NlError>> {
+  const platform = { clock: bunClock(), timers: bunTimers(), random: bunRandom() };
+  const tls = holdCertificates(given, platform.clock);
+  const parts = { ...given, tls };
+  const { identity, logger } = parts;
+  const { replica, ...peers } = consensus(parts, platform);
+  const failed = Promise.withResolvers<Awaited<RunningNode["failed"]>>();
+  replica.listen({ onStopped: (reason, error) => failed.resolve({ reason, error }) });
+
+  const audit = startAudit({ directory: parts.directory, replica, ...platform, logger });
+  const started = await new Promise<Result<void, StorageError>>((done) => replica.start(done));
+  if (!started.ok) {
+    await new Promise<void>((done) => parts.logStore.close(() => done()));
+    return err(storageStartError(started.error));
+  }
+  for (const message of damageOf(replica)) logger.log("warn", message);
+  const server = serverFor(peers, tls, platform.timers);
+  const links = linksOf(identity.nodeId, tls, platform.clock);
+  const listeners = new Listeners({ ...parts, platform });
+  const metrics = startMetrics(replica, { ...parts, ...platform, certificates: tls });
+  startTraces({ nodeId: identity.nodeId, replica, ...platform, logger, env: process.env });
+  const serving = { parts, platform, replica, links, server, listeners, metrics, audit };
+  const { api, duties, warnings } = serve(serving);
+  const place = listeningEndpoint(parts.rpcAddress, parts.config);
+  const listening = await server.listen(place);
+  if (!listening.ok) {
+    await new Promise<void>((done) => replica.stop({ handOver: false }, done));
+    return err(listenError(place, listening.error.kind));
+  }
+  api.start();
+  parts.disk.start(() => duties.considerHandOver());
+  const { clock } = platform;
+  const link = createControlLink(callOwnApi({ api, nodeId: identity.nodeId, clock }));
+  const counted = { text: () => metrics.text(), onIdentified: identifying(metrics, audit) };
+  await listeners.open({ api, metrics: counted, onBug: onBugOf(logger) });
+  const onOutvoted = () => failed.resolve({ reason: OUTVOTED, error: null });
+  const { webAddress } = listeners;
+  const executing = { parts, platform, replica, link, warnings, onOutvoted, webAddress, api };
+  const executor = startExecutor(executing);
+
+  return ok({
+    failed: failed.promise,
+    async stop() {
+      executor.stop();
+      listeners.stop();
+      parts.disk.stop();
+      // Whoever waits here is sent elsewhere before leadership moves.
+      api.stop();
+      await new Promise<void>((done) => replica.stop({ handOver: true }, done));
+      duties.stop();
+      await server.stop(DRAIN_CALLS_MILLIS);
+      links.leader.close();
+      links.output.close();
+      parts.worker?.stop();
+      await audit.stop();
+    },
+  });
+}
+
+/** One Raft node: its log, its links to the peers, and the loop that drives it. */
+function consensus(parts: NodeParts, platform: Platform) {
+  const { identity, tls, logger, config, logStore, snapshots } = parts;
+  const transport = new TlsTransport({
+    clusterId: identity.clusterId,
+    self: { ...identity, address: parts.rpcAddress },
+    membersAt: config.membersAt,
+    tls,
+    logger,
+    ...platform,
+  });
+  const keepers = recordKeepers(parts);
+  const snapshotLink = snapshotLinkOf(parts, { ...platform, handshake: transport });
+  const replica = createReplica({
+    ...identity,
+    createRaft: (config, boot) => recordedRaft(config, boot, keepers),
+    tickMillis: config.tickMillis,
+    electionTicks: config.electionTicksMin,
+    heartbeatTicks: config.heartbeatTicks,
+    campaigns: config.campaigns,
+    maxWaitingProposals: PROPOSALS_MAX,
+    commitWaitMillis: COMMIT_WAIT_MILLIS,
+    snapshots: { ...config.snapshots, recordsPerSlice: SNAPSHOT_SLICE_RECORDS },
+    platform: { ...platform, logStore, snapshots, snapshotLink, transport, logger },
+  });
+  return { replica, transport, snapshotLink };
+}
+
+function snapshotLinkOf(
+  { identity, tls, logger, snapshots }: NodeParts,
+  { clock, timers, handshake }: Platform & { readonly handshake: TlsTransport },
+): TlsSnapshotLink {
+  const { clusterId } = identity;
+  const store = snapshots;
+  return new TlsSnapshotLink({ clusterId, handshake, tls, store, timers, clock, logger });
+}
+
+const LAST_INPUTS_FILE = "broken.nlrec";
+
+/** The last inputs, always and in memory; everything, to a file, where that was asked for. */
+function recordKeepers({ directory, config, version, logger }: NodeParts): RecordKeeper[] {
+  const lastInputs = new LastInputs({
+    path: join(directory, LAST_INPUTS_FILE),
+    version,
+    onBroken: (said) =>
+      "path" in said
+        ? logger.log("error", `a bug in nl; replay with: bun run replay ${said.path}`)
+        : logger.log("error", said.reason),
+  });
+  if (config.record === null) return [lastInputs];
+  const { path, maxBytes } = config.record;
+  logger.log("info", "recording every input of the Raft core", { path, maxBytes });
+  const onFailed = (reason: string) => logger.log("error", reason);
+  return [lastInputs, new RecordingFile({ path, maxBytes, version, onFailed })];
+}
+
+type Platform = {
+  readonly clock: ReturnType<typeof bunClock>;
+  readonly timers: ReturnType<typeof bunTimers>;
+  readonly random: ReturnType<typeof bunRandom>;
+};
+/** Who comes in over HTTP and is nobody has no name that could be written down. */
+const identifying =
+  (metrics: Metrics, audit: NodeAudit) =>
+  (isKnown: boolean): void => {
+    metrics.calls.onIdentified(isKnown);
+    if (!isKnown) audit.onRefused({ by: "nobody", what: "HTTP", code: "unauthenticated" });
+  };
+
+type Serving = {
+  readonly parts: NodeParts & { readonly tls: HeldCertificates };
+  readonly platform: Platform;
+  readonly replica: Replica;
+  readonly links: Links;
+  readonly server: GrpcServer;
+  readonly listeners: Listeners;
+  readonly metrics: Metrics;
+  readonly audit: NodeAudit;
+};
+
+const onBugOf = (logger: Logger) => (bug: unknown) =>
+  logger.log("error", "a call failed by a bug in nl", { bug: String(bug) });
+
+type Leading = Pick<Serving, "parts" | "platform" | "replica" | "links" | "listeners" | "metrics">;
+
+function dutiesOf({ parts, platform, replica, links, listeners, metrics }: Leading) {
+  const { identity, logger, config } = parts;
+  const { suspectMillis, lostMillis } = config;
+  return createLeaderDuties({
+    nodeId: identity.nodeId,
+    version: parts.version,
+    replica,
+    ...platform,
+    logger,
+    settings: {
+      ...LEADER_DEFAULTS,
+      suspectMillis,
+      lostMillis,
+      get jobsKeptMillis() {
+        return config.keepJobsMillis;
+      },
+    },
+    get placement() {
+      return config.placement;
+    },
+    leaderLink: links.leader,
+    onPlanned: metrics.jobs.onPlanned,
+    isDiskLow: () => parts.disk.shortage() !== null,
+    notifier: new NotificationSender({
+      settings: () => config.notifications,
+      open: ({ name, ...sealed }) => listeners.vault.open(name, sealed),
+      now: () => platform.clock.now(),
+    }),
+  });
+}
+
+/** The API on the node's one gRPC port, and the leader's duties behind it. */
+function serve({ parts, platform, replica, links, server, listeners, metrics, audit }: Serving) {
+  const { identity, logger, config } = parts;
+  const warnings: string[] = [];
+  const onBug = onBugOf(logger);
+  const duties = dutiesOf({ parts, platform, replica, links, listeners, metrics });
+  const working = parts.worker ?? NULL_TASK_HOST;
+  const bare = createApi({
+    nodeId: identity.nodeId,
+    version: parts.version,
+    replica,
+    duties,
+    leaderLink: links.leader,
+    outputLink: links.output,
+    outputReader: working,
+    artifactReader: working,
+    inputWriter: working,
+    taskSignaller: working,
+    taskPrograms: working,
+    copies: new CopyFiles(join(parts.directory, COPIES_DIRECTORY)),
+    uploads: new UploadFiles(join(parts.directory, UPLOADS_DIRECTORY), () =>
+      neededUploads(replica.view),
+    ),
+    platform: { ...platform, logger },
+    diskShortage: () => parts.disk.shortage(),
+    certificates: parts.tls,
+    access: listeners.access,
+    vault: listeners.vault,
+    webAddress: () => listeners.webAddress,
+    warnings: () => [...diskWarnings(parts, replica), ...parts.tls.warnings(), ...warnings],
+    notifications: config.notifications,
+    callsPerSecond: () => config.callsPerSecond,
+    reloadSettings: parts.reload,
+    onRateLimited: metrics.calls.onLimited,
+    onRefused: (refused) => {
+      metrics.calls.onRefused(refused.code);
+      audit.onRefused(refused);
+    },
+    onProgram: audit.onProgram,
+    onBug,
+  });
+  const api = metered(bare, metrics.calls, platform.clock);
+  const { clusterId, nodeId } = identity;
+  const served = { api, clusterId, clock: platform.clock, onBug };
+  registerApi(server.server, served);
+  const { random } = platform;
+  const { access } = listeners;
+  if (config.compat !== null) {
+    registerCompat(server.server, config.compat, { ...served, nodeId, random, access });
+  }
+  return { api, duties, warnings };
+}
+
+/** Said until the leader has made the log whole again. */
+function damageOf(replica: Replica): readonly string[] {
+  const { raft, leader } = replica.status();
+  if (!raft.damaged) return [];
+  const what = "the log on this node's disk is damaged";
+  if (leader !== NOBODY) return [`${what}: it does not vote until the leader has repaired it`];
+  return [
+    `${what}: it waits for a leader to repair it. If none can come (a single node, or a majority ` +
+      "of them damaged): nl cluster recover --dir DIR",
+  ];
+}
+
+/** A disk that hangs is no error yet: it may come back. */
+const STALLED =
+  "the disk has not finished a write for longer than an election takes: it does not lead now";
+
+function diskWarnings({ disk }: NodeParts, replica: Replica): readonly string[] {
+  const shortage = disk.shortage();
+  const found = [...damageOf(replica)];
+  if (replica.status().raft.diskStalled) found.push(STALLED);
+  return shortage === null ? found : [...found, shortage];
+}
+
+type Executing = {
+  readonly parts: NodeParts;
+  readonly platform: Platform;
+  readonly replica: Replica;
+  readonly link: ControlLink;
+  readonly warnings: string[];
+  readonly onOutvoted: () => void;
+  readonly api: Api;
+  /** The pages of a node that is gone name those of the others. */
+  readonly webAddress: string;
+};
+
+const OUTVOTED =
+  "the state of this node is not that of the other servers: it stops. Start it again; if it stops " +
+  "again, remove it (nl cluster leave) and let a new one join (nl cluster join)";
+
+/** A node that only serves registers as well: by that, its address and its level are known. */
+function startExecutor(executing: Executing): Executor {
+  const { parts, platform, replica, link, warnings, onOutvoted, webAddress } = executing;
+  const { identity, config, logger, worker } = parts;
+  const executor = createExecutor({
+    nodeId: identity.nodeId,
+    clusterId: identity.clusterId,
+    registration: {
+      peerId: identity.peerId,
+      storeId: identity.storeId,
+      roles: worker === null ? ["server"] : ["server", "worker"],
+      rpcAddress: parts.rpcAddress,
+      httpAddress: parts.httpAddress,
+      cpuMillis: availableParallelism() * 1000,
+      memoryBytes: memoryBytes(),
+      get slots() {
+        return worker === null ? 0 : config.slots;
+      },
+      get labels() {
+        const offered = labelsOfNode(config.permissions, config.drivers.plainFor);
+        return { ...config.labels, ...offered, "nl.web": webAddress };
+      },
+      get featureLevel() {
+        return supportedLevel(config.holdLevel, replica.view.featureLevel);
+      },
+      version: parts.version,
+    },
+    feed: {
+      get view() {
+        return replica.view;
+      },
+      subscribe: (listener) => replica.listen(listener),
+    },
+    specOf,
+    taskHost:
+      worker === null
+        ? noTasks((callback) => platform.timers.soon(callback))
+        : withInputs(withWarnings(worker, config.drivers.choice, warnings), executing.api),
+    controlLink: link,
+    ...platform,
+    logger,
+    stats: () => ({
+      memoryUsedBytes: memoryUsedBytes(),
+      cpuUsedMillis: Math.round((loadavg()[0] ?? 0) * 1000),
+    }),
+    onOutvoted,
+    settings: {
+      ...EXECUTOR_DEFAULTS,
+      heartbeatMillis: config.workerHeartbeatMillis,
+      termAfterMillis: config.leaseMillis,
+      killAfterMillis: config.leaseKillMillis,
+      get finishedKeptMillis() {
+        return config.keepJobsMillis;
+      },
+    },
+  });
+  executor.start();
+  return executor;
+}
+
+/** A job's directory is here before the job is, and its secrets come with it. */
+function withInputs(worker: TaskHost, api: Api): TaskHost {
+  const bring = async (asked: TaskRequest, done: Parameters<TaskHost["startTask"]>[1]) => {
+    const { secrets } = asked.spec;
+    const opened = secrets.length === 0 ? [] : await api.openSecrets(asked);
+    const request = await api.stageInputs(asked);
+    if (request.ok) worker.startTask(request.value, done, opened);
+    else done(err({ kind: "refused", detail: request.error }));
+  };
+  return {
+    start: (onEvent) => worker.start(onEvent),
+    startTask: (request, done) => {
+      const { upload, secrets, after } = request.spec;
+      if (upload === "" && secrets.length + after.length === 0) worker.startTask(request, done);
+      else void bring(request, done);
+    },
+    stopTask: (request, done) => worker.stopTask(request, done),
+    decline: (declined, done) => worker.decline(declined, done),
+    removeTask: (attemptId, done) => worker.removeTask(attemptId, done),
+    renewLease: (lease) => worker.renewLease(lease),
+    stop: () => worker.stop(),
+  };
+}
+
+/** Says in the node's status which step of the driver ladder its jobs stand on. */
+function withWarnings(worker: TaskHost, choice: DriverChoice, warnings: string[]): TaskHost {
+  const say = (warning: string): void => {
+    warnings.splice(0, warnings.length, ...(warning === "" ? [] : [warning]));
+  };
+  say(TASK_HOST_AWAY);
+  return {
+    start: (onEvent) =>
+      worker.start((event) => {
+        if ("drivers" in event) say(driverFallback(event.drivers, choice));
+        if (event.kind === "disconnected") say(TASK_HOST_AWAY);
+        onEvent(event);
+      }),
+    startTask: (...asked) => worker.startTask(...asked),
+    stopTask: (stop, done) => worker.stopTask(stop, done),
+    decline: (declined, done) => worker.decline(declined, done),
+    removeTask: (attemptId, done) => worker.removeTask(attemptId, done),
+    renewLease: (lease) => worker.renewLease(lease),
+    stop: () => worker.stop(),
+  };
+}
+
+export function listenError(place: Endpoint, kind: "port-in-use" | "not-listening"): NlError {
+  const address = addressOfEndpoint(place);
+  if (kind === "port-in-use") {
+    const sentence = `cannot listen on ${address}: it is in use by another process`;
+    return nlError("refused", sentence, "end what holds it, then start again");
+  }
+  return nlError(
+    "refused",
+    `cannot listen on ${address}: this machine has no such address, or the port is not for this user`,
+    "start it with another one: --listen HOST:PORT; where others reach it there all the same, as behind NAT: --bind 0.0.0.0",
+  );
+}

@@ -1,0 +1,11 @@
+import { type NlError, nlError } from "../model/error-code.ts";
+import type { StorageError } from "../platform/log-store.ts";
+
+/** Why a node does not start on what its disk has. The sentence says already what is safe. */
+export function storageStartError({ kind, detail }: StorageError): NlError {
+  if (kind === "io") return nlError("disk_failed", detail);
+  if (kind === "full") return nlError("low_disk", detail);
+  const isCorrupt = kind === "corrupt";
+  const hint = isCorrupt ? "what can be saved: nl cluster repair --dir DIR" : "nothing was changed";
+  return nlError("refused", detail, hint);
+}

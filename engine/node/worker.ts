@@ -1,0 +1,208 @@
+import { availableParallelism, loadavg } from "node:os";
+import { join } from "node:path";
+import { WorkerService } from "../../proto/gen/nl/v1/worker.ts";
+import { registerApi } from "../api/grpc/register-api.ts";
+import { listenOnLoopback } from "../api/http/loopback-listener.ts";
+import { workerHealth } from "../api/http/worker-health.ts";
+import { type CallServer, createControlLink, createHostLink } from "../api/nodes/control-link.ts";
+import type { Api } from "../api/pipeline/api.ts";
+import { createWorkerApi, type WorkerApiOptions } from "../api/pipeline/worker-api.ts";
+import { RemoteExecutor } from "../executor/remote-executor.ts";
+import { EXECUTOR_DEFAULTS } from "../executor/settings.ts";
+import { err, ok, type Result } from "../lib/result.ts";
+import { labelsOfNode } from "../model/constraints.ts";
+import type { NlError } from "../model/error-code.ts";
+import { NOBODY } from "../model/ids.ts";
+import { UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
+import type { NodeConfig } from "../model/node/node-config.ts";
+import type { TaskHost } from "../platform/task-host.ts";
+import { FEATURE_LEVEL } from "../state/feature-level.ts";
+import { UploadFiles } from "../storage/job-data/upload-files.ts";
+import type { TaskHosts } from "../task-host/client/task-hosts.ts";
+import { AnyServer } from "../transport/grpc/any-server.ts";
+import { GrpcServer } from "../transport/grpc/grpc-server.ts";
+import { bunClock, bunTimers } from "./bun-platform.ts";
+import { KnownServers } from "./known-servers.ts";
+import { WEB_OFFSET } from "./listeners.ts";
+import { memoryBytes, memoryUsedBytes } from "./machine-memory.ts";
+import { listeningEndpoint, splitAddress } from "./node-addresses.ts";
+import { channelOf, holdCertificates } from "./node-links.ts";
+import { listenError, type NodeParts, type RunningNode } from "./server.ts";
+
+/** Composes a node that only works: a task host, and a way to whichever server answers. */
+
+export type WorkerParts = Omit<NodeParts, "logStore" | "snapshots" | "worker"> & {
+  readonly worker: TaskHosts;
+};
+
+/** Longer than the leader lets it wait for work. */
+const CALL_MILLIS = 5_000;
+const DRAIN_CALLS_MILLIS = 1_000;
+
+export async function startWorker(parts: WorkerParts): Promise<Result<RunningNode, NlError>> {
+  const { identity, config, directory, disk } = parts;
+  const platform = { clock: bunClock(), timers: bunTimers() };
+  const tls = holdCertificates(parts, platform.clock);
+  const servers = new KnownServers(directory);
+  const anyServer = new AnyServer({
+    credentials: channelOf(tls),
+    servers: () => servers.list,
+    callMillis: config.workerHeartbeatMillis + CALL_MILLIS,
+  });
+  const failed = Promise.withResolvers<Awaited<RunningNode["failed"]>>();
+  const executor = new RemoteExecutor({
+    ...executing(parts, (path, request) => anyServer.call(path, request)),
+    ...platform,
+    onServers: (list) => servers.learn(list),
+    onRefused: ({ message, hint }) =>
+      failed.resolve({ reason: `${message} (${hint})`, error: null }),
+  });
+  const stopping = new AbortController();
+  const api = workerApi(parts, {
+    platform,
+    servers,
+    executor,
+    stopping: stopping.signal,
+    certificates: tls,
+  });
+  const server = new GrpcServer({ tls, timers: platform.timers });
+  tls.listen(() => {
+    anyServer.renew(channelOf(tls));
+    server.renew();
+  });
+  const onBug = (bug: unknown) =>
+    parts.logger.log("error", "a call failed by a bug in nl", { bug: String(bug) });
+  registerApi(server.server, { api, clusterId: identity.clusterId, clock: platform.clock, onBug });
+  const place = listeningEndpoint(parts.rpcAddress, config);
+  const listening = await server.listen(place);
+  if (!listening.ok) return err(listenError(place, listening.error.kind));
+  const health = openHealth(parts, () => executor.isLed);
+  // Told with the next heartbeat.
+  disk.start(() => {});
+  executor.start();
+  return ok({
+    failed: failed.promise,
+    async stop() {
+      executor.stop();
+      health?.stop();
+      disk.stop();
+      stopping.abort();
+      await server.stop(DRAIN_CALLS_MILLIS);
+      anyServer.close();
+    },
+  });
+}
+
+/** Where a server has its pages. */
+function openHealth({ config, httpAddress }: WorkerParts, isLed: () => boolean) {
+  const { webPort } = config;
+  if (webPort === "off") return null;
+  const port = webPort === "beside" ? splitAddress(httpAddress).port + WEB_OFFSET : webPort;
+  const app = workerHealth(isLed);
+  return listenOnLoopback(port, async () => app);
+}
+
+/** What the executor has of this machine, and its way to the cluster. */
+function executing(parts: WorkerParts, call: CallServer) {
+  const { identity, config, directory, disk, worker, logger } = parts;
+  return {
+    nodeId: identity.nodeId,
+    registration: registrationOf(parts),
+    taskHost: withUploads(worker, call, directory),
+    link: createHostLink(call),
+    controlLink: createControlLink(call),
+    logger,
+    stats: () => ({
+      memoryUsedBytes: memoryUsedBytes(),
+      cpuUsedMillis: Math.round((loadavg()[0] ?? 0) * 1000),
+      lowDisk: disk.shortage() !== null,
+    }),
+    settings: executorSettings(config),
+  };
+}
+
+type Serving = Pick<WorkerApiOptions, "platform" | "stopping" | "certificates"> & {
+  readonly servers: KnownServers;
+  readonly executor: RemoteExecutor;
+};
+
+const workerApi = (
+  { identity, worker, reload }: WorkerParts,
+  { servers, executor, ...serving }: Serving,
+): Api =>
+  createWorkerApi({
+    nodeId: identity.nodeId,
+    outputReader: worker,
+    artifactReader: worker,
+    ...serving,
+    inputWriter: worker,
+    taskSignaller: worker,
+    taskPrograms: worker,
+    reloadSettings: reload,
+    copies: { find: async () => null },
+    runningAttempt: (jobId) => executor.runningAttempt(jobId),
+    isServer: (nodeId) => servers.list.some((server) => server.nodeId === nodeId),
+  });
+
+const registrationOf = ({ identity, config, rpcAddress, version }: WorkerParts) => ({
+  peerId: NOBODY,
+  storeId: identity.storeId,
+  roles: ["worker"] as const,
+  // It has no pages.
+  rpcAddress,
+  httpAddress: "",
+  cpuMillis: availableParallelism() * 1000,
+  memoryBytes: memoryBytes(),
+  get slots() {
+    return config.slots;
+  },
+  get labels() {
+    return { ...config.labels, ...labelsOfNode(config.permissions, config.drivers.plainFor) };
+  },
+  featureLevel: FEATURE_LEVEL,
+  version,
+});
+
+const executorSettings = (config: NodeConfig) => ({
+  ...EXECUTOR_DEFAULTS,
+  heartbeatMillis: config.workerHeartbeatMillis,
+  termAfterMillis: config.leaseMillis,
+  killAfterMillis: config.leaseKillMillis,
+  get finishedKeptMillis() {
+    return config.keepJobsMillis;
+  },
+});
+
+/** A job's directory is here before the job is. */
+function withUploads(worker: TaskHosts, call: CallServer, directory: string): TaskHost {
+  const uploads = new UploadFiles(join(directory, UPLOADS_DIRECTORY));
+  return {
+    start: (onEvent) => worker.start(onEvent),
+    startTask: (request, done, secrets) => {
+      const { upload } = request.spec;
+      const begin = (): void => worker.startTask(request, done, secrets);
+      if (upload === "") begin();
+      else void fetchUpload(uploads, call, upload).then(begin, begin);
+    },
+    stopTask: (stop, done) => worker.stopTask(stop, done),
+    decline: (declined, done) => worker.decline(declined, done),
+    removeTask: (attemptId, done) => worker.removeTask(attemptId, done),
+    renewLease: (lease) => worker.renewLease(lease),
+    stop: () => worker.stop(),
+  };
+}
+
+/** From any server that has it. That none has it is for the task host to say, which looks for it. */
+async function fetchUpload(uploads: UploadFiles, call: CallServer, hash: string): Promise<void> {
+  const { path, requestSerialize, responseDeserialize } = WorkerService.readUpload;
+  if ((await uploads.read(hash, 0)) !== null) return;
+  for (let offset = 0; ; ) {
+    const answer = await call(path, requestSerialize({ hash, offset }));
+    if (!answer.ok) return;
+    const { data, totalBytes } = responseDeserialize(Buffer.from(answer.value));
+    const taken = await uploads.put({ hash, totalBytes, offset, data });
+    if (!taken.ok || taken.value.complete) return;
+    if (taken.value.offset === offset && data.length === 0) return;
+    offset = taken.value.offset;
+  }
+}

@@ -1,8 +1,0 @@
-/** Free space on the disk of this node's data directory, polled periodically. */
-export interface DiskRoom {
-  /** Null while there is enough space; otherwise a message for users. */
-  shortage(): string | null;
-  /** Starts polling. `onChange` is called when space becomes low and when it recovers. */
-  start(onChange: () => void): void;
-  stop(): void;
-}

@@ -1,0 +1,120 @@
+import type { Demand } from "../state/store/demand.ts";
+import type { Capacity } from "./capacity.ts";
+import { RankedNodes } from "./ranked-nodes.ts";
+
+type Size = { readonly cpuMillis: number; readonly memoryBytes: number };
+
+/**
+ * The candidate nodes that one plan still has for jobs with the same requirements. Tracking the
+ * maximum free capacity lets it reject most demands without scanning nodes, so a plan can skip
+ * hundreds of thousands of distinct ones. Within a plan, nodes only fill up and close.
+ */
+export class CandidateNodes {
+  /** All nodes not reserved for an earlier job, and possibly some that are. */
+  #rooms: readonly Capacity[];
+  #mostFree: Size;
+  #mostInAll: Size;
+  #isExact = true;
+  /** The position of each node when the plan began. */
+  readonly #places: ReadonlyMap<Capacity, number>;
+  readonly #all: readonly Capacity[];
+  readonly #ranked = new Map<Demand, RankedNodes>();
+
+  constructor(capacities: readonly Capacity[]) {
+    this.#rooms = capacities;
+    this.#all = capacities;
+    this.#places = new Map(capacities.map((capacity, at) => [capacity, at]));
+    this.#mostFree = mostFree(capacities);
+    this.#mostInAll = mostInAll(capacities);
+  }
+
+  /** No node meets the requirements, regardless of free capacity. */
+  get isNone(): boolean {
+    return this.#all.length === 0;
+  }
+
+  mayFit = (demand: Size): boolean => isWithin(demand, this.#mostFree);
+
+  mayHold = (demand: Size): boolean => isWithin(demand, this.#mostInAll);
+
+  /** The nodes with enough free capacity now. */
+  fitting(demand: Demand): readonly Capacity[] {
+    return this.#look((capacity) => hasCapacity(capacity, demand));
+  }
+
+  /** The nodes that would have enough capacity if they were idle. */
+  holding(demand: Demand): readonly Capacity[] {
+    return this.#look(({ node }) => isWithin(demand, node));
+  }
+
+  /**
+   * The best node with enough free capacity. Only for scores that are the same for all jobs with
+   * this demand throughout the plan.
+   */
+  best(demand: Demand, score: (capacity: Capacity) => number): Capacity | undefined {
+    let ranked = this.#ranked.get(demand);
+    if (ranked === undefined) {
+      ranked = new RankedNodes(this.#all, (capacity) =>
+        !capacity.isReserved && hasCapacity(capacity, demand)
+          ? score(capacity)
+          : Number.POSITIVE_INFINITY,
+      );
+      this.#ranked.set(demand, ranked);
+    }
+    const { lowest } = ranked;
+    if (lowest === undefined && !this.#isExact) this.#measure();
+    return lowest;
+  }
+
+  /** Reports that a node's free capacity decreased. Ignored if it is not a candidate. */
+  onLess(capacity: Capacity): void {
+    this.#isExact = false;
+    const at = this.#places.get(capacity);
+    if (at === undefined) return;
+    for (const ranked of this.#ranked.values()) ranked.onChange(at, capacity);
+  }
+
+  #look(isRight: (capacity: Capacity) => boolean): readonly Capacity[] {
+    const capacities = this.#rooms.filter((capacity) => !capacity.isReserved && isRight(capacity));
+    if (capacities.length === 0 && !this.#isExact) this.#measure();
+    return capacities;
+  }
+
+  /** Called after a scan that found nothing, to avoid the next one. */
+  #measure(): void {
+    this.#rooms = this.#rooms.filter(({ isReserved }) => !isReserved);
+    this.#mostFree = mostFree(this.#rooms);
+    this.#mostInAll = mostInAll(this.#rooms);
+    this.#isExact = true;
+  }
+}
+
+const hasCapacity = (capacity: Capacity, { cpuMillis, memoryBytes }: Demand): boolean =>
+  capacity.freeSlots > 0 &&
+  capacity.freeCpuMillis >= cpuMillis &&
+  capacity.freeMemoryBytes >= memoryBytes;
+
+const isWithin = (demand: Size, most: Size): boolean =>
+  demand.cpuMillis <= most.cpuMillis && demand.memoryBytes <= most.memoryBytes;
+
+const mostInAll = (capacities: readonly Capacity[]): Size =>
+  mostOf(capacities.map(({ node }) => node));
+
+const mostFree = (capacities: readonly Capacity[]): Size =>
+  mostOf(
+    capacities
+      .filter(({ freeSlots }) => freeSlots > 0)
+      .map((capacity) => ({
+        cpuMillis: capacity.freeCpuMillis,
+        memoryBytes: capacity.freeMemoryBytes,
+      })),
+  );
+
+function mostOf(sizes: readonly Size[]): Size {
+  let [cpuMillis, memoryBytes] = [-1, -1];
+  for (const size of sizes) {
+    cpuMillis = Math.max(cpuMillis, size.cpuMillis);
+    memoryBytes = Math.max(memoryBytes, size.memoryBytes);
+  }
+  return { cpuMillis, memoryBytes };
+}

@@ -1,0 +1,57 @@
+import type { NodeId } from "../model/ids.ts";
+import type { ClusterView, Job, NodeRecord } from "../state/cluster-state.ts";
+import type { Assignment } from "../state/command.ts";
+import type { Demand } from "../state/store/demand.ts";
+
+/** A node's free capacity. Mutable and private to one plan, which reduces it as it assigns jobs. */
+export type Capacity = {
+  readonly node: NodeRecord;
+  readonly isSuspect: boolean;
+  readonly isLowOnDisk: boolean;
+  freeSlots: number;
+  freeCpuMillis: number;
+  freeMemoryBytes: number;
+  /** Higher than the value of every node whose last job was assigned earlier. */
+  turn: number;
+  /** Reserved for a job further ahead in the queue that fits nowhere yet. */
+  isReserved: boolean;
+};
+
+export const demandOf = ({ spec, principal }: Job): Demand => spec.demandOf(principal);
+
+/** Every node's capacity after live attempts and pending assignments, ordered by node ID. */
+export function capacitiesOf(input: {
+  readonly view: ClusterView;
+  readonly suspects: ReadonlySet<NodeId>;
+  readonly lowOnDisk: ReadonlySet<NodeId>;
+  readonly inFlight: readonly Assignment[];
+}): readonly Capacity[] {
+  const { view, suspects, lowOnDisk, inFlight } = input;
+  const nodes = [...view.nodes.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const capacities = nodes.map((node): Capacity => {
+    const held = view.heldOn(node.id);
+    return {
+      node,
+      isSuspect: suspects.has(node.id),
+      isLowOnDisk: lowOnDisk.has(node.id),
+      freeSlots: node.slots - held.slots,
+      freeCpuMillis: node.cpuMillis - held.cpuMillis,
+      freeMemoryBytes: node.memoryBytes - held.memoryBytes,
+      turn: held.turn,
+      isReserved: false,
+    };
+  });
+  for (const { jobId, nodeId } of inFlight) {
+    const capacity = capacities.find(({ node }) => node.id === nodeId);
+    const job = view.jobs.get(jobId);
+    // Already applied: it is among the live attempts, or was rejected.
+    if (capacity !== undefined && job?.state === "pending") take(capacity, demandOf(job));
+  }
+  return capacities;
+}
+
+export function take(capacity: Capacity, demand: Demand): void {
+  capacity.freeSlots -= 1;
+  capacity.freeCpuMillis -= demand.cpuMillis;
+  capacity.freeMemoryBytes -= demand.memoryBytes;
+}

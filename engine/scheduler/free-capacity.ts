@@ -1,0 +1,108 @@
+import type { NodeRecord } from "../state/cluster-state.ts";
+import type { Demand, NodeRequirements } from "../state/store/demand.ts";
+import type { Least } from "../state/store/waiting-kinds.ts";
+import { CandidateNodes } from "./candidate-nodes.ts";
+import { type Capacity, take } from "./capacity.ts";
+import { closedTo, hasDriver, NAME_LABEL, unsuitedFor } from "./feasibility.ts";
+import { UnsuitedRows } from "./unsuited-rows.ts";
+
+/** The capacity available to one plan, reduced as the plan assigns jobs. */
+export class FreeCapacity {
+  readonly #rooms: readonly Capacity[];
+  /** Read when the first job needs it. */
+  #labels: ReadonlySet<string> | null = null;
+  readonly #openings = new Map<NodeRequirements, CandidateNodes>();
+  readonly #none = new CandidateNodes([]);
+  readonly #unsuited: UnsuitedRows;
+  #last: { readonly asks: NodeRequirements; readonly openings: CandidateNodes } | null = null;
+  /** Nodes that could take some job, if it were small enough. */
+  #openCount: number;
+  #turn: number;
+
+  constructor(capacities: readonly Capacity[]) {
+    this.#rooms = capacities;
+    this.#unsuited = new UnsuitedRows(capacities);
+    this.#turn = capacities.reduce((newest, { turn }) => Math.max(newest, turn), 0);
+    this.#openCount = capacities.filter(
+      (capacity) => closedTo(capacity) === null && capacity.freeSlots > 0,
+    ).length;
+  }
+
+  /** False when no node would accept any of these even if it were idle. */
+  suit(row: readonly Least[]): boolean {
+    if (this.#unsuited.has(row)) return false;
+    if (row.some(({ asks }) => !this.for(asks).isNone)) return true;
+    this.#unsuited.add(row);
+    return false;
+  }
+
+  /** A hundred thousand pending jobs cost nothing while every node is full or reserved. */
+  get isNone(): boolean {
+    return this.#openCount === 0;
+  }
+
+  /** The candidate nodes for jobs with these requirements. */
+  for(asks: NodeRequirements): CandidateNodes {
+    // Kinds with the same requirements are usually adjacent.
+    if (this.#last?.asks === asks) return this.#last.openings;
+    if (!this.#isOffered(asks)) return this.#none;
+    const openings = this.#openings.get(asks) ?? this.#find(asks);
+    this.#last = { asks, openings };
+    return openings;
+  }
+
+  take(capacity: Capacity, demand: Demand): void {
+    take(capacity, demand);
+    this.#turn += 1;
+    capacity.turn = this.#turn;
+    if (capacity.freeSlots === 0) this.#openCount -= 1;
+    this.#onLess(capacity);
+  }
+
+  /** Reserves a node for a job that fits nowhere yet. */
+  keep(capacity: Capacity): void {
+    capacity.isReserved = true;
+    if (capacity.freeSlots > 0) this.#openCount -= 1;
+    this.#onLess(capacity);
+  }
+
+  #onLess(capacity: Capacity): void {
+    for (const openings of this.#openings.values()) openings.onLess(capacity);
+  }
+
+  /** Rejects, without scanning the nodes, the many jobs that need something that no node has. */
+  #isOffered({ needs, principal, requires }: NodeRequirements): boolean {
+    if (requires.length === 0 && needs.length === 0) return true;
+    this.#labels ??= new Set(this.#rooms.flatMap(({ node }) => labelsOf(node)));
+    const labels = this.#labels;
+    if (!requires.every((label) => labels.has(label))) return false;
+    return principal !== "" || needs.every(({ label }) => labels.has(label));
+  }
+
+  #find(asks: NodeRequirements): CandidateNodes {
+    const attemptable = this.#attemptable(asks);
+    const suited = this.#rooms.filter(
+      (capacity) => capacity.node.slots > 0 && unsuitedFor(capacity, attemptable) === null,
+    );
+    const openings = new CandidateNodes(suited);
+    this.#openings.set(asks, openings);
+    return openings;
+  }
+
+  /**
+   * When no node has the requested driver, the job is placed regardless. The node then fails it
+   * with a reason (`no-docker`), which is more useful than waiting forever.
+   */
+  #attemptable(asks: NodeRequirements): NodeRequirements {
+    return this.#rooms.some((capacity) => hasDriver(capacity, asks))
+      ? asks
+      : { ...asks, drivers: [] };
+  }
+}
+
+/** Includes every form in which a job may request them. */
+const labelsOf = ({ id, labels }: NodeRecord): readonly string[] =>
+  Object.entries({ ...labels, [NAME_LABEL]: id }).flatMap(([name, value]) => [
+    name,
+    `${name}=${value}`,
+  ]);

@@ -1,0 +1,29 @@
+import { secretsOf } from "../model/job-spec.ts";
+import { mayStillUse, ownerRights } from "../state/access/owner-rights.ts";
+import type { ClusterView, Job } from "../state/cluster-state.ts";
+import { specOf } from "../state/jobs/spec-of.ts";
+import { rejectExcess } from "../state/jobs/submit-jobs.ts";
+import { SECRET } from "../state/secrets/secret.ts";
+
+/**
+ * Why a rerun of a job for its own user would be rejected now; null if it would be accepted. It
+ * reads only the state, so nothing is proposed in vain and every node gives the same answer.
+ */
+export function rerunObstacle(view: ClusterView, job: Job): string | null {
+  if (!ownerRights(view, job.principal).maySubmit) {
+    return `${nameOf(job.principal)} may no longer submit jobs`;
+  }
+  const excess = rejectExcess({ state: view, principal: job.principal }, job.spec, 0);
+  if (excess !== null) {
+    return `${nameOf(excess.principal)} has jobs up to the quota, ${excess.limit}`;
+  }
+  for (const name of secretsOf({ ...specOf(job.spec), notify: [] })) {
+    const secret = view.records(SECRET).get(name);
+    if (secret === undefined) return `there is no secret ${name}`;
+    if (!mayStillUse(view, secret, job))
+      return `${nameOf(job.principal)} may not use the secret ${name}`;
+  }
+  return null;
+}
+
+const nameOf = (subject: string): string => subject.replace(/^user\//, "");

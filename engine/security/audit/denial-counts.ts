@@ -1,0 +1,68 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Timers } from "../../platform/timers.ts";
+import type { AuditRecord } from "./audit-chain.ts";
+
+/** Somebody was told that they may not. */
+export type Denial = {
+  /** `user/alice`, `node/n2`, or `nobody`. */
+  readonly by: string;
+  /** The operation, such as `Jobs/SubmitJob`. */
+  readonly what: string;
+  readonly code: string;
+};
+
+const MINUTE_MILLIS = 60_000;
+/** Callers of one minute with a line of their own; the others share one. */
+const CALLERS_MAX = 100;
+/** Operations that are named in one line. */
+const NAMED_MAX = 10;
+
+type Count = { readonly first: Denial; readonly others: Set<string>; more: number };
+
+/**
+ * At most two lines for each caller and minute, however often they try: the first refusal at once, then
+ * how many followed. So strangers cannot fill the file.
+ */
+export class DenialCounts {
+  readonly #timers: Timers;
+  readonly #add: (record: AuditRecord) => void;
+  readonly #now: () => UnixMillis;
+  readonly #counts = new Map<string, Count>();
+
+  constructor(options: {
+    readonly timers: Timers;
+    readonly now: () => UnixMillis;
+    readonly add: (record: AuditRecord) => void;
+  }) {
+    this.#timers = options.timers;
+    this.#now = options.now;
+    this.#add = options.add;
+  }
+
+  note(refused: Denial): void {
+    const isNew = !this.#counts.has(refused.by);
+    const by = isNew && this.#counts.size >= CALLERS_MAX ? "others" : refused.by;
+    const known = this.#counts.get(by);
+    if (known !== undefined) {
+      known.more += 1;
+      if (known.others.size < NAMED_MAX) known.others.add(refused.what);
+      return;
+    }
+    if (this.#counts.size === 0) this.#timers.after(MINUTE_MILLIS, () => this.tell());
+    const first = { ...refused, by };
+    this.#counts.set(by, { first, others: new Set(), more: 0 });
+    this.#write(first, 1);
+  }
+
+  /** Ends the minute. */
+  tell(): void {
+    for (const { first, others, more } of this.#counts.values()) {
+      if (more > 0) this.#write({ ...first, what: [...others].join(", ") }, more);
+    }
+    this.#counts.clear();
+  }
+
+  #write({ by, what, code }: Denial, count: number): void {
+    this.#add({ at: new Date(this.#now()).toISOString(), by, what, outcome: code, count });
+  }
+}

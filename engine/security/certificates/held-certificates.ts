@@ -1,0 +1,190 @@
+import { X509Certificate } from "node:crypto";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { NodeId, UnixMillis } from "../../model/ids.ts";
+import type { Clock } from "../../platform/clock.ts";
+import { datesOf } from "../presented-credential.ts";
+import {
+  type CertificateFileError,
+  certificatesIn,
+  isPair,
+  isTrusted,
+  loadAuthorities,
+  pathsIn,
+  saveAuthority,
+  saveFile,
+  saveKeyedCertificate,
+  type TlsIdentity,
+} from "./certificate-files.ts";
+import {
+  type Authority,
+  createKeyRequest,
+  issueNodeCertificate,
+  type KeyedCertificate,
+  madeAt,
+} from "./certificates.ts";
+
+/** The authorities of a server: the first signs, the others are trusted beside it. */
+export type LoadAuthorities = () => Promise<Result<readonly Authority[], CertificateFileError>>;
+
+const NEVER = 0 as UnixMillis;
+const DAY_MILLIS = 24 * 3_600_000;
+/** Everybody has to take a new certificate in this time. */
+const AUTHORITY_WARNING_DAYS = 90;
+const NODE_WARNING_DAYS = 30;
+
+type Options = {
+  /** Where its certificate files are. */
+  readonly directory: string;
+  readonly nodeId: NodeId;
+  /** Under which it is reached. */
+  readonly hosts: readonly string[];
+  readonly clock: Pick<Clock, "now">;
+};
+
+/**
+ * What a running node shows, and whom it trusts. Both change while it serves: who opens a connection
+ * reads them here, and who keeps more of them than that is told.
+ */
+export class HeldCertificates implements TlsIdentity {
+  readonly #options: Options;
+  readonly #listeners: (() => void)[] = [];
+  #identity: TlsIdentity;
+  #shownFirst: string | null = null;
+  /** Of a node that waits for a certificate: its key. */
+  #requestedKeyPem = "";
+  #authorities: readonly Authority[] | null = null;
+
+  constructor(identity: TlsIdentity, options: Options) {
+    this.#identity = identity;
+    this.#options = options;
+  }
+
+  get certificatePem(): string {
+    return this.#identity.certificatePem;
+  }
+
+  get keyPem(): string {
+    return this.#identity.keyPem;
+  }
+
+  /** First the authority whose certificates the nodes show: users and newcomers look for that one. */
+  get caPem(): string {
+    this.#shownFirst ??= shownFirst(this.#identity);
+    return this.#shownFirst;
+  }
+
+  /** What was given out before opens nothing: its authority is trusted no more. */
+  get trustedSince(): UnixMillis {
+    const made = certificatesIn(this.caPem).map((certificatePem) => madeAt({ certificatePem }));
+    return Math.min(...made) as UnixMillis;
+  }
+
+  /** Until when what it shows is good, and the authority behind it. */
+  ends(): { readonly node: UnixMillis; readonly authority: UnixMillis } {
+    const [node, authority] = [this.certificatePem, this.caPem].map(
+      (pem) => datesOf(new X509Certificate(pem)).expiresAt,
+    );
+    return { node: node ?? NEVER, authority: authority ?? NEVER };
+  }
+
+  /** What people should know in its last weeks, one sentence each. */
+  warnings(): readonly string[] {
+    const { nodeId, clock } = this.#options;
+    const { node, authority } = this.ends();
+    const days = (until: UnixMillis): number => Math.floor((until - clock.now()) / DAY_MILLIS);
+    if (days(authority) < AUTHORITY_WARNING_DAYS) {
+      const when = `in ${days(authority)} days`;
+      return [`the cluster's authority ends ${when}: nl certs rotate --authority`];
+    }
+    if (days(node) >= NODE_WARNING_DAYS) return [];
+    return [`the node's certificate ends in ${days(node)} days: nl certs rotate --node ${nodeId}`];
+  }
+
+  /** Told of every change. */
+  listen(onChanged: () => void): void {
+    this.#listeners.push(onChanged);
+  }
+
+  readonly authorities: LoadAuthorities = async () => {
+    if (this.#authorities !== null) return ok(this.#authorities);
+    const { directory, clock } = this.#options;
+    const loaded = await loadAuthorities(directory, clock.now());
+    if (loaded.ok) this.#authorities = loaded.value;
+    return loaded;
+  };
+
+  /** A new key, and a certificate for it by the authority that signs: shown from now on. */
+  async renew(): Promise<Result<ReturnType<typeof datesOf>, CertificateFileError>> {
+    const authorities = await this.authorities();
+    if (!authorities.ok) return authorities;
+    const { directory, nodeId, hosts, clock } = this.#options;
+    const [signing] = authorities.value;
+    const node = { nodeId, addresses: hosts, now: clock.now() };
+    const issued = signing === undefined ? null : await issueNodeCertificate(signing, node);
+    if (issued === null || !issued.ok) return err({ kind: "malformed", path: directory });
+    const saved = await saveKeyedCertificate(pathsIn(directory, "node"), issued.value);
+    if (!saved.ok) return saved;
+    this.#show({ ...issued.value, caPem: this.#identity.caPem });
+    return ok(datesOf(new X509Certificate(issued.value.certificatePem)));
+  }
+
+  /** From now on these are its authorities, in this order. */
+  async hold(
+    authorities: readonly KeyedCertificate[],
+  ): Promise<Result<void, CertificateFileError>> {
+    const { directory, clock } = this.#options;
+    const certificatePem = authorities.map((one) => one.certificatePem).join("");
+    const keyPem = authorities.map((one) => one.keyPem).join("");
+    const saved = await saveAuthority(directory, { certificatePem, keyPem });
+    if (!saved.ok) return saved;
+    const loaded = await loadAuthorities(directory, clock.now());
+    if (!loaded.ok) return loaded;
+    this.#authorities = loaded.value;
+    this.#show({ ...this.#identity, caPem: certificatePem });
+    return ok(undefined);
+  }
+
+  /** On a node without an authority's key: what a server is to certify. */
+  async request(): Promise<string> {
+    const { requestPem, keyPem } = await createKeyRequest();
+    this.#requestedKeyPem = keyPem;
+    return requestPem;
+  }
+
+  /** What a server has made of that request is shown from now on. */
+  async take(
+    certificatePem: string,
+  ): Promise<Result<ReturnType<typeof datesOf>, CertificateFileError>> {
+    const paths = pathsIn(this.#options.directory, "node");
+    const pair = { certificatePem, keyPem: this.#requestedKeyPem };
+    if (!isPair(pair)) return err({ kind: "key-mismatch", path: paths.key });
+    const saved = await saveKeyedCertificate(paths, pair);
+    if (!saved.ok) return saved;
+    this.#show({ ...pair, caPem: this.#identity.caPem });
+    return ok(datesOf(new X509Certificate(certificatePem)));
+  }
+
+  /** On such a node: the authorities that it trusts from now on. */
+  async trust(caPem: string): Promise<Result<void, CertificateFileError>> {
+    const path = pathsIn(this.#options.directory, "ca").certificate;
+    const isShownTrusted = isTrusted(new X509Certificate(this.certificatePem), caPem);
+    if (!isShownTrusted) return err({ kind: "other-authority", path });
+    const saved = await saveFile(path, caPem);
+    if (saved.ok) this.#show({ ...this.#identity, caPem });
+    return saved;
+  }
+
+  #show(identity: TlsIdentity): void {
+    this.#identity = identity;
+    this.#shownFirst = null;
+    for (const listener of this.#listeners) listener();
+  }
+}
+
+function shownFirst({ certificatePem, caPem }: TlsIdentity): string {
+  const shown = new X509Certificate(certificatePem);
+  const all = certificatesIn(caPem).map((pem) => ({ pem, isFirst: isTrusted(shown, pem) }));
+  return [...all.filter(({ isFirst }) => isFirst), ...all.filter(({ isFirst }) => !isFirst)]
+    .map(({ pem }) => pem)
+    .join("");
+}

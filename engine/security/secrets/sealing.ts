@@ -1,0 +1,84 @@
+import {
+  createCipheriv,
+  createDecipheriv,
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  hkdfSync,
+  type KeyObject,
+  randomBytes,
+} from "node:crypto";
+import { err, ok, type Result } from "../../lib/result.ts";
+
+/** What a cluster's secrets are sealed with: the same on every server, as all hold the CA's key. */
+export type SealingKey = {
+  /** The fingerprint of the CA's key. */
+  readonly id: string;
+  readonly clusterId: string;
+  readonly key: Uint8Array;
+};
+
+/** A secret as it is replicated. */
+export type Sealed = {
+  /** Base64 of nonce, ciphertext and tag. */
+  readonly sealed: string;
+  readonly sealedBy: string;
+};
+
+const CIPHER = "aes-256-gcm";
+const INFO = "nl secrets 1";
+const KEY_BYTES = 32;
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
+
+/** Null: the text is no private key of a CA. */
+export function deriveSealingKey(keyPem: string, clusterId: string): SealingKey | null {
+  const authority = privateKeyOf(keyPem);
+  // The bare number: the same however the key's file is written.
+  const secret = authority?.export({ format: "jwk" }).d;
+  if (authority === null || secret === undefined) return null;
+  const publicKey = createPublicKey(authority).export({ type: "spki", format: "der" });
+  const id = createHash("sha256").update(publicKey).digest("base64url");
+  const key = hkdfSync("sha256", Buffer.from(secret, "base64url"), id, INFO, KEY_BYTES);
+  return { id, clusterId, key: new Uint8Array(key) };
+}
+
+function privateKeyOf(pem: string): KeyObject | null {
+  try {
+    return createPrivateKey(pem);
+  } catch {
+    return null;
+  }
+}
+
+/** Good for this name in this cluster only: what is moved to another name does not open. */
+export function seal(key: SealingKey, name: string, value: Uint8Array): Sealed {
+  const nonce = randomBytes(NONCE_BYTES);
+  const cipher = createCipheriv(CIPHER, key.key, nonce);
+  cipher.setAAD(labelOf(key, name));
+  const parts = [nonce, cipher.update(value), cipher.final(), cipher.getAuthTag()];
+  return { sealed: Buffer.concat(parts).toString("base64"), sealedBy: key.id };
+}
+
+/** The error is one sentence, without the value. */
+export function unseal(
+  key: SealingKey,
+  name: string,
+  { sealed, sealedBy }: Sealed,
+): Result<Uint8Array, string> {
+  if (sealedBy !== key.id) return err(`secret ${name} was sealed with the key of another CA`);
+  const bytes = Buffer.from(sealed, "base64");
+  const end = bytes.length - TAG_BYTES;
+  if (end < NONCE_BYTES) return err(`secret ${name} is damaged`);
+  const decipher = createDecipheriv(CIPHER, key.key, bytes.subarray(0, NONCE_BYTES));
+  decipher.setAAD(labelOf(key, name));
+  decipher.setAuthTag(bytes.subarray(end));
+  try {
+    return ok(Buffer.concat([decipher.update(bytes.subarray(NONCE_BYTES, end)), decipher.final()]));
+  } catch {
+    return err(`secret ${name} is damaged`);
+  }
+}
+
+const labelOf = ({ clusterId }: SealingKey, name: string): Uint8Array =>
+  Buffer.from(JSON.stringify([clusterId, name]));

@@ -1,0 +1,49 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { Authority } from "../certificates/certificates.ts";
+import type { LoadAuthorities } from "../certificates/held-certificates.ts";
+import { deriveSealingKey, type Sealed, type SealingKey, seal, unseal } from "./sealing.ts";
+
+/** Seals and opens secrets on this server. */
+export class Vault {
+  readonly #authorities: LoadAuthorities;
+  /** As the authorities are, of which they are made. */
+  #keys: { readonly of: readonly Authority[]; readonly all: readonly SealingKey[] } | null = null;
+
+  constructor(authorities: LoadAuthorities) {
+    this.#authorities = authorities;
+  }
+
+  async seal(name: string, value: Uint8Array): Promise<Result<Sealed, NlError>> {
+    const [key] = await this.#loadKeys();
+    if (key !== undefined) return ok(seal(key, name, value));
+    return err(nlError("refused", NO_KEY, "ask another server: --addr HOST:PORT"));
+  }
+
+  /** The error is one sentence. */
+  async open(name: string, sealed: Sealed): Promise<Result<Uint8Array, string>> {
+    const keys = await this.#loadKeys();
+    const key = keys.find(({ id }) => id === sealed.sealedBy) ?? keys[0];
+    return key === undefined ? err(NO_KEY) : unseal(key, name, sealed);
+  }
+
+  /** Sealed with the key of the authority that signs. */
+  async isNewest({ sealedBy }: Sealed): Promise<boolean> {
+    const [key] = await this.#loadKeys();
+    return key?.id === sealedBy;
+  }
+
+  /** The first seals; none: they cannot be read. */
+  async #loadKeys(): Promise<readonly SealingKey[]> {
+    const authorities = await this.#authorities();
+    if (!authorities.ok) return [];
+    const of = authorities.value;
+    if (this.#keys?.of !== of) {
+      const all = of.map(({ keyPem, clusterId }) => deriveSealingKey(keyPem, clusterId));
+      this.#keys = { of, all: all.filter((key) => key !== null) };
+    }
+    return this.#keys.all;
+  }
+}
+
+const NO_KEY = "this node cannot read the key of the cluster's CA";

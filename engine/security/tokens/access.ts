@@ -1,0 +1,195 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Clock } from "../../platform/clock.ts";
+import type { CertificateFileError } from "../certificates/certificate-files.ts";
+import { type Authority, certifyClient } from "../certificates/certificates.ts";
+import type { LoadAuthorities } from "../certificates/held-certificates.ts";
+import type { Issuer } from "./issuer.ts";
+import {
+  deriveTokenKeys,
+  signToken,
+  type TokenKeys,
+  type TokenUse,
+  type User,
+  type Verified,
+  verifyToken,
+} from "./tokens.ts";
+
+export type IssuedToken = {
+  readonly token: string;
+  readonly id: string;
+  readonly expiresAt: UnixMillis;
+};
+
+/** Who may open a browser session, by which certificate, and until when it lasts. */
+export type SessionUser = {
+  readonly user: User;
+  readonly serial: string;
+  readonly until: UnixMillis;
+};
+
+const CODE_MILLIS = 2 * 60_000;
+const CODES_MAX = 1_000;
+/** Of one user; beyond it, their oldest unused code is dropped. */
+const USER_CODES_MAX = 50;
+const VERIFIED_MAX = 1_000;
+const CODE_BYTES = 32;
+const ID_BYTES = 12;
+
+/** How people and programs come in without a certificate: tokens, and codes for browsers. */
+export class Access {
+  readonly #authorities: LoadAuthorities;
+  readonly #clock: Clock;
+  readonly #codes = new Map<
+    string,
+    { readonly guest: SessionUser; readonly expiresAt: UnixMillis }
+  >();
+  /** A signature is looked at once, not for each request of its bearer. */
+  readonly #verified = { api: new Map<string, Verified>(), session: new Map<string, Verified>() };
+  readonly #issuer: () => Issuer | null;
+  /** As the authorities are, of which they are made. */
+  #keys: { readonly of: readonly Authority[]; readonly all: readonly TokenKeys[] } | null = null;
+  #lastIssuer: Issuer | null = null;
+
+  constructor(options: {
+    /** With their keys: every server holds them. */
+    readonly authorities: LoadAuthorities;
+    readonly clock: Clock;
+    /** Whose tokens count beside the cluster's own. */
+    readonly issuer?: () => Issuer | null;
+  }) {
+    this.#authorities = options.authorities;
+    this.#clock = options.clock;
+    this.#issuer = options.issuer ?? (() => null);
+  }
+
+  issueToken(grant: {
+    readonly user: User;
+    readonly expiresAt: UnixMillis;
+    readonly parent: string | null;
+  }): Promise<Result<IssuedToken, NlError>> {
+    // People give it to commands, where a dash would begin a flag.
+    const id = randomWord(ID_BYTES).replace(/^-/, "_");
+    const { user, expiresAt: until, parent } = grant;
+    return this.#issue(user, { id, use: "api", until, parent });
+  }
+
+  /** A token for a browser. It has the id of the certificate that let it in. */
+  issueSession({ user, serial, until }: SessionUser): Promise<Result<IssuedToken, NlError>> {
+    return this.#issue(user, { id: serial, use: "session", until, parent: null });
+  }
+
+  async #issue(
+    { name, role }: User,
+    token: {
+      readonly id: string;
+      readonly use: TokenUse;
+      readonly until: UnixMillis;
+      readonly parent: string | null;
+    },
+  ): Promise<Result<IssuedToken, NlError>> {
+    const keys = await this.#loadKeys();
+    if (!keys.ok) return keys;
+    const [signing] = keys.value;
+    if (signing === undefined) return err(noAuthority({ kind: "malformed" }));
+    const claims = { ...token, user: name, role, from: this.#clock.now() };
+    return ok({ id: token.id, expiresAt: token.until, token: await signToken(signing, claims) });
+  }
+
+  async verify(token: string, use: TokenUse): Promise<Result<Verified, NlError>> {
+    const now = this.#clock.now();
+    await this.#forgetGone();
+    const known = this.#verified[use].get(token);
+    if (known !== undefined && known.shown.expiresAt > now) return ok(known);
+    const verified = await this.#verify(token, use, now);
+    if (!verified.ok) return verified;
+    if (this.#verified[use].size >= VERIFIED_MAX) this.#verified[use].clear();
+    this.#verified[use].set(token, verified.value);
+    return verified;
+  }
+
+  async #verify(token: string, use: TokenUse, now: UnixMillis): Promise<Result<Verified, NlError>> {
+    const issuer = use === "api" ? this.#issuer() : null;
+    if (issuer !== null && (await issuer.claims(token))) return issuer.verify(token);
+    const keys = await this.#loadKeys();
+    if (!keys.ok) return keys;
+    let why = "";
+    for (const one of keys.value) {
+      const verified = await verifyToken(one, token, { use, now });
+      if ("user" in verified) return ok(verified);
+      why ||= verified.why;
+    }
+    return err(nlError("unauthenticated", why, "make another: nl token create"));
+  }
+
+  /** Certifies the key of a request for a user: for a client, never for a node. */
+  async certify(
+    { user, expiresAt }: { readonly user: User; readonly expiresAt: UnixMillis },
+    requestPem: string,
+  ): Promise<Result<string, NlError>> {
+    const authorities = await this.#authorities();
+    if (!authorities.ok) return err(noAuthority(authorities.error));
+    const [signing] = authorities.value;
+    if (signing === undefined) return err(noAuthority({ kind: "malformed" }));
+    const now = this.#clock.now();
+    const lifetimeMillis = expiresAt - now;
+    const client = { user: user.name, role: user.role, lifetimeMillis, now, requestPem };
+    const certified = await certifyClient(signing, client);
+    if (certified.ok) return certified;
+    const why = "detail" in certified.error ? certified.error.detail : "a bad name";
+    return err(nlError("invalid_argument", `there is nothing to certify: ${why}`));
+  }
+
+  /** Lets a browser in as that user, once, at this very node. */
+  createCode(
+    guest: SessionUser,
+  ): Result<{ readonly code: string; readonly expiresAt: UnixMillis }, NlError> {
+    const now = this.#clock.now();
+    for (const [code, { expiresAt }] of this.#codes) {
+      if (expiresAt <= now) this.#codes.delete(code);
+    }
+    const own = [...this.#codes].filter(([, one]) => one.guest.user.name === guest.user.name);
+    for (const [code] of own.slice(0, 1 - USER_CODES_MAX)) this.#codes.delete(code);
+    if (this.#codes.size >= CODES_MAX) {
+      return err(nlError("overloaded", "too many logins wait for their browsers", "", 1_000));
+    }
+    const code = randomWord(CODE_BYTES);
+    const expiresAt = (now + CODE_MILLIS) as UnixMillis;
+    this.#codes.set(code, { guest, expiresAt });
+    return ok({ code, expiresAt });
+  }
+
+  /** Null: never made here, used already, or too old. */
+  redeemCode(code: string): SessionUser | null {
+    const known = this.#codes.get(code);
+    this.#codes.delete(code);
+    if (known === undefined || known.expiresAt <= this.#clock.now()) return null;
+    return known.guest;
+  }
+
+  /** What was signed by an authority or an issuer that counts no more is looked at again. */
+  async #forgetGone(): Promise<void> {
+    const before = this.#keys;
+    await this.#loadKeys();
+    const issuer = this.#issuer();
+    if (this.#keys === before && this.#lastIssuer === issuer) return;
+    this.#lastIssuer = issuer;
+    for (const known of Object.values(this.#verified)) known.clear();
+  }
+
+  /** The first signs. */
+  async #loadKeys(): Promise<Result<readonly TokenKeys[], NlError>> {
+    const authorities = await this.#authorities();
+    if (!authorities.ok) return err(noAuthority(authorities.error));
+    const of = authorities.value;
+    if (this.#keys?.of !== of) this.#keys = { of, all: of.map(deriveTokenKeys) };
+    return ok(this.#keys.all);
+  }
+}
+
+const noAuthority = ({ kind }: Pick<CertificateFileError, "kind">): NlError =>
+  nlError("refused", `this node cannot read the cluster's CA: ${kind}`, "ask another server");
+
+const randomWord = (bytes: number): string =>
+  Buffer.from(crypto.getRandomValues(new Uint8Array(bytes))).toString("base64url");

@@ -1,0 +1,150 @@
+import { createHash } from "node:crypto";
+import type { JWTVerifyGetKey } from "jose";
+import { cleanLine } from "../../lib/clean-text.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { IssuerSettings } from "../../model/node/node-config.ts";
+import type { Clock } from "../../platform/clock.ts";
+import { isName } from "../identity.ts";
+import type { Verified } from "./tokens.ts";
+
+/** Never one with a shared secret: the issuer's public key could sign with it. */
+const ALGORITHMS = [
+  "RS256",
+  "RS384",
+  "RS512",
+  "PS256",
+  "PS384",
+  "PS512",
+  "ES256",
+  "ES384",
+  "EdDSA",
+];
+type JoseErrors = typeof import("jose")["errors"];
+/** What jose says when the keys could not be had; everything else is the token's fault. */
+const KEYS_AWAY = ["ERR_JOSE_GENERIC", "ERR_JWKS_TIMEOUT", "ERR_JWKS_INVALID"];
+
+const TIMEOUT_MILLIS = 5_000;
+const DOCUMENT_BYTES_MAX = 256 * 1024;
+
+/**
+ * Somebody else who says who users are, by OpenID Connect: a company's directory, or a builder that
+ * gives its jobs tokens. It says their names only. What they may do stands in the cluster's records.
+ */
+export class Issuer {
+  readonly #settings: IssuerSettings;
+  readonly #clock: Clock;
+  #keys: JWTVerifyGetKey | null = null;
+
+  constructor(settings: IssuerSettings, clock: Clock) {
+    this.#settings = settings;
+    this.#clock = clock;
+  }
+
+  /** Whether a token says that it is this issuer's: nothing is believed yet. */
+  async claims(token: string): Promise<boolean> {
+    const { decodeJwt } = await import("jose");
+    try {
+      return decodeJwt(token).iss === this.#settings.url;
+    } catch {
+      return false; // No token at all: the cluster's own check says so.
+    }
+  }
+
+  async verify(token: string): Promise<Result<Verified, NlError>> {
+    const { errors, jwtVerify } = await import("jose");
+    const { url, audience, userClaim, required } = this.#settings;
+    const keys = await this.#loadKeys();
+    if (!keys.ok) return keys;
+    try {
+      const { payload } = await jwtVerify(token, keys.value, {
+        algorithms: ALGORITHMS,
+        issuer: url,
+        audience,
+        requiredClaims: ["exp"],
+        currentDate: new Date(this.#clock.now()),
+      });
+      const unmet = Object.entries(required).find(([claim, any]) => !has(payload[claim], any));
+      if (unmet !== undefined) return err(notAdmitted(unmet[0]));
+      const name = payload[userClaim];
+      if (typeof name !== "string" || !isName(name)) return err(noName(userClaim, name));
+      const expiresAt = ((payload.exp ?? 0) * 1_000) as UnixMillis;
+      const id = createHash("sha256").update(token).digest("hex");
+      const user = { kind: "user", name, role: "viewer" } as const;
+      const needsRecord = Object.keys(required).length === 0;
+      return ok({ user, shown: { kind: "login", id, role: user.role, expiresAt, needsRecord } });
+    } catch (error) {
+      return err(this.#rejectionOf(error, errors));
+    }
+  }
+
+  /** Found once. From then on they are fetched anew when a token names one that is not known. */
+  async #loadKeys(): Promise<Result<JWTVerifyGetKey, NlError>> {
+    if (this.#keys !== null) return ok(this.#keys);
+    const { createRemoteJWKSet } = await import("jose");
+    const { url } = this.#settings;
+    try {
+      const signal = AbortSignal.timeout(TIMEOUT_MILLIS);
+      const where = `${url.replace(/\/$/, "")}/.well-known/openid-configuration`;
+      const answer = await fetch(where, { signal, redirect: "error" });
+      const text = await answer.text();
+      if (!answer.ok || text.length > DOCUMENT_BYTES_MAX) {
+        return err(this.#silent(`${where} answers ${answer.status}`));
+      }
+      const keysAt = new URL(JSON.parse(text).jwks_uri);
+      // Whoever can change its keys on the way is the issuer.
+      if (keysAt.protocol !== "https:" && new URL(url).protocol === "https:") {
+        return err(this.#silent("it gives its keys without TLS"));
+      }
+      this.#keys = createRemoteJWKSet(keysAt, { timeoutDuration: TIMEOUT_MILLIS });
+      return ok(this.#keys);
+    } catch (error) {
+      return err(this.#silent(error instanceof Error ? error.message : String(error)));
+    }
+  }
+
+  #rejectionOf(
+    error: unknown,
+    { JWTExpired, JWTClaimValidationFailed, ...of }: JoseErrors,
+  ): NlError {
+    if (error instanceof JWTExpired) return refused("the token has expired");
+    if (error instanceof JWTClaimValidationFailed) {
+      return refused(`the token's "${error.claim}" is not what this cluster expects`);
+    }
+    const isToken = error instanceof of.JOSEError && !KEYS_AWAY.includes(error.code);
+    if (isToken) return refused("the token is not signed by its issuer");
+    return this.#silent(error instanceof Error ? error.message : String(error));
+  }
+
+  #silent(why: string): NlError {
+    const { url } = this.#settings;
+    const sentence = `this node cannot get the keys of ${url}: ${cleanLine(why)}`;
+    return nlError("unreachable", sentence, "try again, or use a token of the cluster's own");
+  }
+}
+
+/** A claim that is a list, such as `groups`, matches if one of its items does. */
+const has = (claim: unknown, allowed: readonly string[]): boolean =>
+  [claim]
+    .flat()
+    .some((item) => item !== undefined && typeof item !== "object" && allowed.includes(`${item}`));
+
+const notAdmitted = (claim: string): NlError =>
+  nlError(
+    "forbidden",
+    `the token's "${claim}" claim is missing, or has no value that this cluster admits`,
+    "an administrator sets the values: nl agent --oidc-require CLAIM=VALUE",
+  );
+
+const refused = (why: string): NlError =>
+  nlError("unauthenticated", why, "get another one from its issuer");
+
+const noName = (claim: string, value: unknown): NlError =>
+  nlError(
+    "unauthenticated",
+    typeof value === "string"
+      ? `the token's "${claim}" is "${cleanLine(value)}", which cannot name a user here`
+      : `the token has no "${claim}" that names a user`,
+    "names are of a-z, 0-9, dots and dashes; another claim: nl agent --oidc-user CLAIM",
+  );

@@ -1,0 +1,115 @@
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  hkdfSync,
+  type KeyObject,
+  randomUUID,
+} from "node:crypto";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Authority } from "../certificates/certificates.ts";
+import { type Principal, parsePrincipal, type Role } from "../identity.ts";
+import type { PresentedCredential } from "../presented-credential.ts";
+import { caFingerprint } from "./join-token.ts";
+
+/** What a token opens: the API by a program's hand, or a browser's session. */
+export type TokenUse = "api" | "session";
+
+export type User = Extract<Principal, { kind: "user" }>;
+
+/** The pair that a cluster's tokens are signed with: the same on every server. */
+export type TokenKeys = {
+  /** The CA's fingerprint, which every token names. */
+  readonly id: string;
+  readonly clusterId: string;
+  readonly privateKey: KeyObject;
+  readonly publicKey: KeyObject;
+};
+
+const ALGORITHM = "EdDSA";
+const INFO = "nl user tokens 1";
+const SEED_BYTES = 32;
+/** PKCS #8 of an Ed25519 key, up to its seed (RFC 8410 §7). */
+const PKCS8_HEAD = Buffer.from("302e020100300506032b657004220420", "hex");
+
+/**
+ * Every server holds the CA's private key, so all of them derive the same pair from it (HKDF, RFC
+ * 5869), and what one has signed any other one can verify.
+ */
+export function deriveTokenKeys(authority: Authority): TokenKeys {
+  const id = caFingerprint(authority.certificatePem);
+  // The bare number: the same however the key's file is written.
+  const { d: secret = "" } = createPrivateKey(authority.keyPem).export({ format: "jwk" });
+  const seed = hkdfSync("sha256", Buffer.from(secret, "base64url"), id, INFO, SEED_BYTES);
+  const key = Buffer.concat([PKCS8_HEAD, Buffer.from(seed)]);
+  const privateKey = createPrivateKey({ key, format: "der", type: "pkcs8" });
+  const publicKey = createPublicKey(privateKey);
+  return { id, clusterId: authority.clusterId, privateKey, publicKey };
+}
+
+export async function signToken(
+  keys: TokenKeys,
+  token: {
+    readonly id: string;
+    readonly use: TokenUse;
+    readonly user: string;
+    readonly role: Role;
+    readonly from: UnixMillis;
+    readonly until: UnixMillis;
+    /** The credential whose revocation ends this token. */
+    readonly parent?: string | null;
+  },
+): Promise<string> {
+  const { SignJWT } = await import("jose");
+  // The sessions of one certificate share its id, and must differ to be ended one by one.
+  const nonce = token.use === "session" ? randomUUID() : undefined;
+  return new SignJWT({ role: token.role, parent: token.parent ?? undefined, nonce })
+    .setProtectedHeader({ alg: ALGORITHM, kid: keys.id, typ: "JWT" })
+    .setIssuer(keys.clusterId)
+    .setAudience(token.use)
+    .setSubject(token.user)
+    .setJti(token.id)
+    .setIssuedAt(Math.floor(token.from / 1_000))
+    .setExpirationTime(Math.floor(token.until / 1_000))
+    .sign(keys.privateKey);
+}
+
+export type Verified = { readonly user: User; readonly shown: PresentedCredential };
+
+/** Or what is wrong with the token, as one sentence; never the token itself. */
+export async function verifyToken(
+  keys: TokenKeys,
+  token: string,
+  { use, now }: { readonly use: TokenUse; readonly now: UnixMillis },
+): Promise<Verified | { readonly why: string }> {
+  const { errors, jwtVerify } = await import("jose");
+  try {
+    const { payload } = await jwtVerify(token, keys.publicKey, {
+      algorithms: [ALGORITHM],
+      audience: use,
+      issuer: keys.clusterId,
+      requiredClaims: ["sub", "iat", "exp", "jti"],
+      currentDate: new Date(now),
+    });
+    const user = parsePrincipal(`user/${payload.sub}:${String(payload["role"])}`);
+    if (user?.kind !== "user") return { why: "the token names nobody" };
+    const expiresAt = ((payload.exp ?? 0) * 1_000) as UnixMillis;
+    const kind = use === "api" ? "token" : "session";
+    const shown = { kind, id: payload.jti ?? "", role: user.role, expiresAt } as const;
+    const endsWith = use === "api" ? payload["parent"] : sessionId(token);
+    return { user, shown: typeof endsWith === "string" ? { ...shown, endsWith } : shown };
+  } catch (error) {
+    if (error instanceof errors.JWTExpired) return { why: "the token has expired" };
+    if (!(error instanceof errors.JOSEError)) throw error;
+    return { why: "the token is not one of this cluster" };
+  }
+}
+
+/**
+ * Derived, so that sessions opened by earlier versions have one too. The signature is left out: it
+ * has several valid spellings.
+ */
+function sessionId(token: string): string {
+  const signed = token.slice(0, token.lastIndexOf("."));
+  return `session/${createHash("sha256").update(signed).digest("hex").slice(0, 32)}`;
+}

@@ -1,0 +1,153 @@
+import { describe, expect, test } from "bun:test";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { CommandBody, Outcome } from "../command.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import { START, TestCluster } from "../testing/test-cluster.ts";
+import { CREDENTIAL } from "./credential.ts";
+import { USER, type UserRecord } from "./user.ts";
+
+const HOUR = 3_600_000;
+
+type SetUser = Extract<CommandBody, { kind: "set-user" }>;
+
+/** Users and what they show came with the second level. */
+class AccessCluster extends TestCluster {
+  constructor() {
+    super();
+    this.run({ kind: "raise-feature-level", featureLevel: 2 });
+  }
+
+  as(user: string, body: CommandBody): Outcome | undefined {
+    return this.change(body, { level: 2, principal: `user/${user}` }).outcomes[0];
+  }
+
+  set(by: string, name: string, change: Partial<SetUser>): Outcome | undefined {
+    return this.as(by, { kind: "set-user", name, role: "", disabled: null, ...change });
+  }
+
+  give(id: string, user: string, millis = HOUR): Outcome | undefined {
+    const expiresAt = (this.now + millis) as UnixMillis;
+    const credentialId = `token/${id}`;
+    return this.as("alice", {
+      kind: "add-credential",
+      credentialId,
+      user,
+      role: "viewer",
+      note: "",
+      expiresAt,
+    });
+  }
+
+  revoke(id: string, millis = HOUR): Outcome | undefined {
+    const expiresAt = (this.now + millis) as UnixMillis;
+    return this.as("alice", { kind: "revoke-credential", credentialId: `token/${id}`, expiresAt });
+  }
+
+  user(name: string): UserRecord | undefined {
+    return this.state.records(USER).get(name);
+  }
+
+  get credentials(): readonly string[] {
+    return [...this.state.records(CREDENTIAL).values()].map(({ id, revoked }) =>
+      revoked ? `${id} revoked` : id,
+    );
+  }
+}
+
+const refused = (kind: string) => ({ kind: "refused", rejection: { kind } });
+
+describe("users", () => {
+  test("keep what is not said of them, and go without a trace", () => {
+    const cluster = new AccessCluster();
+
+    cluster.set("alice", "bob", { role: "operator" });
+    cluster.set("alice", "bob", { disabled: true });
+    const disabled = cluster.user("bob");
+    cluster.set("alice", "bob", { disabled: false });
+    const enabled = cluster.user("bob");
+    const hash = cluster.state.stateHash();
+    cluster.as("alice", { kind: "remove-user", name: "bob" });
+
+    expect(disabled).toMatchObject({ role: "operator", disabled: true, principal: "user/alice" });
+    expect(enabled).toMatchObject({ role: "operator", disabled: false, updatedAt: START });
+    expect(cluster.user("bob")).toBeUndefined();
+    expect(cluster.state.stateHash()).not.toBe(hash);
+    expect(cluster.as("alice", { kind: "remove-user", name: "bob" })).toMatchObject(
+      refused("unknown-user"),
+    );
+  });
+
+  test("the last administrator stays one, until there is another", () => {
+    const cluster = new AccessCluster();
+    const demote = () => cluster.set("alice", "alice", { role: "viewer" });
+
+    expect(demote()).toMatchObject(refused("last-admin"));
+    expect(cluster.set("alice", "alice", { disabled: true })).toMatchObject(refused("last-admin"));
+    cluster.set("alice", "alice", { role: "admin" });
+    expect(cluster.as("alice", { kind: "remove-user", name: "alice" })).toMatchObject(
+      refused("last-admin"),
+    );
+    cluster.set("alice", "bob", { role: "admin", disabled: true });
+    expect(demote()).toMatchObject(refused("last-admin"));
+    cluster.set("alice", "bob", { disabled: false });
+
+    expect(demote()).toMatchObject({ kind: "ok" });
+  });
+
+  test("two administrators who remove each other at the same time leave one", () => {
+    const cluster = new AccessCluster();
+
+    const first = cluster.set("alice", "bob", { role: "viewer" });
+    const second = cluster.set("bob", "alice", { role: "viewer" });
+
+    expect(first).toMatchObject({ kind: "ok" });
+    expect(second).toMatchObject(refused("not-an-admin"));
+  });
+});
+
+describe("tokens and certificates", () => {
+  test("are listed until they expire, revoked or not", () => {
+    const cluster = new AccessCluster();
+
+    cluster.give("one", "bob");
+    cluster.give("two", "bob", 3 * HOUR);
+    cluster.revoke("one");
+    cluster.revoke("lost", 3 * HOUR);
+    const before = cluster.credentials;
+    cluster.wait(2 * HOUR);
+    cluster.give("three", "bob");
+
+    expect(before).toEqual(["token/one revoked", "token/two", "token/lost revoked"]);
+    expect(cluster.credentials).toEqual(["token/two", "token/lost revoked", "token/three"]);
+    expect(cluster.revoke("lost")).toMatchObject({ existed: true });
+  });
+
+  test("a user who makes very many fills the list for nobody else, and no revocation is lost", () => {
+    const cluster = new AccessCluster();
+    cluster.give("bad", "bob");
+    cluster.revoke("bad");
+
+    for (let i = 0; i < 600; i++) cluster.give(`bob-${i}`, "bob");
+
+    expect(cluster.credentials).toHaveLength(500);
+    expect(cluster.credentials[0]).toBe("token/bad revoked");
+    expect(cluster.credentials.at(-1)).toBe("token/bob-599");
+  });
+
+  test("from the access level on, no valid credential is dropped and the table is larger", () => {
+    const cluster = new AccessCluster();
+    for (let i = 0; i < 4_000; i++) cluster.give(`${i}`, `user-${i % 8}`);
+    cluster.run({ kind: "raise-feature-level", featureLevel: ACCESS_LEVEL });
+
+    expect(cluster.give("more", "user-0")).toMatchObject({ kind: "ok" });
+    expect(cluster.credentials).toHaveLength(4_001);
+  });
+
+  test("what was given out leaves room for what must be refused", () => {
+    const cluster = new AccessCluster();
+    for (let i = 0; i < 4_000; i++) cluster.give(`${i}`, `user-${i % 100}`);
+
+    expect(cluster.give("more", "eve")).toMatchObject(refused("too-many-credentials"));
+    expect(cluster.revoke("lost")).toMatchObject({ kind: "ok" });
+  });
+});

@@ -1,0 +1,40 @@
+import type { Applying } from "../applying.ts";
+import type { CommandBody, Outcome } from "../command.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import { forgetExpired } from "../forget-expired.ts";
+import { CREDENTIAL, type CredentialRecord } from "./credential.ts";
+
+type AddCredential = Extract<CommandBody, { kind: "add-credential" }>;
+
+/** Below `ACCESS_LEVEL`, a user with this many records loses the oldest valid one to a new one. */
+export const EVICTED_FROM = 500;
+
+/** The whole list must fit into one response. The API keeps each user well below this. */
+export const credentialsMax = (featureLevel: number): number =>
+  featureLevel < ACCESS_LEVEL ? 4_000 : 15_000;
+
+/** Lists a token or a certificate that was made. */
+export function applyAddCredential(applying: Applying, command: AddCredential): Outcome {
+  const { state, at: createdAt, principal } = applying;
+  const { credentialId: id, user, role, note, expiresAt } = command;
+  const records = state.records(CREDENTIAL);
+  if (records.has(id)) return applying.done(true);
+  forgetExpired(applying);
+  if (state.featureLevel < ACCESS_LEVEL) forgetOldest(applying, user);
+  const limit = credentialsMax(state.featureLevel);
+  if (records.size >= limit) {
+    return { kind: "refused", rejection: { kind: "too-many-credentials", limit } };
+  }
+  const made = { id, user, role, note, createdAt, expiresAt, revoked: false, principal };
+  applying.put(CREDENTIAL, made);
+  return applying.done();
+}
+
+/** It still opens what it did, and can still be revoked: it is listed no more. */
+function forgetOldest(applying: Applying, user: string): void {
+  const isOfUser = (one: CredentialRecord): boolean => one.user === user;
+  const listed = [...applying.state.records(CREDENTIAL).values()].filter(isOfUser);
+  if (listed.length < EVICTED_FROM) return;
+  const oldest = listed.find(({ revoked }) => !revoked);
+  if (oldest !== undefined) applying.remove(CREDENTIAL, oldest.id);
+}

@@ -1,0 +1,44 @@
+import type { JobId } from "../../model/ids.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import type { Rejection, SubmittedFlow } from "../command.ts";
+import { FLOW } from "../flows/flow.ts";
+
+/**
+ * An id is also an idempotency key, and anyone can compute the id of another user's key. It answers
+ * only its owner, whatever the caller's role. The API checks this at every feature level; the state
+ * machine checks it again from `ACCESS_LEVEL` on.
+ */
+export function rejectJobIds(
+  view: ClusterView,
+  principal: string,
+  ids: readonly JobId[],
+): Rejection | null {
+  for (const id of ids) {
+    const job = view.jobs.get(id) ?? view.expired(id);
+    // Jobs that expired below `ACCESS_LEVEL` have no recorded owner, and must still not run twice.
+    if (job === undefined || job.principal === "") continue;
+    if (!mayAccess({ principal }, job)) return { kind: "id-taken", id };
+  }
+  return null;
+}
+
+/** The id of a flow or of a schedule run, and the job ids that are derived from it. */
+type FlowIds = { readonly flowId: string; readonly jobIds: readonly JobId[] };
+
+export const idsOf = ({ flowId, jobs }: SubmittedFlow): FlowIds => ({
+  flowId,
+  jobIds: jobs.map(({ jobId }) => jobId),
+});
+
+export function rejectFlowIds(
+  view: ClusterView,
+  principal: string,
+  { flowId, jobIds }: FlowIds,
+): Rejection | null {
+  const known = view.records(FLOW).get(flowId);
+  if (known !== undefined && !mayAccess({ principal }, known)) {
+    return { kind: "id-taken", id: flowId };
+  }
+  return rejectJobIds(view, principal, jobIds);
+}

@@ -1,0 +1,47 @@
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { isUserOf, type Secret } from "../secrets/secret.ts";
+import { CREDENTIAL } from "./credential.ts";
+import { USER, type UserRole } from "./user.ts";
+
+/** An upper bound: it takes rights away from a job or schedule, and never adds any. */
+export type OwnerRights = { readonly maySubmit: boolean; readonly mayBeAdmin: boolean };
+
+type Users = Pick<ClusterView, "records">;
+
+/**
+ * What an owner may do now, for work that is done in their name while they are not calling: schedule
+ * runs, reruns, secrets at the start of a job, notifications.
+ */
+export function ownerRights(view: Users, principal: string): OwnerRights {
+  const user = view.records(USER).get(principal.replace("user/", ""));
+  if (user?.disabled) return { maySubmit: false, mayBeAdmin: false };
+  // Without a role on record, the credential that created the work decides.
+  return rightsOf([user?.role || "admin"]);
+}
+
+/** What the listed credentials of a user allow: all that is known once their record is removed. */
+export function credentialRights(view: Users, name: string, now: number): OwnerRights {
+  const valid = [...view.records(CREDENTIAL).values()].filter(
+    ({ user, revoked, expiresAt }) => user === name && !revoked && expiresAt > now,
+  );
+  return rightsOf(valid.map(({ role }) => role || "viewer"));
+}
+
+const rightsOf = (roles: readonly UserRole[]): OwnerRights => ({
+  maySubmit: roles.some((role) => role !== "viewer"),
+  mayBeAdmin: roles.includes("admin"),
+});
+
+/**
+ * Whether a job that was admitted (`submit-jobs.ts`) may still use a secret. If the secret's users
+ * have not changed since and its owner is not among them, an administrator submitted it.
+ */
+export function mayStillUse(
+  view: Users,
+  secret: Secret,
+  job: Pick<Job, "principal" | "submittedIndex">,
+): boolean {
+  const { maySubmit, mayBeAdmin } = ownerRights(view, job.principal);
+  if (isUserOf(secret, job.principal)) return maySubmit;
+  return mayBeAdmin && job.submittedIndex > secret.usersSince;
+}

@@ -1,0 +1,35 @@
+import { mayAccess } from "../../security/ownership.ts";
+import type { Applying } from "../applying.ts";
+import type { CommandBody, Outcome } from "../command.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import { SCHEDULE } from "../schedules/schedule.ts";
+import { credentialRights } from "./owner-rights.ts";
+import { requireAdmin } from "./require-admin.ts";
+import { USER } from "./user.ts";
+
+type RemoveUser = Extract<CommandBody, { kind: "remove-user" }>;
+
+/** The role in somebody's certificates holds again. */
+export function applyRemoveUser(applying: Applying, { name }: RemoveUser): Outcome {
+  const before = applying.state.records(USER).get(name);
+  if (before === undefined) return { kind: "refused", rejection: { kind: "unknown-user", name } };
+  // Nobody knows here what their certificate says.
+  const after = before.role === "" ? { ...before, disabled: false } : null;
+  const rejection = requireAdmin(applying, name, after);
+  if (rejection !== null) return { kind: "refused", rejection };
+  applying.remove(USER, name);
+  if (applying.state.featureLevel >= ACCESS_LEVEL && before.role !== "") {
+    dropAdminRights(applying, name);
+  }
+  return applying.done();
+}
+
+/** The record may have been what made them an administrator, or what demoted them. */
+function dropAdminRights(applying: Applying, name: string): void {
+  const { state, at } = applying;
+  if (credentialRights(state, name, at).mayBeAdmin) return;
+  for (const schedule of [...state.records(SCHEDULE).values()]) {
+    if (!schedule.mayUseAll || !mayAccess({ principal: `user/${name}` }, schedule)) continue;
+    applying.put(SCHEDULE, { ...schedule, mayUseAll: false });
+  }
+}

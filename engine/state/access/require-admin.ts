@@ -1,0 +1,27 @@
+import type { Applying } from "../applying.ts";
+import type { Rejection } from "../command.ts";
+import { USER, type UserRecord } from "./user.ts";
+
+/**
+ * Who changes others stays an administrator, so only a change of oneself can leave none. Two who
+ * take it from each other at the same time do so one after the other: the second may not any more.
+ */
+export function requireAdmin(
+  { state, principal }: Applying,
+  name: string,
+  after: UserRecord | null,
+): Rejection | null {
+  const users = state.records(USER);
+  const author = users.get(principal.replace("user/", ""));
+  if (author !== undefined && !mayBeAdmin(author)) {
+    return { kind: "not-an-admin", name: author.id };
+  }
+  if (principal !== `user/${name}` || (after !== null && mayBeAdmin(after))) return null;
+  for (const other of users.values()) {
+    if (other.id !== name && other.role === "admin" && !other.disabled) return null;
+  }
+  return { kind: "last-admin", name };
+}
+
+const mayBeAdmin = ({ role, disabled }: UserRecord): boolean =>
+  !disabled && (role === "admin" || role === "");

@@ -1,0 +1,95 @@
+import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import type { JoinToken, NodeRecord } from "../cluster-state.ts";
+import type { CommandBody, Outcome, Rejection } from "../command.ts";
+import type { ClusterState } from "../create-state.ts";
+
+type RedeemJoinToken = Extract<CommandBody, { kind: "redeem-join-token" }>;
+
+/**
+ * A node joins: it gets a name and a number that nobody ever had. Asking again with the same store
+ * finds the node that is there already, so that a lost answer costs nothing; until it has registered,
+ * that is how it says that it listens elsewhere now. Expiry is judged in replicated time.
+ */
+export function applyRedeemJoinToken(applying: Applying, command: RedeemJoinToken): Outcome {
+  const { state } = applying;
+  const { node, tokenId, secretHash } = command;
+  const token = state.joinTokens.get(tokenId);
+  const refused = rejectionFor(token, secretHash, applying);
+  if (token === undefined || refused !== null) {
+    return { kind: "refused", rejection: refused ?? { kind: "bad-token", why: "unknown" } };
+  }
+  const known = nodeOfStore(state, node.storeId);
+  if (known !== undefined) {
+    const { rpcAddress, httpAddress } = node;
+    if (!known.registered) applying.putNode({ ...known, rpcAddress, httpAddress });
+    return applying.done(true);
+  }
+  const rejection = token.usesLeft === 0 ? USED_UP : rejectionForNode(state, node);
+  if (rejection !== null) return { kind: "refused", rejection };
+
+  applying.putJoinToken({ ...token, usesLeft: token.usesLeft - 1 });
+  addNode(applying, token, node);
+  return applying.done();
+}
+
+const USED_UP: Rejection = { kind: "bad-token", why: "used-up" };
+
+function rejectionFor(
+  token: JoinToken | undefined,
+  secretHash: string,
+  { at }: Applying,
+): Rejection | null {
+  if (token === undefined) return { kind: "bad-token", why: "unknown" };
+  if (token.secretHash !== secretHash) return { kind: "bad-token", why: "wrong-secret" };
+  if (token.revoked) return { kind: "bad-token", why: "revoked" };
+  return token.expiresAt <= at ? { kind: "bad-token", why: "expired" } : null;
+}
+
+function rejectionForNode(state: ClusterState, node: RedeemJoinToken["node"]): Rejection | null {
+  if (node.featureLevel < state.featureLevel) {
+    return { kind: "feature-level", featureLevel: state.featureLevel };
+  }
+  if (node.name === "") return null;
+  if (state.formerNodes.has(node.name)) return { kind: "removed-node", nodeId: node.name };
+  return state.nodes.has(node.name) ? { kind: "name-taken", nodeId: node.name } : null;
+}
+
+function nodeOfStore(state: ClusterState, storeId: string): NodeRecord | undefined {
+  for (const node of state.nodes.values()) if (node.storeId === storeId) return node;
+  return undefined;
+}
+
+function addNode(applying: Applying, token: JoinToken, node: RedeemJoinToken["node"]): void {
+  const { state } = applying;
+  const isServer = token.role === "server";
+  const peerId = isServer ? state.nextPeerId : NOBODY;
+  if (isServer) state.setNextPeerId((peerId + 1) as PeerId);
+  applying.putNode({
+    id: node.name === "" ? freeName(state, isServer ? "n" : "w", peerId) : node.name,
+    peerId,
+    seat: isServer ? node.seat : "none",
+    storeId: node.storeId,
+    roles: [token.role],
+    rpcAddress: node.rpcAddress,
+    httpAddress: node.httpAddress,
+    liveness: "alive",
+    drain: null,
+    cpuMillis: 0,
+    memoryBytes: 0,
+    slots: 0,
+    drivers: [],
+    labels: {},
+    featureLevel: node.featureLevel,
+    version: node.version,
+    registered: false,
+  });
+}
+
+/** `n4` for peer 4, as long as nobody has that name or had it. */
+function freeName(state: ClusterState, letter: string, peerId: PeerId): NodeId {
+  for (let number = Math.max(peerId, 1); ; number++) {
+    const name = `${letter}${number}` as NodeId;
+    if (!state.nodes.has(name) && !state.formerNodes.has(name)) return name;
+  }
+}

@@ -1,0 +1,80 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { isJobId, type JobId } from "../../model/ids.ts";
+import { type JobSpec, secretsOf } from "../../model/job-spec.ts";
+import type { SubmittedFlow } from "../command.ts";
+import { encodeSpec } from "../jobs/spec-codec.ts";
+import { elementId } from "./element-id.ts";
+
+export type NamedSpec = {
+  readonly name: string;
+  readonly spec: JobSpec;
+  /** The job that it is another try of. */
+  readonly rerunOf?: JobId;
+};
+
+export type UnboundFlow = {
+  readonly flowId: string;
+  readonly name: string;
+  readonly jobs: readonly NamedSpec[];
+};
+
+export type FlowError =
+  | { readonly kind: "twice"; readonly name: string }
+  | { readonly kind: "unknown"; readonly name: string; readonly after: string }
+  /** Each waits for the next one, and the last for the first. */
+  | { readonly kind: "cycle"; readonly path: readonly string[] };
+
+/**
+ * Gives each job of a flow its id, which follows from the flow's, and brings them into an order in
+ * which each stands behind those that it waits for. Names in `after` become ids; what is no name here
+ * must be the id of a job outside.
+ */
+export function bindFlow({ flowId, name, jobs }: UnboundFlow): Result<SubmittedFlow, FlowError> {
+  const ids = new Map(jobs.map((job, i) => [job.name, elementId(flowId, i)]));
+  if (ids.size < jobs.length) {
+    const names = jobs.map((job) => job.name);
+    const twice = names.find((one, i) => names.indexOf(one) !== i);
+    return err({ kind: "twice", name: twice ?? "" });
+  }
+  const ordered = inOrder(jobs);
+  if (!ordered.ok) return ordered;
+  const bound: SubmittedFlow["jobs"][number][] = [];
+  for (const { name: member, spec, ...rerun } of ordered.value) {
+    const after = spec.after.map(({ job, when }) => ({ job: ids.get(job) ?? job, when }));
+    const unknown = after.find(({ job }) => !isJobId(job));
+    if (unknown !== undefined) return err({ kind: "unknown", name: member, after: unknown.job });
+    const jobId = ids.get(member) ?? elementId(flowId, 0);
+    const secrets = secretsOf(spec);
+    const submitted = { name: member, jobId, spec: encodeSpec({ ...spec, after }), ...rerun };
+    bound.push(secrets.length === 0 ? submitted : { ...submitted, secrets });
+  }
+  return ok({ flowId, name, jobs: bound });
+}
+
+/** As they were given, but for those that wait for later ones. */
+function inOrder(jobs: readonly NamedSpec[]): Result<readonly NamedSpec[], FlowError> {
+  const byName = new Map(jobs.map((job) => [job.name, job]));
+  const done = new Set<string>();
+  const path: string[] = [];
+  const ordered: NamedSpec[] = [];
+  const visit = (job: NamedSpec): FlowError | null => {
+    if (done.has(job.name)) return null;
+    const start = path.indexOf(job.name);
+    if (start >= 0) return { kind: "cycle", path: [...path.slice(start), job.name] };
+    path.push(job.name);
+    for (const dependency of job.spec.after) {
+      const before = byName.get(dependency.job);
+      const fault = before === undefined ? null : visit(before);
+      if (fault !== null) return fault;
+    }
+    path.pop();
+    done.add(job.name);
+    ordered.push(job);
+    return null;
+  };
+  for (const job of jobs) {
+    const fault = visit(job);
+    if (fault !== null) return err(fault);
+  }
+  return ok(ordered);
+}

@@ -1,0 +1,122 @@
+import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { Dependency } from "../../model/job-spec.ts";
+import type { Applying } from "../applying.ts";
+import type { JobState } from "../cluster-state.ts";
+import type { ClusterState } from "../create-state.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
+import { addDeadLetter } from "../jobs/dead-letters.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import { addNotifications } from "../notifications/add-notifications.ts";
+import type { StoredJob } from "../store/state-store.ts";
+import { beginArray, noteElementBegin, noteElementEnd } from "./arrays.ts";
+import { isElement } from "./job-relations.ts";
+
+/**
+ * What the end of a job, or a change of what keeps it, means for others: jobs that waited for it
+ * begin or never will, its key goes to the next one, its array makes another element. Called once
+ * after each entry, until nothing follows any more.
+ */
+export function followJobs(applying: Applying): void {
+  // What follows is added while this goes on, and comes too.
+  for (const job of applying.toFollow) {
+    if (isElement(job)) {
+      followElement(applying, job);
+      continue;
+    }
+    if (isJobFinished(job)) followEnd(applying, job);
+    if (job.spec.relates) passKeyOn(applying, job);
+  }
+}
+
+function followEnd(applying: Applying, job: StoredJob): void {
+  if (job.state === "failed") addDeadLetter(applying, job);
+  addNotifications(applying, job);
+  followDependents(applying, job);
+}
+
+function followElement(applying: Applying, job: StoredJob): void {
+  if (isJobFinished(job)) {
+    noteElementEnd(applying, job);
+    followDependents(applying, job);
+  } else if (job.state === "assigned" && job.run?.attempt === 1) {
+    noteElementBegin(applying, job);
+  }
+}
+
+function followDependents(applying: Applying, { id }: StoredJob): void {
+  const { relations, jobs } = applying.state;
+  for (const dependent of relations.dependentsOf(id, jobs)) reconsider(applying, dependent);
+}
+
+/** A blocked job begins when nothing is in its way, and ends when something always will be. */
+export function reconsider(applying: Applying, job: StoredJob): void {
+  const spec = specOf(job.spec);
+  const { state, index, at } = applying;
+  const obstacle = obstacleIn(state, spec.after);
+  if (obstacle === "lasting") {
+    applying.putJob({
+      ...job,
+      state: "failed",
+      reason: "dependency",
+      updatedIndex: index,
+      run: { ...(job.run ?? NEVER_RUN), finishedAt: at, detail: whyNever(state, spec.after) },
+    });
+    return;
+  }
+  const key = spec.concurrency?.key;
+  if (obstacle !== null || (key !== undefined && state.relations.holderOf(key) !== null)) return;
+  if (spec.array !== null) beginArray(applying, job, spec.array);
+  else applying.putJob({ ...job, reason: reasonToWait(job, at), updatedIndex: index });
+}
+
+/** Nobody keeps it from starting, but maybe the pause after its last attempt. */
+export const reasonToWait = ({ run }: StoredJob, at: UnixMillis): "queued" | "backoff" =>
+  (run?.notBefore ?? 0) <= at ? "queued" : "backoff";
+
+function passKeyOn(applying: Applying, job: StoredJob): void {
+  const key = specOf(job.spec).concurrency?.key;
+  if (key === undefined) return;
+  const { relations } = applying.state;
+  if (!relations.takeFreed(key) || relations.holderOf(key) !== null) return;
+  for (const next of relations.blockedWith(key)) {
+    reconsider(applying, next);
+    if (relations.holderOf(key) !== null) return;
+  }
+}
+
+/** Null: all that it waits for has ended as it needs. */
+function obstacleIn(
+  state: ClusterState,
+  after: readonly Dependency[],
+): "passing" | "lasting" | null {
+  let isPassing = false;
+  for (const dependency of after) {
+    const end = endOf(state, dependency.job as JobId);
+    if (end === null) isPassing = true;
+    else if (!suits(dependency, end)) return "lasting";
+  }
+  return isPassing ? "passing" : null;
+}
+
+/** Null: it is not over. One that nobody remembers was over long ago, and nobody knows how. */
+function endOf(state: ClusterState, id: JobId): JobState | null {
+  const job = state.jobs.get(id);
+  if (job !== undefined) return isJobFinished(job) ? job.state : null;
+  return state.expired(id)?.state ?? "cancelled";
+}
+
+const suits = ({ when }: Dependency, end: JobState): boolean =>
+  when === "any" || (end === "completed") === (when === "success");
+
+function whyNever(state: ClusterState, after: readonly Dependency[]): string {
+  for (const dependency of after) {
+    const id = dependency.job as JobId;
+    const end = endOf(state, id);
+    if (end === null || suits(dependency, end)) continue;
+    const job = state.jobs.get(id);
+    const name = job === undefined ? id : `${id} (${specOf(job.spec).name})`;
+    return `needs ${dependency.when} of ${name}, which is ${end}`;
+  }
+  return "";
+}

@@ -1,0 +1,176 @@
+import type { JobId } from "../../model/ids.ts";
+import type { Job } from "../cluster-state.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import { byQueuePosition, ordinalOf } from "../store/pending-queue.ts";
+import { SortedChunks } from "../store/sorted-chunks.ts";
+import type { StoredJob } from "../store/state-store.ts";
+import { DisplacedElements } from "./displaced-elements.ts";
+
+type QueuePosition = Parameters<typeof byQueuePosition>[0];
+
+/** Who has a key, and which jobs wait for it, in the order of the queue. */
+type KeyHolders = {
+  holder: JobId | null;
+  readonly blocked: SortedChunks<StoredJob, QueuePosition>;
+};
+
+/** The elements of an array that are not over, and how many of them were never assigned. */
+type LiveElements = { readonly ids: Set<JobId>; waiting: number };
+
+const NONE: ReadonlySet<JobId> = new Set();
+
+/**
+ * What jobs have to do with one another, found from the jobs themselves: told of every change of a
+ * job that relates to others, written nowhere. Mutable; owned by the state store.
+ */
+export class JobRelations {
+  readonly displaced = new DisplacedElements();
+  readonly #dependents = new Map<JobId, Set<JobId>>();
+  /** Jobs that are not over, by their user and by those that they come after. */
+  readonly #followers = new Map<string, Set<JobId>>();
+  readonly #keys = new Map<string, KeyHolders>();
+  /** Keys that somebody has given back in this entry. */
+  readonly #freed = new Set<string>();
+  readonly #elements = new Map<JobId, LiveElements>();
+  /** By the job that was run again; those that have gone are left out. */
+  readonly #reruns = new Map<JobId, Set<JobId>>();
+
+  /** A job as it was, null when it is new, and as it is. */
+  note(before: StoredJob | null, job: StoredJob): void {
+    if (isElement(job)) {
+      this.#noteElement(before, job);
+    } else if (job.spec.relates) {
+      this.#noteDependent(job);
+      this.#noteKey(before, job);
+    }
+  }
+
+  /** Jobs that wait for this one, and maybe for others, in the order of their submission. */
+  dependentsOf(id: JobId, jobs: ReadonlyMap<JobId, StoredJob>): readonly StoredJob[] {
+    const dependents: StoredJob[] = [];
+    for (const dependent of this.#dependents.get(id) ?? NONE) {
+      const job = jobs.get(dependent);
+      if (job !== undefined) dependents.push(job);
+    }
+    return dependents.sort((a, b) => ordinalOf(a.queueKey) - ordinalOf(b.queueKey));
+  }
+
+  /** A job of this user that comes after that one and is not over. */
+  followerOf(id: JobId, principal: string): JobId | undefined {
+    const [first] = this.#followers.get(`${id} ${principal}`) ?? NONE;
+    return first;
+  }
+
+  /** The one job that may run with this key just now. */
+  holderOf(key: string): JobId | null {
+    return this.#keys.get(key)?.holder ?? null;
+  }
+
+  /** True once after the holder of the key has given it back. */
+  takeFreed(key: string): boolean {
+    return this.#freed.delete(key);
+  }
+
+  /** Those that wait for the key, or for something else before they can ask for it. */
+  blockedWith(key: string): readonly StoredJob[] {
+    return [...(this.#keys.get(key)?.blocked ?? [])];
+  }
+
+  liveElements(array: JobId): ReadonlySet<JobId> {
+    return this.#elements.get(array)?.ids ?? NONE;
+  }
+
+  /** Of the live elements those that no node has had yet. */
+  waitingElements(array: JobId): number {
+    return this.#elements.get(array)?.waiting ?? 0;
+  }
+
+  /** Any new job, whether or not its spec relates it to others. */
+  add(job: StoredJob): void {
+    const { id, links } = job;
+    this.displaced.add(job);
+    if (links === null || links.rerunOf === "") return;
+    const reruns = this.#reruns.get(links.rerunOf) ?? new Set<JobId>();
+    this.#reruns.set(links.rerunOf, reruns.add(id));
+  }
+
+  remove(job: StoredJob): void {
+    const { id, links } = job;
+    this.displaced.remove(job);
+    if (links === null || links.rerunOf === "") return;
+    const reruns = this.#reruns.get(links.rerunOf);
+    if (reruns?.delete(id) && reruns.size === 0) this.#reruns.delete(links.rerunOf);
+  }
+
+  /** In the order of their submission. */
+  rerunsOf(id: JobId): ReadonlySet<JobId> {
+    return this.#reruns.get(id) ?? NONE;
+  }
+
+  reranJobs(): Iterable<JobId> {
+    return this.#reruns.keys();
+  }
+
+  #noteElement(before: StoredJob | null, job: StoredJob): void {
+    const array = job.links?.array;
+    if (array === undefined || array === "") return;
+    const live = this.#elements.get(array) ?? { ids: new Set<JobId>(), waiting: 0 };
+    this.#elements.set(array, live);
+    const waited = before !== null && isNew(before);
+    if (waited !== isNew(job)) live.waiting += waited ? -1 : 1;
+    if (isJobFinished(job)) live.ids.delete(job.id);
+    else live.ids.add(job.id);
+    if (live.ids.size === 0) this.#elements.delete(array);
+  }
+
+  #noteDependent(job: StoredJob): void {
+    const waits = job.state === "pending" && job.reason === "blocked";
+    for (const { job: id } of specOf(job.spec).after) {
+      noteIn(this.#dependents, id as JobId, { id: job.id, isThere: waits });
+      noteIn(this.#followers, `${id} ${job.principal}`, {
+        id: job.id,
+        isThere: !isJobFinished(job),
+      });
+    }
+  }
+
+  #noteKey(before: StoredJob | null, job: StoredJob): void {
+    const key = specOf(job.spec).concurrency?.key;
+    if (key === undefined) return;
+    const holders = this.#keys.get(key) ?? {
+      holder: null,
+      blocked: new SortedChunks(byQueuePosition),
+    };
+    this.#keys.set(key, holders);
+    if (before !== null && isBlocked(before)) holders.blocked.remove(before);
+    if (isBlocked(job)) holders.blocked.insert(job);
+    if (holdsKey(job)) holders.holder = job.id;
+    else if (holders.holder === job.id) {
+      holders.holder = null;
+      this.#freed.add(key);
+    }
+    if (holders.holder === null && holders.blocked.size === 0) this.#keys.delete(key);
+  }
+}
+
+function noteIn<K>(
+  sets: Map<K, Set<JobId>>,
+  key: K,
+  { id, isThere }: { readonly id: JobId; readonly isThere: boolean },
+): void {
+  const ids = sets.get(key) ?? new Set<JobId>();
+  if (isThere) sets.set(key, ids.add(id));
+  else if (ids.delete(id) && ids.size === 0) sets.delete(key);
+}
+
+export const isElement = ({ links }: Pick<Job, "links">): boolean =>
+  links !== null && links.array !== "";
+
+const isNew = (job: StoredJob): boolean => job.state === "pending" && job.run === null;
+
+const isBlocked = (job: StoredJob): boolean => job.state === "pending" && job.reason === "blocked";
+
+/** It runs, or nothing but room keeps it from running. */
+const holdsKey = (job: StoredJob): boolean =>
+  !isJobFinished(job) && job.reason !== "blocked" && job.reason !== "held";

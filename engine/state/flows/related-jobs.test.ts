@@ -1,0 +1,222 @@
+import { describe, expect, test } from "bun:test";
+import type { JobId } from "../../model/ids.ts";
+import type { ArraySpec, JobSpec, Overlap } from "../../model/job-spec.ts";
+import { encodeSpec } from "../jobs/spec-codec.ts";
+import { restoreState } from "../snapshot/restore-state.ts";
+import { decodeState } from "../snapshot/state-loader.ts";
+import { encodeState } from "../snapshot/state-walk.ts";
+import { job, node, nodeInfo, specWith, TestCluster } from "../testing/test-cluster.ts";
+import { elementId } from "./element-id.ts";
+
+const cluster = (): TestCluster => new TestCluster({ nodes: 2, featureLevel: 3 });
+
+const keyed = (overlap: Overlap): Partial<JobSpec> => ({ concurrency: { key: "deploy", overlap } });
+const arrayOf = (change: Partial<ArraySpec>): Partial<JobSpec> => ({
+  array: { count: 4, maxParallel: 0, items: [], only: [], ...change },
+});
+
+const wait = ({ state, reason }: { state: string; reason: string }) => `${state}/${reason}`;
+const waits = (one: TestCluster, ...numbers: readonly number[]) =>
+  numbers.map((number) => wait(one.job(number)));
+const hold = (one: TestCluster, number: number) =>
+  one.run({ kind: "hold-job", jobId: job(number) });
+
+function assignElement(one: TestCluster, jobId: JobId): void {
+  const assignment = { jobId, number: 1, nodeId: node(1), cause: "first" } as const;
+  one.change({ kind: "assign-attempts", assignments: [assignment] });
+}
+
+function endElement(one: TestCluster, jobId: JobId): void {
+  const [attempt] = one.state.attemptsOf(jobId);
+  if (attempt === undefined) throw new Error("it was assigned");
+  one.reportAttempt(attempt, { end: "exited", exitCode: 0 });
+}
+
+describe("a plan that was made before", () => {
+  test("a hold starts nothing", () => {
+    const one = cluster();
+    one.submit(1);
+    hold(one, 1);
+
+    one.assign(1);
+
+    expect(waits(one, 1)).toEqual(["pending/held"]);
+  });
+
+  test("the key went to another job starts nothing", () => {
+    const one = cluster();
+    one.submit(1, keyed("queue"));
+    one.submit(2, keyed("queue"));
+    hold(one, 1);
+    one.run({ kind: "release-job", jobId: job(1) });
+
+    one.assign(1);
+
+    expect(waits(one, 1, 2)).toEqual(["pending/blocked", "pending/queued"]);
+  });
+});
+
+describe("a late failure of a job that will be tried again", () => {
+  const again = { retries: { ...specWith().retries, count: 3 } };
+
+  test("does not release it", () => {
+    const one = cluster();
+    one.start(1, again);
+    one.mark(1, "lost");
+    hold(one, 1);
+
+    one.finish(1, 1);
+
+    expect(waits(one, 1)).toEqual(["pending/held"]);
+    expect(one.job(1).run?.failures).toBe(1);
+  });
+
+  test("does not give it the key of another one", () => {
+    const one = cluster();
+    one.start(1, { ...again, ...keyed("queue") });
+    one.submit(2, keyed("queue"));
+    one.mark(1, "lost");
+    hold(one, 1);
+    one.run({ kind: "release-job", jobId: job(1) });
+
+    one.finish(1, 1);
+
+    expect(waits(one, 1, 2)).toEqual(["pending/blocked", "pending/queued"]);
+  });
+});
+
+test("a released job with a key goes on with the pause after its last attempt", () => {
+  const one = cluster();
+  one.start(1, { ...keyed("queue"), retries: { ...specWith().retries, count: 3 } });
+  one.finish(1, 1);
+  hold(one, 1);
+
+  one.run({ kind: "release-job", jobId: job(1) });
+
+  expect(waits(one, 1)).toEqual(["pending/backoff"]);
+});
+
+test("a job may wait for one element of an array", () => {
+  const one = cluster();
+  one.submit(1, arrayOf({}));
+  one.submit(2, { after: [{ job: elementId(job(1), 2), when: "success" }] });
+  expect(waits(one, 2)).toEqual(["pending/blocked"]);
+
+  assignElement(one, elementId(job(1), 2));
+  endElement(one, elementId(job(1), 2));
+
+  expect(waits(one, 1, 2)).toEqual(["running/", "pending/queued"]);
+});
+
+test("an array goes on past elements whose ids belong to others", () => {
+  const one = cluster();
+  const spec = encodeSpec(specWith());
+  const taken = [0, 1].map((index) => ({ jobId: elementId(job(1), index), spec }));
+  one.change({ kind: "submit-jobs", jobs: taken });
+
+  one.submit(1, arrayOf({ count: 3, maxParallel: 1 }));
+  assignElement(one, elementId(job(1), 2));
+  endElement(one, elementId(job(1), 2));
+
+  expect(waits(one, 1)).toEqual(["failed/elements"]);
+});
+
+test("jobs of a flow do not replace one another", () => {
+  const one = cluster();
+  const jobs = [1, 2].map((number) => ({
+    name: `j${number}`,
+    jobId: job(number),
+    spec: encodeSpec(
+      specWith({ ...keyed("replace"), after: number === 1 ? [] : [{ job: job(1), when: "any" }] }),
+    ),
+  }));
+
+  one.run({ kind: "submit-flow", flow: { flowId: "f1", name: "f", jobs }, mayUseAll: false });
+
+  expect(waits(one, 1, 2)).toEqual(["pending/queued", "pending/blocked"]);
+});
+
+test("elements have the same place on a node that was loaded after newer jobs had gone", () => {
+  const one = cluster();
+  one.submit(1, arrayOf({ count: 2, maxParallel: 1 }));
+  one.submit(2);
+  one.cancel(2);
+  one.collect(2);
+  const loaded = decodeState(encodeState(one.state));
+  if (!loaded.ok) throw new Error(loaded.error);
+  const other = new TestCluster({ state: loaded.value });
+  const second = elementId(job(1), 1);
+
+  for (const each of [one, other]) {
+    assignElement(each, elementId(job(1), 0));
+    endElement(each, elementId(job(1), 0));
+  }
+
+  expect(other.state.orderOf(second)).toBe(one.state.orderOf(second));
+});
+
+describe("an array comes to its end", () => {
+  const element = (index: number): JobId => elementId(job(1), index);
+  const run = (one: TestCluster, index: number): void => {
+    assignElement(one, element(index));
+    endElement(one, element(index));
+  };
+
+  test("when its last elements are cancelled one by one", () => {
+    const one = cluster();
+    one.submit(1, arrayOf({ count: 3, maxParallel: 1 }));
+    run(one, 0);
+
+    for (const index of [1, 2]) one.run({ kind: "cancel-job", jobId: element(index) });
+
+    expect(waits(one, 1)).toEqual(["failed/elements"]);
+    expect(one.job(1).run?.detail).toBe("0 failed and 2 cancelled of 3");
+  });
+
+  test("while the records of its first elements go", () => {
+    const one = cluster();
+    one.submit(1, arrayOf({ count: 3, maxParallel: 1 }));
+
+    for (const index of [0, 1, 2]) {
+      run(one, index);
+      one.change({ kind: "collect-jobs", jobIds: [element(index)], rule: "room" });
+    }
+
+    expect(waits(one, 1)).toEqual(["completed/"]);
+  });
+
+  test("in a restored cluster, where those that ran begin again", () => {
+    const one = cluster();
+    one.submit(1, arrayOf({ count: 3, maxParallel: 1 }));
+    run(one, 0);
+    assignElement(one, element(1));
+    const members = [nodeInfo(1, { featureLevel: 3 })];
+    const bootstrap = { clusterId: "c2", clusterName: "test", at: one.now, members };
+
+    const other = new TestCluster({ state: restoreState(one.state, bootstrap) });
+    other.now = one.now;
+    for (const member of members) other.run({ kind: "register-node", node: member });
+    const again = { jobId: element(1), number: 2, nodeId: node(1), cause: "node-lost" } as const;
+    other.change({ kind: "assign-attempts", assignments: [again] });
+    const attempt = other.state.attemptsOf(element(1)).at(-1);
+    if (attempt === undefined) throw new Error("it was assigned");
+    other.reportAttempt(attempt, { end: "exited", exitCode: 0 });
+    run(other, 2);
+
+    expect(waits(other, 1)).toEqual(["completed/"]);
+  });
+});
+
+test("a key that comes free while the next one is held goes to the one after it, then back", () => {
+  const one = cluster();
+  one.start(1, keyed("queue"));
+  for (const number of [2, 3]) one.submit(number, keyed("queue"));
+  hold(one, 2);
+
+  one.finish(1, 0);
+  expect(waits(one, 2, 3)).toEqual(["pending/held", "pending/queued"]);
+  one.run({ kind: "release-job", jobId: job(2) });
+  one.cancel(3);
+
+  expect(waits(one, 2, 3)).toEqual(["pending/queued", "cancelled/"]);
+});

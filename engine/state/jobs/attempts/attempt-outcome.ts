@@ -1,0 +1,167 @@
+import { unreachable } from "../../../lib/assert.ts";
+import { EXIT_KILLED, failureExitCode } from "../../../model/failure-exit-code.ts";
+import type { AttemptId } from "../../../model/ids.ts";
+import type { JobSpec } from "../../../model/job-spec.ts";
+import type { AttemptEnd } from "../../../model/run-facts.ts";
+import type { AttemptCause, JobReason } from "../../cluster-state.ts";
+import {
+  declineDelayMillis,
+  fullJitterDelayMillis,
+  LOSSES_MAX,
+  mayRetry,
+  retryDelayMillis,
+} from "./retry-policy.ts";
+
+/** How an attempt came to its end, whoever said so. */
+export type Ending =
+  | {
+      readonly kind: "exited";
+      readonly end: AttemptEnd;
+      readonly exitCode: number | null;
+      readonly signal: string;
+    }
+  | { readonly kind: "declined"; readonly declinesInARow: number }
+  | { readonly kind: "node-lost" }
+  /** Removed for good. What waited for it may still run there, so it never runs elsewhere (S5). */
+  | { readonly kind: "node-removed" };
+
+/** What was charged to the job so far, and whether someone has cancelled it. */
+export type Charges = {
+  readonly attemptId: AttemptId;
+  readonly failures: number;
+  readonly losses: number;
+  readonly isCancelling: boolean;
+  /** As for the first nl: a drain, or a shutdown, is charged like a loss. */
+  readonly drainsCount: boolean;
+  /** From feature level 4: the whole backoff is waited, and every failure has an exit code. */
+  readonly hasExactRetries: boolean;
+};
+
+/** What becomes of the job. */
+export type Verdict =
+  | { readonly kind: "completed" }
+  | { readonly kind: "cancelled" }
+  | {
+      readonly kind: "failed";
+      readonly reason: JobReason;
+      readonly failures: number;
+      readonly losses: number;
+    }
+  | {
+      readonly kind: "again";
+      readonly cause: AttemptCause;
+      readonly failures: number;
+      readonly losses: number;
+      readonly delayMillis: number;
+    };
+
+/** Decides what an ended attempt means for its job. */
+export function attemptOutcome(spec: JobSpec, charges: Charges, ending: Ending): Verdict {
+  // Whatever the task did: after an acked cancel a job never shows completed or failed (S7, S8).
+  if (charges.isCancelling) return { kind: "cancelled" };
+  switch (ending.kind) {
+    case "declined":
+      return {
+        kind: "again",
+        cause: "declined",
+        failures: charges.failures,
+        losses: charges.losses,
+        delayMillis: declineDelayMillis(ending.declinesInARow),
+      };
+    case "node-lost":
+      return lossOutcome(spec, charges, "node-lost");
+    case "node-removed":
+      return removalOutcome(spec, charges);
+    case "exited":
+      return exitOutcome(spec, charges, ending);
+    default:
+      return unreachable(ending);
+  }
+}
+
+function removalOutcome(spec: JobSpec, charges: Charges): Verdict {
+  if (spec.onLost !== "wait") return lossOutcome(spec, charges, "node-lost");
+  const { failures } = charges;
+  return { kind: "failed", reason: "node-lost", failures, losses: charges.losses + 1 };
+}
+
+function exitOutcome(
+  spec: JobSpec,
+  charges: Charges,
+  ending: Extract<Ending, { kind: "exited" }>,
+): Verdict {
+  const loss = lossBehind(ending.end);
+  if (loss !== null) return lossOutcome(spec, charges, loss);
+  if (ending.end === "exited" && ending.exitCode === 0) return { kind: "completed" };
+
+  const failures = charges.failures + 1;
+  const { losses, hasExactRetries } = charges;
+  const reason = reasonFor(ending);
+  const exitCode = hasExactRetries ? failureExitCode({ ...ending, reason }) : ending.exitCode;
+  if (spec.once || !mayRetry(spec.retries, failures, exitCode)) {
+    return { kind: "failed", reason, failures, losses };
+  }
+  const delayOf = hasExactRetries ? retryDelayMillis : fullJitterDelayMillis;
+  const delayMillis = delayOf(spec.retries, failures, charges.attemptId);
+  return { kind: "again", cause: "retry", failures, losses, delayMillis };
+}
+
+type LossCause = "node-lost" | "drain" | "agent-fault";
+
+/** Not the program's doing. A task stopped as cancelled that nobody cancelled is an agent's fault. */
+function lossBehind(end: AttemptEnd): LossCause | null {
+  switch (end) {
+    case "lease-lost":
+      return "node-lost";
+    case "drained":
+      return "drain";
+    case "agent-fault":
+    case "cancelled":
+      return "agent-fault";
+    default:
+      return null;
+  }
+}
+
+function lossOutcome(spec: JobSpec, charges: Charges, cause: LossCause): Verdict {
+  const { failures } = charges;
+  const isCharged = cause !== "drain" || charges.drainsCount;
+  const losses = charges.losses + (isCharged ? 1 : 0);
+  // A drain asks for the move, so `on_lost: fail` does not speak about it; `once` does.
+  const staysEnded = spec.once || (spec.onLost === "fail" && cause !== "drain");
+  if (staysEnded) {
+    const reason = cause === "agent-fault" ? "agent-fault" : "node-lost";
+    return { kind: "failed", reason, failures, losses };
+  }
+  if (isCharged && losses > LOSSES_MAX)
+    return { kind: "failed", reason: "lost-too-often", failures, losses };
+  return { kind: "again", cause, failures, losses, delayMillis: 0 };
+}
+
+function reasonFor(ending: {
+  readonly end: AttemptEnd;
+  readonly exitCode: number | null;
+  readonly signal: string;
+}): JobReason {
+  switch (ending.end) {
+    case "exited":
+      return ending.exitCode === EXIT_KILLED ? "killed" : "exit-code";
+    case "signalled":
+      return ending.signal === "SIGKILL" ? "killed" : "signal";
+    case "timeout":
+    case "start-timeout":
+    case "oom-killed":
+    case "output-limit":
+    case "not-started":
+    case "no-docker":
+    case "no-image":
+      return ending.end;
+    case "cancelled":
+    case "lease-lost":
+    case "drained":
+    case "agent-fault":
+      return "agent-fault";
+    default:
+      return unreachable(ending.end);
+  }
+}

@@ -1,0 +1,43 @@
+import { expect, test } from "bun:test";
+import { type RetryPolicy, SPEC_DEFAULTS } from "../../../model/job-spec.ts";
+import type { AttemptEnd } from "../../../model/run-facts.ts";
+import { ACCESS_LEVEL } from "../../feature-level.ts";
+import { TestCluster } from "../../testing/test-cluster.ts";
+
+type End = { readonly end: AttemptEnd; readonly exitCode?: number; readonly signal?: string };
+
+function afterFailure(change: Partial<RetryPolicy>, end: End, number = 1) {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: ACCESS_LEVEL });
+  cluster.start(number, { retries: { ...SPEC_DEFAULTS.retries, count: 1, ...change } });
+  cluster.report(number, { phase: "exited", exitCode: null, ...end });
+  const { state, run } = cluster.job(number);
+  return { state, delay: (run?.notBefore ?? cluster.now) - cluster.now };
+}
+
+test("a retry waits for its whole backoff, and at most a tenth longer", () => {
+  const delays = Array.from(
+    { length: 30 },
+    (_, at) =>
+      afterFailure({ backoffMillis: 10_000 }, { end: "exited", exitCode: 1 }, at + 1).delay,
+  );
+
+  expect(Math.min(...delays)).toBeGreaterThanOrEqual(10_000);
+  expect(Math.max(...delays)).toBeLessThanOrEqual(11_000);
+  expect(new Set(delays).size).toBeGreaterThan(1);
+});
+
+test.each<[End, number]>([
+  [{ end: "timeout", signal: "SIGTERM" }, 124],
+  [{ end: "timeout", exitCode: 0 }, 124],
+  [{ end: "oom-killed" }, 137],
+  [{ end: "output-limit" }, 137],
+  [{ end: "signalled", signal: "SIGKILL" }, 137],
+  [{ end: "signalled", signal: "SIGSEGV" }, 139],
+  [{ end: "no-image" }, 125],
+])("retry rules match %j by the exit code of nl wait, %d", (end, code) => {
+  const rules = [{ onExit: [code] }, { notOnExit: [code] }, { onExit: [1] }, { notOnExit: [1] }];
+
+  const states = rules.map((rule) => afterFailure(rule, end).state);
+
+  expect(states).toEqual(["pending", "failed", "failed", "pending"]);
+});

@@ -1,0 +1,55 @@
+import { backoffMillis } from "../../../lib/backoff.ts";
+import type { AttemptId } from "../../../model/ids.ts";
+import type { RetryPolicy } from "../../../model/job-spec.ts";
+import { fractionOf } from "../../snapshot/record-hash.ts";
+
+/** Attempts that nodes, drains and agents may cost a job before it fails. */
+export const LOSSES_MAX = 3;
+
+const DECLINE_BASE_MILLIS = 1_000;
+const DECLINE_MAX_MILLIS = 60_000;
+
+/** Jobs that failed together do not all come back at once: each waits up to this much longer. */
+const JITTER = 0.1;
+
+/** `failures` counts this one. Below level 4 a start failure or a signal has no exit code to match. */
+export function mayRetry(policy: RetryPolicy, failures: number, exitCode: number | null): boolean {
+  if (failures > policy.count) return false;
+  if (exitCode === null) return policy.onExit.length === 0;
+  if (policy.notOnExit.includes(exitCode)) return false;
+  return policy.onExit.length === 0 || policy.onExit.includes(exitCode);
+}
+
+/** The jitter is drawn from the attempt's id: every replica must arrive at the same time. */
+export function retryDelayMillis(
+  policy: RetryPolicy,
+  failures: number,
+  attempt: AttemptId,
+): number {
+  const backoff = policy.backoffMillis * 2 ** (failures - 1);
+  return Math.floor(
+    Math.min(policy.maxBackoffMillis, backoff * (1 + JITTER * fractionOf(attempt))),
+  );
+}
+
+/** Below feature level 4: a time from zero to the backoff. */
+export const fullJitterDelayMillis = (
+  policy: RetryPolicy,
+  failures: number,
+  attempt: AttemptId,
+): number =>
+  backoffMillis({
+    attempt: failures - 1,
+    baseMillis: policy.backoffMillis,
+    maxMillis: policy.maxBackoffMillis,
+    fraction: fractionOf(attempt),
+  });
+
+/**
+ * A first decline costs no time. Declines in a row are not charged to the job, so their pace is
+ * what keeps a node that declines everything from filling the log.
+ */
+export const declineDelayMillis = (declinesInARow: number): number =>
+  declinesInARow <= 1
+    ? 0
+    : Math.min(DECLINE_MAX_MILLIS, DECLINE_BASE_MILLIS * 2 ** (declinesInARow - 2));

@@ -1,0 +1,171 @@
+import { heapStats } from "bun:jsc";
+import { describe, expect, test } from "bun:test";
+import { decodeState } from "../snapshot/state-loader.ts";
+import { encodeState } from "../snapshot/state-walk.ts";
+import { job, node, specWith, TestCluster } from "../testing/test-cluster.ts";
+import { encodeSpec } from "./spec-codec.ts";
+
+const withJobs = (...numbers: readonly number[]): TestCluster => {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: 2, limits: { jobsMax: 4 } });
+  for (const number of numbers) {
+    cluster.start(number);
+    cluster.finish(number, number);
+  }
+  return cluster;
+};
+
+describe("a job that the leader lets go", () => {
+  test("is remembered with its end, and told of", () => {
+    const cluster = withJobs(1, 2);
+    cluster.wait(5_000);
+
+    const { facts } = cluster.collect(1);
+
+    expect(cluster.state.jobs.has(job(1))).toBe(false);
+    expect(cluster.state.expired(job(1))).toMatchObject({
+      id: job(1),
+      state: "failed",
+      reason: "exit-code",
+      exitCode: 1,
+      rule: "room",
+      removedAt: cluster.now,
+    });
+    expect(facts).toMatchObject([{ kind: "job-removed", jobId: job(1), attempts: 1 }]);
+    expect(cluster.state.expired(job(2))).toBeUndefined();
+  });
+
+  test("never runs again: the same submission existed, another spec is a conflict", () => {
+    const cluster = withJobs(1);
+    cluster.collect(1);
+
+    expect(cluster.submit(1)).toMatchObject({ kind: "ok", existed: true });
+    expect(cluster.submit(1, { name: "other" })).toMatchObject({
+      rejection: { kind: "job-conflict" },
+    });
+    expect(cluster.state.jobs.size).toBe(0);
+  });
+
+  test("is over: what waits, runs or is not known stays as it is", () => {
+    const cluster = withJobs();
+    cluster.submit(1);
+    cluster.start(2);
+
+    const { facts, outcomes } = cluster.collect(1, 2, 3);
+
+    expect({ facts, outcomes: outcomes.length }).toEqual({ facts: [], outcomes: 1 });
+    expect(cluster.state.jobs.size).toBe(2);
+  });
+
+  test("is in snapshots, until others have taken its place", () => {
+    const cluster = withJobs(1, 2);
+    cluster.collect(1, 2);
+    const loaded = decodeState(encodeState(cluster.state), { jobsMax: 4 });
+    if (!loaded.ok) throw new Error(loaded.error);
+    expect(loaded.value.expired(job(1))).toEqual(cluster.state.expired(job(1)));
+    expect(loaded.value.stateHash()).toBe(cluster.state.stateHash());
+
+    for (const number of [3, 4, 5]) {
+      cluster.start(number);
+      cluster.finish(number, 0);
+      cluster.collect(number);
+    }
+
+    expect([1, 2, 3, 4, 5].map((number) => cluster.state.expired(job(number))?.exitCode)).toEqual([
+      ...[undefined, 2, 0, 0, 0],
+    ]);
+  });
+
+  test("is still a place to go on from, among others of its entry, also on a loaded node", () => {
+    const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
+    const spec = encodeSpec(specWith());
+    const jobs = [1, 2, 3, 4, 5, 6].map((number) => ({ jobId: job(number), spec }));
+    cluster.change({ kind: "submit-jobs", jobs });
+    const cursors = [2, 4, 5].map((number) => cluster.job(number));
+    for (const number of [1, 2, 4, 5]) cluster.cancel(number);
+    cluster.collect(1, 4, 5);
+    const loaded = decodeState(encodeState(cluster.state));
+    if (!loaded.ok) throw new Error(loaded.error);
+    cluster.entries.length = 0;
+    cluster.collect(2);
+
+    for (const state of [cluster.state, loaded.value]) {
+      const older = cursors.map((cursor) => [...state.newestFirst(cursor)].map(({ id }) => id));
+      const left = state === cluster.state ? [job(3)] : [job(3), job(2)];
+      expect(older).toEqual([[], left, left]);
+    }
+  });
+});
+
+describe("a job that somebody removes", () => {
+  const remove = (cluster: TestCluster, number: number) =>
+    cluster.run({ kind: "remove-job", jobId: job(number) });
+
+  test("goes once it is over; to ask again is no error", () => {
+    const cluster = withJobs(1);
+    cluster.submit(2);
+
+    expect(remove(cluster, 1)).toMatchObject({ kind: "ok", existed: false });
+    expect(remove(cluster, 1)).toMatchObject({ kind: "ok", existed: true });
+    expect(remove(cluster, 2)).toMatchObject({ rejection: { kind: "not-over", state: "pending" } });
+    expect(remove(cluster, 3)).toMatchObject({ rejection: { kind: "unknown-job" } });
+    expect(cluster.state.expired(job(1))?.rule).toBe("request");
+  });
+});
+
+test("finished jobs are known in the order of their end", () => {
+  const cluster = withJobs();
+  for (const number of [1, 2, 3]) cluster.start(number);
+  for (const number of [2, 3, 1]) cluster.finish(number, 0);
+
+  cluster.collect(3);
+
+  expect([...cluster.state.finished()].map(({ id }) => id)).toEqual([job(2), job(1)]);
+});
+
+test("specs take room as long as a job has them", () => {
+  const cluster = withJobs(1, 2);
+  const one = encodeSpec(specWith()).length;
+  expect(cluster.state.specBytes).toBe(one);
+
+  cluster.collect(1);
+  expect(cluster.state.specBytes).toBe(one);
+  cluster.collect(2);
+  expect(cluster.state.specBytes).toBe(0);
+});
+
+/** Short jobs that come, run and go, as the leader would have it; and the heap after each quarter. */
+function passThrough(jobCount: number, kept: number) {
+  const cluster = new TestCluster({ nodes: 1, featureLevel: 2, limits: { jobsMax: 2 * kept } });
+  const spec = encodeSpec(specWith());
+  const heapBytes: number[] = [];
+  for (let first = 0; first < jobCount; first += BATCH) {
+    const numbers = Array.from({ length: BATCH }, (_, i) => first + i);
+    const jobs = numbers.map((number) => ({ jobId: job(number), spec }));
+    cluster.change({ kind: "submit-jobs", jobs });
+    const assignments = jobs.map(({ jobId }) => {
+      return { jobId, number: 1, nodeId: node(1), cause: "first" } as const;
+    });
+    cluster.change({ kind: "assign-attempts", assignments });
+    cluster.finishAll(numbers);
+    if (first >= kept) cluster.collect(...numbers.map((number) => number - kept));
+    cluster.entries.length = 0;
+    if ((first + BATCH) % (jobCount / 4) !== 0) continue;
+    Bun.gc(true);
+    heapBytes.push(heapStats().heapSize + heapStats().extraMemorySize);
+  }
+  return { cluster, heapBytes };
+}
+
+const BATCH = 100;
+
+test("memory stays as it is while many times the limit goes through", () => {
+  const kept = 5_000;
+
+  const { cluster, heapBytes } = passThrough(100_000, kept);
+
+  const loaded = decodeState(encodeState(cluster.state), cluster.state.limits);
+  expect(cluster.state.jobs.size).toBe(kept);
+  expect(loaded.ok && loaded.value.contents()).toEqual(cluster.state.contents());
+  const [, second = 0, , last = 0] = heapBytes;
+  expect(last - second).toBeLessThan(2 * 1024 * 1024);
+}, 240_000);

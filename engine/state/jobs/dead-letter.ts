@@ -1,0 +1,18 @@
+import type { JobId, UnixMillis } from "../../model/ids.ts";
+import { number, text } from "../store/record-fields.ts";
+import { recordKind } from "../store/record-kind.ts";
+
+/** A job that has failed for good, until somebody runs it again or lets it be. */
+export type DeadLetter = {
+  readonly id: JobId;
+  readonly failedAt: UnixMillis;
+};
+
+export const DEAD_LETTER = recordKind<DeadLetter>({
+  name: "dead-letter",
+  number: 25,
+  level: 3,
+  goes: "by-command",
+  isRestored: true,
+  fields: { id: text(), failedAt: number() },
+});

@@ -1,0 +1,198 @@
+import { heapStats } from "bun:jsc";
+import { describe, expect, test } from "bun:test";
+import fc from "fast-check";
+import { attemptId, type JobId } from "../../model/ids.ts";
+import type { JobState } from "../cluster-state.ts";
+import { decodeState } from "../snapshot/state-loader.ts";
+import { encodeState, StateWalk } from "../snapshot/state-walk.ts";
+import { ordinalOf } from "../store/pending-queue.ts";
+import { job, TestCluster } from "../testing/test-cluster.ts";
+
+const ids = (jobs: Iterable<{ readonly id: JobId }>): readonly JobId[] =>
+  [...jobs].map(({ id }) => id);
+
+/** Submitted, run by a node and over, each with an attempt. */
+function over(cluster: TestCluster, ...numbers: readonly number[]): void {
+  for (const number of numbers) {
+    cluster.start(number);
+    cluster.finish(number, 0);
+  }
+}
+
+/** Gives the state of a snapshot back as the bytes that it would have been written with at once. */
+function rewritten(bytes: Uint8Array): Uint8Array {
+  const loaded = decodeState(bytes);
+  if (!loaded.ok) throw new Error(loaded.error);
+  return encodeState(loaded.value);
+}
+
+const step = fc.record({
+  what: fc.constantFrom("submit", "run", "cancel", "remove", "remove", "remove"),
+  number: fc.integer({ min: 1, max: 12 }),
+  /** Records that the walk reads before it. */
+  walked: fc.nat({ max: 3 }),
+});
+
+type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
+
+/** `model` has the jobs that there should be, in the order of their submission. */
+function take(cluster: TestCluster, model: Map<JobId, JobState>, { what, number }: Step): void {
+  const id = job(number);
+  const state = model.get(id);
+  if (state === undefined && what !== "remove") {
+    if (what === "run") over(cluster, number);
+    else cluster.submit(number);
+    model.set(id, what === "run" ? "completed" : "pending");
+  } else if (state === "pending" && what === "cancel") {
+    cluster.cancel(number);
+    model.set(id, "cancelled");
+  } else if (state !== undefined && state !== "pending" && what === "remove") {
+    cluster.state.removeJob(id);
+    model.delete(id);
+  }
+}
+
+/** The snapshot of a state to which these steps happen between the chunks. */
+function walkDuring(
+  { state }: TestCluster,
+  during: readonly Step[],
+  happen: (one: Step) => void,
+): { readonly bytes: Uint8Array; readonly keptCount: number } {
+  const walk = new StateWalk(state);
+  const chunks: Uint8Array[] = [];
+  let keptCount = 0;
+  for (const one of during) {
+    const chunk = one.walked === 0 ? null : walk.next(one.walked);
+    if (chunk !== null) chunks.push(chunk);
+    happen(one);
+    keptCount += walk.keptCount;
+  }
+  for (let chunk = walk.next(2); chunk !== null; chunk = walk.next(2)) chunks.push(chunk);
+  return { bytes: Buffer.concat(chunks), keptCount };
+}
+
+describe("a job that is removed", () => {
+  test("leaves the state as if it had not been, and a walk under way what it began with", () => {
+    let kept = 0;
+    const before = fc.array(step, { minLength: 10, maxLength: 40 });
+    const during = fc.array(step, { minLength: 10, maxLength: 60, size: "max" });
+    fc.assert(
+      fc.property(before, during, (first, then) => {
+        const cluster = new TestCluster({ nodes: 1 });
+        const model = new Map<JobId, JobState>();
+        for (const one of first) take(cluster, model, one);
+        const atStart = encodeState(cluster.state);
+
+        const { bytes, keptCount } = walkDuring(cluster, then, (one) => take(cluster, model, one));
+        kept += keptCount;
+
+        const { state } = cluster;
+        expect(rewritten(bytes)).toEqual(atStart);
+        expect([...state.jobs.values()].map((one) => [one.id, one.state])).toEqual([...model]);
+        expect([...state.jobs.keys()]).toEqual([...model.keys()]);
+        expect(ids(state.newestFirst())).toEqual([...model.keys()].reverse());
+        expect(ids(state.findByPrefix("", 99)).toSorted()).toEqual([...model.keys()].toSorted());
+        expect(ids(state.pending())).toEqual(
+          [...model].filter(([, is]) => is === "pending").map(([id]) => id),
+        );
+        expect(state.jobs.size).toBe(model.size);
+        expect(rewritten(encodeState(state))).toEqual(encodeState(state));
+      }),
+      { numRuns: 150 },
+    );
+    expect(kept).toBeGreaterThan(500);
+  }, 60_000);
+
+  test("takes its attempts along, and its id is free again", () => {
+    const cluster = new TestCluster({ nodes: 1 });
+    const empty = decodeState(encodeState(cluster.state));
+    over(cluster, 1);
+    const attempt = cluster.newest(1);
+
+    cluster.state.removeJob(job(1));
+
+    expect(cluster.state.attempt(attempt.id)).toBeUndefined();
+    expect(cluster.state.contents()).toMatchObject({ jobs: 0, attempts: 0 });
+    expect(empty.ok && cluster.state.contents().firstKinds).toEqual([1, 0, 0]);
+    expect(cluster.submit(1)).toMatchObject({ kind: "ok", existed: false });
+    expect(cluster.state.attemptsOf(job(1))).toEqual([]);
+  });
+
+  test("makes room under the limit", () => {
+    const cluster = new TestCluster({ nodes: 1, limits: { jobsMax: 1 } });
+    over(cluster, 1);
+    expect(cluster.submit(2)).toMatchObject({ kind: "refused" });
+
+    cluster.state.removeJob(job(1));
+
+    expect(cluster.submit(2)).toMatchObject({ kind: "ok" });
+  });
+
+  test("is over: one that waits or runs cannot go", () => {
+    const cluster = new TestCluster({ nodes: 1 });
+    cluster.submit(1);
+    cluster.start(2);
+
+    for (const number of [1, 2]) {
+      expect(() => cluster.state.removeJob(job(number))).toThrow("only a job that is over goes");
+    }
+  });
+
+  test("is still a place to go on from in the list", () => {
+    const cluster = new TestCluster({ nodes: 1 });
+    for (let number = 1; number <= 6; number++) cluster.submit(number);
+    const { state } = cluster;
+    for (const number of [2, 5]) {
+      const gone = cluster.job(number);
+      cluster.cancel(number);
+      state.removeJob(gone.id);
+
+      const older = [1, 2, 3, 4, 5, 6].filter(
+        (other) => other < number && state.jobs.has(job(other)),
+      );
+      expect(ids(state.newestFirst(gone))).toEqual(older.reverse().map(job));
+    }
+  });
+
+  test("leaves the others their numbers, on every node: pages are found by them", () => {
+    const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
+    over(cluster, 1, 2, 3, 4, 5);
+    for (const number of [1, 2, 4]) cluster.state.removeJob(job(number));
+
+    const loaded = decodeState(encodeState(cluster.state));
+
+    const jobs = loaded.ok ? [...loaded.value.jobs.values()] : [];
+    expect(jobs.map(({ id, queueKey }) => [id, ordinalOf(queueKey)])).toEqual(
+      [3, 5].map((number) => [job(number), ordinalOf(cluster.job(number).queueKey)]),
+    );
+  });
+});
+
+/** How much the heap grows while as many jobs as this come and go, each with its attempt. */
+function growth(jobCount: number): number {
+  const kept = 5_000;
+  const cluster = new TestCluster({ nodes: 1 });
+  over(cluster, 0);
+  const [model, attempt] = [cluster.state.jobs.get(job(0)), cluster.newest(0)];
+  if (model === undefined) throw new Error("the first job is there");
+  let before = 0;
+  for (let number = 1; number <= jobCount; number++) {
+    const jobId = job(number);
+    cluster.state.addJob({ ...model, id: jobId });
+    cluster.state.putAttempt({ ...attempt, jobId, id: attemptId(jobId, 1) });
+    // One in a thousand stays for good.
+    if (number > kept && number % 1_000 !== 0) cluster.state.removeJob(job(number - kept));
+    if (number === 4 * kept) before = heapBytes();
+  }
+  expect(cluster.state.jobs.size).toBe(1 + kept + (jobCount - kept) / 1_000);
+  return heapBytes() - before;
+}
+
+function heapBytes(): number {
+  Bun.gc(true);
+  return heapStats().heapSize;
+}
+
+test("memory stays as it is while 300,000 jobs come and go", () => {
+  expect(growth(300_000)).toBeLessThan(1024 * 1024);
+}, 60_000);

@@ -1,0 +1,71 @@
+import { JobSpec as WireSpec } from "../../../proto/gen/nl/v1/spec.ts";
+import { err, type Result } from "../../lib/result.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { specFromMessage, specToMessage } from "../../model/wire/spec-message.ts";
+import { BYTES, VARINT, varintAt } from "./spec-wire-fields.ts";
+
+const PRIORITY_TAG = 15 << 3;
+
+/** The canonical bytes of a spec: maps are written in key order, so equal specs give equal bytes. */
+export function encodeSpec(spec: JobSpec): Uint8Array {
+  const message = specToMessage(spec);
+  const { env, labels } = message;
+  return WireSpec.encode({ ...message, env: sorted(env), labels: sorted(labels) }).finish();
+}
+
+/** The error is one sentence. Decoding is not validation: `engine/documents` has the schema. */
+export function decodeSpec(bytes: Uint8Array): Result<JobSpec, string> {
+  const wire = decodeWire(bytes);
+  return wire === null ? err("the spec's bytes are not a JobSpec message") : specFromMessage(wire);
+}
+
+/**
+ * Reads the priority alone: submit needs nothing else of a spec, and decoding all of it would cost
+ * more than the rest of apply. Reads the bytes where they are: a reader object would hang an
+ * ArrayBuffer on them, 100 B for as long as the job is kept. 0 when the bytes are not a spec.
+ */
+export function priorityOf(bytes: Uint8Array): number {
+  let position = 0;
+  while (position < bytes.length) {
+    const tag = varintAt(bytes, position);
+    const value = varintAt(bytes, tag.end);
+    if (tag.value === PRIORITY_TAG) return value.value;
+    const wireType = tag.value & 7;
+    if (wireType === VARINT) position = value.end;
+    else if (wireType === BYTES) position = value.end + value.value;
+    else return 0;
+  }
+  return 0;
+}
+
+/** The lowest field about other jobs (`spec.proto`); all of them come last. */
+const OTHERS_FIELD = 50;
+
+/** Whether a spec says anything about other jobs: read as `priorityOf` reads, and as seldom decoded. */
+export function relatesToOthers(bytes: Uint8Array): boolean {
+  let position = 0;
+  while (position < bytes.length) {
+    const tag = varintAt(bytes, position);
+    if (tag.value >>> 3 >= OTHERS_FIELD) return true;
+    const value = varintAt(bytes, tag.end);
+    const wireType = tag.value & 7;
+    if (wireType === VARINT) position = value.end;
+    else if (wireType === BYTES) position = value.end + value.value;
+    else return false;
+  }
+  return false;
+}
+
+function decodeWire(bytes: Uint8Array): WireSpec | null {
+  try {
+    return WireSpec.decode(bytes);
+  } catch (_malformed) {
+    return null;
+  }
+}
+
+function sorted(map: Readonly<Record<string, string>>): Record<string, string> {
+  const copy: Record<string, string> = {};
+  for (const key of Object.keys(map).sort()) copy[key] = map[key] ?? "";
+  return copy;
+}

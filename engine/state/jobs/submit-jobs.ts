@@ -1,0 +1,179 @@
+import type { JobId } from "../../model/ids.ts";
+import type { Concurrency, JobSpec } from "../../model/job-spec.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import { rejectJobIds } from "../access/id-owners.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView, SpecRecord } from "../cluster-state.ts";
+import type { CommandBody, Outcome, Rejection, SubmittedJob } from "../command.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import { NO_LINKS } from "../flows/arrays.ts";
+import { reconsider } from "../flows/follow-jobs.ts";
+import { QUOTA, quotaOf, quotaSubjectsOf } from "../quotas/quota.ts";
+import { isUserOf, SECRET } from "../secrets/secret.ts";
+import { hashBytes } from "../snapshot/record-hash.ts";
+import type { ExpiredJob } from "../store/expired-jobs.ts";
+import { isSameBytes } from "../store/spec-table.ts";
+import type { StoredJob } from "../store/state-store.ts";
+import { applyCancelJob } from "./cancel-job.ts";
+import { dropDeadLetter } from "./dead-letters.ts";
+import type { JobLinks } from "./job-fields.ts";
+import { specOf } from "./spec-of.ts";
+
+type SubmitJobs = Extract<CommandBody, { kind: "submit-jobs" }>;
+
+/** Records jobs as wanted, one by one: one outcome each; placing them is the scheduler's concern. */
+export const applySubmitJobs = (applying: Applying, command: SubmitJobs): readonly Outcome[] =>
+  command.jobs.map((job) => submitJob(applying, job, { mayUseAll: command.mayUseAll === true }));
+
+export type Submitting = {
+  /** An administrator's: they may have every secret. */
+  readonly mayUseAll: boolean;
+  /** What it is submitted with; absent = it comes alone. */
+  readonly flow?: string;
+};
+
+/**
+ * Repeating a submission is not an error: clients retry after a lost reply, and the id is the
+ * idempotency key. A full cluster still knows the jobs it has.
+ */
+export function submitJob(
+  applying: Applying,
+  submitted: SubmittedJob,
+  submitting: Submitting,
+): Outcome {
+  const { state } = applying;
+  if (state.featureLevel >= ACCESS_LEVEL) {
+    const taken = rejectJobIds(state, applying.principal, [submitted.jobId]);
+    if (taken !== null) return { kind: "refused", rejection: taken };
+  }
+  const known = state.jobs.get(submitted.jobId);
+  if (known !== undefined) {
+    return isSameBytes(known.spec.bytes, submitted.spec)
+      ? { kind: "ok", index: known.submittedIndex, existed: true }
+      : { kind: "refused", rejection: { kind: "job-conflict", jobId: known.id } };
+  }
+  const expired = state.expired(submitted.jobId);
+  if (expired !== undefined) return submitExpired(applying, expired, submitted.spec);
+  const rejection = rejectionOf(applying, submitted, submitting);
+  if (rejection !== null) return { kind: "refused", rejection };
+  admitJob(applying, submitted, submitting);
+  return applying.done();
+}
+
+/** Whom nothing refuses (`rejectionOf`). */
+export function admitJob(
+  applying: Applying,
+  submitted: SubmittedJob,
+  { flow = "" }: Pick<Submitting, "flow">,
+): void {
+  const { rerunOf = "" } = submitted;
+  if (rerunOf !== "") dropDeadLetter(applying, rerunOf);
+  addJob(applying, submitted, flow + rerunOf === "" ? null : { ...NO_LINKS, flow, rerunOf });
+}
+
+/** Null: it may come in. `others` come in with it, before it. */
+export function rejectionOf(
+  applying: Applying,
+  submitted: SubmittedJob,
+  { mayUseAll }: Submitting,
+  others: ReadonlySet<JobId> = new Set(),
+): Rejection | null {
+  const { state } = applying;
+  const limit = state.limits.jobsMax;
+  if (state.jobs.size + others.size >= limit) return { kind: "queue-full", limit };
+  const rejection = rejectSecrets(applying, submitted, mayUseAll);
+  if (rejection !== null) return rejection;
+  const spec = state.internSpec(submitted.spec);
+  const excess = rejectExcess(applying, spec, others.size);
+  if (excess !== null) return excess;
+  if (!spec.relates) return null;
+  const { after, concurrency } = specOf(spec);
+  for (const { job } of after) {
+    const jobId = job as JobId;
+    const isKnown = others.has(jobId) || state.jobs.has(jobId) || state.expired(jobId);
+    if (!isKnown) return { kind: "unknown-job", jobId };
+  }
+  return concurrency?.overlap === "refuse" ? rejectTaken(applying, concurrency.key) : null;
+}
+
+/** `more` come in with it. */
+export function rejectExcess(
+  { state, principal }: { readonly state: ClusterView; readonly principal: string },
+  spec: SpecRecord,
+  more: number,
+): Extract<Rejection, { kind: "over-quota" }> | null {
+  const quotas = state.records(QUOTA);
+  if (quotas.size === 0) return null;
+  for (const subject of quotaSubjectsOf({ principal, spec })) {
+    const limit = quotaOf(quotas, subject)?.jobs ?? 0;
+    const isFull = limit > 0 && state.owners.of(subject).live + more >= limit;
+    if (isFull) return { kind: "over-quota", principal: subject, limit };
+  }
+  return null;
+}
+
+function rejectTaken({ state }: Applying, key: string): Rejection | null {
+  const jobId = state.relations.holderOf(key);
+  return jobId === null ? null : { kind: "key-taken", key, jobId };
+}
+
+function addJob(applying: Applying, submitted: SubmittedJob, links: JobLinks | null): void {
+  const { at, index, principal, state } = applying;
+  const spec = state.internSpec(submitted.spec);
+  const job = applying.addJob({
+    id: submitted.jobId,
+    spec,
+    state: "pending",
+    reason: spec.relates ? "blocked" : "queued",
+    submittedAt: at,
+    submittedIndex: index,
+    updatedIndex: index,
+    principal,
+    run: null,
+    links,
+  });
+  if (spec.relates) takePlace(applying, job, specOf(spec));
+}
+
+/** Waits for others, or begins at once. */
+function takePlace(applying: Applying, job: StoredJob, { concurrency }: JobSpec): void {
+  if (concurrency?.overlap === "replace") cancelOthers(applying, job, concurrency);
+  reconsider(applying, job);
+}
+
+/** Of their own: for those of somebody else it waits, and for those of its flow. */
+function cancelOthers(applying: Applying, job: StoredJob, { key }: Concurrency): void {
+  const { id } = job;
+  const { jobs, relations } = applying.state;
+  const holder = jobs.get(relations.holderOf(key) ?? id);
+  for (const other of [holder, ...relations.blockedWith(key)]) {
+    if (other === undefined || other.id === id || !mayAccess(job, other)) continue;
+    if (flowOf(other) !== "" && flowOf(other) === flowOf(job)) continue;
+    applyCancelJob(applying, { kind: "cancel-job", jobId: other.id });
+  }
+}
+
+const flowOf = ({ links }: StoredJob): string => links?.flow ?? "";
+
+/** It has run, and its record has gone since: it never runs a second time. */
+function submitExpired(applying: Applying, expired: ExpiredJob, spec: Uint8Array): Outcome {
+  if (hashBytes(spec).low === expired.specHash) return applying.done(true);
+  return { kind: "refused", rejection: { kind: "job-conflict", jobId: expired.id } };
+}
+
+/** Here, and not before: so it is known of every job that it was let in by the users of its time. */
+export function rejectSecrets(
+  {
+    state,
+    principal,
+  }: { readonly state: Pick<ClusterView, "records">; readonly principal: string },
+  { secrets = [] }: Pick<SubmittedJob, "secrets">,
+  mayUseAll: boolean,
+): Rejection | null {
+  for (const name of secrets) {
+    const secret = state.records(SECRET).get(name);
+    if (secret === undefined) return { kind: "unknown-secret", name };
+    if (!mayUseAll && !isUserOf(secret, principal)) return { kind: "secret-of-others", name };
+  }
+  return null;
+}

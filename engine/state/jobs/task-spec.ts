@@ -1,0 +1,58 @@
+import type { JobSpec } from "../../model/job-spec.ts";
+import { isRestricted, restricted } from "../../model/restricted.ts";
+import { ownerRights } from "../access/owner-rights.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { SCHEDULE } from "../schedules/schedule.ts";
+
+/** What a task is started with: the job's spec, with the rights that its user has now. */
+export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
+  const keepsRights = isRestricted(spec) || hasAdminRights(view, job);
+  return withLinks(job, fenced(keepsRights ? spec : restricted(spec)));
+}
+
+/**
+ * Task hosts of every version stop only `rerun` tasks when the lease expires. A `fail` task must stop
+ * too: when its node is lost the job is finished, and its key, quota and dependents are released.
+ */
+const fenced = (spec: JobSpec): JobSpec =>
+  spec.onLost === "fail" ? { ...spec, onLost: "rerun" } : spec;
+
+/** False after a demotion, and for schedules that an earlier version stored without the mark. */
+function hasAdminRights(view: ClusterView, { id, principal, links }: Job): boolean {
+  if (!ownerRights(view, principal).mayBeAdmin) return false;
+  const fired = links?.array || id;
+  for (const schedule of view.records(SCHEDULE).values()) {
+    if (schedule.mayUseAll || schedule.principal !== principal) continue;
+    if (schedule.running.some((jobId) => jobId === fired)) return false;
+  }
+  return true;
+}
+
+/** Adds what tells the job from others that have the same spec. */
+function withLinks(job: Job, spec: JobSpec): JobSpec {
+  const { links } = job;
+  const { result, artifacts } = spec;
+  // It is kept as every artifact is.
+  if (result !== "" && !artifacts.includes(result)) {
+    return withLinks(job, { ...spec, artifacts: [...artifacts, result] });
+  }
+  if (links === null) return spec;
+  const told = {
+    ...(links.flow === "" ? {} : { NL_FLOW_ID: links.flow }),
+    ...elementOf(links, spec),
+  };
+  // The items and indexes of a whole array would go to each of its tasks.
+  return { ...spec, env: { ...spec.env, ...told }, array: null };
+}
+
+function elementOf({ array, index }: NonNullable<Job["links"]>, spec: JobSpec): JobSpec["env"] {
+  if (array === "" || spec.array === null) return {};
+  const { count, items } = spec.array;
+  const item = items[index];
+  return {
+    NL_ARRAY_ID: array,
+    NL_ARRAY_INDEX: `${index}`,
+    NL_ARRAY_COUNT: `${count}`,
+    ...(item === undefined ? {} : { NL_ARRAY_ITEM: item }),
+  };
+}

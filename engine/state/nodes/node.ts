@@ -1,0 +1,85 @@
+import type { DrainIntent, NodeRecord, NodeRole } from "../cluster-state.ts";
+import { choice, type Field, flag, list, number, text, word } from "../store/record-fields.ts";
+import { recordKind } from "../store/record-kind.ts";
+import { NODE_ROLE } from "./node-role.ts";
+
+const startedAt = number<DrainIntent["startedAt"]>();
+const deadlineAt = number<DrainIntent["deadlineAt"]>();
+const words = list(word());
+
+const drain: Field<DrainIntent | null> = {
+  write(writer, intent) {
+    writer.flag(intent !== null);
+    if (intent === null) return;
+    startedAt.write(writer, intent.startedAt);
+    deadlineAt.write(writer, intent.deadlineAt);
+    writer.text(intent.message);
+    writer.word(intent.principal);
+  },
+  read(reader) {
+    if (!reader.flag()) return null;
+    return {
+      startedAt: startedAt.read(reader),
+      deadlineAt: deadlineAt.read(reader),
+      message: reader.text(),
+      principal: reader.word(),
+    };
+  },
+  feed(hasher, intent) {
+    hasher.number(intent === null ? null : intent.startedAt);
+    if (intent === null) return;
+    hasher.number(intent.deadlineAt);
+    hasher.texts([intent.message, intent.principal]);
+  },
+  since: null,
+};
+
+const labels: Field<NodeRecord["labels"]> = {
+  write: (writer, values) => words.write(writer, Object.entries(values).flat()),
+  read(reader) {
+    const read = words.read(reader);
+    const pairs: [string, string][] = [];
+    for (let i = 0; i + 1 < read.length; i += 2) pairs.push([read[i] ?? "", read[i + 1] ?? ""]);
+    return Object.fromEntries(pairs);
+  },
+  feed(hasher, values) {
+    for (const key of Object.keys(values).sort()) hasher.texts([key, values[key] ?? ""]);
+  },
+  since: null,
+};
+
+export const NODE = recordKind<NodeRecord>({
+  name: "node",
+  // A section of their own: no number stands before a node.
+  number: 0,
+  level: 1,
+  goes: "by-command",
+  isRestored: false,
+  fields: {
+    id: word(),
+    peerId: number(),
+    seat: choice({ none: 0, voter: 1, learner: 2, leaving: 3 }),
+    storeId: text(),
+    roles: list<NodeRole>(NODE_ROLE),
+    rpcAddress: text(),
+    httpAddress: text(),
+    liveness: choice({ lost: 0, alive: 1 }),
+    drain,
+    cpuMillis: number(),
+    memoryBytes: number(),
+    slots: number(),
+    drivers: words,
+    labels,
+    featureLevel: number(),
+    version: word(),
+    registered: flag(),
+  },
+  hashedAs: {
+    tag: 3,
+    order: [
+      ...(["id", "peerId", "seat", "storeId", "roles", "rpcAddress", "httpAddress"] as const),
+      ...(["liveness", "cpuMillis", "memoryBytes", "slots", "drivers", "labels"] as const),
+      ...(["featureLevel", "version", "registered", "drain"] as const),
+    ],
+  },
+});

@@ -1,0 +1,63 @@
+import { NOBODY } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import type { CommandBody, Outcome, RegisterNode, Rejection } from "../command.ts";
+import type { ClusterState } from "../create-state.ts";
+
+type RegisterNodeBody = Extract<CommandBody, { kind: "register-node" }>;
+
+/**
+ * A node says what it is and what it can run; a restarted one says it again. A known name with
+ * another store is a wiped or copied data directory: it is not that node.
+ */
+export function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outcome {
+  const { node } = command;
+  const rejection = rejectionFor(applying.state, node);
+  if (rejection !== null) return { kind: "refused", rejection };
+
+  const known = applying.state.nodes.get(node.nodeId);
+  applying.putNode({
+    id: node.nodeId,
+    peerId: known?.peerId ?? node.peerId,
+    seat: known?.seat ?? "none",
+    storeId: node.storeId,
+    roles: node.roles,
+    rpcAddress: node.rpcAddress,
+    httpAddress: node.httpAddress,
+    liveness: "alive",
+    drain: known?.drain ?? null,
+    cpuMillis: node.cpuMillis,
+    memoryBytes: node.memoryBytes,
+    slots: node.slots,
+    drivers: node.drivers,
+    labels: node.labels,
+    featureLevel: node.featureLevel,
+    version: node.version,
+    registered: true,
+  });
+  return applying.done(known?.registered ?? false);
+}
+
+function rejectionFor(state: ClusterState, node: RegisterNode): Rejection | null {
+  if (node.featureLevel < state.featureLevel) {
+    return { kind: "feature-level", featureLevel: state.featureLevel };
+  }
+  const known = state.nodes.get(node.nodeId);
+  if (known === undefined) return rejectionForUnknown(state, node);
+  const isSame = known.storeId === node.storeId && known.peerId === node.peerId;
+  return isSame ? null : { kind: "wrong-store", nodeId: node.nodeId };
+}
+
+/** Workers may come by registering alone; servers join, and get their peer id there. */
+function rejectionForUnknown(
+  state: ClusterState,
+  { nodeId, peerId }: RegisterNode,
+): Rejection | null {
+  if (state.formerNodes.has(nodeId)) return { kind: "removed-node", nodeId };
+  if (peerId === NOBODY) return null;
+  for (const other of state.nodes.values()) {
+    if (other.peerId === peerId) return { kind: "wrong-store", nodeId };
+  }
+  return peerId < state.nextPeerId
+    ? { kind: "removed-node", nodeId }
+    : { kind: "unknown-node", nodeId };
+}

@@ -1,0 +1,49 @@
+import { expect, test } from "bun:test";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import { DEAD_LETTER } from "../jobs/dead-letter.ts";
+import { DEAD_LETTERS_MAX } from "../jobs/dead-letters.ts";
+import { encodeSpec } from "../jobs/spec-codec.ts";
+import { NOTIFICATIONS_MAX } from "../notifications/add-notifications.ts";
+import { NOTIFICATION } from "../notifications/notification.ts";
+import { job, node, reportOf, specWith, TestCluster } from "../testing/test-cluster.ts";
+
+const spec = encodeSpec(
+  specWith({ notify: [{ to: "https://example.com/hook", when: "any", secret: "" }] }),
+);
+
+function fail(cluster: TestCluster, principal: string, numbers: readonly number[]): void {
+  const jobs = numbers.map((number) => ({ jobId: job(number), spec }));
+  cluster.change({ kind: "submit-jobs", jobs }, { principal });
+  const assignments = jobs.map(
+    ({ jobId }) => ({ jobId, number: 1, nodeId: node(1), cause: "first" }) as const,
+  );
+  cluster.change({ kind: "assign-attempts", assignments });
+  const reports = numbers.map((number) =>
+    reportOf(cluster.newest(number), { end: "exited", exitCode: 1 }),
+  );
+  cluster.change({ kind: "report-attempts", reports });
+}
+
+test.each([
+  [ACCESS_LEVEL, true],
+  [ACCESS_LEVEL - 1, false],
+])(
+  "at level %d, another user's dead letter and notification survive a flood: %p",
+  (featureLevel, survives) => {
+    const cluster = new TestCluster({ nodes: 1, featureLevel });
+    fail(cluster, "user/alice", [1]);
+    const flood = Array.from({ length: DEAD_LETTERS_MAX + 200 }, (_, i) => i + 2);
+
+    fail(cluster, "user/bob", flood);
+
+    const [letters, notifications] = [
+      cluster.state.records(DEAD_LETTER),
+      cluster.state.records(NOTIFICATION),
+    ];
+    expect([letters.has(job(1)), notifications.has(`${job(1)}/0`)]).toEqual([survives, survives]);
+    expect(letters.has(job(flood.length + 1))).toBe(true);
+    expect(letters.size).toBeLessThanOrEqual(DEAD_LETTERS_MAX);
+    expect(notifications.size).toBeLessThanOrEqual(NOTIFICATIONS_MAX);
+  },
+  30_000,
+);

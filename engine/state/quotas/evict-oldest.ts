@@ -1,0 +1,32 @@
+import type { JobId } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import type { RecordKind, SmallRecord } from "../store/record-kind.ts";
+
+/** Finding the largest user reads the whole table, so it is done once for this many records. */
+const DROPPED_AT_ONCE = 100;
+
+/**
+ * Makes room in a full table of records about jobs, at the cost of the user who has the most: their
+ * oldest go. Below `ACCESS_LEVEL` the oldest record goes, whoever it belongs to.
+ */
+export function evictOldest<R extends SmallRecord>(
+  applying: Applying,
+  kind: RecordKind<R>,
+  jobOf: (record: R) => JobId,
+): void {
+  const { state } = applying;
+  if (state.featureLevel < ACCESS_LEVEL) {
+    const [oldest] = state.records(kind).keys();
+    if (oldest !== undefined) applying.remove(kind, oldest);
+    return;
+  }
+  const byOwner = Map.groupBy(
+    state.records(kind).values(),
+    (record) => state.jobs.get(jobOf(record))?.principal ?? "",
+  );
+  const most = [...byOwner.values()].reduce((a, b) => (b.length > a.length ? b : a), []);
+  // Never more than a tenth of what they have: with many users, even the largest has few.
+  const count = Math.min(DROPPED_AT_ONCE, Math.ceil(most.length / 10));
+  for (const { id } of most.slice(0, count)) applying.remove(kind, id);
+}

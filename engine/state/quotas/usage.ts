@@ -1,0 +1,37 @@
+import { number, text } from "../store/record-fields.ts";
+import { type RecordKind, recordKind } from "../store/record-kind.ts";
+
+/** What the jobs of one day had, by whom or by label. Reserved, not measured: nobody else had it. */
+export type Usage = {
+  /** `DAY user/alice`, `DAY team=finance`: days since 1970, UTC. */
+  readonly id: string;
+  readonly attempts: number;
+  /** Of these attempts those that did not exit with 0. */
+  readonly failures: number;
+  readonly millis: number;
+  /** Milliseconds times cores. */
+  readonly coreMillis: number;
+  /** Seconds times mebibytes. */
+  readonly mebibyteSeconds: number;
+};
+
+const kindOf = (name: string, kindNumber: number): RecordKind<Usage> =>
+  recordKind<Usage>({
+    name,
+    number: kindNumber,
+    level: 3,
+    goes: { newestKept: 10_000 },
+    isRestored: true,
+    fields: {
+      id: text(),
+      attempts: number(),
+      failures: number(),
+      millis: number(),
+      coreMillis: number(),
+      mebibyteSeconds: number(),
+    },
+  });
+
+/** Apart, so that labels with ever new values push out nobody's usage. */
+export const USAGE = kindOf("usage", 33);
+export const LABEL_USAGE = kindOf("label-usage", 35);

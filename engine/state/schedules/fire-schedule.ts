@@ -1,0 +1,169 @@
+import { assert } from "../../lib/assert.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import { rejectFlowIds } from "../access/id-owners.ts";
+import { ownerRights } from "../access/owner-rights.ts";
+import type { Applying } from "../applying.ts";
+import type { Outcome, Rejection } from "../command.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import { bindFlow } from "../flows/bind-flow.ts";
+import { submitFlow } from "../flows/submit-flow.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { applyCancelJob } from "../jobs/cancel-job.ts";
+import { decodeSpec } from "../jobs/spec-codec.ts";
+import { submitJob } from "../jobs/submit-jobs.ts";
+import { type Firing, SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
+import type { FireSchedule } from "./schedule-command.ts";
+
+const HISTORY_MAX = 20;
+const WAITING_MAX = 100;
+/** Of schedules that let their jobs overlap: the oldest are not asked for any more. */
+const RUNNING_MAX = 100;
+
+/**
+ * Decides one instant, once: whoever led proposed it, and may have done so twice. What runs of the
+ * schedule is looked at here, where the answer is the same on every node.
+ */
+export function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
+  const { name, jobIds } = command;
+  const known = applying.state.records(SCHEDULE).get(name);
+  if (known === undefined) return refused({ kind: "unknown-schedule", name });
+  if (command.cause === "asked") {
+    const { state } = applying;
+    const taken =
+      state.featureLevel >= ACCESS_LEVEL ? rejectFlowIds(state, known.principal, command) : null;
+    if (taken !== null) return refused(taken);
+    if (isSubmitted(applying, jobIds)) return applying.done(true);
+  }
+  const running = known.running.filter((jobId) => isLive(applying, jobId));
+  const rejection = reject(applying, known, { command, running });
+  if (rejection !== null) return refused(rejection);
+  const schedule = { ...moveOn(known, command), running };
+  if (jobIds.length === 0) applying.put(SCHEDULE, schedule);
+  else applying.put(SCHEDULE, decide(applying, schedule, command));
+  return applying.done();
+}
+
+const refused = (rejection: Rejection): Outcome => ({ kind: "refused", rejection });
+
+/** Whoever asked has asked again, for lack of an answer. */
+const isSubmitted = ({ state }: Applying, [first]: readonly JobId[]): boolean =>
+  first !== undefined && (state.jobs.has(first) || state.expired(first) !== undefined);
+
+function isLive({ state }: Applying, jobId: JobId): boolean {
+  const job = state.jobs.get(jobId);
+  return job !== undefined && !isJobFinished(job);
+}
+
+type Asked = { readonly command: FireSchedule; readonly running: readonly JobId[] };
+
+function reject(applying: Applying, schedule: Schedule, asked: Asked): Rejection | null {
+  const { name, cause, revision, instant } = asked.command;
+  if (revision === schedule.revision) {
+    if (cause === "asked") return rejectRun(applying, schedule, asked);
+    const isNext =
+      cause === "due"
+        ? instant > schedule.lastAt
+        : instant === schedule.waiting[0] && asked.running.length === 0;
+    if (isNext && !schedule.paused) return null;
+  }
+  return { kind: "firing-outdated", name };
+}
+
+function rejectRun(
+  { principal }: Applying,
+  schedule: Schedule,
+  { command, running: [jobId] }: Asked,
+): Rejection | null {
+  const { name } = command;
+  const actor = { principal, anyOwner: command.mayChangeAny };
+  if (!mayAccess(actor, schedule)) return { kind: "not-your-schedule", name };
+  // What waits for others to end waits for ever while the schedule is paused.
+  const mayReplace = schedule.overlap === "replace" && !schedule.paused;
+  const mayBegin = jobId === undefined || schedule.overlap === "allow" || mayReplace;
+  return mayBegin ? null : { kind: "schedule-still-runs", name, jobId };
+}
+
+/** This instant will not come again. */
+function moveOn(schedule: Schedule, command: FireSchedule): Schedule {
+  const { cause, instant, nextAt, missedAt } = command;
+  if (cause === "waiting") return { ...schedule, waiting: schedule.waiting.slice(1) };
+  if (cause === "asked") return schedule;
+  const next = { ...schedule, lastAt: instant, nextAt };
+  // A leader that did not know yet of the last firing calls that instant missed.
+  if (missedAt === null || missedAt <= schedule.lastAt) return next;
+  return noted(next, { instant: missedAt, outcome: "missed", jobIds: [], detail: "" });
+}
+
+/** Starts its jobs, or says why not. */
+function decide(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
+  const { overlap, running, waiting } = schedule;
+  const { instant } = command;
+  const isBehindOthers = overlap === "queue" && command.cause !== "waiting" && waiting.length > 0;
+  if (overlap === "allow" || (running.length === 0 && !isBehindOthers)) {
+    return start(applying, schedule, command);
+  }
+  const skipped = { instant, outcome: "skipped", jobIds: [], detail: running[0] ?? "" } as const;
+  if (overlap === "skip") return noted(schedule, skipped);
+  if (overlap === "replace") {
+    for (const jobId of running) applyCancelJob(applying, { kind: "cancel-job", jobId });
+    const left = running.filter((jobId) => isLive(applying, jobId));
+    if (left.length === 0) return start(applying, { ...schedule, running: left }, command);
+    return noted({ ...schedule, waiting: [instant] }, { ...skipped, outcome: "waiting" });
+  }
+  if (waiting.length >= WAITING_MAX) return noted(schedule, skipped);
+  const queued = { ...schedule, waiting: [...waiting, instant] };
+  return noted(queued, { ...skipped, outcome: "waiting" });
+}
+
+function start(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
+  const { instant, jobIds } = command;
+  const { maySubmit, mayBeAdmin } = ownerRights(applying.state, schedule.principal);
+  if (!maySubmit) {
+    const detail = `${schedule.principal} may not submit jobs any more`;
+    return noted(schedule, { instant, outcome: "refused", jobIds: [], detail });
+  }
+  const mayUseAll = schedule.mayUseAll && mayBeAdmin;
+  const outcome = submit(applying.inNameOf(schedule.principal), schedule, { command, mayUseAll });
+  if (outcome.kind === "refused") {
+    const detail = spoken(outcome.rejection);
+    return noted(schedule, { instant, outcome: "refused", jobIds: [], detail });
+  }
+  const running = [...schedule.running, ...jobIds].slice(-RUNNING_MAX);
+  return noted({ ...schedule, running }, { instant, outcome: "started", jobIds, detail: "" });
+}
+
+/** Several jobs are a flow: all of them or none, in the order that they have among themselves. */
+function submit(
+  applying: Applying,
+  { id: name, jobs }: Schedule,
+  { command, mayUseAll }: { readonly command: FireSchedule; readonly mayUseAll: boolean },
+): Outcome {
+  const [job] = jobs;
+  const [jobId] = command.jobIds;
+  if (jobs.length === 1 && job !== undefined && jobId !== undefined) {
+    return submitJob(applying, { ...job, jobId }, { mayUseAll });
+  }
+  const specs = jobs.map((one) => ({ name: one.name, spec: decoded(one) }));
+  const flow = bindFlow({ flowId: command.flowId, name, jobs: specs });
+  assert(flow.ok, "the jobs of a schedule were bound before it was kept");
+  return submitFlow(applying, flow.value, { mayUseAll, schedule: name });
+}
+
+function decoded({ spec }: ScheduledJob): JobSpec {
+  const read = decodeSpec(spec);
+  assert(read.ok, "the specs of a schedule were read before it was kept");
+  return read.value;
+}
+
+const spoken = (rejection: Rejection): string =>
+  "name" in rejection ? `${rejection.kind} ${rejection.name}` : rejection.kind;
+
+/** What waited and has started since has one place in the history. */
+const noted = (schedule: Schedule, firing: Firing): Schedule => ({
+  ...schedule,
+  history: [...schedule.history.filter(({ instant }) => instant !== firing.instant), firing].slice(
+    -HISTORY_MAX,
+  ),
+});

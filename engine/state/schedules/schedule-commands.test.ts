@@ -1,0 +1,327 @@
+import { describe, expect, test } from "bun:test";
+import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { Overlap } from "../../model/schedule.ts";
+import { FLOW } from "../flows/flow.ts";
+import { encodeSpec } from "../jobs/spec-codec.ts";
+import { encodeState } from "../snapshot/state-walk.ts";
+import { job, START, specWith, TestCluster } from "../testing/test-cluster.ts";
+import { type Firing, SCHEDULE, type Schedule } from "./schedule.ts";
+import { type FireSchedule, firingIds, type ScheduleCommand } from "./schedule-command.ts";
+
+type PutSchedule = Extract<ScheduleCommand, { kind: "put-schedule" }>;
+
+const MINUTE = 60_000;
+const minute = (number: number): UnixMillis => (START + number * MINUTE) as UnixMillis;
+
+const newSchedule = (
+  overlap: Overlap = "skip",
+  change: Partial<PutSchedule> = {},
+): PutSchedule => ({
+  kind: "put-schedule",
+  name: "nightly",
+  order: {
+    when: { kind: "every", everyMillis: MINUTE },
+    timezone: "UTC",
+    startsAt: START,
+    overlap,
+    catchUpMax: 1,
+    jitterMillis: 0,
+    jobs: [{ name: "build", spec: encodeSpec(specWith()), secrets: [] }],
+  },
+  paused: null,
+  nextAt: minute(1),
+  mayUseAll: false,
+  ...change,
+});
+
+class Schedules {
+  readonly inner = new TestCluster({ nodes: 1, featureLevel: 3 });
+
+  as = (user: string, body: Parameters<TestCluster["change"]>[0]) =>
+    this.inner.change(body, { principal: `user/${user}` }).outcomes[0];
+
+  get nightly(): Schedule {
+    const schedule = this.inner.state.records(SCHEDULE).get("nightly");
+    if (schedule === undefined) throw new Error("there is no schedule");
+    return schedule;
+  }
+
+  /** Instant `number`, with a job of that number. */
+  fire(number: number, change: Partial<FireSchedule> = {}) {
+    const { revision } = this.nightly;
+    return this.as("n1", {
+      kind: "fire-schedule",
+      name: "nightly",
+      revision,
+      cause: "due",
+      mayChangeAny: false,
+      instant: minute(number),
+      nextAt: minute(number + 1),
+      missedAt: null,
+      jobIds: [job(number)],
+      flowId: "",
+      ...change,
+    });
+  }
+
+  finish(number: number): void {
+    this.inner.assign(number);
+    this.inner.finish(number, 0);
+  }
+
+  get told(): readonly (readonly [number, Firing["outcome"]])[] {
+    return this.nightly.history.map(({ instant, outcome }) => [
+      (instant - START) / MINUTE,
+      outcome,
+    ]);
+  }
+}
+
+const refused = (kind: string) => ({ kind: "refused", rejection: { kind } });
+
+describe("an instant of a schedule", () => {
+  test("S16: starts its jobs once, as its owner, however often a leader says so", () => {
+    const schedules = new Schedules();
+    schedules.as("alice", newSchedule());
+
+    expect(schedules.fire(1)).toMatchObject({ kind: "ok" });
+    expect(schedules.fire(1, { jobIds: [job(9)] })).toMatchObject(refused("firing-outdated"));
+    expect(schedules.fire(0)).toMatchObject(refused("firing-outdated"));
+
+    expect([...schedules.inner.state.jobs.keys()]).toEqual([job(1)]);
+    expect(schedules.inner.job(1).principal).toBe("user/alice");
+    expect(schedules.nightly).toMatchObject({ lastAt: minute(1), nextAt: minute(2) });
+  });
+
+  test("that has started is not called missed by a leader that did not know", () => {
+    const schedules = new Schedules();
+    schedules.as("alice", newSchedule("allow"));
+
+    schedules.fire(1);
+    schedules.fire(2, { missedAt: minute(1) });
+
+    expect(schedules.told).toEqual([
+      [1, "started"],
+      [2, "started"],
+    ]);
+  });
+
+  test("planned before the schedule was changed, paused or removed starts nothing", () => {
+    const schedules = new Schedules();
+    schedules.as("alice", newSchedule());
+    const { revision } = schedules.nightly;
+    const pause = { kind: "pause-schedule", name: "nightly", mayChangeAny: false } as const;
+
+    schedules.as("alice", newSchedule("allow"));
+    expect(schedules.fire(1, { revision })).toMatchObject(refused("firing-outdated"));
+    schedules.as("alice", { ...pause, paused: true });
+    expect(schedules.fire(1)).toMatchObject(refused("firing-outdated"));
+    schedules.as("alice", { ...pause, paused: false });
+    expect(schedules.fire(1)).toMatchObject({ kind: "ok" });
+    schedules.as("alice", { kind: "remove-schedule", name: "nightly", mayChangeAny: false });
+
+    expect(schedules.inner.state.records(SCHEDULE).size).toBe(0);
+    expect(schedules.inner.state.jobs.size).toBe(1);
+  });
+
+  test("nobody could start in time is noted, and does not come back", () => {
+    const schedules = new Schedules();
+    schedules.as("alice", newSchedule());
+
+    schedules.fire(3, { missedAt: minute(1) });
+    schedules.fire(5, { missedAt: minute(4), jobIds: [] });
+
+    expect(schedules.told).toEqual([
+      [1, "missed"],
+      [3, "started"],
+      [4, "missed"],
+    ]);
+    expect(schedules.fire(5)).toMatchObject(refused("firing-outdated"));
+  });
+});
+
+describe("while jobs of the last instant are not over", () => {
+  test("the next one is skipped, also after many that were", () => {
+    const schedules = new Schedules();
+    schedules.as("alice", newSchedule("skip"));
+
+    for (let number = 1; number <= 30; number++) schedules.fire(number);
+    schedules.finish(1);
+    schedules.fire(31);
+
+    expect([...schedules.inner.state.jobs.keys()]).toEqual([job(1), job(31)]);
+    expect(schedules.told.slice(-2)).toEqual([
+      [30, "skipped"],
+      [31, "started"],
+    ]);
+  });
+
+  test("it waits its turn", () => {
+    const schedules = new Schedules();
+    schedules.as("alice", newSchedule("queue"));
+    for (const number of [1, 2, 3]) schedules.fire(number);
+    const next = { cause: "waiting", instant: minute(2), jobIds: [job(12)] } as const;
+
+    expect(schedules.fire(2, next)).toMatchObject(refused("firing-outdated"));
+    schedules.finish(1);
+    // The next instant does not overtake those that wait.
+    schedules.fire(4);
+    expect(schedules.fire(2, next)).toMatchObject({ kind: "ok" });
+    expect(schedules.fire(2, next)).toMatchObject(refused("firing-outdated"));
+
+    expect([...schedules.inner.state.jobs.keys()]).toEqual([job(1), job(12)]);
+    expect(schedules.nightly.waiting).toEqual([minute(3), minute(4)]);
+  });
+
+  test("it replaces none while the schedule is paused: nothing would start after them", () => {
+    const schedules = new Schedules();
+    schedules.as("alice", newSchedule("replace"));
+    schedules.fire(1);
+    schedules.inner.assign(1);
+    schedules.as("alice", {
+      kind: "pause-schedule",
+      name: "nightly",
+      paused: true,
+      mayChangeAny: false,
+    });
+
+    const asked = { cause: "asked", mayChangeAny: true, jobIds: [job(2)] } as const;
+    expect(schedules.fire(2, asked)).toMatchObject(refused("schedule-still-runs"));
+    expect(schedules.inner.job(1)).toMatchObject({ state: "assigned", reason: "" });
+  });
+
+  test("it replaces them, and starts when they are gone", () => {
+    const schedules = new Schedules();
+    schedules.as("alice", newSchedule("replace"));
+
+    schedules.fire(1);
+    schedules.fire(2);
+    schedules.inner.assign(2);
+    schedules.fire(3);
+
+    // Nobody ran the first one.
+    expect(schedules.inner.job(1).state).toBe("cancelled");
+    expect(schedules.inner.job(2).reason).toBe("cancelling");
+    expect(schedules.nightly.waiting).toEqual([minute(3)]);
+    schedules.inner.report(2, { end: "cancelled" });
+    schedules.fire(3, { cause: "waiting" });
+    expect(schedules.told).toEqual([
+      [1, "started"],
+      [2, "started"],
+      [3, "started"],
+    ]);
+  });
+
+  test("it starts beside them", () => {
+    const schedules = new Schedules();
+    schedules.as("alice", newSchedule("allow"));
+
+    for (const number of [1, 2]) schedules.fire(number);
+
+    expect(schedules.inner.state.jobs.size).toBe(2);
+  });
+});
+
+describe("a schedule that somebody asks to run", () => {
+  const asked = { cause: "asked", nextAt: null, jobIds: [job(7)] } as const;
+
+  test("starts now, keeps its next instant, and does so once for one id", () => {
+    const schedules = new Schedules();
+    schedules.as("alice", newSchedule());
+    const run = {
+      ...asked,
+      flowId: "",
+      kind: "fire-schedule",
+      name: "nightly",
+      missedAt: null,
+    } as const;
+    const { revision } = schedules.nightly;
+    const command = { ...run, revision, instant: minute(0), mayChangeAny: false };
+
+    expect(schedules.as("bob", command)).toMatchObject(refused("not-your-schedule"));
+    expect(schedules.as("alice", command)).toMatchObject({ kind: "ok", existed: false });
+    expect(schedules.as("alice", command)).toMatchObject({ kind: "ok", existed: true });
+    const other = { ...command, jobIds: [job(8)] };
+    expect(schedules.as("alice", other)).toMatchObject(refused("schedule-still-runs"));
+
+    expect([...schedules.inner.state.jobs.keys()]).toEqual([job(7)]);
+    expect(schedules.nightly.nextAt).toBe(minute(1));
+  });
+});
+
+describe("the rights of a schedule", () => {
+  const disable = { kind: "set-user", name: "alice", role: "", disabled: true } as const;
+  const withSecret = (mayUseAll: boolean): PutSchedule => {
+    const put = newSchedule("allow", { mayUseAll });
+    return { ...put, order: { ...put.order, jobs: [{ ...JOB, secrets: ["db"] }] } };
+  };
+  const JOB = { name: "build", spec: encodeSpec(specWith()) };
+  const secret = { sealed: "one", sealedBy: "ca", users: ["bob"], mayChangeAny: true };
+
+  test("end with those of its owner", () => {
+    const schedules = new Schedules();
+    schedules.as("alice", newSchedule());
+
+    schedules.as("root", disable);
+    schedules.fire(1);
+
+    expect(schedules.inner.state.jobs.size).toBe(0);
+    expect(schedules.nightly.history).toMatchObject([{ outcome: "refused", instant: minute(1) }]);
+  });
+
+  test("are who said what it does, and reach as far as their secrets", () => {
+    const schedules = new Schedules();
+    schedules.as("root", { kind: "set-secret", name: "db", ...secret });
+
+    expect(schedules.as("alice", withSecret(false))).toMatchObject(refused("secret-of-others"));
+    expect(schedules.as("root", withSecret(true))).toMatchObject({ kind: "ok" });
+    expect(schedules.as("bob", withSecret(false))).toMatchObject(refused("not-your-schedule"));
+    schedules.fire(1);
+    schedules.as("boss", { kind: "set-user", name: "root", role: "operator", disabled: false });
+    schedules.fire(2);
+
+    expect(schedules.told).toEqual([
+      [1, "started"],
+      [2, "refused"],
+    ]);
+    expect(schedules.nightly.history[1]?.detail).toBe("secret-of-others db");
+  });
+});
+
+test("several jobs start as a flow, in the order that they have among themselves", () => {
+  const schedules = new Schedules();
+  const put = newSchedule();
+  const after = [{ job: "build", when: "success" }] as const;
+  const jobs = [
+    { name: "merge", spec: encodeSpec(specWith({ after })), secrets: [] },
+    { name: "build", spec: encodeSpec(specWith()), secrets: [] },
+  ];
+  schedules.as("alice", { ...put, order: { ...put.order, jobs } });
+  const jobIds = firingIds(job(1), 2);
+
+  schedules.fire(1, { jobIds, flowId: job(1) });
+
+  const { jobs: submitted } = schedules.inner.state;
+  expect(jobIds.map((id) => submitted.get(id)?.reason)).toEqual(["blocked", "queued"]);
+  expect([...schedules.inner.state.records(FLOW).values()]).toMatchObject([
+    { id: job(1), name: "nightly", schedule: "nightly", principal: "user/alice" },
+  ]);
+  expect(schedules.nightly.running).toEqual([...jobIds]);
+});
+
+test("a schedule is written in snapshots as it is", async () => {
+  const { StateLoader } = await import("../snapshot/state-loader.ts");
+  const { STATE_LIMITS } = await import("../store/state-store.ts");
+  const schedules = new Schedules();
+  schedules.as("alice", newSchedule("queue"));
+  for (const number of [1, 2]) schedules.fire(number, { missedAt: minute(0) });
+  const loader = new StateLoader(STATE_LIMITS);
+
+  loader.feed(encodeState(schedules.inner.state));
+  const worked = loader.work(1_000);
+  const loaded = worked.ok ? loader.loaded() : worked;
+
+  expect(loaded.ok && [...loaded.value.records(SCHEDULE).values()]).toEqual([schedules.nightly]);
+  expect(loaded.ok && loaded.value.stateHash()).toBe(schedules.inner.state.stateHash());
+  expect(schedules.nightly.running).toEqual([job(1) as JobId]);
+});

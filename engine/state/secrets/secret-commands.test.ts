@@ -1,0 +1,124 @@
+import { describe, expect, test } from "bun:test";
+import { following } from "../../model/ids.ts";
+import { mayStillUse } from "../access/owner-rights.ts";
+import type { CommandBody } from "../command.ts";
+import { encodeSpec } from "../jobs/spec-codec.ts";
+import { job, specWith, TestCluster } from "../testing/test-cluster.ts";
+import { SECRET, type Secret } from "./secret.ts";
+
+type SetSecret = Extract<CommandBody, { kind: "set-secret" }>;
+
+const newSecret = (change: Partial<SetSecret> = {}): SetSecret => ({
+  kind: "set-secret",
+  name: "db",
+  sealed: "one",
+  sealedBy: "ca",
+  users: [],
+  mayChangeAny: false,
+  ...change,
+});
+
+/** Secrets came with the second level. */
+function cluster() {
+  const inner = new TestCluster();
+  inner.run({ kind: "raise-feature-level", featureLevel: 2 });
+  return {
+    as: (user: string, body: CommandBody) =>
+      inner.change(body, { level: 2, principal: `user/${user}` }).outcomes[0],
+    secret(name = "db"): Secret {
+      const secret = inner.state.records(SECRET).get(name);
+      if (secret === undefined) throw new Error(`no secret ${name}`);
+      return secret;
+    },
+    state: inner.state,
+  };
+}
+
+const refused = (kind: string) => ({ kind: "refused", rejection: { kind } });
+
+describe("secrets", () => {
+  test("are for who sets them, or for whom they name, and a new value keeps that", () => {
+    const { as, secret } = cluster();
+
+    as("alice", newSecret());
+    expect(secret()).toMatchObject({ users: ["alice"], principal: "user/alice" });
+    as("alice", newSecret({ users: ["bob"] }));
+    const named = secret();
+    as("alice", newSecret({ sealed: "two" }));
+
+    expect(secret()).toEqual({ ...named, sealed: "two" });
+  });
+
+  test("are changed and removed by who set them, and by administrators", () => {
+    const { as, secret, state } = cluster();
+    as("alice", newSecret());
+    const remove = { kind: "remove-secret", name: "db", mayChangeAny: false } as const;
+
+    expect(as("bob", newSecret({ sealed: "his" }))).toMatchObject(refused("not-your-secret"));
+    expect(as("bob", remove)).toMatchObject(refused("not-your-secret"));
+    expect(secret().sealed).toBe("one");
+    expect(as("root", newSecret({ mayChangeAny: true }))).toMatchObject({ existed: true });
+    expect(as("root", remove)).toMatchObject({ kind: "ok" });
+    expect(as("root", remove)).toMatchObject(refused("unknown-secret"));
+    expect(state.records(SECRET).size).toBe(0);
+  });
+
+  test("are sealed anew without changing hands, unless another value was set meanwhile", () => {
+    const { as, secret } = cluster();
+    as("alice", newSecret({ users: ["bob"] }));
+    const before = secret();
+    const reseal = { kind: "reseal-secret", name: "db", sealedBy: "new" } as const;
+
+    as("root", { ...reseal, sealed: "for new", was: "one" });
+    expect(secret()).toEqual({ ...before, sealed: "for new", sealedBy: "new" });
+    as("alice", newSecret({ sealed: "two" }));
+    as("root", { ...reseal, sealed: "late", was: "for new" });
+
+    expect(secret()).toMatchObject({ sealed: "two", sealedBy: "ca" });
+  });
+
+  test("are a thousand at most; those that are there still change", () => {
+    const { as } = cluster();
+    for (let i = 0; i < 1_000; i++) as("alice", newSecret({ name: `s${i}` }));
+
+    expect(as("alice", newSecret())).toMatchObject(refused("too-many-secrets"));
+    expect(as("alice", newSecret({ name: "s0" }))).toMatchObject({ kind: "ok" });
+  });
+
+  test("let in jobs of their users and of administrators; a job that is there stays", () => {
+    const { as } = cluster();
+    as("alice", newSecret());
+    const submit = (number: number, ...secrets: string[]) => ({
+      kind: "submit-jobs" as const,
+      jobs: [{ jobId: job(number), spec: encodeSpec(specWith()), secrets }],
+    });
+
+    expect(as("alice", submit(1, "db"))).toMatchObject({ kind: "ok", existed: false });
+    expect(as("alice", submit(2, "none"))).toMatchObject(refused("unknown-secret"));
+    expect(as("bob", submit(2, "db"))).toMatchObject(refused("secret-of-others"));
+    expect(as("bob", { ...submit(2, "db"), mayUseAll: true })).toMatchObject({ kind: "ok" });
+    as("alice", { kind: "remove-secret", name: "db", mayChangeAny: false });
+    expect(as("alice", submit(1, "db"))).toMatchObject({ kind: "ok", existed: true });
+  });
+
+  test("a job that was let in keeps them until others are named", () => {
+    const { as, secret, state } = cluster();
+    as("alice", newSecret());
+    const submittedIndex = following(state.appliedIndex);
+    const ofAdmin = { principal: "user/root", submittedIndex };
+    const ofAlice = { principal: "user/alice", submittedIndex };
+
+    as("carol", { kind: "remove-secret", name: "none", mayChangeAny: false });
+    as("alice", newSecret({ sealed: "two" }));
+    expect([ofAdmin, ofAlice].map((job) => mayStillUse(state, secret(), job))).toEqual([
+      true,
+      true,
+    ]);
+    as("alice", newSecret({ users: ["bob"] }));
+
+    expect([ofAdmin, ofAlice].map((job) => mayStillUse(state, secret(), job))).toEqual([
+      false,
+      false,
+    ]);
+  });
+});

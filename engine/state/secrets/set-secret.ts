@@ -1,0 +1,35 @@
+import { mayAccess } from "../../security/ownership.ts";
+import type { Applying } from "../applying.ts";
+import type { CommandBody, Outcome } from "../command.ts";
+import { SECRET } from "./secret.ts";
+
+type SetSecret = Extract<CommandBody, { kind: "set-secret" }>;
+
+const SECRETS_MAX = 1_000;
+
+/** A new value keeps the users, unless others are named. */
+export function applySetSecret(applying: Applying, command: SetSecret): Outcome {
+  const { state, at, index, principal } = applying;
+  const { name, sealed, sealedBy } = command;
+  const secrets = state.records(SECRET);
+  const known = secrets.get(name);
+  if (known === undefined && secrets.size >= SECRETS_MAX) {
+    return { kind: "refused", rejection: { kind: "too-many-secrets", limit: SECRETS_MAX } };
+  }
+  if (known !== undefined && !mayAccess({ principal, anyOwner: command.mayChangeAny }, known)) {
+    return { kind: "refused", rejection: { kind: "not-your-secret", name } };
+  }
+  const before = known?.users ?? [principal.replace(/^user\//, "")];
+  const users = command.users.length > 0 ? command.users : before;
+  const isSame = known !== undefined && users.join(" ") === known.users.join(" ");
+  applying.put(SECRET, {
+    id: name,
+    sealed,
+    sealedBy,
+    users,
+    principal,
+    usersSince: isSame ? known.usersSince : index,
+    updatedAt: at,
+  });
+  return applying.done(known !== undefined);
+}

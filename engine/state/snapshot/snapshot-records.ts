@@ -1,0 +1,278 @@
+import {
+  type AttemptId,
+  attemptId,
+  type Index,
+  type JobId,
+  type NodeId,
+  type PeerId,
+  type UnixMillis,
+} from "../../model/ids.ts";
+import type { AttemptEnd } from "../../model/run-facts.ts";
+import type {
+  Attempt,
+  AttemptCause,
+  AttemptState,
+  JobReason,
+  JobRun,
+  JobState,
+} from "../cluster-state.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import type { ExpiredJob, ExpiryRule } from "../store/expired-jobs.ts";
+import type { NewJob, StoredJob } from "../store/state-store.ts";
+import { enumNamesOf, readEnum } from "./enum-numbers.ts";
+import { CAUSE_NUMBERS, REASON_NUMBERS, RULE_NUMBERS, STATE_NUMBERS } from "./record-hash.ts";
+import type { ByteReader, ByteWriter } from "./snapshot-bytes.ts";
+import type { NumberedSpecs } from "./spec-numbers.ts";
+
+/**
+ * Jobs, attempts and the two ends of a snapshot, field by field: each `write` has its `read` right
+ * below. Every other kind of record is declared in `kinds/`. The layout is that of the cluster's
+ * feature level (`later-fields.ts`).
+ */
+
+/** What belongs to no record: the first frame. */
+export type SnapshotHead = {
+  readonly featureLevel: number;
+  readonly clusterId: string;
+  readonly clusterName: string;
+  readonly appliedIndex: Index;
+  readonly appliedAt: UnixMillis;
+  readonly nextPeerId: PeerId;
+};
+
+/** The last frame: what must have been read before it. */
+export type SnapshotEnd = {
+  /** Of each kind of the first feature level, in the order of their declaration. */
+  readonly firstKinds: readonly number[];
+  readonly jobs: number;
+  readonly attempts: number;
+  readonly stateHash: string;
+  /** Of all other kinds together. */
+  readonly others: number;
+};
+
+const FIRST_KINDS = 3;
+/** The first level at which there may be other kinds. */
+const OTHERS_LEVEL = 2;
+
+/**
+ * What a record of the section `jobs` is: a spec comes before its jobs, an attempt after its job. An
+ * ordinal is that of the next job, where it does not follow from the one before.
+ */
+export const JOB_TAGS = { spec: 1, job: 2, attempt: 3, ordinal: 4 } as const;
+
+export function writeHead(writer: ByteWriter, head: SnapshotHead): void {
+  writer.number(head.featureLevel);
+  writer.text(head.clusterId);
+  writer.text(head.clusterName);
+  writer.number(head.appliedIndex);
+  writer.number(head.appliedAt);
+  writer.number(head.nextPeerId);
+}
+
+export const readHead = (reader: ByteReader): SnapshotHead => ({
+  featureLevel: reader.number(),
+  clusterId: reader.text(),
+  clusterName: reader.text(),
+  appliedIndex: reader.number() as Index,
+  appliedAt: reader.number() as UnixMillis,
+  nextPeerId: reader.number() as PeerId,
+});
+
+export function writeEnd(writer: ByteWriter, end: SnapshotEnd, level: number): void {
+  for (const count of end.firstKinds) writer.number(count);
+  writer.number(end.jobs);
+  writer.number(end.attempts);
+  writer.text(end.stateHash);
+  if (level >= OTHERS_LEVEL) writer.number(end.others);
+}
+
+export const readEnd = (reader: ByteReader, level: number): SnapshotEnd => ({
+  firstKinds: Array.from({ length: FIRST_KINDS }, () => reader.number()),
+  jobs: reader.number(),
+  attempts: reader.number(),
+  stateHash: reader.text(),
+  others: level >= OTHERS_LEVEL ? reader.number() : 0,
+});
+
+export function writeJob(writer: ByteWriter, job: StoredJob, spec: number): void {
+  writer.text(job.id);
+  writer.number(spec);
+  writer.byte(STATE_NUMBERS[job.state]);
+  writer.byte(REASON_NUMBERS[job.reason]);
+  writer.number(job.submittedAt);
+  writer.number(job.submittedIndex);
+  writer.number(job.updatedIndex - job.submittedIndex);
+  writer.word(job.principal);
+  writer.flag(job.run !== null);
+  if (job.run !== null) writeRun(writer, job.run);
+}
+
+/** `specs` has each spec under the number with which it was written. */
+export function readJob(reader: ByteReader, specs: NumberedSpecs): Omit<NewJob, "links"> | null {
+  const id = reader.text() as JobId;
+  const spec = specs.at(reader.number());
+  const state = readEnum(JOB_STATES, reader);
+  const reason = readEnum(REASONS, reader);
+  const submittedAt = reader.number() as UnixMillis;
+  const submittedIndex = reader.number() as Index;
+  const updatedIndex = (submittedIndex + reader.number()) as Index;
+  const principal = reader.word();
+  const run = reader.flag() ? readRun(reader) : null;
+  if (reader.isBroken || spec === undefined) return null;
+  return { id, spec, state, reason, submittedAt, submittedIndex, updatedIndex, principal, run };
+}
+
+function writeRun(writer: ByteWriter, run: JobRun): void {
+  writer.number(run.attempt);
+  writer.word(run.nodeId ?? "");
+  writer.optional(run.startedAt);
+  writer.optional(run.finishedAt);
+  writeExitCode(writer, run.exitCode);
+  writer.word(run.signal);
+  writer.number(run.failures);
+  writer.number(run.losses);
+  writer.optional(run.notBefore);
+  writer.byte(CAUSE_NUMBERS[run.cause]);
+  writer.optional(run.cancelRequestedAt);
+  writer.text(run.detail);
+}
+
+const readRun = (reader: ByteReader): JobRun => ({
+  attempt: reader.number(),
+  nodeId: (reader.word() || null) as NodeId | null,
+  startedAt: reader.optional() as UnixMillis | null,
+  finishedAt: reader.optional() as UnixMillis | null,
+  exitCode: readExitCode(reader),
+  signal: reader.word(),
+  failures: reader.number(),
+  losses: reader.number(),
+  notBefore: reader.optional() as UnixMillis | null,
+  cause: readEnum(CAUSES, reader),
+  cancelRequestedAt: reader.optional() as UnixMillis | null,
+  detail: reader.text(),
+});
+
+/** Of the job that was written last. */
+export function writeAttempt(writer: ByteWriter, attempt: Attempt): void {
+  writer.number(attempt.number);
+  writer.word(attempt.nodeId);
+  writer.number(attempt.fence);
+  writer.byte(STATE_NUMBERS[attempt.state]);
+  writer.byte(CAUSE_NUMBERS[attempt.cause]);
+  writer.number(attempt.assignedAt);
+  writer.optional(attempt.startedAt);
+  writer.optional(attempt.finishedAt);
+  writer.byte(attempt.end === null ? 0 : END_NUMBERS[attempt.end]);
+  writeExitCode(writer, attempt.exitCode);
+  writer.word(attempt.signal);
+  writer.text(attempt.detail);
+  writer.number(attempt.stdoutBytes);
+  writer.number(attempt.stderrBytes);
+  writer.flag(attempt.outputAtLeast);
+  writer.word(attempt.driver);
+  writer.number(attempt.peakMemoryBytes);
+}
+
+export function readAttempt(reader: ByteReader, jobId: JobId): Attempt {
+  const number = reader.number();
+  const id: AttemptId = attemptId(jobId, number);
+  return {
+    id,
+    jobId,
+    number,
+    nodeId: reader.word() as NodeId,
+    fence: reader.number() as Index,
+    state: readEnum(ATTEMPT_STATES, reader),
+    cause: readEnum(CAUSES, reader),
+    assignedAt: reader.number() as UnixMillis,
+    startedAt: reader.optional() as UnixMillis | null,
+    finishedAt: reader.optional() as UnixMillis | null,
+    end: readEndWord(reader),
+    exitCode: readExitCode(reader),
+    signal: reader.word(),
+    detail: reader.text(),
+    stdoutBytes: reader.number(),
+    stderrBytes: reader.number(),
+    outputAtLeast: reader.flag(),
+    driver: reader.word(),
+    peakMemoryBytes: reader.number(),
+  };
+}
+
+export function writeExpired(writer: ByteWriter, job: ExpiredJob, level: number): void {
+  writer.text(job.id);
+  writer.byte(STATE_NUMBERS[job.state]);
+  writer.byte(REASON_NUMBERS[job.reason]);
+  writeExitCode(writer, job.exitCode);
+  writer.word(job.signal);
+  writer.byte(RULE_NUMBERS[job.rule]);
+  writer.number(job.removedAt);
+  writer.number(job.specHash >>> 0);
+  writer.number(job.ordinal);
+  if (level >= ACCESS_LEVEL) writer.word(job.principal);
+}
+
+export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
+  id: reader.text() as JobId,
+  state: readEnum(JOB_STATES, reader),
+  reason: readEnum(REASONS, reader),
+  exitCode: readExitCode(reader),
+  signal: reader.word(),
+  rule: readEnum(RULES, reader),
+  removedAt: reader.number() as UnixMillis,
+  specHash: reader.number() | 0,
+  ordinal: reader.number(),
+  principal: level >= ACCESS_LEVEL ? reader.word() : "",
+});
+
+/** Exit codes may be negative, so the sign goes apart: 0 = none, 1 = not negative, 2 = negative. */
+function writeExitCode(writer: ByteWriter, code: number | null): void {
+  writer.byte(code === null ? 0 : code < 0 ? 2 : 1);
+  if (code !== null) writer.number(Math.abs(code));
+}
+
+function readExitCode(reader: ByteReader): number | null {
+  const sign = reader.byte();
+  if (sign === 0) return null;
+  return sign === 1 ? reader.number() : -reader.number();
+}
+
+/** As for the other words; 0 = not over. */
+const END_NUMBERS: Readonly<Record<AttemptEnd, number>> = {
+  exited: 1,
+  signalled: 2,
+  timeout: 3,
+  "start-timeout": 4,
+  "oom-killed": 5,
+  cancelled: 6,
+  "output-limit": 7,
+  "not-started": 8,
+  "no-docker": 9,
+  "no-image": 10,
+  "lease-lost": 11,
+  drained: 12,
+  "agent-fault": 13,
+};
+
+const { assigned, running, pending, completed, failed, cancelled, ...attemptOnly } = STATE_NUMBERS;
+const JOB_STATES = enumNamesOf<JobState>({
+  pending,
+  assigned,
+  running,
+  completed,
+  failed,
+  cancelled,
+});
+const ATTEMPT_STATES = enumNamesOf<AttemptState>({ assigned, running, ...attemptOnly });
+const REASONS = enumNamesOf<JobReason>(REASON_NUMBERS);
+const CAUSES = enumNamesOf<AttemptCause>(CAUSE_NUMBERS);
+const RULES = enumNamesOf<ExpiryRule>(RULE_NUMBERS);
+const ENDS = enumNamesOf<AttemptEnd>(END_NUMBERS);
+
+function readEndWord(reader: ByteReader): AttemptEnd | null {
+  const number = reader.byte();
+  const word = ENDS.byNumber[number];
+  if (number !== 0 && word === undefined) reader.refuse();
+  return word ?? null;
+}

@@ -1,0 +1,190 @@
+import { assert } from "../../lib/assert.ts";
+import { BASE32, JOB_ID_LENGTH, type JobId, type UnixMillis } from "../../model/ids.ts";
+import type { JobReason, JobState } from "../cluster-state.ts";
+import { SlotIndex } from "./slot-index.ts";
+
+/** Why the record of a job went: it was old, others needed the room, or somebody asked for it. */
+export type ExpiryRule = "age" | "room" | "request";
+
+/** What is still known of a job whose record has gone: enough to wait for it, and never to run it again. */
+export type ExpiredJob = {
+  readonly id: JobId;
+  readonly state: JobState;
+  readonly reason: JobReason;
+  readonly exitCode: number | null;
+  readonly signal: string;
+  readonly rule: ExpiryRule;
+  /** Its owner; empty if it expired below `ACCESS_LEVEL`. */
+  readonly principal: string;
+  readonly removedAt: UnixMillis;
+  /** Half of the hash of its spec: another spec under this id is another job. */
+  readonly specHash: number;
+  /** In the order of submission: where a list goes on whose last page ended with it. */
+  readonly ordinal: number;
+};
+
+/** Of these there are few different ones, each kept once. */
+type End = Pick<ExpiredJob, "state" | "reason" | "exitCode" | "signal" | "rule" | "principal">;
+
+const CHUNK_BITS = 9;
+const CHUNK_SIZE = 2 ** CHUNK_BITS;
+const CHUNK_MASK = CHUNK_SIZE - 1;
+/** Records are numbered as they come, and their places go round. */
+const SLOTS = 2 ** 21;
+const ENDS_MAX = 10_000;
+
+type Chunk = {
+  /** An id is 60 bits: two halves. */
+  readonly ids: Int32Array;
+  readonly specHashes: Int32Array;
+  readonly removedAt: Float64Array;
+  readonly ordinals: Float64Array;
+  readonly ends: End[];
+};
+
+/**
+ * The jobs that went last, in columns: some 60 B each, with the index. First in, first out, and what
+ * is written is never overwritten, so that a snapshot reads them while others come and go. Fewer than
+ * `PLACES` at a time. Mutable; owned by the state store.
+ */
+export class ExpiredJobs {
+  readonly #chunks: (Chunk | undefined)[] = [];
+  readonly #index: SlotIndex;
+  readonly #ends = new Map<string, End>();
+  #last: End | null = null;
+  #first = 0;
+  #next = 0;
+
+  constructor(seed = 0) {
+    this.#index = new SlotIndex((place) => idAt(this.#chunks, place), seed);
+  }
+
+  get size(): number {
+    return this.#next - this.#first;
+  }
+
+  get(id: JobId): ExpiredJob | undefined {
+    const place = this.#index.find(id);
+    return place === null ? undefined : recordAt(this.#chunks, place);
+  }
+
+  /** A job that is not among them. */
+  add(job: ExpiredJob): void {
+    const place = this.#next % SLOTS;
+    const at = place & CHUNK_MASK;
+    const chunk = (at === 0 ? undefined : this.#chunks[place >>> CHUNK_BITS]) ?? newChunk();
+    this.#chunks[place >>> CHUNK_BITS] = chunk;
+    chunk.ids[2 * at] = halfOf(job.id, 0);
+    chunk.ids[2 * at + 1] = halfOf(job.id, HALF_LENGTH);
+    chunk.specHashes[at] = job.specHash;
+    chunk.removedAt[at] = job.removedAt;
+    chunk.ordinals[at] = job.ordinal;
+    chunk.ends[at] = this.#shared(job);
+    this.#next += 1;
+    this.#index.add(job.id, place);
+  }
+
+  /** Returns it, as it was. */
+  removeOldest(): ExpiredJob {
+    const place = this.#first % SLOTS;
+    const job = recordAt(this.#chunks, place);
+    this.#index.remove(job.id);
+    this.#first += 1;
+    if ((place & CHUNK_MASK) === CHUNK_MASK) this.#chunks[place >>> CHUNK_BITS] = undefined;
+    return job;
+  }
+
+  /** All of them as they are now, oldest first, whatever comes and goes until they are read. */
+  frozen(): Generator<ExpiredJob> {
+    return recordsOf([...this.#chunks], this.#first, this.#next);
+  }
+
+  #shared({ state, reason, exitCode, signal, rule, principal }: End): End {
+    const last = this.#last;
+    // Most jobs end like the one before: comparing costs a tenth of a lookup.
+    if (
+      last?.state === state &&
+      last.reason === reason &&
+      last.exitCode === exitCode &&
+      last.signal === signal &&
+      last.rule === rule &&
+      last.principal === principal
+    ) {
+      return last;
+    }
+    this.#last = this.#find({ state, reason, exitCode, signal, rule, principal });
+    return this.#last;
+  }
+
+  #find(end: End): End {
+    const { state, reason, exitCode, signal, rule, principal } = end;
+    const key = `${state} ${reason} ${exitCode} ${rule} ${principal} ${signal}`;
+    const known = this.#ends.get(key);
+    if (known !== undefined) return known;
+    if (this.#ends.size < ENDS_MAX) this.#ends.set(key, end);
+    return end;
+  }
+}
+
+const newChunk = (): Chunk => ({
+  ids: new Int32Array(2 * CHUNK_SIZE),
+  specHashes: new Int32Array(CHUNK_SIZE),
+  removedAt: new Float64Array(CHUNK_SIZE),
+  ordinals: new Float64Array(CHUNK_SIZE),
+  ends: [],
+});
+
+type Chunks = readonly (Chunk | undefined)[];
+
+function* recordsOf(chunks: Chunks, first: number, next: number): Generator<ExpiredJob> {
+  for (let number = first; number < next; number++) yield recordAt(chunks, number % SLOTS);
+}
+
+function chunkOf(chunks: Chunks, place: number): Chunk {
+  const chunk = chunks[place >>> CHUNK_BITS];
+  assert(chunk !== undefined, "a place in use has its chunk");
+  return chunk;
+}
+
+function recordAt(chunks: Chunks, place: number): ExpiredJob {
+  const chunk = chunkOf(chunks, place);
+  const at = place & CHUNK_MASK;
+  const end = chunk.ends[at];
+  assert(end !== undefined, "a place in use has its record");
+  return {
+    ...end,
+    id: idAt(chunks, place),
+    removedAt: (chunk.removedAt[at] ?? 0) as UnixMillis,
+    specHash: chunk.specHashes[at] ?? 0,
+    ordinal: chunk.ordinals[at] ?? 0,
+  };
+}
+
+const HALF_LENGTH = JOB_ID_LENGTH / 2;
+const LETTER_BITS = 5;
+/** The number of each letter, by its code. */
+const LETTERS = new Uint8Array(128);
+for (let i = 0; i < BASE32.length; i++) LETTERS[BASE32.charCodeAt(i)] = i;
+const LETTER_MASK = 2 ** LETTER_BITS - 1;
+
+function idAt(chunks: Chunks, place: number): JobId {
+  const { ids } = chunkOf(chunks, place);
+  const at = 2 * (place & CHUNK_MASK);
+  return `${textOf(ids[at] ?? 0)}${textOf(ids[at + 1] ?? 0)}` as JobId;
+}
+
+function halfOf(id: JobId, from: number): number {
+  let half = 0;
+  for (let i = from; i < from + HALF_LENGTH; i++) {
+    half = (half << LETTER_BITS) | (LETTERS[id.charCodeAt(i)] ?? 0);
+  }
+  return half;
+}
+
+function textOf(half: number): string {
+  let text = "";
+  for (let i = HALF_LENGTH - 1; i >= 0; i--) {
+    text += BASE32.charAt((half >>> (i * LETTER_BITS)) & LETTER_MASK);
+  }
+  return text;
+}

@@ -1,0 +1,53 @@
+import type { Job } from "../cluster-state.ts";
+import { isElement } from "../flows/job-relations.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { quotaSubjectsOf } from "../quotas/quota.ts";
+
+/** Jobs of one user, or of one project. */
+export type OwnersJobs = {
+  /** Not over; an array is one of them, whatever it has of elements. */
+  readonly live: number;
+  /** On a node. */
+  readonly running: number;
+};
+
+const NOTHING: OwnersJobs = { live: 0, running: 0 };
+
+/**
+ * How many jobs each user and each project has, found from the jobs: told of every change, written nowhere.
+ * Mutable; owned by the state store.
+ */
+export class JobOwners {
+  readonly #jobs = new Map<string, { live: number; running: number }>();
+
+  of(subject: string): OwnersJobs {
+    return this.#jobs.get(subject) ?? NOTHING;
+  }
+
+  /** Everybody who has a job that is not over. */
+  all(): Iterable<string> {
+    return this.#jobs.keys();
+  }
+
+  note(before: Job | null, job: Job): void {
+    const isCounted = (one: Job): boolean => !isJobFinished(one) && !isElement(one);
+    const live = Number(isCounted(job)) - Number(before !== null && isCounted(before));
+    const running = Number(isOnNode(job)) - Number(before !== null && isOnNode(before));
+    if (live === 0 && running === 0) return;
+    for (const subject of quotaSubjectsOf(job)) this.#count(subject, live, running);
+  }
+
+  #count(subject: string, live: number, running: number): void {
+    const jobs = this.#jobs.get(subject);
+    if (jobs === undefined) {
+      this.#jobs.set(subject, { live, running });
+      return;
+    }
+    jobs.live += live;
+    jobs.running += running;
+    if (jobs.live === 0 && jobs.running === 0) this.#jobs.delete(subject);
+  }
+}
+
+const isOnNode = ({ state, run }: Job): boolean =>
+  (state === "assigned" || state === "running") && run !== null && run.attempt > 0;

@@ -1,0 +1,181 @@
+import type { Index, UnixMillis } from "../../model/ids.ts";
+import type { JobReason } from "../cluster-state.ts";
+import type { Demand } from "./demand.ts";
+import { SortedChunks } from "./sorted-chunks.ts";
+import { type KindRow, type WaitingKind, WaitingKinds } from "./waiting-kinds.ts";
+
+/** More than a log ever has entries, times the jobs of one. */
+const ORDINALS = 2 ** 46;
+const PRIORITY_MAX = 100;
+
+/** One number for priority (higher first) and submit order. */
+export function queueKey(priority: number, ordinal: number): number {
+  const bounded = Math.min(PRIORITY_MAX, Math.max(0, priority));
+  return (PRIORITY_MAX - bounded) * ORDINALS + ordinal;
+}
+
+/** As many as one entry has, so that a job has the same place on every node. */
+const ORDINALS_PER_ENTRY = 1_024;
+
+/** In the order of submission: the place of the first job of this entry. */
+export const firstOrdinalOf = (submittedIndex: Index): number =>
+  submittedIndex * ORDINALS_PER_ENTRY;
+
+export const ordinalOf = (key: number): number => key % ORDINALS;
+
+/** What the queue reads of a job. */
+export type Waiting = {
+  readonly queueKey: number;
+  readonly submittedAt: UnixMillis;
+  readonly principal: string;
+  readonly spec: { readonly project: string };
+  readonly reason: JobReason;
+  readonly run: { readonly notBefore: UnixMillis | null } | null;
+};
+
+type QueuePosition = Pick<Waiting, "queueKey" | "submittedAt">;
+
+/**
+ * What a point of priority is worth in waiting: whatever the priorities, a job is overtaken only by
+ * those that were submitted in the 25 hours after it. So the order of two jobs never changes.
+ */
+const POINT_MILLIS = 15 * 60_000;
+
+const rankOf = ({ queueKey: key, submittedAt }: QueuePosition): number =>
+  submittedAt + Math.floor(key / ORDINALS) * POINT_MILLIS;
+
+export const byQueuePosition = (a: QueuePosition, b: QueuePosition): number =>
+  rankOf(a) - rankOf(b) || a.queueKey - b.queueKey;
+
+/** In the order in which jobs shall start. */
+export const isBefore = (a: QueuePosition, b: QueuePosition): boolean => byQueuePosition(a, b) < 0;
+
+const notBefore = (job: Waiting): number => job.run?.notBefore ?? 0;
+
+/** It waits for a word of somebody, or for other jobs: neither time nor room lets it start. */
+export const isParked = ({ reason }: Pick<Waiting, "reason">): boolean =>
+  reason === "held" || reason === "blocked";
+
+/** Jobs that may start, by what they ask for. */
+export type ReadyKinds<J> = {
+  /** Those whose backoff has ended since the last entry, each as a kind of its own. In no order. */
+  readonly due: readonly WaitingKind<J>[];
+  /** All others, in the order of the first job of each kind. */
+  readonly rows: Iterator<KindRow<J>>;
+};
+
+const NONE: Iterator<never> = [][Symbol.iterator]();
+
+/**
+ * Pending jobs: those that may start, in queue order, those in backoff, by the time they wait
+ * for, and those that something else keeps. A job whose time has come in replicated time moves to
+ * the first set. Mutable; owned by the state store.
+ */
+export class PendingQueue<J extends Waiting> {
+  readonly #ready = new SortedChunks<J, QueuePosition>(byQueuePosition);
+  readonly #delayed = new SortedChunks<J, Waiting>(
+    (a, b) => notBefore(a) - notBefore(b) || byQueuePosition(a, b),
+  );
+  readonly #parked = new SortedChunks<J, QueuePosition>(byQueuePosition);
+  /** Those of `#ready` once more. */
+  readonly #kinds: WaitingKinds<J, QueuePosition>;
+  readonly #demandOf: (job: J) => Demand;
+
+  constructor(demandOf: (job: J) => Demand) {
+    this.#demandOf = demandOf;
+    this.#kinds = new WaitingKinds(byQueuePosition, demandOf);
+  }
+
+  get size(): number {
+    return this.#ready.size + this.#delayed.size + this.#parked.size;
+  }
+
+  add(job: J, now: UnixMillis): void {
+    if (isParked(job)) this.#parked.insert(job);
+    else if (notBefore(job) <= now) this.#mayStart(job);
+    else this.#delayed.insert(job);
+  }
+
+  /** As it was added. */
+  remove(job: J): void {
+    if (isParked(job)) {
+      this.#parked.remove(job);
+      return;
+    }
+    if (notBefore(job) > 0 && this.#delayed.remove(job)) return;
+    if (this.#ready.remove(job)) this.#kinds.remove(job);
+  }
+
+  /** Replicated time has come this far. */
+  advance(now: UnixMillis): void {
+    for (let next = this.#delayed.first(); next !== undefined; next = this.#delayed.first()) {
+      if (notBefore(next) > now) return;
+      this.#delayed.remove(next);
+      this.#mayStart(next);
+    }
+  }
+
+  /** Those that may start at `now`, in queue order. */
+  ready(now: UnixMillis): IterableIterator<J> {
+    return merged(this.#ready[Symbol.iterator](), this.#delayedUntil(now));
+  }
+
+  /** The same by what they ask for. */
+  kinds(now: UnixMillis): ReadyKinds<J> {
+    const due = this.#delayedUntil(now).map((job) => ({
+      demand: this.#demandOf(job),
+      first: job,
+      others: () => NONE,
+    }));
+    return { due, rows: this.#kinds.rows() };
+  }
+
+  /** How many of them come before this job. */
+  countAhead(job: J, now: UnixMillis): number {
+    const others = this.#delayedUntil(now).filter((other) => byQueuePosition(other, job) < 0);
+    return this.#ready.countBefore(job) + others.length;
+  }
+
+  /** Everything in queue order. Sorts all that is delayed: for people's questions. */
+  all(): IterableIterator<J> {
+    const others = [...this.#delayed, ...this.#parked].sort(byQueuePosition);
+    return merged(this.#ready[Symbol.iterator](), others);
+  }
+
+  nextDueAt(now: UnixMillis): UnixMillis | null {
+    for (const { run } of this.#delayed) {
+      if (run !== null && run.notBefore !== null && run.notBefore > now) return run.notBefore;
+    }
+    return null;
+  }
+
+  #mayStart(job: J): void {
+    if (this.#ready.insert(job)) this.#kinds.insert(job);
+  }
+
+  #delayedUntil(now: number): readonly J[] {
+    const jobs: J[] = [];
+    for (const job of this.#delayed) {
+      if (notBefore(job) > now) break;
+      jobs.push(job);
+    }
+    return jobs.sort(byQueuePosition);
+  }
+}
+
+/** Both in order. */
+function* merged<J extends Waiting>(
+  jobs: IterableIterator<J>,
+  others: readonly J[],
+): IterableIterator<J> {
+  let position = 0;
+  for (const job of jobs) {
+    for (let early = others[position]; early !== undefined && byQueuePosition(early, job) < 0; ) {
+      yield early;
+      position += 1;
+      early = others[position];
+    }
+    yield job;
+  }
+  yield* others.slice(position);
+}

@@ -1,0 +1,121 @@
+import { enumNamesOf, readEnum } from "../snapshot/enum-numbers.ts";
+import type { RecordHasher } from "../snapshot/record-hasher.ts";
+import type { ByteReader, ByteWriter } from "../snapshot/snapshot-bytes.ts";
+
+/** How the values of one field are written in snapshots, read again, and hashed. */
+export type Field<V> = {
+  write(writer: ByteWriter, value: V): void;
+  read(reader: ByteReader): V;
+  feed(hasher: RecordHasher, value: V): void;
+  /**
+   * Null for a field that its kind had from the beginning. Else the feature level that brought it,
+   * and the value that it has where nobody has said otherwise, which is neither written nor hashed.
+   */
+  readonly since: { readonly level: number; readonly absent: V } | null;
+};
+
+/** A field that came later than its kind. Such fields are only appended, never moved or taken out. */
+export const later = <V extends string | number | boolean | null>(
+  level: number,
+  absent: V,
+  field: Field<V>,
+): Field<V> => ({ ...field, since: { level, absent } });
+
+export const text = <V extends string>(): Field<V> => ({
+  write: (writer, value) => writer.text(value),
+  read: (reader) => reader.text() as V,
+  feed: (hasher, value) => hasher.text(value),
+  since: null,
+});
+
+/** Text that comes again and again: written once in a snapshot. */
+export const word = <V extends string>(): Field<V> => ({
+  write: (writer, value) => writer.word(value),
+  read: (reader) => reader.word() as V,
+  feed: (hasher, value) => hasher.text(value),
+  since: null,
+});
+
+/** A whole number that is not negative. */
+export const number = <V extends number>(): Field<V> => ({
+  write: (writer, value) => writer.number(value),
+  read: (reader) => reader.number() as V,
+  feed: (hasher, value) => hasher.number(value),
+  since: null,
+});
+
+/** A number that may not be there. */
+export const optional = <V extends number>(): Field<V | null> => ({
+  write: (writer, value) => writer.optional(value),
+  read: (reader) => reader.optional() as V | null,
+  feed: (hasher, value) => hasher.number(value),
+  since: null,
+});
+
+export const bytes = (): Field<Uint8Array> => ({
+  write: (writer, value) => writer.bytes(value),
+  // A copy: the reader goes on in the same buffer.
+  read: (reader) => reader.bytes().slice(),
+  feed(hasher, value) {
+    hasher.word(value.length);
+    for (const byte of value) hasher.word(byte);
+  },
+  since: null,
+});
+
+export const flag = (): Field<boolean> => ({
+  write: (writer, value) => writer.flag(value),
+  read: (reader) => reader.flag(),
+  feed: (hasher, value) => hasher.word(value ? 1 : 0),
+  since: null,
+});
+
+/** One of a few words, written as its number. */
+export function choice<V extends string>(numbers: Readonly<Record<V, number>>): Field<V> {
+  const words = enumNamesOf(numbers);
+  return {
+    write: (writer, value) => writer.byte(numbers[value]),
+    read: (reader) => readEnum(words, reader),
+    feed: (hasher, value) => hasher.text(value),
+    since: null,
+  };
+}
+
+export const list = <V>(item: Field<V>): Field<readonly V[]> => ({
+  write(writer, values) {
+    writer.number(values.length);
+    for (const value of values) item.write(writer, value);
+  },
+  read(reader) {
+    const values: V[] = [];
+    for (let left = reader.number(); left > 0 && !reader.isBroken; left--) {
+      values.push(item.read(reader));
+    }
+    return values;
+  },
+  feed(hasher, values) {
+    hasher.word(values.length);
+    for (const value of values) item.feed(hasher, value);
+  },
+  since: null,
+});
+
+/** A value of several fields, all of which it had from the beginning. */
+export function group<V extends object>(
+  fields: {
+    readonly [Name in keyof V]-?: Field<V[Name]>;
+  },
+): Field<V> {
+  const names = Object.keys(fields) as (keyof V)[];
+  return {
+    write(writer, value) {
+      for (const name of names) fields[name].write(writer, value[name]);
+    },
+    read: (reader) =>
+      Object.fromEntries(names.map((name) => [name, fields[name].read(reader)])) as V,
+    feed(hasher, value) {
+      for (const name of names) fields[name].feed(hasher, value[name]);
+    },
+    since: null,
+  };
+}

@@ -1,0 +1,32 @@
+import { CREDENTIAL } from "../access/credential.ts";
+import { USER } from "../access/user.ts";
+import { FORMER_NODE } from "../cluster/former-node.ts";
+import { JOIN_TOKEN } from "../cluster/join-token.ts";
+import { FLOW } from "../flows/flow.ts";
+import { DEAD_LETTER } from "../jobs/dead-letter.ts";
+import { NODE } from "../nodes/node.ts";
+import { NOTIFICATION } from "../notifications/notification.ts";
+import { QUOTA } from "../quotas/quota.ts";
+import { LABEL_USAGE, USAGE } from "../quotas/usage.ts";
+import { SCHEDULE } from "../schedules/schedule.ts";
+import { SECRET } from "../secrets/secret.ts";
+import { TEMPLATE } from "../templates/template.ts";
+import type { RecordKind } from "./record-kind.ts";
+
+/** Every kind but jobs and attempts, in the order in which snapshots have them: nodes first. */
+export const RECORD_KINDS: readonly RecordKind[] = [
+  NODE,
+  JOIN_TOKEN,
+  FORMER_NODE,
+  SECRET,
+  USER,
+  CREDENTIAL,
+  FLOW,
+  DEAD_LETTER,
+  NOTIFICATION,
+  QUOTA,
+  USAGE,
+  LABEL_USAGE,
+  TEMPLATE,
+  SCHEDULE,
+];

@@ -1,0 +1,499 @@
+import { assert } from "../../lib/assert.ts";
+import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../../model/ids.ts";
+import { attemptId, following } from "../../model/ids.ts";
+import { FORMER_NODE } from "../cluster/former-node.ts";
+import { JOIN_TOKEN } from "../cluster/join-token.ts";
+import type {
+  Attempt,
+  ClusterView,
+  FormerNode,
+  Job,
+  JobCounts,
+  JoinToken,
+  NodeRecord,
+  Submission,
+} from "../cluster-state.ts";
+import { JobRelations } from "../flows/job-relations.ts";
+import { neededBy } from "../flows/needed-by.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { NODE } from "../nodes/node.ts";
+import { hashAttempt, hashExpired, hashJob, hashScalars } from "../snapshot/record-hash.ts";
+import { RecordWalk } from "../snapshot/record-walk.ts";
+import type { SnapshotEnd } from "../snapshot/snapshot-records.ts";
+import { StateHash } from "../snapshot/state-hash.ts";
+import { type StateMark, StateMarks } from "../snapshot/state-marks.ts";
+import type { Demand } from "./demand.ts";
+import { type ExpiredJob, ExpiredJobs } from "./expired-jobs.ts";
+import { JobOwners } from "./job-owners.ts";
+import { JobTally } from "./job-tally.ts";
+import { KindTable } from "./kind-table.ts";
+import { type Held, LiveAttempts } from "./live-attempts.ts";
+import {
+  firstOrdinalOf,
+  ordinalOf,
+  PendingQueue,
+  queueKey,
+  type ReadyKinds,
+} from "./pending-queue.ts";
+import { PrefixIndex } from "./prefix-index.ts";
+import type { RecordKind, SmallRecord } from "./record-kind.ts";
+import { RECORD_KINDS } from "./record-kinds.ts";
+import { RecordTable } from "./record-table.ts";
+import { NOWHERE, SlotLists } from "./slot-lists.ts";
+import { type InternedSpec, SpecTable } from "./spec-table.ts";
+
+/** A job as it is kept: its place in the queue is computed once, when it is submitted. */
+export type StoredJob = NewJob & { readonly queueKey: number };
+
+/** A job to submit: its spec has been interned, so its hash is at hand as numbers. */
+export type NewJob = Job & { readonly spec: InternedSpec };
+
+export type StateLimits = {
+  /**
+   * Job records, over or not; the next submission is refused. As many of those that
+   * have gone are remembered.
+   */
+  readonly jobsMax: number;
+};
+
+export const STATE_LIMITS: StateLimits = { jobsMax: 1_000_000 };
+
+const WORDS_MAX = 10_000;
+const NO_ATTEMPTS: readonly Attempt[] = [];
+/** The level of the kinds that each have a count of their own at the end of a snapshot. */
+const FIRST_KINDS_LEVEL = 1;
+
+/**
+ * The replicated state, writable. Only `apply` and `createState` hold it as such. Jobs and attempts
+ * go through `addJob`, `putJob`, `putAttempt` and `removeJob`, which keep the indexes, counts and
+ * hash; records of every other kind through the `table` of their kind.
+ */
+export class StateStore implements ClusterView {
+  readonly clusterId: string;
+  readonly clusterName: string;
+  readonly limits: StateLimits;
+  readonly #tables: ReadonlyMap<RecordKind, KindTable<SmallRecord>>;
+  #nextPeerId = 1 as PeerId;
+  readonly #attempts: RecordTable<AttemptId, Attempt>;
+  readonly #live = new LiveAttempts();
+  /** In the order of their submission. */
+  readonly #jobs: RecordTable<JobId, StoredJob>;
+  /** Jobs are numbered as they come, alike on all nodes. No number comes back. */
+  #nextOrdinal = 0;
+  /** Places of jobs that are over, in the order of their end. */
+  readonly #finished = new SlotLists(1);
+  readonly #expired: ExpiredJobs;
+  #specBytes = 0;
+  readonly #prefixes = new PrefixIndex((place) => this.#jobs.at(place).id);
+  readonly relations = new JobRelations();
+  readonly #queue = new PendingQueue<StoredJob>(demandOf);
+  readonly owners = new JobOwners();
+  readonly #specs = new SpecTable();
+  readonly #words = new Map<string, string>();
+  readonly #hash = new StateHash();
+  readonly #marks = new StateMarks();
+  readonly #tally = new JobTally();
+  /** The walk under way; it is told before a record changes. */
+  #walk: RecordWalk | null = null;
+  #featureLevel: number;
+  #appliedIndex: Index;
+  #appliedAt: UnixMillis;
+
+  constructor(start: {
+    readonly clusterId: string;
+    readonly clusterName: string;
+    readonly featureLevel: number;
+    readonly appliedIndex: Index;
+    readonly appliedAt: UnixMillis;
+    readonly limits: StateLimits;
+    /** Of this process alone: how its tables find ids. */
+    readonly lookupSeed?: number;
+    readonly kinds?: readonly RecordKind[];
+  }) {
+    this.clusterId = start.clusterId;
+    this.clusterName = start.clusterName;
+    this.limits = start.limits;
+    const { kinds = RECORD_KINDS } = start;
+    this.#tables = new Map(
+      kinds.map((kind) => [kind, new KindTable(kind, this.#hash, () => this.#featureLevel)]),
+    );
+    this.#attempts = new RecordTable(start.lookupSeed);
+    this.#jobs = new RecordTable(start.lookupSeed);
+    this.#expired = new ExpiredJobs(start.lookupSeed);
+    this.#featureLevel = start.featureLevel;
+    this.#appliedIndex = start.appliedIndex;
+    this.#appliedAt = start.appliedAt;
+  }
+
+  /** Every kind but jobs and attempts. */
+  get kinds(): readonly RecordKind[] {
+    return [...this.#tables.keys()];
+  }
+
+  get jobs(): ReadonlyMap<JobId, StoredJob> {
+    return this.#jobs;
+  }
+
+  get nodes(): ReadonlyMap<NodeId, NodeRecord> {
+    return this.table(NODE).records;
+  }
+
+  get joinTokens(): ReadonlyMap<string, JoinToken> {
+    return this.table(JOIN_TOKEN).records;
+  }
+
+  get formerNodes(): ReadonlyMap<NodeId, FormerNode> {
+    return this.table(FORMER_NODE).records;
+  }
+
+  /** The records of a kind, to be read and changed. */
+  table<R extends SmallRecord>(kind: RecordKind<R>): KindTable<R> {
+    const table = this.#tables.get(kind);
+    assert(table !== undefined, "every kind is in RECORD_KINDS");
+    // Made for this kind in the constructor.
+    return table as KindTable<R>;
+  }
+
+  records<R extends SmallRecord>(kind: RecordKind<R>): ReadonlyMap<R["id"], R> {
+    return this.table(kind).records;
+  }
+
+  get nextPeerId(): PeerId {
+    return this.#nextPeerId;
+  }
+
+  get featureLevel(): number {
+    return this.#featureLevel;
+  }
+
+  get appliedIndex(): Index {
+    return this.#appliedIndex;
+  }
+
+  get appliedAt(): UnixMillis {
+    return this.#appliedAt;
+  }
+
+  get counts(): JobCounts {
+    return this.#tally.all;
+  }
+
+  get elementCounts(): JobCounts {
+    return this.#tally.elements;
+  }
+
+  stateHash(): string {
+    return this.#hash.hexWith(hashScalars(this));
+  }
+
+  get newestMark(): StateMark {
+    return this.#marks.newest;
+  }
+
+  hashAt(index: Index): string | undefined {
+    return this.#marks.hashAt(index);
+  }
+
+  attempt(id: AttemptId): Attempt | undefined {
+    return this.#attempts.get(id);
+  }
+
+  attemptsOf(jobId: JobId): readonly Attempt[] {
+    const newest = this.#jobs.get(jobId)?.run?.attempt ?? 0;
+    const attempts: Attempt[] = [];
+    for (let number = 1; number <= newest; number++) {
+      const attempt = this.#attempts.get(attemptId(jobId, number));
+      if (attempt !== undefined) attempts.push(attempt);
+    }
+    return attempts;
+  }
+
+  get specBytes(): number {
+    return this.#specBytes;
+  }
+
+  expired(id: JobId): ExpiredJob | undefined {
+    return this.#expired.size === 0 ? undefined : this.#expired.get(id);
+  }
+
+  /** As they are now, oldest first, whatever happens until they are read. */
+  allExpired(): Generator<ExpiredJob> {
+    return this.#expired.frozen();
+  }
+
+  /** Meanwhile no job may go but the one that was given last. */
+  *finished(): IterableIterator<StoredJob> {
+    for (let place = this.#finished.oldest(0); place !== NOWHERE; ) {
+      const next = this.#finished.newerThan(place);
+      yield this.#jobs.at(place);
+      place = next;
+    }
+  }
+
+  liveAttempts(nodeId: NodeId): readonly Attempt[] {
+    return this.#live.on(nodeId);
+  }
+
+  heldOn(nodeId: NodeId): Held {
+    return this.#live.heldOn(nodeId);
+  }
+
+  pending(): IterableIterator<StoredJob> {
+    return this.#queue.all();
+  }
+
+  ready(now: UnixMillis): IterableIterator<StoredJob> {
+    return this.#queue.ready(now);
+  }
+
+  readyKinds(now: UnixMillis): ReadyKinds<StoredJob> {
+    return this.#queue.kinds(now);
+  }
+
+  countAhead(id: JobId, now: UnixMillis): number {
+    return this.#queue.countAhead(this.#known(id), now);
+  }
+
+  nextDueAt(now: UnixMillis): UnixMillis | null {
+    return this.#queue.nextDueAt(now);
+  }
+
+  newestFirst(olderThan?: Submission): IterableIterator<Job> {
+    if (olderThan === undefined) return this.#jobs.newestFirst(this.#jobs.newest);
+    const place = this.#jobs.placeOf(olderThan.id);
+    if (place !== null) return this.#jobs.newestFirst(this.#jobs.olderThan(place));
+    const forgotten = firstOrdinalOf(following(olderThan.submittedIndex));
+    return this.#jobs.newestFirst(
+      this.#newestBelow(this.expired(olderThan.id)?.ordinal ?? forgotten),
+    );
+  }
+
+  orderOf(id: JobId): number {
+    return ordinalOf(this.#known(id).queueKey);
+  }
+
+  keyHolder(key: string): JobId | null {
+    return this.relations.holderOf(key);
+  }
+
+  neededBy(job: Job): JobId | null {
+    return neededBy(this, job);
+  }
+
+  element(array: JobId, index: number): Job | undefined {
+    return this.relations.displaced.find(this.jobs, array, index);
+  }
+
+  rerunsOf(id: JobId): readonly Job[] {
+    return [...this.relations.rerunsOf(id)].map((again) => this.#known(again));
+  }
+
+  reranJobs(): Iterable<JobId> {
+    return this.relations.reranJobs();
+  }
+
+  findByPrefix(prefix: string, limit: number): readonly Job[] {
+    return this.#prefixes.findByPrefix(prefix, limit).map((id) => this.#known(id));
+  }
+
+  /** All records as they are now, to be read while they change. One walk at a time. */
+  walk(): RecordWalk {
+    assert(this.#walk === null, "one walk at a time");
+    const { featureLevel, clusterId, clusterName, appliedIndex, appliedAt, nextPeerId } = this;
+    const walk = new RecordWalk(
+      {
+        head: { featureLevel, clusterId, clusterName, appliedIndex, appliedAt, nextPeerId },
+        kinds: [...this.#tables.values()].map(({ kind, records }) => ({
+          kind,
+          records: [...records.values()],
+        })),
+        end: this.contents(),
+        expired: this.allExpired(),
+      },
+      {
+        jobs: this.#jobs,
+        nextOrdinal: this.#nextOrdinal,
+        attemptsOf: (job) => (job.run === null ? NO_ATTEMPTS : this.attemptsOf(job.id)),
+        onEnd: () => {
+          this.#walk = null;
+        },
+      },
+    );
+    this.#walk = walk;
+    return walk;
+  }
+
+  /** What a snapshot of it must have. */
+  contents(): SnapshotEnd {
+    const tables = [...this.#tables.values()];
+    const isFirst = ({ kind }: KindTable<SmallRecord>): boolean => kind.level === FIRST_KINDS_LEVEL;
+    const others = tables.filter((table) => !isFirst(table));
+    return {
+      firstKinds: tables.filter(isFirst).map(({ size }) => size),
+      jobs: this.#jobs.size,
+      attempts: this.#attempts.size,
+      stateHash: this.stateHash(),
+      others: others.reduce((sum, { size }) => sum + size, this.#expired.size),
+    };
+  }
+
+  /** The one copy of these bytes. */
+  internSpec(bytes: Uint8Array): InternedSpec {
+    return this.#specs.intern(bytes);
+  }
+
+  /** Moves replicated time, which never goes back. */
+  advanceTime(at: UnixMillis): void {
+    if (at <= this.#appliedAt) return;
+    this.#appliedAt = at;
+    this.#queue.advance(at);
+  }
+
+  advanceIndex(index: Index): void {
+    assert(index === following(this.#appliedIndex), "entries are applied once, in order");
+    this.#marks.pass(index, () => this.stateHash());
+    this.#appliedIndex = index;
+  }
+
+  /** The same state much later in the log, which goes on there. */
+  skipTo(index: Index): void {
+    assert(index > this.#appliedIndex, "the log never goes back");
+    this.#appliedIndex = index;
+  }
+
+  raiseFeatureLevel(level: number): void {
+    assert(level > this.#featureLevel, "the feature level only rises");
+    this.#featureLevel = level;
+  }
+
+  addJob(job: NewJob): StoredJob {
+    assert(!this.#jobs.has(job.id), "a submitted job is new");
+    const ordinal = Math.max(this.#nextOrdinal, firstOrdinalOf(job.submittedIndex));
+    const stored: StoredJob = {
+      id: job.id,
+      spec: job.spec,
+      state: job.state,
+      reason: job.reason,
+      submittedAt: job.submittedAt,
+      submittedIndex: job.submittedIndex,
+      updatedIndex: job.updatedIndex,
+      principal: this.#shared(job.principal),
+      run: job.run,
+      links: job.links,
+      queueKey: queueKey(job.spec.priority, ordinal),
+    };
+    this.#nextOrdinal = ordinal + 1;
+    if (job.spec.users === 0) this.#specBytes += job.spec.bytes.length;
+    job.spec.users += 1;
+    this.#prefixes.add(job.id, this.#writeJob(null, stored));
+    this.relations.add(stored);
+    return stored;
+  }
+
+  /** The next job has this place in the order of submission: those before it have gone. */
+  skipToOrdinal(ordinal: number): void {
+    this.#nextOrdinal = ordinal;
+  }
+
+  putJob(job: StoredJob): void {
+    const before = this.#known(job.id);
+    if (this.#walk !== null) this.#walk.beforeChange(before);
+    assert(before.queueKey === job.queueKey, "a job keeps its place in the queue");
+    assert(!isJobFinished(before), "a job that is over does not change");
+    this.#hash.subtract(hashJob(before));
+    this.#tally.count(before, -1);
+    if (before.state === "pending") this.#queue.remove(before);
+    this.#writeJob(before, job);
+  }
+
+  putAttempt(attempt: Attempt): void {
+    const job = this.#known(attempt.jobId);
+    if (this.#walk !== null) this.#walk.beforeChange(job);
+    const before = this.#attempts.get(attempt.id);
+    if (before !== undefined) this.#hash.subtract(hashAttempt(before));
+    this.#hash.add(hashAttempt(attempt));
+    this.#attempts.set(attempt);
+    this.#live.put(attempt, () => demandOf(job));
+  }
+
+  /** A job that is over goes, with its attempts and everything else that is known of it. */
+  removeJob(id: JobId): void {
+    const job = this.#known(id);
+    assert(isJobFinished(job), "only a job that is over goes");
+    if (this.#walk !== null) this.#walk.beforeRemoval(job);
+    for (const attempt of this.attemptsOf(id)) {
+      this.#hash.subtract(hashAttempt(attempt));
+      this.#attempts.remove(attempt.id);
+    }
+    this.#hash.subtract(hashJob(job));
+    this.#tally.count(job, -1);
+    job.spec.users -= 1;
+    if (job.spec.users === 0) this.#specBytes -= job.spec.bytes.length;
+    const place = this.#jobs.remove(id);
+    this.#finished.remove(0, place);
+    this.#prefixes.remove(id, place);
+    this.relations.remove(job);
+  }
+
+  /** After its record has gone. The oldest is forgotten when there are too many. */
+  rememberExpired(job: ExpiredJob): void {
+    this.#hash.add(hashExpired(job));
+    this.#expired.add(job);
+    if (this.#expired.size <= this.limits.jobsMax) return;
+    this.#hash.subtract(hashExpired(this.#expired.removeOldest()));
+  }
+
+  removeNode(id: NodeId): void {
+    assert(this.liveAttempts(id).length === 0, "a removed node has no live attempt");
+    assert(this.table(NODE).remove(id), "a node that is removed was there");
+    this.#live.forget(id);
+  }
+
+  setNextPeerId(next: PeerId): void {
+    assert(next >= this.#nextPeerId, "a peer id is never given twice");
+    this.#nextPeerId = next;
+  }
+
+  /** Returns its place in the table. */
+  #writeJob(before: StoredJob | null, job: StoredJob): number {
+    const place = this.#jobs.set(job);
+    this.#hash.add(hashJob(job));
+    this.#tally.count(job, 1);
+    if (job.state === "pending") this.#queue.add(job, this.#appliedAt);
+    else if (isJobFinished(job)) this.#finished.append(0, place);
+    if (job.spec.relates) this.relations.note(before, job);
+    this.owners.note(before, job);
+    return place;
+  }
+
+  /**
+   * The place of the newest job before this one in the order of submission. Looks from both ends:
+   * who asks stands at a job that has gone, mostly one of the oldest.
+   */
+  #newestBelow(ordinal: number): number {
+    const isBelow = (place: number): boolean => ordinalOf(this.#jobs.at(place).queueKey) < ordinal;
+    let older = this.#jobs.oldest;
+    for (let place = this.#jobs.newest; place !== NOWHERE; place = this.#jobs.olderThan(place)) {
+      if (isBelow(place)) return place;
+      if (!isBelow(older)) return this.#jobs.olderThan(older);
+      older = this.#jobs.newerThan(older);
+    }
+    return NOWHERE;
+  }
+
+  #known(id: JobId): StoredJob {
+    const job = this.#jobs.get(id);
+    assert(job !== undefined, "an indexed job has a record");
+    return job;
+  }
+
+  /** Principals repeat: decoded from the log they would cost a string a job. */
+  #shared(word: string): string {
+    const known = this.#words.get(word);
+    if (known !== undefined) return known;
+    if (this.#words.size < WORDS_MAX) this.#words.set(word, word);
+    return word;
+  }
+}
+
+const demandOf = ({ spec, principal }: StoredJob): Demand => spec.demandOf(principal);

@@ -1,0 +1,33 @@
+import type { Applying } from "../applying.ts";
+import type { CommandBody, Outcome } from "../command.ts";
+import { TEMPLATE, versionId } from "./template.ts";
+
+type PutTemplate = Extract<CommandBody, { kind: "put-template" }>;
+
+/** Versions before the newest one that can still be asked for. */
+export const FORMER_VERSIONS_MAX = 9;
+/** Of all versions together: a walk copies them when it begins. */
+const RECORDS_MAX = 2_000;
+const CHARACTERS_MAX = 16 * 1024 * 1024;
+
+/** The same again changes nothing; `existed` says so. */
+export function applyPutTemplate(applying: Applying, command: PutTemplate): Outcome {
+  const { state, at, principal } = applying;
+  const { name, definition } = command;
+  const templates = state.records(TEMPLATE);
+  const known = templates.get(name);
+  if (known?.definition === definition) return applying.done(true);
+  let characters = definition.length;
+  for (const one of templates.values()) characters += one.definition.length;
+  if (templates.size >= RECORDS_MAX || characters > CHARACTERS_MAX) {
+    return { kind: "refused", rejection: { kind: "too-many-templates" } };
+  }
+  const version = (known?.version ?? 0) + 1;
+  if (known !== undefined) {
+    applying.put(TEMPLATE, { ...known, id: versionId(name, known.version) });
+    const oldest = versionId(name, known.version - FORMER_VERSIONS_MAX);
+    if (templates.has(oldest)) applying.remove(TEMPLATE, oldest);
+  }
+  applying.put(TEMPLATE, { id: name, version, definition, updatedAt: at, principal });
+  return applying.done();
+}

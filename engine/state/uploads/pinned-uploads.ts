@@ -1,0 +1,49 @@
+import type { ClusterView, SpecRecord } from "../cluster-state.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { fieldsOf } from "../jobs/spec-wire-fields.ts";
+import { SCHEDULE } from "../schedules/schedule.ts";
+import { TEMPLATE } from "../templates/template.ts";
+
+const UPLOAD_FIELD = 28;
+const IN_DEFINITION = /"upload"\s*:\s*"([0-9a-f]{64})"/g;
+
+/** The hash that canonical spec bytes name; empty = none. */
+export function uploadOf(spec: Uint8Array): string {
+  const [hash] = fieldsOf(spec, UPLOAD_FIELD);
+  return hash === undefined ? "" : new TextDecoder().decode(hash);
+}
+
+const known = new WeakMap<SpecRecord, string>();
+
+/** The same for those who look through all jobs: equal specs share one record. */
+export function uploadOfRecord(spec: SpecRecord): string {
+  const hash = known.get(spec) ?? uploadOf(spec.bytes);
+  known.set(spec, hash);
+  return hash;
+}
+
+export const uploadsOfTemplate = (definition: string): readonly string[] =>
+  [...definition.matchAll(IN_DEFINITION)].map(([, hash = ""]) => hash);
+
+export const templateUploads = (view: ClusterView): readonly string[] =>
+  [...view.records(TEMPLATE).values()].flatMap(({ definition }) => uploadsOfTemplate(definition));
+
+/** The hashes of directories that schedules and templates name: jobs may need them at any time. */
+export function pinnedUploads(view: ClusterView): Set<string> {
+  const hashes = new Set<string>();
+  for (const { jobs } of view.records(SCHEDULE).values()) {
+    for (const { spec } of jobs) hashes.add(uploadOf(spec));
+  }
+  for (const hash of templateUploads(view)) hashes.add(hash);
+  hashes.delete("");
+  return hashes;
+}
+
+/** Those, and the uploads of jobs that have not finished. */
+export function neededUploads(view: ClusterView): ReadonlySet<string> {
+  const hashes = pinnedUploads(view);
+  for (const job of view.jobs.values())
+    if (!isJobFinished(job)) hashes.add(uploadOfRecord(job.spec));
+  hashes.delete("");
+  return hashes;
+}

@@ -1,0 +1,110 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { isMissing } from "../../../tests/support/requirements.ts";
+import { BALLAST_BYTES } from "./assess-disk.ts";
+import { DiskWatch } from "./disk-watch.ts";
+
+let directory: string;
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-disk-"));
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+test("ballast creation that fails is not retried on every poll", async () => {
+  const warnings: string[] = [];
+  const warned = Promise.withResolvers<void>();
+  let due = Promise.withResolvers<() => void>();
+  const after = (_millis: number, look: () => void) => {
+    due.resolve(look);
+    return () => {};
+  };
+  const watch = new DiskWatch({
+    directory,
+    minFreeBytes: () => 1,
+    timers: { after, soon: () => {} },
+    logger: {
+      log: (_level, message) => {
+        warnings.push(message);
+        warned.resolve();
+      },
+    },
+  });
+  mkdirSync(join(directory, "ballast.new"));
+
+  watch.start(() => {});
+  for (let count = 0; count < 3; count++) {
+    const look = await due.promise;
+    due = Promise.withResolvers();
+    look();
+    await warned.promise;
+  }
+  await due.promise;
+  watch.stop();
+
+  expect(warnings).toEqual([expect.stringContaining("setting the ballast aside failed")]);
+});
+
+test("polling continues, without a second ballast, while ballast creation hangs", () => {
+  const script = `
+    const { openSync, constants } = await import("node:fs");
+    const { DiskWatch } = await import("${import.meta.dir}/disk-watch.ts");
+    const warnings = [];
+    let looks = 0;
+    let looksAfterWarning = 0;
+    const after = (_millis, look) => {
+      looks += 1;
+      if (looks === 5) openSync("${directory}/ballast.new", constants.O_RDONLY | constants.O_NONBLOCK);
+      if (warnings.length > 0) looksAfterWarning += 1;
+      if (looksAfterWarning < 5) setImmediate(look);
+      else console.log(warnings.length);
+    };
+    new DiskWatch({
+      directory: "${directory}", minFreeBytes: () => 1, timers: { after },
+      logger: { log: (_level, message) => warnings.push(message) },
+    }).start(() => {});`;
+  // Opening it for writing blocks until it is opened for reading.
+  Bun.spawnSync(["mkfifo", join(directory, "ballast.new")]);
+
+  const watched = Bun.spawnSync([process.execPath, "-e", script], { timeout: 20_000 });
+
+  expect(watched.stdout.toString()).toBe("1\n");
+});
+
+test.skipIf(isMissing("strace"))("the ballast is written and synced beside the loop", () => {
+  const trace = join(directory, "trace");
+  const script = `
+    const { makeBallast } = await import("${import.meta.dir}/ballast.ts");
+    await makeBallast("${directory}");
+    console.log(process.pid);`;
+  const withoutFallocate = ["-e", "inject=fallocate:error=EOPNOTSUPP"];
+  const calls = ["-e", "trace=fallocate,pwrite64,fsync", ...withoutFallocate];
+  const strace = ["strace", "-f", "-q", "-o", trace, ...calls];
+
+  const made = Bun.spawnSync([...strace, process.execPath, "-e", script]);
+
+  const loop = made.stdout.toString().trim();
+  const threadsOf = (call: string) =>
+    [...readFileSync(trace, "utf8").matchAll(new RegExp(`^(\\d+) +${call}\\(`, "gm"))].map(
+      ([, thread]) => thread,
+    );
+  expect(threadsOf("fallocate")).toEqual([loop]);
+  expect(threadsOf("pwrite64").length).toBeGreaterThanOrEqual(64);
+  expect(threadsOf("fsync")).toHaveLength(1);
+  expect([...threadsOf("pwrite64"), ...threadsOf("fsync")]).not.toContain(loop);
+  expect(statSync(join(directory, "ballast")).blocks * 512).toBe(BALLAST_BYTES);
+});
+
+test.skipIf(isMissing("strace"))("what a quota refuses is not taken byte by byte", () => {
+  const script = `
+    const { makeBallast } = await import("${import.meta.dir}/ballast.ts");
+    await makeBallast("${directory}");`;
+  const refusing = ["-e", "trace=fallocate", "-e", "inject=fallocate:error=EDQUOT"];
+  const strace = ["strace", "-f", "-q", "-o", "/dev/null", ...refusing];
+
+  const made = Bun.spawnSync([...strace, process.execPath, "-e", script]);
+
+  expect(made.stderr.toString()).toContain("there is no room for the ballast");
+  expect(readdirSync(directory)).toEqual([]);
+});

@@ -1,0 +1,137 @@
+import { statfsSync } from "node:fs";
+import { statfs } from "node:fs/promises";
+import type { Result } from "../../lib/result.ts";
+import type { DiskSpace } from "../../platform/disk-space.ts";
+import type { StorageError } from "../../platform/log-store.ts";
+import type { Logger } from "../../platform/logger.ts";
+import type { Timers } from "../../platform/timers.ts";
+import { attempt, attemptAsync } from "../storage-exception.ts";
+import { assessDisk, FULL_BYTES } from "./assess-disk.ts";
+import { hasBallast, makeBallast, releaseBallast, removeUnfinishedBallast } from "./ballast.ts";
+
+/** Even at the write speed of a fast disk, half of the reserved space is left after this time. */
+const POLL_MILLIS = 2_000;
+const MIB = 1024 * 1024;
+
+/** Polls the disk of a data directory, reports when space is low, and maintains the ballast. */
+export class DiskWatch implements DiskSpace {
+  readonly #directory: string;
+  readonly #minFreeBytes: () => number;
+  readonly #timers: Timers;
+  readonly #logger: Logger;
+  #shortage: string | null = null;
+  /**
+   * False while the ballast is being created, and after creation failed, for example on a quota
+   * that the disk's free space does not reflect.
+   */
+  #mayMakeBallast = true;
+  #cancel: () => void = () => {};
+  #isStopped = false;
+
+  constructor(options: {
+    readonly directory: string;
+    readonly minFreeBytes: () => number;
+    readonly timers: Timers;
+    readonly logger: Logger;
+  }) {
+    this.#directory = options.directory;
+    this.#minFreeBytes = options.minFreeBytes;
+    this.#timers = options.timers;
+    this.#logger = options.logger;
+  }
+
+  shortage(): string | null {
+    return this.#shortage;
+  }
+
+  /** Checks immediately, so that a node does not advertise free space before it has measured it. */
+  start(onChange: () => void): void {
+    this.#lookAfter(0, onChange);
+  }
+
+  /** A ballast that is still being created is no longer reported. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel();
+  }
+
+  async #look(onChange: () => void): Promise<void> {
+    const freeBytes = await freeBytesOf(this.#directory);
+    if (this.#isStopped) return;
+    // If the disk cannot be queried, the next write will detect the failure.
+    if (freeBytes !== null) this.#judge(freeBytes, onChange);
+    this.#lookAfter(POLL_MILLIS, onChange);
+  }
+
+  #lookAfter(millis: number, onChange: () => void): void {
+    this.#cancel = this.#timers.after(millis, () => void this.#look(onChange));
+  }
+
+  #judge(freeBytes: number, onChange: () => void): void {
+    const directory = this.#directory;
+    const wasLow = this.#shortage !== null;
+    const state = { freeBytes, hasBallast: hasBallast(directory), wasLow };
+    const { isLow, ballast } = assessDisk(state, this.#minFreeBytes());
+    if (ballast === "make" && this.#mayMakeBallast) void this.#makeBallast();
+    if (ballast === "release") this.#releaseBallast();
+    this.#shortage = isLow ? this.#sentence(freeBytes) : null;
+    if (isLow === wasLow) return;
+    if (isLow) this.#logger.log("warn", this.#shortage ?? "");
+    else this.#logger.log("info", "there is room on the disk again: jobs are taken");
+    onChange();
+  }
+
+  #sentence(freeBytes: number): string {
+    const [free, wanted] = [freeBytes, this.#minFreeBytes()].map((bytes) =>
+      Math.floor(bytes / MIB),
+    );
+    return (
+      `only ${free} MiB are free on the disk of ${this.#directory}: ` +
+      `it takes no new jobs and keeps no new output until there are more than ${wanted} MiB`
+    );
+  }
+
+  /** Polling continues meanwhile, because a slow disk may run low before this finishes. */
+  async #makeBallast(): Promise<void> {
+    this.#mayMakeBallast = false;
+    const doing = "setting the ballast aside";
+    const made = await attemptAsync(doing, () => makeBallast(this.#directory));
+    if (this.#isStopped) return;
+    this.#mayMakeBallast = made.ok;
+    this.#say(doing, made);
+  }
+
+  #releaseBallast(): void {
+    const doing = "giving the ballast back";
+    this.#say(
+      doing,
+      attempt(doing, () => releaseBallast(this.#directory)),
+    );
+  }
+
+  #say(doing: string, done: Result<void, StorageError>): void {
+    if (done.ok) this.#logger.log("info", `${doing}: done`);
+    else this.#logger.log("warn", done.error.detail);
+  }
+}
+
+/** The disk watch of a node that keeps everything in memory. */
+export const AMPLE_DISK: DiskSpace = { shortage: () => null, start: () => {}, stop: () => {} };
+
+/** Releases the ballast before a log is opened on a full disk. */
+export function releaseBallastWhenFull(directory: string): void {
+  attempt("giving the ballast back", () => {
+    removeUnfinishedBallast(directory);
+    const { bavail, bsize } = statfsSync(directory);
+    if (bavail * bsize < FULL_BYTES) releaseBallast(directory);
+  });
+}
+
+async function freeBytesOf(directory: string): Promise<number | null> {
+  try {
+    const { bavail, bsize } = await statfs(directory);
+    return bavail * bsize;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,103 @@
+import { readdir, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+
+const UNUSED_MILLIS = 7 * 24 * 3_600_000;
+/** Of the uploads on this machine that nothing needs; the least recently used go first. */
+const CACHED_BYTES_MAX = 9 * 1024 ** 3;
+/** A small upload counts as this much, which limits the number of files. */
+const CHARGED_BYTES_MIN = 64 * 1024;
+
+export const chargedBytes = (bytes: number): number => Math.max(bytes, CHARGED_BYTES_MIN);
+
+type Archive = {
+  readonly hash: string;
+  readonly bytes: number;
+  readonly usedAt: number;
+  readonly users: readonly string[];
+};
+
+type Eviction = {
+  readonly user: string;
+  /** How much of this user's uploads may stay. */
+  readonly keepBytes: number;
+  /** Paths of the uploads that are being received. */
+  readonly parts: ReadonlySet<string>;
+};
+
+/**
+ * The files of the upload store: `HASH.tar`, an empty `HASH.USER.owner` for each user who has sent
+ * those bytes, and `*.part` while they arrive.
+ */
+export class UploadDirectory {
+  readonly #directory: string;
+  readonly #needed: () => ReadonlySet<string>;
+
+  constructor(directory: string, needed: () => ReadonlySet<string>) {
+    this.#directory = directory;
+    this.#needed = needed;
+  }
+
+  archive(hash: string): string {
+    return join(this.#directory, `${hash}.tar`);
+  }
+
+  claim(hash: string, user: string): string {
+    return join(this.#directory, `${hash}.${user}.owner`);
+  }
+
+  /**
+   * Makes space for a new upload: first at the cost of its user, and never by removing one that is
+   * needed. False: the user's needed uploads alone take more than `keepBytes`.
+   */
+  async evict({ user, keepBytes, parts }: Eviction): Promise<boolean> {
+    const archives = await this.#list(parts);
+    const needed = this.#needed();
+    const pinned = archives.filter(({ hash, users }) => needed.has(hash) && users.includes(user));
+    let ownBytes = pinned.reduce((sum, { bytes }) => sum + bytes, 0);
+    if (ownBytes > keepBytes) return false;
+    const cached: Archive[] = [];
+    for (const archive of archives.filter(({ hash }) => !needed.has(hash))) {
+      const isOwn = archive.users.includes(user);
+      if (isOwn) ownBytes += archive.bytes;
+      if (!isOwn || ownBytes <= keepBytes) cached.push(archive);
+      else if (archive.users.length === 1) await this.#remove(archive);
+      else await rm(this.claim(archive.hash, user), { force: true });
+    }
+    await this.#trim(cached);
+    return true;
+  }
+
+  async #trim(cached: readonly Archive[]): Promise<void> {
+    let keptBytes = 0;
+    for (const archive of cached) {
+      keptBytes += archive.bytes;
+      const isUnused = archive.usedAt < Date.now() - UNUSED_MILLIS;
+      if (isUnused || keptBytes > CACHED_BYTES_MAX) await this.#remove(archive);
+    }
+  }
+
+  /** Most recently used first. Removes the parts that nobody writes to any more. */
+  async #list(parts: ReadonlySet<string>): Promise<readonly Archive[]> {
+    const hashes: string[] = [];
+    const owners = new Map<string, string[]>();
+    for (const name of await readdir(this.#directory)) {
+      const path = join(this.#directory, name);
+      const [, hash = "", user] = /^([0-9a-f]{64})\.(?:tar|(.+)\.owner)$/.exec(name) ?? [];
+      if (user !== undefined) owners.set(hash, [...(owners.get(hash) ?? []), user]);
+      else if (hash !== "") hashes.push(hash);
+      else if (name.endsWith(".part") && !parts.has(path)) await rm(path, { force: true });
+    }
+    const archives = await Promise.all(
+      hashes.map(async (hash) => {
+        const { size = 0, mtimeMs = 0 } = (await stat(this.archive(hash)).catch(() => null)) ?? {};
+        return { hash, bytes: chargedBytes(size), usedAt: mtimeMs, users: owners.get(hash) ?? [] };
+      }),
+    );
+    return archives.sort((a, b) => b.usedAt - a.usedAt);
+  }
+
+  async #remove({ hash, users }: Archive): Promise<void> {
+    for (const user of users) await rm(this.claim(hash, user), { force: true });
+    await rm(this.archive(hash), { force: true });
+  }
+}

@@ -1,0 +1,106 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdtempSync, readdirSync, rmSync, utimesSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ok } from "../../lib/result.ts";
+import type { Uploader } from "../../platform/upload-store.ts";
+import { chargedBytes } from "./upload-directory.ts";
+import { UploadFiles } from "./upload-files.ts";
+
+const hashOf = (text: string): string => new Bun.CryptoHasher("sha256").update(text).digest("hex");
+
+async function put(uploads: UploadFiles, text: string): Promise<void> {
+  const data = Buffer.from(text);
+  const chunk = { hash: hashOf(text), totalBytes: data.length, offset: 0, data };
+  expect(await uploads.put(chunk)).toMatchObject({ ok: true, value: { complete: true } });
+}
+
+let directory: string;
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-uploads-"));
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+/** Room for three small uploads. */
+const uploader = (user: string): Uploader => ({ user, limitBytes: 3 * chargedBytes(0) });
+
+function send(uploads: UploadFiles, user: string, text: string, [from, to] = [0, text.length]) {
+  const data = Buffer.from(text.slice(from, to));
+  const chunk = { hash: hashOf(text), totalBytes: text.length, offset: from, data };
+  return uploads.put(chunk, uploader(user));
+}
+
+test("a user owns an upload only after sending all of it, also after a restart", async () => {
+  const uploads = new UploadFiles(directory);
+  await send(uploads, "alice", "private");
+
+  expect(await send(uploads, "bob", "private", [0, 0])).toEqual(ok({ offset: 0, complete: false }));
+  const guess = { hash: hashOf("private"), totalBytes: 7, offset: 0, data: Buffer.from("guessed") };
+  expect(await uploads.put(guess, uploader("bob"))).toMatchObject({ ok: false });
+  await send(uploads, "carol.b", "private");
+
+  const restarted = new UploadFiles(directory);
+  const owners = ["alice", "bob", "carol.b", "carol"].map((user) =>
+    restarted.has(guess.hash, user),
+  );
+  expect(await Promise.all(owners)).toEqual([true, false, true, false]);
+  expect(Buffer.from((await restarted.read(guess.hash, 0))?.data ?? []).toString()).toBe("private");
+});
+
+test("a user cannot finish or disturb the upload that another has begun", async () => {
+  const uploads = new UploadFiles(directory);
+  await send(uploads, "alice", "private", [0, 6]);
+
+  const last = await send(uploads, "bob", "private", [6, 7]);
+  for (let i = 0; i < 40; i++) {
+    const chunk = { hash: hashOf(`${i}`), totalBytes: 2, offset: 0, data: Buffer.from("x") };
+    await uploads.put(chunk, { user: "bob", limitBytes: 2 ** 30 });
+  }
+
+  expect(last).toEqual(ok({ offset: 0, complete: false }));
+  expect(await send(uploads, "alice", "private", [6, 7])).toEqual(
+    ok({ offset: 7, complete: true }),
+  );
+});
+
+test("a user at the limit loses their own unneeded uploads, and nobody else's", async () => {
+  const uploads = new UploadFiles(directory, () => new Set([hashOf("waiting")]));
+  await send(uploads, "alice", "shared");
+  for (const text of ["waiting", "shared", "old"]) await send(uploads, "bob", text);
+  for (const text of ["waiting", "shared", "old"]) {
+    utimesSync(join(directory, `${hashOf(text)}.tar`), new Date(), new Date(Date.now() - 60_000));
+  }
+
+  for (const text of ["new", "newer"]) await send(uploads, "bob", text);
+
+  const his = ["waiting", "shared", "old", "new", "newer"].map((text) =>
+    uploads.has(hashOf(text), "bob"),
+  );
+  expect(await Promise.all(his)).toEqual([true, false, false, true, true]);
+  expect(await uploads.has(hashOf("shared"), "alice")).toBe(true);
+  expect(await uploads.read(hashOf("old"), 0)).toBeNull();
+});
+
+test("needed uploads beyond the limit are rejected, even when they are sent at once", async () => {
+  const texts = ["a", "b", "c", "d", "e"];
+  const uploads = new UploadFiles(directory, () => new Set(texts.map(hashOf)));
+
+  const answers = await Promise.all(texts.map((text) => send(uploads, "bob", text)));
+
+  expect(answers.filter((answer) => answer.ok)).toHaveLength(3);
+  expect(answers.find((answer) => !answer.ok)).toMatchObject({ error: { code: "refused" } });
+  expect(await send(uploads, "alice", "e")).toMatchObject({ value: { complete: true } });
+});
+
+test("what no job has used for a week goes, but for what is to last", async () => {
+  const uploads = new UploadFiles(directory, () => new Set([hashOf("lasting")]));
+  for (const text of ["unused", "used", "lasting"]) await put(uploads, text);
+  for (const name of readdirSync(directory)) utimesSync(join(directory, name), 0, 0);
+  await uploads.read(hashOf("used"), 0);
+
+  await put(uploads, "next");
+
+  const kept = ["used", "lasting", "next"].map((text) => `${hashOf(text)}.tar`);
+  expect(readdirSync(directory).sort()).toEqual(kept.sort());
+});

@@ -1,0 +1,185 @@
+import { mkdir, open, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import {
+  UPLOAD_BYTES_MAX,
+  UPLOAD_CHUNK_BYTES,
+  type UploadChunk,
+  type Uploader,
+  type UploadStore,
+  type UploadTaken,
+} from "../../platform/upload-store.ts";
+import { chargedBytes, UploadDirectory } from "./upload-directory.ts";
+
+/** Of one uploader at the same time; the one that began first was most likely abandoned. */
+const UNFINISHED_MAX = 32;
+/** An unfinished upload that has been idle this long no longer takes up space. */
+const ABANDONED_MILLIS = 10 * 60_000;
+
+/** What a node fetches or builds for its own tasks belongs to no user. */
+const THIS_NODE: Uploader = { user: "", limitBytes: Number.POSITIVE_INFINITY };
+
+type Unfinished = {
+  readonly key: string;
+  readonly user: string;
+  readonly totalBytes: number;
+  /** Never reused, so that a writer that was dropped cannot touch the bytes of another. */
+  readonly path: string;
+  readonly hasher: Bun.CryptoHasher;
+  bytes: number;
+  writtenAt: number;
+  writing: Promise<unknown>;
+};
+
+type Taking = Promise<Result<UploadTaken, NlError>>;
+
+/** Receives uploads. Each user sends all the bytes, also of an archive that is here already. */
+export class UploadFiles implements UploadStore {
+  readonly #folder: string;
+  readonly #directory: UploadDirectory;
+  readonly #unfinished = new Map<string, Unfinished>();
+  #beginning: Promise<unknown> = Promise.resolve();
+
+  /** `needed`: the hashes of the uploads that must not be evicted. */
+  constructor(directory: string, needed: () => ReadonlySet<string> = () => new Set()) {
+    this.#folder = directory;
+    this.#directory = new UploadDirectory(directory, needed);
+  }
+
+  async put(chunk: UploadChunk, uploader = THIS_NODE): Taking {
+    const { hash, totalBytes, offset, data } = chunk;
+    if (!/^[0-9a-f]{64}$/.test(hash)) return invalid("an upload is named by its SHA-256");
+    if (totalBytes > UPLOAD_BYTES_MAX) return invalid("an upload has at most 1 GiB");
+    if (await this.has(hash, uploader.user)) return ok({ offset: totalBytes, complete: true });
+    const key = `${uploader.user} ${hash} ${totalBytes}`;
+    const isFirst = offset === 0 && (data.length > 0 || totalBytes === 0);
+    try {
+      if (isFirst && !this.#unfinished.has(key)) {
+        // One at a time, or concurrent uploads would all see the same free space.
+        const begun = this.#beginning.then(() => this.#begin(key, chunk, uploader));
+        this.#beginning = begun.catch(() => undefined);
+        if (!(await begun)) return err(overLimit(uploader));
+      }
+      const unfinished = this.#unfinished.get(key);
+      if (unfinished === undefined) return ok({ offset: 0, complete: false });
+      // One after the other: two clients may send the same directory.
+      const taken = unfinished.writing.then(() => this.#append(unfinished, chunk));
+      unfinished.writing = taken.catch(() => undefined);
+      return await taken;
+    } catch (error) {
+      this.#unfinished.delete(key);
+      return invalid(`the upload cannot be written: ${String(error)}`);
+    }
+  }
+
+  async has(hash: string, user: string): Promise<boolean> {
+    const isOwner = user === THIS_NODE.user || (await exists(this.#directory.claim(hash, user)));
+    return isOwner && this.#touch(hash);
+  }
+
+  async read(hash: string, offset: number): ReturnType<UploadStore["read"]> {
+    const file = await open(this.#directory.archive(hash), "r").catch(() => null);
+    if (file === null) return null;
+    if (offset === 0) await this.#touch(hash);
+    try {
+      const { size: totalBytes } = await file.stat();
+      const { buffer, bytesRead } = await file.read(
+        Buffer.allocUnsafe(UPLOAD_CHUNK_BYTES),
+        ...[0, UPLOAD_CHUNK_BYTES, offset],
+      );
+      return { data: buffer.subarray(0, bytesRead), totalBytes };
+    } finally {
+      await file.close();
+    }
+  }
+
+  /** False: the uploader has no space left for it. */
+  async #begin(key: string, { totalBytes }: UploadChunk, uploader: Uploader): Promise<boolean> {
+    if (this.#unfinished.has(key)) return true;
+    const { user, limitBytes } = uploader;
+    const reserved = this.#dropAbandoned(user).reduce(
+      (sum, one) => sum + chargedBytes(one.totalBytes),
+      chargedBytes(totalBytes),
+    );
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    const parts = new Set([...this.#unfinished.values()].map(({ path }) => path));
+    if (!(await this.#directory.evict({ user, keepBytes: limitBytes - reserved, parts }))) {
+      return false;
+    }
+    const path = join(this.#folder, `${crypto.randomUUID()}.part`);
+    await writeFile(path, "", { mode: 0o600 });
+    this.#unfinished.set(key, {
+      key,
+      user,
+      totalBytes,
+      path,
+      hasher: new Bun.CryptoHasher("sha256"),
+      bytes: 0,
+      writtenAt: Date.now(),
+      writing: Promise.resolve(),
+    });
+    return true;
+  }
+
+  /** Returns the unfinished uploads that the user still has. */
+  #dropAbandoned(user: string): readonly Unfinished[] {
+    for (const { key, writtenAt } of this.#unfinished.values()) {
+      if (writtenAt < Date.now() - ABANDONED_MILLIS) this.#unfinished.delete(key);
+    }
+    const own = [...this.#unfinished.values()].filter((one) => one.user === user);
+    const oldest = own.length >= UNFINISHED_MAX ? own.shift() : undefined;
+    if (oldest !== undefined) this.#unfinished.delete(oldest.key);
+    return own;
+  }
+
+  async #append(unfinished: Unfinished, { hash, totalBytes, offset, data }: UploadChunk): Taking {
+    const { key, user, path } = unfinished;
+    if (this.#unfinished.get(key) !== unfinished) {
+      const complete = await this.has(hash, user);
+      return ok({ offset: complete ? totalBytes : 0, complete });
+    }
+    if (offset !== unfinished.bytes) return ok({ offset: unfinished.bytes, complete: false });
+    const file = await open(path, "r+");
+    try {
+      const { bytesWritten } = await file.write(data, 0, data.length, offset);
+      if (bytesWritten < data.length) throw new Error("the disk is full");
+      unfinished.hasher.update(data);
+      unfinished.bytes += data.length;
+      unfinished.writtenAt = Date.now();
+      if (unfinished.bytes < totalBytes) return ok({ offset: unfinished.bytes, complete: false });
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    const isIntact = unfinished.hasher.digest("hex") === hash;
+    await (isIntact ? rename(path, this.#directory.archive(hash)) : rm(path, { force: true }));
+    if (isIntact && user !== THIS_NODE.user) await writeFile(this.#directory.claim(hash, user), "");
+    this.#unfinished.delete(key);
+    return isIntact
+      ? ok({ offset: totalBytes, complete: true })
+      : invalid("the directory has changed while it was sent");
+  }
+
+  /** False: it is not here. What is asked for is used. */
+  async #touch(hash: string): Promise<boolean> {
+    const now = new Date();
+    return utimes(this.#directory.archive(hash), now, now).then(
+      () => true,
+      () => false,
+    );
+  }
+}
+
+const exists = async (path: string): Promise<boolean> =>
+  (await stat(path).catch(() => null)) !== null;
+
+const invalid = (sentence: string): Result<never, NlError> =>
+  err(nlError("invalid_argument", sentence, "try again, or send less"));
+
+const overLimit = ({ limitBytes }: Uploader): NlError =>
+  nlError(
+    "refused",
+    `this upload would take you over the limit of ${limitBytes / 1024 ** 3} GiB of uploads per user`,
+    "uploads count while they are being sent, or an unfinished job, a schedule or a template uses them: wait, or remove some",
+  );

@@ -1,0 +1,34 @@
+import { chmodSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { artifactPath, artifactPattern, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
+import { plainPath } from "../../model/constraints.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import type { Mount } from "../drivers/task-driver.ts";
+import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
+
+/**
+ * Directories of this machine in which the task leaves its artifacts. `directory` is the task's. What is a
+ * volume stays there: it outlives the job anyway.
+ */
+export function artifactDirectories(spec: JobSpec, directory: string): readonly Mount[] {
+  const taken = new Set(spec.volumes.map(({ target }) => plainPath(target)));
+  const places = spec.artifacts.map((glob) => artifactPath(artifactPattern(glob, spec.workdir)));
+  return [...new Set(places)].flatMap((target) => {
+    if (target === null || taken.has(target)) return [];
+    const isUpload = target === WORK_DIRECTORY && spec.upload !== "";
+    const name = isUpload ? UPLOAD_DIRECTORY : `artifacts${target.replace("/", "-")}`;
+    return [{ source: join(directory, name), target, readOnly: false }];
+  });
+}
+
+/** For whichever user the task has, as in /tmp; nobody else comes through the directories above. */
+export function makeArtifactDirectories(spec: JobSpec, directory: string): readonly Mount[] {
+  const own = artifactDirectories(spec, directory).filter(
+    ({ target }) => target !== WORK_DIRECTORY || spec.upload === "",
+  );
+  for (const { source } of own) {
+    mkdirSync(source, { recursive: true });
+    chmodSync(source, 0o1777);
+  }
+  return own;
+}

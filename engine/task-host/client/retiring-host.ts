@@ -1,0 +1,148 @@
+import { ok, type Result } from "../../lib/result.ts";
+import type { AttemptId } from "../../model/ids.ts";
+import type { Done } from "../../platform/completion.ts";
+import type { InputChunk, InputTaken } from "../../platform/input-writer.ts";
+import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
+import type { ExecCall, ExecUpdate } from "../../platform/task-exec.ts";
+import type { Lease, TaskHost, TaskHostError, TaskStatus } from "../../platform/task-host.ts";
+import type { TaskSignaller } from "../../platform/task-signaller.ts";
+import { afterMillis } from "../after-millis.ts";
+import type { TaskHostClient } from "./task-host-client.ts";
+
+/** A removal waits this long for a host that has to be started for it. */
+const WAKE_MILLIS = 5_000;
+
+type Options = {
+  /** To the host of this directory; one of this version is started when there is none. */
+  readonly connect: () => TaskHostClient;
+  readonly onTask: (status: TaskStatus) => void;
+  /** Without work, and without anybody who reads, its process is ended after this. */
+  readonly restMillis: number;
+};
+
+type Life = { readonly client: TaskHostClient; readonly listed: Promise<void> };
+
+/**
+ * The host of another version: it gets no new tasks, and ends with its last one. What it knew stays
+ * known here; for output that is read or removed later a host is started again in its directory.
+ */
+export class RetiringHost {
+  readonly #options: Options;
+  readonly #tasks = new Map<AttemptId, TaskStatus>();
+  #life: Life | null = null;
+  #uses = 0;
+  #cancelRest: () => void = () => undefined;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  get tasks(): ReadonlyMap<AttemptId, TaskStatus> {
+    return this.#tasks;
+  }
+
+  /** Resolves when each attempt that it knows is known here, too. */
+  start(): Promise<void> {
+    return this.#wake().listed;
+  }
+
+  /** Its tasks go on. */
+  stop(): void {
+    this.#cancelRest();
+    this.#life?.client.stop();
+  }
+
+  stopTask(stop: Parameters<TaskHost["stopTask"]>[0], done: Done<void, TaskHostError>): void {
+    if (this.#tasks.get(stop.attemptId)?.phase === "exited")
+      setImmediate(() => done(ok(undefined)));
+    else this.#wake().client.stopTask(stop, done);
+  }
+
+  removeTask(attemptId: AttemptId, done: Done<void, TaskHostError>): void {
+    const { client, listed } = this.#use();
+    void Promise.race([listed, Bun.sleep(WAKE_MILLIS)]).then(() =>
+      client.removeTask(attemptId, (removed) => {
+        if (removed.ok) this.#tasks.delete(attemptId);
+        this.#leave();
+        done(removed);
+      }),
+    );
+  }
+
+  writeInput(chunk: InputChunk): Promise<Result<InputTaken, string>> {
+    if (this.#tasks.get(chunk.attemptId)?.phase !== "exited") {
+      return this.#wake().client.writeInput(chunk);
+    }
+    return Promise.resolve(ok({ offset: chunk.offset, closed: true }));
+  }
+
+  signalTask(
+    ...asked: Parameters<TaskSignaller["signalTask"]>
+  ): Promise<Result<void, TaskHostError>> {
+    return this.#wake().client.signalTask(...asked);
+  }
+
+  exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
+    return this.#wake().client.exchange(call);
+  }
+
+  renewLease(lease: Lease): void {
+    this.#life?.client.renewLease(lease);
+  }
+
+  async *read(request: Parameters<OutputReader["read"]>[0]): AsyncGenerator<OutputChunk> {
+    const { client } = this.#use();
+    try {
+      yield* client.read(request);
+    } finally {
+      this.#leave();
+    }
+  }
+
+  #use(): Life {
+    this.#uses += 1;
+    return this.#wake();
+  }
+
+  #leave(): void {
+    this.#uses -= 1;
+    this.#restLater();
+  }
+
+  #wake(): Life {
+    if (this.#life !== null) return this.#life;
+    const { promise: listed, resolve } = Promise.withResolvers<void>();
+    const client = this.#options.connect();
+    client.start((event) => {
+      if (event.kind === "task") this.#take(event.task);
+      if (event.kind !== "listed") return;
+      resolve();
+      this.#restLater();
+    });
+    this.#life = { client, listed };
+    return this.#life;
+  }
+
+  /** An end is told once, however often its host is started again. */
+  #take(status: TaskStatus): void {
+    if (this.#tasks.get(status.attemptId)?.phase === "exited") return;
+    this.#tasks.set(status.attemptId, status);
+    this.#options.onTask(status);
+    this.#restLater();
+  }
+
+  #restLater(): void {
+    this.#cancelRest();
+    this.#cancelRest = afterMillis(this.#options.restMillis, () => this.#rest());
+  }
+
+  #rest(): void {
+    const isIdle = this.#uses === 0 && [...this.#tasks.values()].every(hasEnded);
+    if (this.#life === null || !isIdle) return;
+    const { client } = this.#life;
+    this.#life = null;
+    client.shutdown({ killTasks: false, graceMillis: 0 }, () => client.stop());
+  }
+}
+
+const hasEnded = ({ phase }: TaskStatus): boolean => phase === "exited";

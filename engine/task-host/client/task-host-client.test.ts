@@ -1,0 +1,171 @@
+import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { TaskHostService } from "../../../proto/gen/nl/v1/task_host.ts";
+import type { AttemptId } from "../../model/ids.ts";
+import { NO_PERMISSIONS } from "../../model/permissions.ts";
+import type { DriverStatus, TaskHostEvent } from "../../platform/task-host.ts";
+import { DriverLadder } from "../drivers/driver-ladder.ts";
+import { LeaseFile } from "../lease/lease-file.ts";
+import { OutputRetention } from "../output/output-retention.ts";
+import { TaskHostServer } from "../server/task-host-server.ts";
+import { type SocketAddress, socketAddress, socketFile } from "../socket-path.ts";
+import { Journal } from "../tasks/journal.ts";
+import { Tasks } from "../tasks/tasks.ts";
+import { TaskHostClient } from "./task-host-client.ts";
+
+const docker = (usable: boolean): DriverStatus => ({
+  name: "docker",
+  usable,
+  detail: "",
+  limits: [],
+});
+
+let directory: string;
+let address: SocketAddress;
+let server: TaskHostServer;
+let client: TaskHostClient;
+let drivers: readonly DriverStatus[] = [];
+let onLook: () => void;
+
+beforeEach(async () => {
+  onLook = () => undefined;
+  directory = mkdtempSync(join(tmpdir(), "nl-client-"));
+  const journal = await Journal.open(join(directory, "tasks.journal"));
+  if (!journal.ok) throw new Error(journal.error.detail);
+  const ladder = new DriverLadder([], { choice: "plain", plainFor: "everyone" });
+  const leaseFile = new LeaseFile(join(directory, "lease.json"));
+  const parts = { directory, journal: journal.value, ladder, leaseFile };
+  server = new TaskHostServer({
+    version: "test",
+    nodeId: "n1",
+    tasks: new Tasks({
+      ...parts,
+      outputRoom: new OutputRetention({ directory, settings: { minFreeBytes: 0 } }),
+    }),
+    drivers: async () => {
+      onLook();
+      return drivers;
+    },
+    onAgents: () => undefined,
+    onLease: () => undefined,
+    onShutdown: () => undefined,
+  });
+  address = socketAddress(directory);
+  await server.listen(address);
+  const logger = { log: () => undefined };
+  client = new TaskHostClient({
+    directory: directory,
+    command: [],
+    permissions: NO_PERMISSIONS,
+    logger,
+    driversMillis: 5,
+  });
+});
+
+afterEach(() => {
+  client.stop();
+  server.stop();
+  address.close();
+  rmSync(directory, { recursive: true });
+});
+
+test("a Docker daemon that comes after the agent is told, once", async () => {
+  drivers = [docker(false)];
+  const events: TaskHostEvent[] = [];
+  const told = Promise.withResolvers<void>();
+  client.start((event) => {
+    events.push(event);
+    if (event.kind === "listed") drivers = [docker(true)];
+    if (event.kind === "drivers") told.resolve();
+  });
+
+  await told.promise;
+  await Bun.sleep(30);
+
+  expect(events).toEqual([
+    { kind: "connected", drivers: [docker(false)] },
+    { kind: "listed" },
+    { kind: "drivers", drivers: [docker(true)] },
+  ]);
+});
+
+test("a Docker daemon that is only started anew has not gone", async () => {
+  const events: TaskHostEvent[] = [];
+  const looked = Promise.withResolvers<void>();
+  let looks = 0;
+  onLook = () => {
+    looks += 1;
+    drivers = [docker(looks !== 3)];
+    if (looks === 6) looked.resolve();
+  };
+  client.start((event) => events.push(event));
+
+  await looked.promise;
+
+  expect(events.map(({ kind }) => kind)).toEqual(["connected", "listed"]);
+});
+
+test("a host that needs long until it listens is not started twice", async () => {
+  server.stop();
+  const startedPids: number[] = [];
+  const dialledOften = Promise.withResolvers<void>();
+  let dials = 0;
+  const now = performance.now.bind(performance);
+  // Between two dials pass ten seconds.
+  const clock = spyOn(performance, "now").mockImplementation(() => now() + dials * 10_000);
+  const listener = createServer((socket) => {
+    dials += 1;
+    if (dials === 4) dialledOften.resolve();
+    socket.destroy();
+  });
+  rmSync(socketFile(directory), { force: true });
+  listener.listen(socketFile(directory));
+  const log = (_level: string, _message: string, fields: object = {}): void => {
+    if ("pid" in fields) startedPids.push(Number(fields.pid));
+  };
+  client = new TaskHostClient({
+    directory: directory,
+    command: ["sleep", "60"],
+    permissions: NO_PERMISSIONS,
+    logger: { log },
+  });
+  client.start(() => undefined);
+
+  await dialledOften.promise;
+
+  listener.close();
+  clock.mockRestore();
+  for (const pid of startedPids) process.kill(pid);
+  expect(startedPids).toHaveLength(1);
+});
+
+test("a host of an older version, which knows no signals, is named as the reason", async () => {
+  server.stop();
+  const { hello, watchTasks } = TaskHostService;
+  const older = new Server();
+  older.addService(
+    { hello, watchTasks },
+    {
+      hello: (_call: unknown, done: (error: null, answer: object) => void) =>
+        done(null, { version: "old", pid: 1, drivers: [] }),
+      watchTasks: () => undefined,
+    },
+  );
+  rmSync(socketFile(directory), { force: true });
+  await new Promise((resolve) => {
+    older.bindAsync(address.target, ServerCredentials.createInsecure(), resolve);
+  });
+  const connected = Promise.withResolvers<void>();
+  client.start(({ kind }) => kind === "connected" && connected.resolve());
+  await connected.promise;
+
+  const told = await client.signalTask("testtesttest.1" as AttemptId, "HUP");
+
+  older.forceShutdown();
+  const detail = "it was started by an older nl, which cannot do this";
+  expect(told).toEqual({ ok: false, error: { kind: "refused", detail } });
+});

@@ -1,0 +1,201 @@
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { AttemptId } from "../../model/ids.ts";
+import {
+  hostDirectory,
+  isHostDirectory,
+  outputDirectory,
+} from "../../model/node/host-directories.ts";
+import type { Permissions } from "../../model/permissions.ts";
+import type { TaskSignal } from "../../model/task-signals.ts";
+import type {
+  ArtifactChunk,
+  ArtifactReader,
+  ArtifactRequest,
+} from "../../platform/artifact-reader.ts";
+import type { Done } from "../../platform/completion.ts";
+import type { InputChunk, InputTaken, InputWriter } from "../../platform/input-writer.ts";
+import type { Logger } from "../../platform/logger.ts";
+import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
+import type { ExecCall, ExecUpdate, TaskExec } from "../../platform/task-exec.ts";
+import type {
+  Declined,
+  Lease,
+  TaskHost,
+  TaskHostError,
+  TaskHostEvent,
+  TaskRequest,
+  TaskSecret,
+  TaskStatus,
+} from "../../platform/task-host.ts";
+import type { TaskSignaller } from "../../platform/task-signaller.ts";
+import { readArtifacts } from "../artifacts/read-artifacts.ts";
+import { lockDirectory } from "../server/host-lock.ts";
+import type { HostSettings } from "../server/host-settings.ts";
+import { Journal } from "../tasks/journal.ts";
+import { RetiringHost } from "./retiring-host.ts";
+import { TaskHostClient } from "./task-host-client.ts";
+
+export type TaskHostsOptions = {
+  /** The node's: the hosts of each version have a directory in it. */
+  readonly directory: string;
+  /** Starts a host of this version that serves `directory`, as argv. */
+  readonly command: (directory: string) => readonly string[];
+  readonly permissions: Permissions;
+  readonly settings?: HostSettings;
+  readonly logger: Logger;
+  /** After its last task, and without a reader, the host of another version is ended. */
+  readonly restMillis?: number;
+};
+
+const REST_MILLIS = 5_000;
+
+/** A reader waits this long until it is known which host has the attempt. */
+const READ_TIMEOUT_MILLIS = 5_000;
+
+/**
+ * The hosts of all versions that have run here, as one: new tasks go to the host of this version,
+ * once every attempt that another one knows is known. So none begins a second time.
+ */
+export class TaskHosts
+  implements TaskHost, OutputReader, ArtifactReader, InputWriter, TaskSignaller, TaskExec
+{
+  readonly #options: TaskHostsOptions;
+  readonly #own: TaskHostClient;
+  #ending: readonly RetiringHost[] = [];
+  #ready: Promise<void> = Promise.resolve();
+  #isConnected = false;
+  #isStopped = false;
+  #onEvent: (event: TaskHostEvent) => void = () => undefined;
+
+  constructor(options: TaskHostsOptions) {
+    this.#options = options;
+    this.#own = this.#connect(join(options.directory, hostDirectory()));
+  }
+
+  start(onEvent: (event: TaskHostEvent) => void): void {
+    this.#onEvent = onEvent;
+    this.#ready = this.#start();
+  }
+
+  startTask(
+    request: TaskRequest,
+    done: Done<void, TaskHostError>,
+    secrets?: readonly TaskSecret[],
+  ): void {
+    const known = this.#holderOf(request.attemptId)?.tasks.get(request.attemptId);
+    if (known === undefined) {
+      this.#own.startTask(request, done, secrets);
+      return;
+    }
+    const detail = `this attempt was started with the fence ${known.fence}, not ${request.fence}`;
+    const isSame = known.fence === request.fence;
+    setImmediate(() => done(isSame ? ok(undefined) : err({ kind: "refused", detail })));
+  }
+
+  stopTask(stop: Parameters<TaskHost["stopTask"]>[0], done: Done<void, TaskHostError>): void {
+    (this.#holderOf(stop.attemptId) ?? this.#own).stopTask(stop, done);
+  }
+
+  /** What an ending host has begun is known here, and is left alone. */
+  decline(declined: Declined, done: Done<void, TaskHostError>): void {
+    if (this.#holderOf(declined.attemptId) === undefined) this.#own.decline(declined, done);
+    else setImmediate(() => done(ok(undefined)));
+  }
+
+  removeTask(attemptId: AttemptId, done: Done<void, TaskHostError>): void {
+    (this.#holderOf(attemptId) ?? this.#own).removeTask(attemptId, done);
+  }
+
+  writeInput(chunk: InputChunk): Promise<Result<InputTaken, string>> {
+    return (this.#holderOf(chunk.attemptId) ?? this.#own).writeInput(chunk);
+  }
+
+  signalTask(attemptId: AttemptId, signal: TaskSignal): Promise<Result<void, TaskHostError>> {
+    return (this.#holderOf(attemptId) ?? this.#own).signalTask(attemptId, signal);
+  }
+
+  exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
+    return (this.#holderOf(call.attemptId) ?? this.#own).exchange(call);
+  }
+
+  renewLease(lease: Lease): void {
+    for (const host of [this.#own, ...this.#ending]) host.renewLease(lease);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const host of [this.#own, ...this.#ending]) host.stop();
+  }
+
+  async *read(request: Parameters<OutputReader["read"]>[0]): AsyncGenerator<OutputChunk> {
+    await Promise.race([this.#ready, Bun.sleep(READ_TIMEOUT_MILLIS)]);
+    yield* (this.#holderOf(request.attemptId) ?? this.#own).read(request);
+  }
+
+  /** Straight from the disk: what has ended changes no more. */
+  async *readArtifacts({ attemptId, ...wanted }: ArtifactRequest): AsyncGenerator<ArtifactChunk> {
+    const { directory } = this.#options;
+    const directories = readdirSync(directory)
+      .filter(isHostDirectory)
+      .map((name) => outputDirectory(join(directory, name), attemptId));
+    const folder = directories.find((path) => existsSync(path));
+    if (folder === undefined) throw new Error("this node has nothing of that attempt");
+    yield* readArtifacts(folder, wanted);
+  }
+
+  async #start(): Promise<void> {
+    const directories = await directoriesInUse(this.#options.directory);
+    if (this.#isStopped) return;
+    const { restMillis = REST_MILLIS } = this.#options;
+    const onTask = (task: TaskStatus): void => this.#tell(task);
+    this.#ending = directories.map(
+      (directory) =>
+        new RetiringHost({ connect: () => this.#connect(directory), onTask, restMillis }),
+    );
+    await Promise.all(this.#ending.map((host) => host.start()));
+    this.#own.start((event) => this.#pass(event));
+  }
+
+  #connect(directory: string): TaskHostClient {
+    const { command, ...options } = this.#options;
+    return new TaskHostClient({ ...options, directory: directory, command: command(directory) });
+  }
+
+  #holderOf(attemptId: AttemptId): RetiringHost | undefined {
+    return this.#ending.find(({ tasks }) => tasks.has(attemptId));
+  }
+
+  #pass(event: TaskHostEvent): void {
+    this.#isConnected = event.kind !== "disconnected";
+    this.#onEvent(event);
+    if (event.kind !== "connected") return;
+    for (const { tasks } of this.#ending) for (const task of tasks.values()) this.#tell(task);
+  }
+
+  /** What is told before the first connection is told again with it. */
+  #tell(task: TaskStatus): void {
+    if (this.#isConnected) this.#onEvent({ kind: "task", task });
+  }
+}
+
+/** Of other versions: a host serves it, or has left attempts in it. */
+async function directoriesInUse(directory: string): Promise<readonly string[]> {
+  if (!existsSync(directory)) return [];
+  const names = readdirSync(directory).filter(
+    (name) => isHostDirectory(name) && name !== hostDirectory(),
+  );
+  const directories = names.map((name) => join(directory, name));
+  const inUse = await Promise.all(directories.map(isInUse));
+  return directories.filter((_, place) => inUse[place]);
+}
+
+async function isInUse(directory: string): Promise<boolean> {
+  const lock = lockDirectory(directory);
+  if (!lock.ok) return true;
+  const journal = await Journal.open(join(directory, "tasks.journal"));
+  lock.value.release();
+  // A damaged one is its host's to explain, and until then nothing starts here.
+  return !journal.ok || journal.value.tasks.size > 0;
+}

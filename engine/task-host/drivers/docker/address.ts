@@ -1,0 +1,115 @@
+import { createHash } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import { dockerDirectory, type Environment, readDockerConfig } from "./config.ts";
+
+/** Where the Docker daemon is, in dockerode's words. */
+export type DockerAddress =
+  | { readonly socketPath: string }
+  | {
+      readonly protocol: "http" | "https";
+      readonly host: string;
+      readonly port: number;
+      readonly ca?: Buffer;
+      readonly cert?: Buffer;
+      readonly key?: Buffer;
+    };
+
+/** An address and who gives it. */
+type Named = {
+  readonly text: string;
+  /** Begins a sentence: "DOCKER_HOST=tcp://…". */
+  readonly source: string;
+  readonly isTls: boolean;
+  /** Has ca.pem, cert.pem and key.pem. */
+  readonly certificates: string;
+  readonly remedy: string;
+};
+
+/**
+ * As the `docker` command finds it: DOCKER_HOST, then the chosen context, then the usual sockets.
+ * Read by ourselves, because dockerode mixes what it is told with what it finds in the environment,
+ * and then goes to the wrong place.
+ */
+export function dockerAddress(env: Environment): Result<DockerAddress, string> {
+  const text = env["DOCKER_HOST"] ?? "";
+  if (text === "") return addressOfContext(env);
+  return parsed({
+    text,
+    source: `DOCKER_HOST=${text}`,
+    isTls: (env["DOCKER_TLS_VERIFY"] ?? "") !== "",
+    certificates: env["DOCKER_CERT_PATH"] || dockerDirectory(env),
+    remedy: "unset the DOCKER_ variables, or set them to a daemon that runs",
+  });
+}
+
+function addressOfContext(env: Environment): Result<DockerAddress, string> {
+  const config = readDockerConfig(env);
+  if (!config.ok) return config;
+  const name = env["DOCKER_CONTEXT"] || config.value.currentContext || "default";
+  if (name === "default") return defaultSocket(env);
+  const directory = join(dockerDirectory(env), "contexts");
+  const key = createHash("sha256").update(name).digest("hex");
+  const certificates = join(directory, "tls", key, "docker");
+  const remedy = "start it, or run `docker context use default`";
+  const text = hostOfContext(join(directory, "meta", key, "meta.json"));
+  if (text === null) return err(`the Docker context ${name} cannot be read: ${remedy}`);
+  const source = `the Docker context ${name} (${text})`;
+  return parsed({ text, source, isTls: existsSync(certificates), certificates, remedy });
+}
+
+function hostOfContext(path: string): string | null {
+  try {
+    const meta = JSON.parse(readFileSync(path, "utf8"));
+    return String(meta.Endpoints.docker.Host);
+  } catch {
+    return null;
+  }
+}
+
+function parsed(named: Named): Result<DockerAddress, string> {
+  const { text, source, remedy } = named;
+  const url = URL.parse(text.includes("://") ? text : `tcp://${text}`);
+  switch (url?.protocol) {
+    case "unix:": {
+      const socketPath = decodeURIComponent(url.pathname);
+      if (existsSync(socketPath)) return ok({ socketPath });
+      return err(`${source}: no Docker daemon is there: ${remedy}`);
+    }
+    case "tcp:":
+    case "http:":
+    case "https:":
+      return remote(url, named);
+    default:
+      return err(`${source} is not understood: use unix:///path or tcp://host:port`);
+  }
+}
+
+const SYSTEM_SOCKET = "/var/run/docker.sock";
+
+function defaultSocket(env: Environment): Result<DockerAddress, string> {
+  const runtime = env["XDG_RUNTIME_DIR"] ?? "";
+  const rootless = runtime === "" ? SYSTEM_SOCKET : join(runtime, "docker.sock");
+  const socketPath = existsSync(SYSTEM_SOCKET) ? SYSTEM_SOCKET : rootless;
+  return existsSync(socketPath)
+    ? ok({ socketPath })
+    : err(`no Docker daemon at ${socketPath}: install docker.io, or start its service`);
+}
+
+function remote(url: URL, named: Named): Result<DockerAddress, string> {
+  const isTls = url.protocol === "https:" || named.isTls;
+  const port = Number(url.port || (isTls ? 2376 : 2375));
+  const place = { host: url.hostname, port };
+  if (!isTls) return ok({ protocol: "http", ...place });
+  const file = (name: string): Buffer => readFileSync(join(named.certificates, name));
+  try {
+    const identity = { ca: file("ca.pem"), cert: file("cert.pem"), key: file("key.pem") };
+    return ok({ protocol: "https", ...place, ...identity });
+  } catch (error) {
+    const { message } = error as Error;
+    return err(
+      `${named.source} wants TLS, and a file for it is missing (${message}): ${named.remedy}`,
+    );
+  }
+}

@@ -1,0 +1,53 @@
+import type Dockerode from "dockerode";
+import type { BeforeAdoption, RunningTask, TaskLaunch } from "../task-driver.ts";
+import { isNotFound } from "./failure.ts";
+import { wasInputCut } from "./input.ts";
+import { ContainerOutput } from "./output.ts";
+import { containerTask } from "./task.ts";
+import type { DaemonLife } from "./watch.ts";
+
+type Adoption = {
+  readonly container: Dockerode.Container;
+  readonly life: () => DaemonLife;
+  readonly launch: TaskLaunch;
+  readonly before: BeforeAdoption;
+  /** The daemon was, since the host before. */
+  readonly wasAway: boolean;
+};
+
+/** Goes on with a container that another host had started: totals are a lower bound then. */
+export async function adoptContainer(adoption: Adoption): Promise<RunningTask | null> {
+  const { container, life, launch, before, wasAway } = adoption;
+  const state = await stateOf(container, launch);
+  if (state === null) return null;
+  if (state === "created") {
+    await container.remove({ force: true, v: true });
+    return null;
+  }
+  const output = new ContainerOutput(container, launch.onOutput, before);
+  await output.resume();
+  const task = containerTask({ container, life, output, outputAtLeast: true, wasAway });
+  return wasInputCut(launch) ? endedByCut(task) : task;
+}
+
+/** What it makes of a part of its input is nobody's result. */
+async function endedByCut(task: RunningTask): Promise<RunningTask> {
+  await task.kill();
+  const lostDetail = "its input was cut when the task host ended";
+  return { ...task, exited: task.exited.then((exit) => ({ ...exit, lostDetail })) };
+}
+
+/** Null: there is no such container, or it belongs to another attempt. */
+async function stateOf(
+  container: Dockerode.Container,
+  launch: TaskLaunch,
+): Promise<"created" | "started" | null> {
+  try {
+    const { State: state, Config: config } = await container.inspect();
+    if (config.Labels["nl.fence"] !== `${launch.fence}`) return null;
+    return state.Status === "created" ? "created" : "started";
+  } catch (error) {
+    if (isNotFound(error)) return null;
+    throw error;
+  }
+}

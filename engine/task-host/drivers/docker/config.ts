@@ -1,0 +1,30 @@
+import { readFileSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { err, ok, type Result } from "../../../lib/result.ts";
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/** `~/.docker/config.json`, as `docker login` leaves it. */
+type DockerConfig = {
+  readonly auths?: Readonly<
+    Record<string, { readonly auth?: string; readonly identitytoken?: string }>
+  >;
+  readonly credHelpers?: Readonly<Record<string, string>>;
+  readonly credsStore?: string;
+  readonly currentContext?: string;
+};
+
+export const dockerDirectory = (env: Environment): string =>
+  env["DOCKER_CONFIG"] || join(env["HOME"] || homedir(), ".docker");
+
+/** Empty when there is none. */
+export function readDockerConfig(env: Environment): Result<DockerConfig, string> {
+  const path = join(dockerDirectory(env), "config.json");
+  try {
+    return ok(JSON.parse(readFileSync(path, "utf8")));
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    return code === "ENOENT" ? ok({}) : err(`${path} cannot be read: ${message}`);
+  }
+}

@@ -1,0 +1,135 @@
+import type { ContainerCreateOptions, MountSettings } from "dockerode";
+import { parseAttemptId } from "../../../model/ids.ts";
+import type { TaskLaunch } from "../task-driver.ts";
+import type { DaemonCapabilities } from "./capabilities.ts";
+import { chosenUser } from "./user.ts";
+
+/** What an image says of the containers that are made of it. */
+export type ImageDefaults = {
+  /** As it was asked for. */
+  readonly name: string;
+  /** Of its content: other words for the same image have the same. */
+  readonly id: string;
+  readonly user: string;
+  readonly workdir: string;
+  readonly env: readonly string[];
+};
+
+export type ContainerPlan = {
+  readonly hostKey: string;
+  readonly launch: TaskLaunch;
+  readonly image: ImageDefaults;
+  readonly capabilities: DaemonCapabilities;
+};
+
+/** Docker refuses less. */
+const MEMORY_MINIMUM_BYTES = 6 * 1024 * 1024;
+/** The kernel rejects a smaller quota. */
+const CPU_MINIMUM_MILLIS = 10;
+/** Docker's init process is not one of the job's. */
+const INIT_PIDS = 1;
+/** Of /tmp within the memory of the task, and of /dev/shm. */
+const ROOM_BYTES = 64 * 1024 * 1024;
+const BYTES_PER_INODE = 4096;
+
+/** The daemon refuses a second container of the same name: an attempt starts at most once. */
+export const containerName = ({ clusterId, attemptId }: TaskLaunch): string =>
+  `nl-${clusterId.replace(/[^a-zA-Z0-9_.-]/g, "_")}-${attemptId}`;
+
+export const labelsOf = (hostKey: string, launch: TaskLaunch): Record<string, string> => ({
+  "nl.host": hostKey,
+  "nl.cluster": launch.clusterId,
+  "nl.job": parseAttemptId(launch.attemptId).jobId,
+  "nl.attempt": launch.attemptId,
+  "nl.fence": `${launch.fence}`,
+});
+
+/** The image's own words hold where the spec has none. */
+export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
+  const { hostKey, launch, image, capabilities } = plan;
+  const { spec } = launch;
+  const hasInput = launch.stdin !== null;
+  const home = image.env.some((line) => line.startsWith("HOME=")) ? {} : { HOME: "/tmp" };
+  return {
+    name: containerName(launch),
+    Image: image.name,
+    Cmd: [...spec.command],
+    // One empty word is Docker's way to say "none".
+    ...(spec.entrypoint.length === 0 ? {} : { Entrypoint: [...spec.entrypoint] }),
+    Env: Object.entries({ ...home, ...launch.env }).map(([name, value]) => `${name}=${value}`),
+    User: chosenUser(launch, image.user),
+    WorkingDir: spec.workdir || image.workdir || "/tmp",
+    Labels: labelsOf(hostKey, launch),
+    AttachStdin: hasInput,
+    OpenStdin: hasInput,
+    StdinOnce: hasInput,
+    AttachStdout: true,
+    AttachStderr: true,
+    // Half the time of a start; the daemon then makes no hosts file, so that we mount one.
+    NetworkDisabled: spec.network === "none" && capabilities.hostsFile !== null,
+    HostConfig: { ...hostConfig(plan), ...limits(plan) },
+  };
+}
+
+/** A container that keeps nothing, and reaches what the spec names. */
+function hostConfig({ launch, capabilities }: ContainerPlan): ContainerCreateOptions["HostConfig"] {
+  const { spec } = launch;
+  const targets = new Set(launch.mounts.map(({ target }) => target));
+  const size = spec.tmpBytes || ROOM_BYTES;
+  const files = capabilities.limitsFiles ? `,nr_inodes=${Math.ceil(size / BYTES_PER_INODE)}` : "";
+  const tmp = `rw,exec,nosuid,nodev,mode=1777,size=${size}${files}`;
+  return {
+    NetworkMode: spec.network,
+    ReadonlyRootfs: true,
+    Privileged: false,
+    CapDrop: ["ALL"],
+    SecurityOpt: ["no-new-privileges", `seccomp=${capabilities.seccomp}`],
+    IpcMode: "private",
+    ShmSize: ROOM_BYTES,
+    Ulimits: [
+      { Name: "nofile", Soft: 1024, Hard: 1024 },
+      { Name: "core", Soft: 0, Hard: 0 },
+    ],
+    Tmpfs: targets.has("/tmp") ? {} : { "/tmp": tmp },
+    Mounts: mountsOf(launch, targets.has("/etc/hosts") ? null : capabilities.hostsFile),
+    LogConfig: capabilities.log,
+    Init: true,
+    AutoRemove: false,
+    RestartPolicy: { Name: "no" },
+    OomScoreAdj: 500,
+    Devices: spec.devices.map((path) => ({
+      PathOnHost: path,
+      PathInContainer: path,
+      CgroupPermissions: "rwm",
+    })),
+    DeviceRequests: gpusOf(spec.gpus),
+  };
+}
+
+/** A room in /tmp that was asked for is not taken from the memory that was. */
+function limits({ launch, capabilities }: ContainerPlan): ContainerCreateOptions["HostConfig"] {
+  const { tmpBytes, resources } = launch.spec;
+  const memory = Math.max(resources.memoryBytes, MEMORY_MINIMUM_BYTES) + tmpBytes;
+  const cpuMillis = Math.max(resources.cpuMillis, CPU_MINIMUM_MILLIS);
+  return {
+    ...(capabilities.limits.includes("memory") ? { Memory: memory, MemorySwap: memory } : {}),
+    ...(capabilities.limits.includes("cpu") ? { NanoCpus: cpuMillis * 1_000_000 } : {}),
+    ...(capabilities.limits.includes("pids") ? { PidsLimit: resources.pids + INIT_PIDS } : {}),
+  };
+}
+
+function mountsOf({ spec, mounts }: TaskLaunch, hostsFile: string | null): MountSettings[] {
+  const hosts = { source: hostsFile ?? "", target: "/etc/hosts", readOnly: true };
+  const all = spec.network === "none" && hostsFile !== null ? [hosts, ...mounts] : mounts;
+  return all.map(({ source, target, readOnly }) => ({
+    Type: "bind",
+    Source: source,
+    Target: target,
+    ReadOnly: readOnly,
+    // Unlike `Binds`, a source that is not there is refused, and not made as a directory of root's.
+    BindOptions: { Propagation: "rprivate" },
+  }));
+}
+
+const gpusOf = (gpus: string): object[] =>
+  gpus === "" ? [] : [{ Count: gpus === "all" ? -1 : Number(gpus), Capabilities: [["gpu"]] }];

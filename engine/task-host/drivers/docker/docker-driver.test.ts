@@ -1,0 +1,391 @@
+import { afterEach, beforeEach, describe, expect, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { createServer, type Server, type ServerResponse } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { json } from "node:stream/consumers";
+import type { AttemptId } from "../../../model/ids.ts";
+import { SPEC_DEFAULTS } from "../../../model/job-spec.ts";
+import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
+import { dockerCapabilities } from "./capabilities.ts";
+import { containerName, containerOptions } from "./container.ts";
+import { DockerDriver } from "./docker-driver.ts";
+
+let directory = "";
+let daemon: Server;
+type Answer = object | ((response: ServerResponse) => void);
+/** What the daemon still answers, by path; it hangs at everything else. */
+let answers: Readonly<Record<string, Answer>> = {};
+/** The request lines: a daemon, or a proxy before it, may log them. */
+let asked: string[] = [];
+/** What the next container is to be. */
+let wanted = Promise.withResolvers<unknown>();
+const { DOCKER_HOST: hostBefore } = process.env;
+
+beforeEach(async () => {
+  directory = mkdtempSync(join(tmpdir(), "nl-docker-"));
+  const socket = join(directory, "docker.sock");
+  asked = [];
+  wanted = Promise.withResolvers();
+  daemon = createServer((request, response) => {
+    asked.push(`${request.method} ${request.url}`);
+    const path = request.url?.split("?")[0] ?? "";
+    if (path === "/containers/create") void json(request).then(wanted.resolve);
+    const answer = answers[path] ?? found[path];
+    if (typeof answer === "function") answer(response);
+    else if (answer !== undefined) response.end(JSON.stringify(answer));
+  });
+  await new Promise<void>((resolve) => daemon.listen(socket, resolve));
+  process.env["DOCKER_HOST"] = `unix://${socket}`;
+});
+afterEach(() => {
+  if (hostBefore === undefined) Reflect.deleteProperty(process.env, "DOCKER_HOST");
+  else process.env["DOCKER_HOST"] = hostBefore;
+  daemon.closeAllConnections();
+  daemon.close();
+  rmSync(directory, { recursive: true });
+});
+
+const spec = { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} };
+const launch: TaskLaunch = {
+  attemptId: "testtesttest.1" as AttemptId,
+  fence: 1,
+  clusterId: "c",
+  directory,
+  env: {},
+  spec,
+  onOutput: () => undefined,
+  ...EMPTY_SANDBOX,
+};
+/** The image, in which nobody has a name. */
+const found: Readonly<Record<string, Answer>> = {
+  "/images/alpine:latest/json": { Id: "sha256:1", Config: {} },
+  "/containers/one/archive": (response) => response.writeHead(404).end("{}"),
+};
+const created = { "/containers/create": { Id: "one" } };
+const ofImage = { name: "alpine", id: "sha256:1", user: "", workdir: "", env: [] };
+const capabilities = dockerCapabilities(null);
+const { User, HostConfig } = containerOptions({
+  hostKey: "test",
+  launch,
+  image: ofImage,
+  capabilities,
+});
+const inspected = { "/containers/one/json": { Config: { User }, HostConfig } };
+
+test.each([
+  ["is to make the container", {}],
+  ["is to describe it", created],
+  ["is to attach to it", { ...created, ...inspected }],
+])("a start that is given up ends, though the daemon hangs when it %s", async (_when, known) => {
+  answers = known;
+  const stop = new AbortController();
+
+  const starting = new DockerDriver({ hostKey: "test", directory }).start(launch, {
+    mayStart: () => true,
+    signal: stop.signal,
+  });
+  setTimeout(() => stop.abort(), 50);
+
+  expect(await starting).toMatchObject({ ok: false, error: { kind: "aborted" } });
+});
+
+test("a start that waits for its turn is given up at once", async () => {
+  answers = {};
+  const driver = new DockerDriver({ hostKey: "test", directory });
+  const others = new AbortController();
+  const start = (signal: AbortSignal) => driver.start(launch, { mayStart: () => true, signal });
+  const before = Array.from({ length: 4 }, () => start(others.signal));
+  const stop = new AbortController();
+  const waiting = start(stop.signal);
+
+  setTimeout(() => stop.abort(), 20);
+
+  expect(await waiting).toMatchObject({ ok: false, error: { kind: "aborted" } });
+  others.abort();
+  await Promise.all(before);
+});
+
+test("nothing of a job stands in a URL but its name", async () => {
+  answers = { ...created, ...inspected };
+  const env = { PASSWORD: "swordfish" };
+  const secretive = { ...launch, env, spec: { ...spec, command: ["login", "swordfish"] } };
+
+  const stop = new AbortController();
+  const driver = new DockerDriver({ hostKey: "test", directory });
+  const starting = driver.start(secretive, { mayStart: () => false, signal: stop.signal });
+  await wanted.promise;
+  stop.abort();
+  await starting;
+
+  expect(asked).toContain(`POST /containers/create?name=${containerName(launch)}`);
+  expect(asked.join("\n")).not.toContain("swordfish");
+});
+
+test("a job that names no image runs in the one that its node is set to", async () => {
+  const defaultImage = "registry.local/tools:7";
+  answers = { ...created, [`/images/${defaultImage}/json`]: { Id: "sha256:7", Config: {} } };
+  const driver = new DockerDriver({ hostKey: "test", directory, settings: { defaultImage } });
+  const stop = new AbortController();
+
+  const starting = driver.start(launch, { mayStart: () => true, signal: stop.signal });
+
+  expect(await wanted.promise).toMatchObject({ Image: defaultImage });
+  stop.abort();
+  await starting;
+});
+
+/** A tar of one entry, as far as it is read. */
+function entry(fields: { readonly type: string; readonly linkTo: string }): Buffer {
+  const header = Buffer.alloc(512);
+  header.write("0", 124);
+  header.write(fields.type, 156);
+  header.write(fields.linkTo, 157);
+  return header;
+}
+
+test.each([
+  ["is a link to itself", entry({ type: "2", linkTo: "passwd" })],
+  ["has no end", Buffer.alloc(3_000_000)],
+])("an image is refused when its /etc/passwd %s", async (_what, archive) => {
+  const answer = (response: ServerResponse) => response.end(archive);
+  answers = { ...created, ...inspected, "/containers/one/archive": answer };
+
+  const started = await new DockerDriver({ hostKey: "test", directory }).start(launch, {
+    mayStart: () => true,
+    signal: AbortSignal.timeout(50_000),
+  });
+
+  const detail = "/etc/passwd of the image cannot be read: mend the image";
+  expect(started).toEqual({ ok: false, error: { kind: "not-started", detail } });
+});
+
+/** A chunk of stdout as Docker sends it. */
+function chunk(text: string): Buffer {
+  const header = Buffer.from([1, 0, 0, 0, 0, 0, 0, text.length]);
+  return Buffer.concat([header, Buffer.from(text)]);
+}
+
+test("output goes on, nothing twice, after the connection to the daemon was cut", async () => {
+  const exit = Promise.withResolvers<void>();
+  const State = { Running: false, ExitCode: 0, OOMKilled: false };
+  answers = {
+    ...created,
+    "/containers/one/json": { Config: { User }, HostConfig, State },
+    "/containers/one/attach": (response) => {
+      response.write(chunk("one\n"));
+      setTimeout(() => response.destroy(), 50);
+    },
+    "/containers/one/start": (response) => response.writeHead(204).end(),
+    "/containers/one/wait": (response) => void exit.promise.then(() => response.end("{}")),
+    "/containers/one/logs": (response) => {
+      response.end(Buffer.concat([chunk("one\n"), chunk("two\n")]));
+      setTimeout(exit.resolve, 50);
+    },
+  };
+  const written: string[] = [];
+  const onOutput: TaskLaunch["onOutput"] = (_stream, bytes) => {
+    written.push(Buffer.from(bytes).toString());
+  };
+  const gate = { mayStart: () => true, signal: new AbortController().signal };
+
+  const started = await new DockerDriver({ hostKey: "test", directory }).start(
+    { ...launch, onOutput },
+    gate,
+  );
+  if (!started.ok) throw new Error(started.error.detail);
+  setTimeout(exit.resolve, 3_000);
+
+  expect(await started.value.exited).toMatchObject({ exitCode: 0 });
+  expect(written.join("")).toBe("one\ntwo\n");
+});
+
+test("much output comes once, though a busy daemon tells of the end long after the last of it", async () => {
+  const exit = Promise.withResolvers<void>();
+  const State = { Running: false, ExitCode: 0, OOMKilled: false };
+  const last = chunk(`${"x".repeat(199)}\n`);
+  answers = {
+    ...created,
+    "/containers/one/json": { Config: { User }, HostConfig, State },
+    "/containers/one/attach": (response) => response.end(Buffer.concat(Array(100).fill(last))),
+    "/containers/one/start": (response) => response.writeHead(204).end(),
+    "/containers/one/wait": (response) => void exit.promise.then(() => response.end("{}")),
+    // What it has logged later than it was received here.
+    "/containers/one/logs": (response) => response.end(last),
+  };
+  let bytes = 0;
+  const onOutput: TaskLaunch["onOutput"] = (_stream, written) => {
+    bytes += written.length;
+  };
+  const gate = { mayStart: () => true, signal: new AbortController().signal };
+
+  const started = await new DockerDriver({ hostKey: "test", directory }).start(
+    { ...launch, onOutput },
+    gate,
+  );
+  if (!started.ok) throw new Error(started.error.detail);
+  setTimeout(exit.resolve, 1_500);
+  await started.value.exited;
+
+  expect(bytes).toBe(100 * 200);
+});
+
+test("a new host leaves out no output when the daemon's log has begun anew meanwhile", async () => {
+  const exit = Promise.withResolvers<void>();
+  const State = { Running: false, Status: "exited", ExitCode: 0, OOMKilled: false };
+  const path = `/containers/${containerName(launch)}`;
+  answers = {
+    [`${path}/json`]: { Config: { Labels: { "nl.fence": "1" } }, State },
+    [`${path}/wait`]: (response) => void exit.promise.then(() => response.end("{}")),
+    [`${path}/logs`]: (response) => {
+      response.end(chunk("new\n"));
+      setTimeout(exit.resolve, 50);
+    },
+  };
+  const written: string[] = [];
+  const onOutput: TaskLaunch["onOutput"] = (_stream, bytes) => {
+    written.push(Buffer.from(bytes).toString());
+  };
+  const delivered = { stdout: 1_400_000, stderr: 0 };
+  const before = { delivered, lastOutputAt: Date.now(), isOfAnotherBoot: false };
+
+  const adopted = await new DockerDriver({ hostKey: "test", directory }).adopt(
+    { ...launch, onOutput },
+    before,
+  );
+
+  await adopted?.exited;
+  expect(written.join("")).toBe("new\n");
+});
+
+describe("a container that ended while its daemon was away has no result of its own", () => {
+  const state = { Running: false, ExitCode: 0, OOMKilled: false };
+  const container = JSON.stringify({ Config: { User }, HostConfig, State: state });
+
+  async function exitOf(daemonAnswers: typeof answers) {
+    answers = {
+      ...created,
+      "/containers/one/start": (response) => response.writeHead(204).end(),
+      "/containers/one/logs": (response) => response.end(),
+      ...daemonAnswers,
+    };
+    const gate = { mayStart: () => true, signal: new AbortController().signal };
+    const started = await new DockerDriver({ hostKey: "test", directory }).start(launch, gate);
+    if (!started.ok) throw new Error(started.error.detail);
+    return started.value.exited;
+  }
+
+  test("when the daemon was stopped: it still answers those who are connected", async () => {
+    let lastCaller: ServerResponse["socket"] = null;
+
+    const exit = await exitOf({
+      "/containers/one/json": (response) => {
+        const isTooLate = lastCaller !== null && response.socket !== lastCaller;
+        lastCaller = null;
+        if (isTooLate) response.destroy();
+        else response.end(container);
+      },
+      "/containers/one/attach": (response) => response.end(),
+      "/containers/one/wait": (response) => {
+        lastCaller = response.socket;
+        response.end("{}");
+      },
+    });
+
+    expect(exit.lostDetail).toContain("daemon");
+  });
+
+  test("when the next daemon answers: systemd holds the socket, and callers wait for it", async () => {
+    const watched = Promise.withResolvers<ServerResponse>();
+    let hasStopped = false;
+
+    const exit = await exitOf({
+      "/events": (response) => {
+        response.flushHeaders();
+        watched.resolve(response);
+      },
+      "/containers/one/attach": (response) => response.end(),
+      "/containers/one/wait": async (response) => {
+        await watched.promise;
+        hasStopped = true;
+        response.end("{}");
+      },
+      "/containers/one/json": async (response) => {
+        if (hasStopped) (await watched.promise).destroy();
+        setTimeout(() => response.end(container), 50);
+      },
+    });
+
+    expect(exit.lostDetail).toContain("daemon");
+  });
+
+  test("when the daemon crashed: its answers end in their middle", async () => {
+    let output: ServerResponse | null = null;
+    let isAway = false;
+
+    const exit = await exitOf({
+      "/containers/one/json": (response) => {
+        if (isAway) response.destroy();
+        else response.end(container);
+        isAway = false;
+      },
+      "/containers/one/attach": (response) => {
+        output = response;
+        response.write(chunk("one\n"));
+      },
+      "/containers/one/wait": (response) => {
+        response.flushHeaders();
+        setTimeout(() => {
+          isAway = true;
+          response.destroy();
+          output?.destroy();
+        }, 50);
+      },
+    });
+
+    expect(exit.lostDetail).toContain("daemon");
+  });
+
+  const path = `/containers/${containerName(launch)}`;
+  const found = {
+    [`${path}/json`]: {
+      Config: { Labels: { "nl.fence": "1" } },
+      State: { ...state, Status: "exited" },
+    },
+    [`${path}/wait`]: {},
+    [`${path}/logs`]: (response: ServerResponse) => response.end(),
+  };
+  const nothing = { delivered: { stdout: 0, stderr: 0 }, lastOutputAt: 0 };
+
+  test("when a new host found no daemon at first", async () => {
+    const driver = new DockerDriver({ hostKey: "test", directory });
+    const before = { ...nothing, isOfAnotherBoot: false };
+    answers = { [`${path}/json`]: (response) => response.destroy() };
+    const missed = await driver.adopt(launch, before).catch(() => "away");
+
+    answers = found;
+    const adopted = await driver.adopt(launch, before);
+
+    expect(missed).toBe("away");
+    expect((await adopted?.exited)?.lostDetail).toContain("daemon");
+  });
+
+  test("when its host died before it had all of its input", async () => {
+    const withInput = { ...launch, spec: { ...spec, stdin: btoa("half and half") } };
+    const before = { ...nothing, isOfAnotherBoot: false };
+    answers = { ...found, [`${path}/kill`]: (response) => response.writeHead(409).end("{}") };
+
+    const adopted = await new DockerDriver({ hostKey: "test", directory }).adopt(withInput, before);
+
+    expect((await adopted?.exited)?.lostDetail).toContain("its input was cut");
+  });
+
+  test("when the machine went down with both", async () => {
+    answers = found;
+
+    const before = { ...nothing, isOfAnotherBoot: true };
+    const adopted = await new DockerDriver({ hostKey: "test", directory }).adopt(launch, before);
+
+    expect((await adopted?.exited)?.lostDetail).toContain("daemon");
+  });
+});

@@ -1,0 +1,205 @@
+import type Dockerode from "dockerode";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import type { AttemptId } from "../../../model/ids.ts";
+import { DEFAULT_IMAGE } from "../../../model/job-spec.ts";
+import type { HostSettings } from "../../server/host-settings.ts";
+import { Slots } from "../slots.ts";
+import type {
+  BeforeAdoption,
+  DriverProbe,
+  RunningTask,
+  StartFailure,
+  StartGate,
+  TaskDriver,
+  TaskLaunch,
+} from "../task-driver.ts";
+import { unlessAborted } from "../unless-aborted.ts";
+import { dockerAddress } from "./address.ts";
+import { adoptContainer } from "./adoption.ts";
+import { type DaemonCapabilities, dockerCapabilities } from "./capabilities.ts";
+import { containerName, containerOptions, type ImageDefaults } from "./container.ts";
+import { discard, discardQuietly } from "./create.ts";
+import { missingImage, noAnswer, startFailure, statusOf } from "./failure.ts";
+import { findImage, prepareImage } from "./image.ts";
+import { probeDaemon } from "./probe.ts";
+import { aborted, startContainer } from "./start.ts";
+import { containerTask } from "./task.ts";
+import { ImageUsers } from "./user.ts";
+import { type DaemonLife, DaemonWatch } from "./watch.ts";
+
+/** The daemon gets no faster beyond this. */
+const CONCURRENT_STARTS_MAX = 4;
+const PROBE_MILLIS = 3000;
+/** A busy machine takes seconds to start a container. */
+const TRIAL_MILLIS = 20_000;
+const CONFLICT = 409;
+
+export type DockerHost = {
+  /** Tells this host's containers from those of other nodes on the same machine. */
+  readonly hostKey: string;
+  readonly directory: string;
+  readonly settings?: Pick<HostSettings, "defaultImage">;
+};
+
+type Proof = { readonly life: DaemonLife; readonly capabilities: DaemonCapabilities };
+
+/**
+ * Runs tasks as containers: they live with the daemon, so they outlive the host and are adopted
+ * by the next one.
+ */
+export class DockerDriver implements TaskDriver {
+  readonly name = "docker";
+  readonly outlivesHost = true;
+  readonly #host: DockerHost;
+  readonly #slots = new Slots(CONCURRENT_STARTS_MAX);
+  /** The containers of tasks that were not removed yet. */
+  readonly #names = new Map<AttemptId, string>();
+  /** Those that could not be adopted at once, because the daemon was away. */
+  readonly #missed = new Set<AttemptId>();
+  readonly #watch = new DaemonWatch();
+  readonly #users = new ImageUsers();
+  #docker: Dockerode | null = null;
+  /** What holds until the daemon is started anew. */
+  #proof: Proof | null = null;
+
+  constructor(host: DockerHost) {
+    this.#host = host;
+  }
+
+  get #defaultImage(): string {
+    return this.#host.settings?.defaultImage ?? DEFAULT_IMAGE;
+  }
+
+  async probe(): Promise<DriverProbe> {
+    const connected = await this.#connect();
+    if (!connected.ok) return unusable(connected.error);
+    const docker = connected.value;
+    try {
+      await unlessAborted(AbortSignal.timeout(PROBE_MILLIS), docker.ping());
+      const capabilities = await this.#prove(docker);
+      if (!capabilities.ok) return unusable(capabilities.error);
+      const signal = AbortSignal.timeout(PROBE_MILLIS);
+      const hasImage = (await findImage(docker, this.#defaultImage, signal)) !== null;
+      const { limits } = capabilities.value;
+      const detail = hasImage ? "" : missingImage(this.#defaultImage);
+      return { status: { name: this.name, usable: true, limits, detail }, runsUnnamed: hasImage };
+    } catch (error) {
+      return unusable(noAnswer(error));
+    }
+  }
+
+  async start(launch: TaskLaunch, gate: StartGate): Promise<Result<RunningTask, StartFailure>> {
+    const connected = await this.#connect();
+    if (!connected.ok) return err({ kind: "no-docker", detail: connected.error });
+    const docker = connected.value;
+    const image = await this.#prepareImage(docker, launch, gate);
+    if (!image.ok) return image;
+    const start = () => this.#startNow(docker, launch, gate, image.value);
+    return (await this.#slots.run(start, gate.signal)) ?? aborted();
+  }
+
+  async adopt(launch: TaskLaunch, before: BeforeAdoption): Promise<RunningTask | null> {
+    const name = containerName(launch);
+    this.#names.set(launch.attemptId, name);
+    const wasAway = before.isOfAnotherBoot || this.#missed.has(launch.attemptId);
+    try {
+      const connected = await this.#connect();
+      if (!connected.ok) throw new Error(connected.error);
+      const container = connected.value.getContainer(name);
+      const life = () => this.#watch.life(connected.value);
+      return await adoptContainer({ container, life, launch, before, wasAway });
+    } catch (error) {
+      if (statusOf(error) === null) this.#missed.add(launch.attemptId);
+      throw error;
+    }
+  }
+
+  async remove(attemptId: AttemptId): Promise<void> {
+    const name = this.#names.get(attemptId);
+    if (this.#docker === null || name === undefined) return;
+    await discard(this.#docker.getContainer(name));
+    this.#names.delete(attemptId);
+  }
+
+  async sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {
+    const connected = await this.#connect();
+    if (!connected.ok) return;
+    const filters = { label: [`nl.host=${this.#host.hostKey}`] };
+    const containers = await connected.value.listContainers({ all: true, filters });
+    for (const { Id: id, Labels: labels } of containers) {
+      if (!isKnown((labels["nl.attempt"] ?? "") as AttemptId))
+        await discard(connected.value.getContainer(id));
+    }
+  }
+
+  async #prove(docker: Dockerode): Promise<Result<DaemonCapabilities, string>> {
+    if (this.#proof !== null && !this.#proof.life.hasEnded) return ok(this.#proof.capabilities);
+    const life = this.#watch.life(docker);
+    const signal = AbortSignal.timeout(TRIAL_MILLIS);
+    const tried = await unlessAborted(signal, probeDaemon(docker, this.#host, signal));
+    this.#proof = tried.ok ? { life, capabilities: tried.value } : null;
+    return tried;
+  }
+
+  /** Takes none of the slots: a pull is slow, and costs the daemon little. */
+  async #prepareImage(
+    docker: Dockerode,
+    { spec }: TaskLaunch,
+    { signal, onProgress = () => undefined }: StartGate,
+  ): Promise<Result<ImageDefaults, StartFailure>> {
+    const defaultImage = this.#defaultImage;
+    try {
+      return await prepareImage(docker, spec, { defaultImage, signal, onProgress });
+    } catch (error) {
+      return signal.aborted ? aborted() : err(startFailure(error, spec.image || defaultImage));
+    }
+  }
+
+  async #startNow(
+    docker: Dockerode,
+    launch: TaskLaunch,
+    gate: StartGate,
+    image: ImageDefaults,
+  ): Promise<Result<RunningTask, StartFailure>> {
+    if (gate.signal.aborted) return aborted();
+    const name = containerName(launch);
+    this.#names.set(launch.attemptId, name);
+    const capabilities = this.#proof?.capabilities ?? dockerCapabilities(null);
+    const options = containerOptions({ hostKey: this.#host.hostKey, launch, image, capabilities });
+    try {
+      const parts = { docker, launch, gate, options, imageId: image.id, users: this.#users };
+      const started = await startContainer(parts);
+      if (!started.ok) return started;
+      const life = () => this.#watch.life(docker);
+      const task = containerTask({ ...started.value, life, outputAtLeast: false, wasAway: false });
+      void started.value.feed(task);
+      return ok(task);
+    } catch (error) {
+      // A name that is taken belongs to a container that we did not make just now.
+      if (statusOf(error) !== CONFLICT) await discardQuietly(docker.getContainer(name));
+      if (gate.signal.aborted) return aborted();
+      return err(startFailure(error, image.name));
+    }
+  }
+
+  /** Loaded when it is needed: 40 ms and 12 MB that machines without Docker do not pay. */
+  async #connect(): Promise<Result<Dockerode, string>> {
+    if (this.#docker !== null) return ok(this.#docker);
+    const address = dockerAddress(process.env);
+    if (!address.ok) return address;
+    const { default: Docker } = await import("dockerode");
+    // dockerode would prefer the environment to what it is told.
+    const { DOCKER_HOST: host } = process.env;
+    Reflect.deleteProperty(process.env, "DOCKER_HOST");
+    // Each call on a connection of its own: a daemon that is being stopped answers on those it has,
+    // and tells of the containers that it ends as if they had ended by themselves.
+    this.#docker = new Docker({ ...address.value, headers: { Connection: "close" } });
+    if (host !== undefined) process.env["DOCKER_HOST"] = host;
+    return ok(this.#docker);
+  }
+}
+
+const unusable = (detail: string): DriverProbe => ({
+  status: { name: "docker", usable: false, detail, limits: [] },
+  runsUnnamed: false,
+});

@@ -1,0 +1,26 @@
+import { expect, test } from "bun:test";
+import { PassThrough } from "node:stream";
+import type Dockerode from "dockerode";
+import { openInContainer } from "./exec.ts";
+
+test("a connection to a terminal may break as often as it likes", async () => {
+  const stream = new PassThrough();
+  const exec = {
+    start: async () => stream,
+    resize: async () => undefined,
+    inspect: async () => ({ Running: false, ExitCode: 137 }),
+  };
+  const container = { exec: async () => exec } as unknown as Dockerode.Container;
+  const opened = await openInContainer(container, {
+    command: ["sh"],
+    terminal: { columns: 80, rows: 24 },
+    stdin: new ReadableStream(),
+    onOutput: () => undefined,
+  });
+  if (!opened.ok) throw new Error(opened.error);
+
+  stream.emit("error", new Error("the daemon restarts"));
+  stream.emit("error", new Error("the daemon has gone"));
+
+  expect(await opened.value.exited).toBe(137);
+});

@@ -1,0 +1,87 @@
+import type Dockerode from "dockerode";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import type { JobSpec } from "../../../model/job-spec.ts";
+import type { StartFailure } from "../task-driver.ts";
+import { unlessAborted } from "../unless-aborted.ts";
+import type { ImageDefaults } from "./container.ts";
+import { isNotFound, missingImage, statusOf, textOf } from "./failure.ts";
+import { registryLogin, registryOf } from "./login.ts";
+import { PullProgress } from "./progress.ts";
+
+type Preparing = {
+  /** For jobs that name none. */
+  readonly defaultImage: string;
+  readonly signal: AbortSignal;
+  readonly onProgress: (detail: string) => void;
+};
+
+/** The image of a job, pulled when its spec says so. The one for jobs that name none never is. */
+export async function prepareImage(
+  docker: Dockerode,
+  spec: JobSpec,
+  preparing: Preparing,
+): Promise<Result<ImageDefaults, StartFailure>> {
+  const image = spec.image || preparing.defaultImage;
+  const mayPull = spec.image !== "" && spec.pull !== "never";
+  if (!mayPull || spec.pull === "missing") {
+    const found = await findImage(docker, image, preparing.signal);
+    if (found !== null) return ok(found);
+    if (!mayPull) return err({ kind: "no-image", detail: missingImage(image) });
+  }
+  const fault = await pull(docker, image, preparing);
+  const pulled = fault === null ? await findImage(docker, image, preparing.signal) : null;
+  return pulled === null
+    ? err({ kind: "no-image", detail: notPulled(image, fault ?? "") })
+    : ok(pulled);
+}
+
+/** Null: it is not there. */
+export async function findImage(
+  docker: Dockerode,
+  image: string,
+  signal: AbortSignal,
+): Promise<ImageDefaults | null> {
+  try {
+    const { Id: id, Config: config } = await unlessAborted(
+      signal,
+      docker.getImage(image).inspect(),
+    );
+    const { User: user, WorkingDir: workdir, Env: env } = config ?? {};
+    return { name: image, id, user: user ?? "", workdir: workdir ?? "", env: env ?? [] };
+  } catch (error) {
+    if (isNotFound(error)) return null;
+    throw error;
+  }
+}
+
+/** Null: it is there. Else what the daemon or the registry says. */
+async function pull(
+  docker: Dockerode,
+  image: string,
+  { signal: abortSignal, onProgress }: Preparing,
+): Promise<string | null> {
+  onProgress(`pulling ${image}`);
+  const progress = new PullProgress((startProgress) =>
+    onProgress(`pulling ${image} ${startProgress}`),
+  );
+  try {
+    const login = await registryLogin(registryOf(image), process.env);
+    if (!login.ok) return login.error;
+    const stream = await docker.createImage(login.value, { ...sourceOf(image), abortSignal });
+    for await (const chunk of stream) progress.take(chunk.toString());
+    return progress.fault;
+  } catch (error) {
+    if (statusOf(error) === null) throw error;
+    return textOf(error);
+  }
+}
+
+/** A name without a tag would stand for all of them. */
+function sourceOf(image: string): { readonly fromImage: string; readonly tag?: string } {
+  const isExact = image.includes("@") || image.lastIndexOf(":") > image.lastIndexOf("/");
+  return isExact ? { fromImage: image } : { fromImage: image, tag: "latest" };
+}
+
+const notPulled = (image: string, fault: string): string =>
+  `the image ${image} cannot be pulled (${fault.trim()}): check its name, and when it is private ` +
+  `run \`docker login ${registryOf(image)}\` on that node, as the user of nl`;

@@ -1,0 +1,69 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Duplex } from "node:stream";
+import type { AttemptId } from "../../../model/ids.ts";
+import { SPEC_DEFAULTS } from "../../../model/job-spec.ts";
+import { EMPTY_SANDBOX, type RunningTask, type TaskLaunch } from "../task-driver.ts";
+import { feedInput, wasInputCut } from "./input.ts";
+
+let directory = "";
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-input-"));
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+const spec = { ...SPEC_DEFAULTS, name: "", command: ["cat"], image: "", env: {}, labels: {} };
+
+async function* chunks(): AsyncGenerator<Uint8Array> {
+  yield Buffer.from("all of it");
+}
+
+const launch = (): TaskLaunch => ({
+  ...EMPTY_SANDBOX,
+  attemptId: "0123456789ab.1" as AttemptId,
+  fence: 1,
+  clusterId: "c",
+  directory,
+  env: {},
+  spec: { ...spec, stdin: "YWxsIG9mIGl0" },
+  stdin: chunks(),
+  onOutput: () => undefined,
+});
+
+const running: RunningTask = {
+  pid: 0,
+  outputAtLeast: false,
+  exited: new Promise(() => undefined),
+  terminate: async () => true,
+  kill: async () => true,
+  signal: async () => true,
+  open: async () => ({ ok: false, error: "" }),
+};
+
+/** The daemon's end, which may break while the last bytes are on their way. */
+const wire = (fault: Error | null = null): Duplex => {
+  const stream = new Duplex({
+    read: () => undefined,
+    write: (_chunk, _encoding, done) => done(),
+    final: (done) => done(fault),
+  });
+  return stream.on("error", () => undefined);
+};
+
+test("input counts as whole once all of it has arrived, and not when its end was cut", async () => {
+  await feedInput(wire(new Error("the daemon has gone")), launch(), running);
+  expect(wasInputCut(launch())).toBe(true);
+
+  await feedInput(wire(), launch(), running);
+  expect(wasInputCut(launch())).toBe(false);
+});
+
+test("a disk that refuses to remember that ends no host", async () => {
+  rmSync(directory, { recursive: true });
+
+  await feedInput(wire(), launch(), running);
+
+  expect(existsSync(directory)).toBe(false);
+});

@@ -1,0 +1,80 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { createServer, type Server } from "node:http";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { ContainerCreateOptions } from "dockerode";
+import { DockerDriver } from "./docker-driver.ts";
+
+let directory = "";
+let daemon: Server;
+/** Why the daemon refuses such a container; empty = it does not. */
+let rejection: (options: ContainerCreateOptions) => string = () => "";
+let engine = "Engine";
+const { DOCKER_HOST: hostBefore } = process.env;
+
+beforeEach(async () => {
+  directory = mkdtempSync(join(tmpdir(), "nl-trial-"));
+  let made: ContainerCreateOptions = {};
+  const answers: Readonly<Record<string, (body: string) => readonly [number, unknown]>> = {
+    "/_ping": () => [200, "OK"],
+    "/version": () => [200, { Components: [{ Name: engine }] }],
+    "/images/json": () => [200, [{ Id: "sha256:1" }]],
+    "/images/alpine:latest/json": () => [200, { Id: "sha256:1", Config: {} }],
+    "/containers/create": (body) => {
+      made = JSON.parse(body);
+      const message = rejection(made);
+      return message === "" ? [201, { Id: "one" }] : [400, { message }];
+    },
+    "/containers/one/json": () => {
+      const Mounts = made.HostConfig?.Mounts?.map(() => ({ Type: "bind" }));
+      return [200, { Config: { User: made.User }, HostConfig: made.HostConfig, Mounts }];
+    },
+    "/containers/one/start": () => [204, ""],
+  };
+  daemon = createServer(async (request, response) => {
+    const path = request.url?.split("?")[0] ?? "";
+    if (path === "/events") return response.flushHeaders();
+    const chunks: Buffer[] = [];
+    for await (const chunk of request) chunks.push(chunk);
+    const [status, answer] = answers[path]?.(Buffer.concat(chunks).toString()) ?? [404, {}];
+    response.writeHead(status).end(JSON.stringify(answer));
+  });
+  const socket = join(directory, "docker.sock");
+  await new Promise<void>((resolve) => daemon.listen(socket, resolve));
+  process.env["DOCKER_HOST"] = `unix://${socket}`;
+});
+afterEach(() => {
+  if (hostBefore === undefined) Reflect.deleteProperty(process.env, "DOCKER_HOST");
+  else process.env["DOCKER_HOST"] = hostBefore;
+  daemon.closeAllConnections();
+  daemon.close();
+  rmSync(directory, { recursive: true });
+});
+
+const probed = async () => (await new DockerDriver({ hostKey: "test", directory }).probe()).status;
+
+test("a daemon that may not limit the cpu is used without that limit, and says so", async () => {
+  rejection = ({ HostConfig: host }) => (host?.NanoCpus ? "NanoCPUs can not be set" : "");
+
+  expect(await probed()).toMatchObject({ usable: true, limits: ["memory", "pids"] });
+});
+
+test("a daemon that starts nothing is not usable, whatever it answers to a ping", async () => {
+  rejection = () => "no space left on device";
+
+  const { usable, detail } = await probed();
+
+  expect(usable).toBe(false);
+  expect(detail).toContain("no space left on device");
+});
+
+test("Podman gets the filter of system calls as a file, and a log that it knows", async () => {
+  engine = "Podman Engine";
+  rejection = ({ HostConfig: host }) => {
+    const filter = host?.SecurityOpt?.find((option: string) => option.startsWith("seccomp=/"));
+    return filter === undefined || host?.LogConfig?.Type === "local" ? "as Docker's" : "";
+  };
+
+  expect(await probed()).toMatchObject({ usable: true, limits: ["memory", "cpu", "pids"] });
+});

@@ -1,0 +1,110 @@
+import type Dockerode from "dockerode";
+import type { ContainerCreateOptions } from "dockerode";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import type { RunningTask, StartFailure, StartGate, TaskLaunch } from "../task-driver.ts";
+import { unlessAborted } from "../unless-aborted.ts";
+import { createContainer, discard, discardForSure, discardQuietly } from "./create.ts";
+import { statusOf } from "./failure.ts";
+import { feedInput } from "./input.ts";
+import { ContainerOutput } from "./output.ts";
+import { unenforcedLimits } from "./unenforced-limits.ts";
+import { allowedUser, type ImageUsers } from "./user.ts";
+
+type Starting = {
+  readonly docker: Dockerode;
+  readonly launch: TaskLaunch;
+  readonly gate: StartGate;
+  readonly options: ContainerCreateOptions;
+  readonly imageId: string;
+  readonly users: ImageUsers;
+};
+
+type Started = {
+  readonly container: Dockerode.Container;
+  readonly output: ContainerOutput;
+  /** Hands the task its input, until that or the task ends. */
+  readonly feed: (task: RunningTask) => Promise<void>;
+};
+
+/** Throws what the daemon refuses; of what is given up nothing is left. */
+export async function startContainer(starting: Starting): Promise<Result<Started, StartFailure>> {
+  const { launch, gate } = starting;
+  const abortSignal = gate.signal;
+  const created = await createChecked(starting);
+  if (!created.ok) return created;
+  const container = created.value;
+  // Attached before it starts: not a byte of output is missed.
+  const output = new ContainerOutput(container, launch.onOutput);
+  output.read(await attach(container, { stdout: true, stderr: true }, abortSignal));
+  const input =
+    launch.stdin === null
+      ? null
+      : await attach(container, { stdin: true, hijack: true }, abortSignal);
+  if (abortSignal.aborted || !gate.mayStart()) {
+    await discardQuietly(container);
+    return aborted();
+  }
+  try {
+    await container.start({ abortSignal });
+  } catch (error) {
+    if (statusOf(error) === null) await discardForSure(container);
+    throw error;
+  }
+  const feed = async (task: RunningTask): Promise<void> => {
+    if (input !== null) await feedInput(input, launch, task);
+  };
+  return ok({ container, output, feed });
+}
+
+/** Creates the container, with the isolation that was asked for and a user that the node allows. */
+async function createChecked(
+  starting: Starting,
+): Promise<Result<Dockerode.Container, StartFailure>> {
+  const { docker, launch, gate, options, imageId, users } = starting;
+  // The image's accounts are read once, from a container in which the job's mounts hide nothing.
+  const isStandIn = launch.mounts.length > 0 && !users.has(imageId);
+  const first = isStandIn
+    ? { ...options, HostConfig: { ...options.HostConfig, Mounts: [] } }
+    : options;
+  let container = await createContainer(docker, first, gate.signal);
+  const accounts = await unlessAborted(gate.signal, users.accounts(container, imageId));
+  const user = accounts.ok ? allowedUser(options.User ?? "", accounts.value, launch) : accounts;
+  if (!user.ok) {
+    await discardQuietly(container);
+    return user;
+  }
+  const wanted = { ...options, User: user.value };
+  if (isStandIn || wanted.User !== options.User) {
+    await unlessAborted(gate.signal, discard(container));
+    container = await createContainer(docker, wanted, gate.signal);
+  }
+  const weaknesses = unenforcedLimits(
+    await container.inspect({ abortSignal: gate.signal }),
+    wanted,
+  );
+  if (weaknesses.length === 0) return ok(container);
+  await discardQuietly(container);
+  return refused(`Docker does not isolate as asked: ${weaknesses.join(", ")}`);
+}
+
+const refused = (detail: string): Result<never, StartFailure> =>
+  err({ kind: "not-started", detail });
+
+/** `signal` gives up the attempt to attach; a stop that comes later must not cut the streams. */
+async function attach(
+  container: Dockerode.Container,
+  streams: Dockerode.ContainerAttachOptions,
+  signal: AbortSignal,
+): Promise<NodeJS.ReadWriteStream> {
+  const attaching = new AbortController();
+  const giveUp = (): void => attaching.abort();
+  signal.addEventListener("abort", giveUp, { once: true });
+  try {
+    const abortSignal = attaching.signal;
+    return await container.attach({ stream: true, ...streams, abortSignal });
+  } finally {
+    signal.removeEventListener("abort", giveUp);
+  }
+}
+
+export const aborted = (): Result<never, StartFailure> => err({ kind: "aborted", detail: "" });

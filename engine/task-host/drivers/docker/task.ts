@@ -1,0 +1,152 @@
+import type Dockerode from "dockerode";
+import type { TaskSignal } from "../../../model/task-signals.ts";
+import { signalOf } from "../exit-signal.ts";
+import type { RunningTask, TaskExit } from "../task-driver.ts";
+import { openInContainer } from "./exec.ts";
+import { isAlreadySo, isNotFound, statusOf, textOf } from "./failure.ts";
+import type { ContainerOutput } from "./output.ts";
+import type { DaemonLife } from "./watch.ts";
+
+/** The daemon closes the stream with the container; a broken connection must not hang us. */
+const STREAM_END_MILLIS = 5000;
+const RETRY_MILLIS = 1000;
+/** A busy daemon tells of a container's end seconds after that of its output. */
+const LATE_END_MILLIS = 10_000;
+
+type Parts = {
+  readonly container: Dockerode.Container;
+  readonly life: () => DaemonLife;
+  readonly output: ContainerOutput;
+  readonly outputAtLeast: boolean;
+  /** The daemon was away until now: what has ended by now may have been stopped with it. */
+  readonly wasAway: boolean;
+};
+
+/** A container that was started, as the task that runs in it. */
+export function containerTask(parts: Parts): RunningTask {
+  const { container, outputAtLeast } = parts;
+  const exited = async (): Promise<TaskExit> => {
+    const exiting = exitOf(parts);
+    const outputEnded = readToEnd(parts, exiting);
+    const exit = await exiting;
+    await Promise.race([outputEnded, Bun.sleep(STREAM_END_MILLIS)]);
+    return exit;
+  };
+  return {
+    pid: 0,
+    exited: exited(),
+    outputAtLeast,
+    terminate: () => end(container, "SIGTERM"),
+    kill: () => end(container, "SIGKILL"),
+    signal: (name) => signal(container, name),
+    open: (program) => openInContainer(container, program),
+  };
+}
+
+/**
+ * A stream that ends long before its container was cut, with the daemon or the way to it. Where some
+ * output might come twice, that must be certain.
+ */
+async function readToEnd({ output }: Parts, exiting: Promise<TaskExit>): Promise<void> {
+  for (;;) {
+    await output.ended;
+    const late = Bun.sleep(output.isShort ? RETRY_MILLIS : LATE_END_MILLIS).then(() => null);
+    if ((await Promise.race([exiting, late])) !== null) return;
+    try {
+      await output.resume();
+    } catch {
+      // The daemon is still away, or the container is gone: then its exit is told soon.
+    }
+  }
+}
+
+/**
+ * Waits for the end, however often the daemon is restarted meanwhile. One that is stopped ends its
+ * containers, unless it was told to leave them (`live-restore`): what has ended while it was away has
+ * a code that says nothing of the task.
+ */
+async function exitOf(parts: Parts): Promise<TaskExit> {
+  let { wasAway } = parts;
+  for (;;) {
+    try {
+      const exit = await nextLook(parts, wasAway);
+      if (exit !== null) return exit;
+      wasAway = false;
+    } catch (error) {
+      if (isNotFound(error)) return VANISHED;
+      wasAway ||= statusOf(error) === null;
+      await Bun.sleep(RETRY_MILLIS);
+    }
+  }
+}
+
+/** Null: it runs on. */
+async function nextLook(parts: Parts, wasAway: boolean): Promise<TaskExit | null> {
+  const life = parts.life();
+  if (!wasAway) await mayHaveEnded(parts, life);
+  const exit = await exitNow(parts.container);
+  if (exit !== null) return wasAway || life.hasEnded ? TAKEN_ALONG : exit;
+  if (life.hasEnded) await Bun.sleep(RETRY_MILLIS);
+  return null;
+}
+
+/** An answer that is cut in its middle never comes to its end: but then the output ends, too. */
+const mayHaveEnded = ({ container, output }: Parts, life: DaemonLife): Promise<unknown> =>
+  Promise.race([
+    life.ended,
+    container.wait().catch(() => Bun.sleep(RETRY_MILLIS)),
+    output.ended.then(() => Bun.sleep(RETRY_MILLIS)),
+  ]);
+
+async function exitNow(container: Dockerode.Container): Promise<TaskExit | null> {
+  const { State: state } = await container.inspect();
+  if (state.Running || state.Paused || state.Restarting) return null;
+  return {
+    exitCode: state.ExitCode,
+    signal: signalOf(state.ExitCode),
+    oomKilled: state.OOMKilled,
+    peakMemoryBytes: 0,
+    lostDetail: "",
+  };
+}
+
+const lost = (lostDetail: string): TaskExit => ({
+  exitCode: null,
+  signal: "",
+  oomKilled: false,
+  peakMemoryBytes: 0,
+  lostDetail,
+});
+
+const VANISHED = lost("its container was removed from outside");
+const TAKEN_ALONG = lost("its container ended while the Docker daemon was stopped");
+
+async function end(container: Dockerode.Container, name: "SIGTERM" | "SIGKILL"): Promise<boolean> {
+  try {
+    await container.kill({ signal: name });
+    return true;
+  } catch (error) {
+    // Not running, or gone: it had ended. No daemon: nobody knows, so whoever waits decides.
+    return !isAlreadySo(error);
+  }
+}
+
+/** The first process of a container passes signals on, but for the two that nobody can catch. */
+async function signal(container: Dockerode.Container, name: TaskSignal): Promise<boolean> {
+  try {
+    if (name === "STOP" || name === "CONT") return await pause(container, name === "STOP");
+    await container.kill({ signal: `SIG${name}` });
+    return true;
+  } catch (error) {
+    if (isAlreadySo(error)) return false;
+    throw new Error(textOf(error));
+  }
+}
+
+/** The daemon refuses what is so already. */
+async function pause(container: Dockerode.Container, wanted: boolean): Promise<boolean> {
+  const { Running: runs, Paused: isPaused } = (await container.inspect()).State;
+  if (!runs && !isPaused) return false;
+  if (isPaused !== wanted) await (wanted ? container.pause() : container.unpause());
+  return true;
+}

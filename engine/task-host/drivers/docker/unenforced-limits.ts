@@ -1,0 +1,34 @@
+import type { ContainerCreateOptions, ContainerInspectInfo } from "dockerode";
+
+/** What the daemon made of the request, where it is weaker than asked; empty = nothing. */
+export function unenforcedLimits(
+  container: ContainerInspectInfo,
+  { User: user, HostConfig: wanted = {} }: ContainerCreateOptions,
+): readonly string[] {
+  const { HostConfig: host, Config: config } = container;
+  const binds = (container.Mounts ?? []).filter(({ Type: type }) => type === "bind");
+  const security: readonly string[] = host.SecurityOpt ?? [];
+  const expectations: readonly (readonly [string, boolean])[] = [
+    ["the user is another one", config.User === user],
+    ["the network is another one", host.NetworkMode === wanted.NetworkMode],
+    ["the root is writable", host.ReadonlyRootfs === true],
+    ["it is privileged", host.Privileged !== true],
+    ["capabilities are left", dropsAll(host.CapDrop ?? [], host.CapAdd ?? [])],
+    ["new privileges are allowed", security.includes("no-new-privileges")],
+    ["system calls are not filtered", security.some(isFilter)],
+    ["other directories are mounted", binds.length === sizeOf(wanted.Mounts)],
+    ["other devices are passed in", sizeOf(host.Devices) === sizeOf(wanted.Devices)],
+    ["memory is not limited", wanted.Memory === undefined || (host.Memory ?? 0) > 0],
+    ["processes are not limited", wanted.PidsLimit === undefined || (host.PidsLimit ?? 0) > 0],
+  ];
+  return expectations.filter(([, holds]) => !holds).map(([sentence]) => sentence);
+}
+
+const sizeOf = (list: readonly unknown[] | null | undefined): number => (list ?? []).length;
+
+const isFilter = (option: string): boolean =>
+  option.startsWith("seccomp=") && option !== "seccomp=unconfined";
+
+/** Podman names each that it would have given. */
+const dropsAll = (dropped: readonly string[], added: readonly string[]): boolean =>
+  added.length === 0 && dropped.some((name) => /^(ALL|(CAP_)?CHOWN)$/.test(name));

@@ -1,0 +1,166 @@
+import { posix } from "node:path";
+import type Dockerode from "dockerode";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import { isUserId, USER_ID_MAX } from "../../../model/user-ids.ts";
+import type { StartFailure, TaskLaunch } from "../task-driver.ts";
+import { isNotFound } from "./failure.ts";
+
+const PASSWD = "/etc/passwd";
+const GROUP = "/etc/group";
+const IMAGES_MAX = 64;
+const LINKS_MAX = 5;
+const PASSWD_BYTES_MAX = 1024 * 1024;
+const TAR_BLOCK_BYTES = 512;
+
+/** In Docker's words. An image that would run as root runs as nobody. */
+export function chosenUser({ spec, uid, gid }: TaskLaunch, ofImage: string): string {
+  if (spec.user !== "") return spec.user;
+  return ofImage === "" || isRoot(ofImage) ? `${uid}:${gid}` : ofImage;
+}
+
+/** As Docker reads numbers: `00` and `+0` are root, too. */
+const isRoot = (user: string): boolean => /^(root|[+-]?0+)(:|$)/.test(user);
+
+/** The account files of an image. */
+type Accounts = { readonly passwd: string; readonly group: string };
+
+/** The accounts of images, by image id. Every name there, even a number, may stand for root. */
+export class ImageUsers {
+  readonly #known = new Map<string, Accounts>();
+
+  has(imageId: string): boolean {
+    return this.#known.has(imageId);
+  }
+
+  /** `container` must have no mounts of a job: they could show other files than the daemon reads. */
+  async accounts(
+    container: Dockerode.Container,
+    imageId: string,
+  ): Promise<Result<Accounts, StartFailure>> {
+    const known = this.#known.get(imageId);
+    if (known !== undefined) return ok(known);
+    const passwd = await readText(container, PASSWD);
+    const group = passwd === null ? null : await readText(container, GROUP);
+    if (passwd === null || group === null) {
+      return refused(
+        `${passwd === null ? PASSWD : GROUP} of the image cannot be read: mend the image`,
+      );
+    }
+    const [oldest] = this.#known.keys();
+    if (this.#known.size >= IMAGES_MAX && oldest !== undefined) this.#known.delete(oldest);
+    this.#known.set(imageId, { passwd, group });
+    return ok({ passwd, group });
+  }
+}
+
+/**
+ * The user to give to Docker in place of `user`. Where the node does not allow root and Docker would
+ * add group 0 by itself, as it does for a uid that the image does not know, another group is named.
+ */
+export function allowedUser(
+  user: string,
+  accounts: Accounts,
+  launch: Pick<TaskLaunch, "uid" | "gid" | "mayBeRoot">,
+): Result<string, StartFailure> {
+  const [name = "", group = ""] = user.split(":");
+  const uid = isRoot(name) ? 0 : idIn(accounts.passwd, name);
+  if (uid === null) return refused(`the image has no user ${name}: --user takes a number, too`);
+  if (uid === 0 && launch.uid !== 0) return isRootThere(`user ${name}`, "1000");
+  if (!isUserId(uid)) return outOfRange(name);
+  if (launch.mayBeRoot) return ok(user);
+  if (group === "") return withoutGroupZero(name, accounts, launch.gid);
+  const gid = isRoot(group) ? 0 : idIn(accounts.group, group);
+  if (gid === null) return refused(`the image has no group ${group}: --user takes UID:GID, too`);
+  if (gid === 0) return isRootThere(`group ${group}`, `${name}:1000`);
+  return isUserId(gid) ? ok(user) : outOfRange(group);
+}
+
+function withoutGroupZero(
+  name: string,
+  { passwd, group }: Accounts,
+  otherGid: number,
+): Result<string, StartFailure> {
+  const isTheirs = ([own, , id]: readonly string[]): boolean =>
+    isNumber(name) ? idOf(id) === Number(name) : own === name;
+  const [account = name, , , primary] = rowsOf(passwd).find(isTheirs) ?? [];
+  const gid = idOf(primary);
+  if (!isUserId(gid)) return outOfRange(name);
+  if (gid === 0) return ok(`${name}:${otherGid}`);
+  const isMember = rowsOf(group).some(
+    ([, , id, members = ""]) => idOf(id) === 0 && members.split(",").includes(account),
+  );
+  // With a named group Docker adds no supplementary ones.
+  return ok(isMember ? `${name}:${gid}` : name);
+}
+
+const isRootThere = (who: string, other: string): Result<never, StartFailure> =>
+  refused(`the ${who} is root, which this node does not allow: --user ${other} is another one`);
+
+const outOfRange = (name: string): Result<never, StartFailure> =>
+  refused(`the image gives ${name} an id above ${USER_ID_MAX}: --user 1000:1000 is another one`);
+
+const refused = (detail: string): Result<never, StartFailure> =>
+  err({ kind: "not-started", detail });
+
+const rowsOf = (file: string): readonly (readonly string[])[] =>
+  file
+    .split("\n")
+    .map((line) => line.trim())
+    .filter((line) => line !== "")
+    .map((line) => line.split(":"));
+
+const isNumber = (text: string): boolean => /^\+?\d+$/.test(text);
+
+/** The first line with that name or id counts, as for runc. */
+const rowOf = (file: string, name: string): readonly string[] | undefined =>
+  rowsOf(file).find(([own, , id]) => own === name || (isNumber(name) && idOf(id) === Number(name)));
+
+/** What is no number is 0, as for runc. */
+const idOf = (field = ""): number => (isNumber(field) ? Number(field) : 0);
+
+/** Null: the file has no such name. */
+function idIn(file: string, name: string): number | null {
+  const row = rowOf(file, name);
+  if (row !== undefined) return idOf(row[2]);
+  return isNumber(name) ? Number(name) : null;
+}
+
+/** A file of a container that does not run yet; empty = there is none, null = it is not to be read. */
+async function readText(container: Dockerode.Container, path: string): Promise<string | null> {
+  let place = path;
+  for (let link = 0; link < LINKS_MAX; link += 1) {
+    const entry = await readEntry(container, place);
+    if (entry === null) return "";
+    if (entry === "too-large") return null;
+    if (entry.linkTo === "") return entry.text;
+    place = posix.resolve(posix.dirname(place), entry.linkTo);
+  }
+  return null;
+}
+
+type Entry = { readonly text: string; readonly linkTo: string };
+
+/** Comes as a tar of one entry; of one that is too large the rest is not fetched. */
+async function readEntry(
+  container: Dockerode.Container,
+  path: string,
+): Promise<Entry | "too-large" | null> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  try {
+    for await (const chunk of await container.getArchive({ path })) {
+      chunks.push(Buffer.from(chunk));
+      size += chunk.length;
+      if (size > PASSWD_BYTES_MAX) return "too-large";
+    }
+  } catch (error) {
+    if (isNotFound(error)) return null;
+    throw error;
+  }
+  const tar = Buffer.concat(chunks);
+  const field = (from: number, to: number): string =>
+    tar.toString("latin1", from, to).split("\0", 1)[0] ?? "";
+  const bytes = Number.parseInt(field(124, 136), 8);
+  const text = tar.toString("utf8", TAR_BLOCK_BYTES, TAR_BLOCK_BYTES + bytes);
+  return { text, linkTo: field(156, 157) === "2" ? field(157, 257) : "" };
+}

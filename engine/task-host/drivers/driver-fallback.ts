@@ -1,0 +1,41 @@
+import type { DriverChoice } from "../../model/job-spec.ts";
+import type { DriverStatus } from "../../platform/task-host.ts";
+import { allowedBy } from "./driver-ladder.ts";
+
+/** An ordinary user's processes may make no cgroups but where their own service manager lets them. */
+const unlimited = (isRoot: boolean): string =>
+  isRoot
+    ? "memory and cpu are not limited, as nl may not make control groups here"
+    : "memory and cpu are limited only when nl runs as root, or where systemd delegates them to its user";
+
+/**
+ * One sentence when jobs without an image do not run in the best driver that the operator asked
+ * for, with the reason. Empty: they do.
+ */
+export function driverFallback(
+  drivers: readonly DriverStatus[],
+  choice: DriverChoice,
+  isRoot = process.getuid?.() === 0,
+): string {
+  const asked = drivers.filter(({ name }) => allowedBy(choice).includes(name));
+  if (asked.length === 0) return "";
+  const first = asked.findIndex(runsUnnamed);
+  const chosen = asked[first]?.name;
+  const why = [
+    ...asked
+      .slice(0, first < 0 ? asked.length : first)
+      .map(({ name, detail }) => `${name}: ${detail}`),
+    ...(asked[first]?.limits.includes("memory") === false
+      ? [`${chosen}: ${unlimited(isRoot)}`]
+      : []),
+  ].join("; ");
+  if (chosen === undefined) return `jobs without an image cannot run here (${why})`;
+  if (chosen === "plain") {
+    return `jobs run as plain processes, without isolation${why === "" ? "" : ` (${why})`}`;
+  }
+  return why === "" ? "" : `jobs without an image run in ${chosen} (${why})`;
+}
+
+/** Docker that has something to say works, but lacks the image for jobs that name none. */
+const runsUnnamed = ({ name, usable, detail }: DriverStatus): boolean =>
+  usable && (name !== "docker" || detail === "");

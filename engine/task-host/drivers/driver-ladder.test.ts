@@ -1,0 +1,187 @@
+import { describe, expect, test } from "bun:test";
+import { err } from "../../lib/result.ts";
+import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { restricted } from "../../model/restricted.ts";
+import type { DriverStatus } from "../../platform/task-host.ts";
+import { DriverLadder, type DriverPolicy } from "./driver-ladder.ts";
+import type { TaskDriver } from "./task-driver.ts";
+
+type Works = boolean | "without-image";
+
+const job = (spec: Partial<JobSpec> = {}): JobSpec => ({
+  ...SPEC_DEFAULTS,
+  name: "",
+  command: ["true"],
+  image: "",
+  env: {},
+  labels: {},
+  ...spec,
+});
+
+function driver(name: DriverStatus["name"], works: Works): TaskDriver {
+  const status = { name, usable: works !== false, detail: works ? "" : "absent", limits: [] };
+  return {
+    name,
+    outlivesHost: false,
+    probe: async () => ({ status, runsUnnamed: works === true }),
+    start: async () => err({ kind: "not-started", detail: "only chosen here" }),
+    adopt: async () => null,
+    remove: async () => undefined,
+    sweep: async () => undefined,
+  };
+}
+
+const ALLOWED: DriverPolicy = { choice: "auto", plainFor: "everyone" };
+
+function ladder(works: Record<DriverStatus["name"], Works>, policy = ALLOWED): DriverLadder {
+  const { docker, bubblewrap, unshare, plain } = works;
+  const drivers = [
+    driver("docker", docker),
+    driver("bubblewrap", bubblewrap),
+    driver("unshare", unshare),
+    driver("plain", plain),
+  ];
+  return new DriverLadder(drivers, policy);
+}
+
+const { signal } = new AbortController();
+
+const byAlice = (spec: JobSpec) => ({ spec, principal: "user/alice" });
+
+const ALL = { docker: true, bubblewrap: true, unshare: true, plain: true } as const;
+
+async function chosen(steps: DriverLadder, spec: JobSpec): Promise<string> {
+  const choice = await steps.choose(byAlice(spec), signal);
+  return choice.ok ? choice.value.name : choice.error.kind;
+}
+
+test.each([
+  ["docker when it is there", ALL, "docker"],
+  ["bubblewrap without the default image", { ...ALL, docker: "without-image" }, "bubblewrap"],
+  ["unshare without bubblewrap", { ...ALL, docker: false, bubblewrap: false }, "unshare"],
+  [
+    "plain as the last step",
+    { docker: false, bubblewrap: false, unshare: false, plain: true },
+    "plain",
+  ],
+] as const)("an ordinary job runs with %s", async (_name, works, expected) => {
+  expect(await chosen(ladder(works), job())).toBe(expected);
+});
+
+test("plain is never taken where it is not allowed", async () => {
+  const works = { docker: false, bubblewrap: false, unshare: false, plain: true };
+  const steps = ladder(works, { choice: "auto", plainFor: "nobody" });
+
+  const rejection = await steps.choose(byAlice(job()), signal);
+
+  expect(rejection).toMatchObject({ ok: false, error: { kind: "not-started" } });
+  expect(await chosen(steps, job({ driver: "plain" }))).toBe("not-started");
+});
+
+test("a job that names an image never falls back", async () => {
+  const steps = ladder({ ...ALL, docker: false });
+
+  expect(await chosen(steps, job({ image: "python:3" }))).toBe("no-docker");
+  expect(await chosen(steps, job({ image: "python:3", driver: "process" }))).toBe("not-started");
+});
+
+test("a named image needs no default image", async () => {
+  const steps = ladder({ ...ALL, docker: "without-image" });
+
+  expect(await chosen(steps, job({ image: "python:3" }))).toBe("docker");
+  expect(await chosen(steps, job({ driver: "docker" }))).toBe("no-image");
+});
+
+test("the node's own choice bounds the job's", async () => {
+  const steps = ladder(ALL, { choice: "process", plainFor: "everyone" });
+
+  expect(await chosen(steps, job())).toBe("bubblewrap");
+  expect(await chosen(steps, job({ driver: "docker" }))).toBe("no-docker");
+  expect((await steps.statuses()).map(({ usable }) => usable)).toEqual([false, true, true, false]);
+});
+
+test("when nothing works the sentence says why for each step", async () => {
+  const steps = ladder({ docker: false, bubblewrap: false, unshare: false, plain: false });
+
+  const rejection = await steps.choose(byAlice(job()), signal);
+
+  expect(rejection.ok ? "" : rejection.error.detail).toContain(
+    "docker: absent; bubblewrap: absent",
+  );
+});
+
+describe("a Docker daemon that is being started anew", () => {
+  /** As many looks find it as `looks` says; from then on it stays as it was last. */
+  function restarting(looks: readonly boolean[], policy = ALLOWED): DriverLadder {
+    const left = [...looks];
+    const probe = () =>
+      driver("docker", left.length > 1 ? left.shift() === true : looks.at(-1) === true).probe();
+    return new DriverLadder(
+      [{ ...driver("docker", true), probe }, driver("bubblewrap", true)],
+      policy,
+    );
+  }
+
+  test("is waited for by a job that needs it", async () => {
+    const steps = restarting([true, false, true]);
+    await steps.statuses();
+
+    expect(await chosen(steps, job({ image: "python:3" }))).toBe("docker");
+  });
+
+  test("is not waited for by a job that is not wanted any more", async () => {
+    const steps = restarting([true, false]);
+    await steps.statuses();
+
+    const choice = await steps.choose(byAlice(job({ image: "python:3" })), AbortSignal.abort());
+
+    expect(choice).toMatchObject({ ok: false, error: { kind: "no-docker" } });
+  });
+
+  test("does not keep others from the next step", async () => {
+    const steps = restarting([true, false]);
+    await steps.statuses();
+
+    expect(await chosen(steps, job())).toBe("bubblewrap");
+  });
+
+  test("is waited for where the node may run jobs in nothing else", async () => {
+    const steps = restarting([true, false, true], { choice: "docker", plainFor: "everyone" });
+    await steps.statuses();
+
+    expect(await chosen(steps, job())).toBe("docker");
+  });
+});
+
+test("a Docker daemon that hangs is not asked for each job that can go without it", async () => {
+  let looks = 0;
+  const probe = () => {
+    looks += 1;
+    return driver("docker", false).probe();
+  };
+  const docker = { ...driver("docker", false), probe };
+  const steps = new DriverLadder([docker, driver("bubblewrap", true)], ALLOWED);
+
+  for (let i = 0; i < 3; i++) await steps.choose(byAlice(job()), signal);
+
+  expect(looks).toBe(1);
+});
+
+test.each<[DriverPolicy["plainFor"], boolean, boolean]>([
+  ["everyone", true, true],
+  ["admins", true, false],
+  ["user/alice", true, false],
+  ["user/bob", false, false],
+  ["nobody", false, false],
+])(
+  "plain for %s: alice with the admin role %p, without it %p",
+  async (plainFor, asAdmin, without) => {
+    const onlyPlain = { docker: false, bubblewrap: false, unshare: false, plain: true } as const;
+    const steps = ladder(onlyPlain, { choice: "auto", plainFor });
+    const runs = async (spec: JobSpec) => (await steps.choose(byAlice(spec), signal)).ok;
+
+    for (const spec of [job({ driver: "plain" }), job()]) {
+      expect([await runs(spec), await runs(restricted(spec))]).toEqual([asAdmin, without]);
+    }
+  },
+);

@@ -1,0 +1,195 @@
+import { unreachable } from "../../lib/assert.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { DriverChoice, JobSpec } from "../../model/job-spec.ts";
+import { mayRunPlain, type PlainAccess } from "../../model/node/plain-access.ts";
+import { privilegedPrincipal } from "../../model/restricted.ts";
+import type { DriverStatus, TaskRequest } from "../../platform/task-host.ts";
+import type { DriverProbe, StartFailure, TaskDriver } from "./task-driver.ts";
+
+type DriverName = DriverStatus["name"];
+
+/** What the operator allows on this node. */
+export type DriverPolicy = {
+  /** `auto` allows all; another choice allows only that. */
+  readonly choice: DriverChoice;
+  readonly plainFor: PlainAccess;
+};
+
+/** What does not work may be installed while the host lives. A daemon that hangs takes seconds to ask. */
+const PROBE_VALID_MILLIS = 10_000;
+
+/** How long a job waits for a Docker daemon that has worked: an upgrade starts it anew. */
+const DOCKER_TIMEOUT_MILLIS = 30_000;
+const DOCKER_POLL_MILLIS = 200;
+
+type Chooser = Pick<TaskRequest, "spec" | "principal">;
+
+type Known = { readonly probe: Promise<DriverProbe>; readonly at: number };
+
+/**
+ * Chooses how a job runs here: Docker for a named image, and without one the first step of
+ * Docker, bubblewrap, unshare, plain that works and is allowed.
+ */
+export class DriverLadder {
+  readonly #drivers: ReadonlyMap<DriverName, TaskDriver>;
+  readonly #policy: DriverPolicy;
+  readonly #known = new Map<DriverName, Known>();
+  #hasDockerWorked = false;
+
+  constructor(drivers: readonly TaskDriver[], policy: DriverPolicy) {
+    this.#drivers = new Map(drivers.map((driver) => [driver.name, driver]));
+    this.#policy = policy;
+  }
+
+  driver(name: string): TaskDriver | null {
+    return this.#drivers.get(name as DriverName) ?? null;
+  }
+
+  all(): readonly TaskDriver[] {
+    return [...this.#drivers.values()];
+  }
+
+  /** Those that this node's configuration allows. */
+  allowed(): readonly TaskDriver[] {
+    return this.all().filter(({ name }) => this.#rejection(name) === null);
+  }
+
+  /** It has worked for a host before this one: after a boot it may only not be there yet. */
+  expectDocker(): void {
+    this.#hasDockerWorked = true;
+  }
+
+  /** What this node can do, best step first; what is not allowed is told as unusable. */
+  async statuses(): Promise<readonly DriverStatus[]> {
+    const statuses = this.all().map(async ({ name }) => {
+      const rejection = this.#rejection(name);
+      if (rejection !== null) return { name, usable: false, detail: rejection, limits: [] };
+      return (await this.#probe(name)).status;
+    });
+    return Promise.all(statuses);
+  }
+
+  /**
+   * `signal` ends the waiting for a Docker daemon that may come back. Without that, each job that
+   * comes while it is away fails and leaves its place to the next one at once: a restart of seconds
+   * would cost the whole queue.
+   */
+  async choose(job: Chooser, signal: AbortSignal): Promise<Result<TaskDriver, StartFailure>> {
+    const { spec } = job;
+    const steps = stepsFor(spec);
+    if (spec.image !== "" && !steps.includes("docker")) {
+      const detail = `an image needs Docker, and the job asks for the driver ${spec.driver}`;
+      return err({ kind: "not-started", detail });
+    }
+    const until = performance.now() + DOCKER_TIMEOUT_MILLIS;
+    for (;;) {
+      const tried = await this.#firstOf(steps, job);
+      if (tried.ok) return tried;
+      const isWorthWaiting = this.#isDockerAway(tried.error) && performance.now() < until;
+      if (!isWorthWaiting || signal.aborted) return err(summaryOf(tried.error));
+      await Bun.sleep(DOCKER_POLL_MILLIS);
+      this.#known.delete("docker");
+    }
+  }
+
+  /** The first step that works; else what each of them lacks. */
+  async #firstOf(
+    steps: readonly DriverName[],
+    job: Chooser,
+  ): Promise<Result<TaskDriver, readonly StartFailure[]>> {
+    const failures: StartFailure[] = [];
+    for (const name of steps) {
+      const tried = await this.#try(name, job);
+      if (tried.ok) return tried;
+      failures.push(tried.error);
+    }
+    return err(failures);
+  }
+
+  async #try(name: DriverName, job: Chooser): Promise<Result<TaskDriver, StartFailure>> {
+    const { spec } = job;
+    const kind = name === "docker" ? "no-docker" : "not-started";
+    const rejection =
+      this.#rejection(name) ?? (name === "plain" ? this.#plainRejection(job) : null);
+    if (rejection !== null) return err({ kind, detail: rejection });
+    const driver = this.#drivers.get(name);
+    if (driver === undefined) return err({ kind, detail: `this node has no driver ${name}` });
+    const { status, runsUnnamed } = await this.#probe(name);
+    if (!status.usable) return err({ kind, detail: `${name}: ${status.detail}` });
+    if (spec.image !== "" || runsUnnamed) return ok(driver);
+    return err({ kind: "no-image", detail: status.detail });
+  }
+
+  /** Null: the operator allows it. */
+  #rejection(name: DriverName): string | null {
+    const { choice, plainFor } = this.#policy;
+    if (!allowedBy(choice).includes(name)) {
+      return `this node is configured to run jobs with the driver ${choice} only`;
+    }
+    if (name === "plain" && plainFor === "nobody") {
+      return "jobs without a sandbox are not allowed by this node's configuration: nl agent --allow plain";
+    }
+    return null;
+  }
+
+  #plainRejection({ spec, principal }: Chooser): string | null {
+    const { plainFor } = this.#policy;
+    if (mayRunPlain(plainFor, privilegedPrincipal(spec, principal))) return null;
+    const who = plainFor === "admins" ? "users" : `its owner, ${plainFor},`;
+    return `this node runs jobs without a sandbox only for ${who} with the admin role: use --driver process or docker`;
+  }
+
+  /** It has worked and is allowed, but was not there when a job asked. */
+  #isDockerAway(failures: readonly StartFailure[]): boolean {
+    const isMissed = failures.some(({ kind }) => kind === "no-docker");
+    return isMissed && this.#hasDockerWorked && this.#rejection("docker") === null;
+  }
+
+  async #probe(name: DriverName): Promise<DriverProbe> {
+    const known = this.#known.get(name);
+    const now = performance.now();
+    if (known !== undefined) {
+      const last = await known.probe;
+      // A sandbox that works goes on working, but a daemon may be gone the next moment.
+      const isValid = last.status.usable ? name !== "docker" : now - known.at < PROBE_VALID_MILLIS;
+      if (isValid) return last;
+    }
+    const probe = this.#drivers.get(name)?.probe() ?? Promise.resolve(absent(name));
+    this.#known.set(name, { probe, at: now });
+    if (name === "docker" && (await probe).status.usable) this.#hasDockerWorked = true;
+    return probe;
+  }
+}
+
+function summaryOf(failures: readonly StartFailure[]): StartFailure {
+  const [only] = failures;
+  if (only !== undefined && failures.length === 1) return only;
+  const detail = failures.map((failure) => failure.detail).join("; ");
+  return { kind: "not-started", detail: `nothing here can run this job: ${detail}` };
+}
+
+/** The steps a job may stand on, best first. A job that names an image never falls back. */
+function stepsFor(spec: JobSpec): readonly DriverName[] {
+  return spec.image === "" ? allowedBy(spec.driver) : allowedBy(spec.driver).slice(0, 1);
+}
+
+/** The drivers that a choice stands for, best first. */
+export function allowedBy(choice: DriverChoice): readonly DriverName[] {
+  switch (choice) {
+    case "auto":
+      return ["docker", "bubblewrap", "unshare", "plain"];
+    case "docker":
+      return ["docker"];
+    case "process":
+      return ["bubblewrap", "unshare"];
+    case "plain":
+      return ["plain"];
+    default:
+      return unreachable(choice);
+  }
+}
+
+const absent = (name: DriverName): DriverProbe => ({
+  status: { name, usable: false, detail: `this node has no driver ${name}`, limits: [] },
+  runsUnnamed: false,
+});

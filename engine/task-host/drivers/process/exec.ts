@@ -1,0 +1,48 @@
+import { err, ok, type Result } from "../../../lib/result.ts";
+import { signalNumber } from "../exit-signal.ts";
+import type { ExecLaunch, RunningExec, TaskLaunch } from "../task-driver.ts";
+import type { TaskCgroup } from "./cgroups.ts";
+import { launchProcess } from "./launch-process.ts";
+import type { Sandbox } from "./sandbox.ts";
+
+type ExecTarget = {
+  readonly sandbox: Sandbox;
+  readonly launch: TaskLaunch;
+  readonly cgroup: TaskCgroup | null;
+  /** Of the task itself; null: it has ended. */
+  readonly mainPid: number | null;
+};
+
+/** Runs a program in the place of a task that runs as a process of this machine. */
+export async function execInTask(
+  { sandbox, launch, cgroup, mainPid }: ExecTarget,
+  { command, terminal, ...streams }: ExecLaunch,
+): Promise<Result<RunningExec, string>> {
+  if (mainPid === null) return err("the job's program has just ended");
+  const spec = { ...launch.spec, command, entrypoint: [] };
+  const env = terminal === null ? launch.env : { TERM: "xterm", ...launch.env };
+  const joined = { pid: mainPid, hasTerminal: terminal !== null };
+  const started = await launchProcess({
+    sandbox: { ...sandbox, enter: (again) => ok(sandbox.join(again, joined)) },
+    launch: { ...launch, ...streams, spec, env },
+    cgroup: joining(cgroup),
+    signal: new AbortController().signal,
+    terminal,
+  });
+  if (!started.ok) return err(started.error.detail);
+  const { exited, kill, resize } = started.value;
+  return ok({
+    exited: exited.then(({ exitCode, signal }) => exitCode ?? 128 + signalNumber(signal)),
+    resize: async (size) => resize(size),
+    kill: async () => void (await kill()),
+  });
+}
+
+/** Within the limits of the task, whose other processes are none of the program's. */
+const joining = (cgroup: TaskCgroup | null): TaskCgroup => ({
+  joinFiles: cgroup?.joinFiles ?? [],
+  processes: () => [],
+  kill: () => undefined,
+  usage: () => ({ oomKills: 0, peakMemoryBytes: 0 }),
+  remove: async () => undefined,
+});

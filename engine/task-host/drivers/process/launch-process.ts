@@ -1,0 +1,355 @@
+import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
+import { err, ok, type Result } from "../../../lib/result.ts";
+import { afterMillis } from "../../after-millis.ts";
+import { createPipe, widenPipe } from "../../libc.ts";
+import { Changes } from "../../tasks/changes.ts";
+import { EarlyOutput } from "../early-output.ts";
+import { signalNumber, signalOf } from "../exit-signal.ts";
+import type {
+  RunningTask,
+  StartFailure,
+  TaskExit,
+  TaskLaunch,
+  TerminalSize,
+} from "../task-driver.ts";
+import type { TaskCgroup } from "./cgroups.ts";
+import { feedPipe } from "./feed-pipe.ts";
+import { ProcessTree } from "./process-tree.ts";
+import { type PipeReader, readPipe } from "./read-pipe.ts";
+import { giveToTask, marksOf, type Sandbox, type SandboxEntry } from "./sandbox.ts";
+
+/** What a sandbox that could not be entered said about it, at most. */
+const COMPLAINT_BYTES_MAX = 2000;
+
+/**
+ * For the last output of a task whose processes are gone: only a pipe held elsewhere is silent for so long.
+ * On a machine that is very busy the last megabyte takes longer, chunk by chunk.
+ */
+const OF_PIPES = { silentSeconds: 5, seconds: 120 };
+/** What is left in the background may hold a terminal for days, and nobody waits for its words. */
+const OF_TERMINAL = { silentSeconds: 1, seconds: 3 };
+
+/**
+ * For a sandbox that is being entered when its start is given up: it makes processes all the time, and
+ * one that is made while the others are ended would be left. Longer than any takes that does not hang.
+ */
+const ENTRY_MILLIS = 1000;
+
+const ABORTED = err<StartFailure>({ kind: "aborted", detail: "" });
+
+type Start = {
+  readonly sandbox: Sandbox;
+  readonly launch: TaskLaunch;
+  readonly cgroup: TaskCgroup | null;
+  /** Gives up a sandbox that is not entered yet: nothing of it is left then. */
+  readonly signal: AbortSignal;
+  /** In place of pipes. */
+  readonly terminal?: TerminalSize | null;
+};
+
+/** As the driver that started it knows it. */
+export type LaunchedProcess = Omit<RunningTask, "open"> & {
+  /** The command's own process, as this machine knows it; null: it has ended. */
+  readonly mainPid: () => number | null;
+  readonly resize: (size: TerminalSize) => void;
+};
+
+/**
+ * Starts a sandbox and the task's command in it. Resolves when the command is about to run: what
+ * was written until then is the sandbox's own complaint and no output.
+ */
+export async function launchProcess(start: Start): Promise<Result<LaunchedProcess, StartFailure>> {
+  const entry = start.sandbox.enter(start.launch);
+  if (!entry.ok) return err({ kind: "not-started", detail: entry.error });
+  const { terminal } = start;
+  const spawned = terminal ? spawnOn(terminal, entry.value, start) : spawn(entry.value, start);
+  if (!spawned.ok) {
+    await start.cgroup?.remove();
+    return spawned;
+  }
+  const mainPid = await entered(start, spawned.value);
+  if (mainPid !== null) return unlessAborted(start, runningTask(start, spawned.value, mainPid));
+  await spawned.value.child.exited;
+  await spawned.value.outputEnded();
+  await start.cgroup?.remove();
+  if (start.signal.aborted) return ABORTED;
+  const complaint = spawned.value.complaint();
+  const detail = `the ${start.sandbox.name} sandbox could not be entered: ${complaint}`;
+  return err({ kind: "not-started", detail });
+}
+
+/** The command may have begun at the moment in which the start was given up. */
+async function unlessAborted(
+  { signal }: Start,
+  running: LaunchedProcess,
+): Promise<Result<LaunchedProcess, StartFailure>> {
+  if (!signal.aborted) return ok(running);
+  await running.kill();
+  await running.exited;
+  return ABORTED;
+}
+
+/** A mount or a limit may hang, and nobody else would end what waits for it. */
+async function entered(start: Start, { child, mainPid }: Spawned): Promise<number | null> {
+  const { signal, launch, cgroup } = start;
+  // Its namespaces may not stand yet, so each process is ended by itself.
+  const marks = marksOf(launch.env);
+  const tree = new ProcessTree({
+    rootPid: child.pid,
+    mainPid: 0,
+    isNamespace: false,
+    marks,
+    cgroup,
+  });
+  let cancelKill = (): void => undefined;
+  const giveUp = (): void => {
+    cancelKill = afterMillis(ENTRY_MILLIS, () => void tree.kill());
+  };
+  signal.addEventListener("abort", giveUp, { once: true });
+  try {
+    return await mainPid;
+  } finally {
+    signal.removeEventListener("abort", giveUp);
+    cancelKill();
+  }
+}
+
+type Spawned = {
+  readonly child: Bun.Subprocess;
+  /** The command's process id as it sees itself; null when the sandbox was not entered. */
+  readonly mainPid: Promise<number | null>;
+  readonly complaint: () => string;
+  readonly outputEnded: () => Promise<void>;
+  readonly resize?: (size: TerminalSize) => void;
+};
+
+function spawn(entry: SandboxEntry, start: Start): Result<Spawned, StartFailure> {
+  const { launch } = start;
+  const [stdout, stderr, status] = [taskPipe(launch), taskPipe(launch), createPipe()];
+  const input = openInput(launch);
+  const own = [input.readFd, stdout.writeFd, stderr.writeFd] as const;
+  const given = [...own, status.writeFd, ...entry.fds] as const;
+  try {
+    const child = Bun.spawn([...limited(entry.argv, start.cgroup)], {
+      cwd: entry.cwd,
+      env: entry.env,
+      stdio: [...given],
+      detached: true,
+    });
+    input.feed(child.exited);
+    return ok(watch(child, [stdout.readFd, stderr.readFd, status.readFd], { launch, entry }));
+  } catch (error) {
+    for (const { readFd } of [stdout, stderr, status]) closeSync(readFd);
+    input.feed(Promise.resolve());
+    // Too many processes, too little memory: the machine's fault, whatever the job is.
+    return err({ kind: "aborted", detail: `the task's process: ${String(error)}` });
+  } finally {
+    for (const fd of given) closeSync(fd);
+  }
+}
+
+/** The command finds a terminal of its own; what it shows is its stdout. */
+function spawnOn(
+  { columns: cols, rows }: TerminalSize,
+  entry: SandboxEntry,
+  { launch, cgroup }: Start,
+): Result<Spawned, StartFailure> {
+  const { onOutput, stdin } = launch;
+  const status = createPipe();
+  const early = new EarlyOutput((bytes) => onOutput("stdout", bytes));
+  const { promise: ended, resolve: end } = Promise.withResolvers<void>();
+  const flushed = new Changes();
+  let bytes = 0;
+  const given = [status.writeFd, ...entry.fds];
+  try {
+    const child = Bun.spawn([...limited(entry.argv, cgroup)], {
+      cwd: entry.cwd,
+      env: entry.env,
+      stdio: [null, null, null, ...given],
+      terminal: {
+        cols,
+        rows,
+        exit: () => end(),
+        drain: () => flushed.tell(),
+        data: (_, chunk) => {
+          bytes += chunk.length;
+          void early.write(Uint8Array.from(chunk));
+        },
+      },
+    });
+    const { terminal } = child;
+    if (terminal === undefined) throw new Error("the program got no terminal");
+    void ended.then(() => terminal.close());
+    const reader = { ended, isHeld: () => false, bytes: () => bytes, cancel: end };
+    const mainPid = releasing(early, readStatus(status.readFd));
+    // Ctrl-C is for the command, and would end the sandbox before it.
+    void mainPid.then(() => typeInto(terminal, stdin, flushed));
+    return ok({
+      child,
+      mainPid,
+      complaint: () => early.text() || `it ended with code ${child.exitCode}`,
+      outputEnded: () => drained([reader], OF_TERMINAL),
+      resize: ({ columns, rows }) => {
+        if (!terminal.closed) terminal.resize(columns, rows);
+      },
+    });
+  } catch (error) {
+    closeSync(status.readFd);
+    return err({ kind: "aborted", detail: `the task's process: ${String(error)}` });
+  } finally {
+    for (const fd of given) closeSync(fd);
+  }
+}
+
+/** Piece by chunk: a terminal takes all that it is given, and holds what nobody reads. */
+async function typeInto(
+  terminal: Bun.Terminal,
+  stdin: AsyncIterable<Uint8Array> | null,
+  flushed: Changes,
+): Promise<void> {
+  for await (const chunk of stdin ?? []) {
+    if (terminal.closed) return;
+    const taken = flushed.next();
+    terminal.write(chunk);
+    await taken;
+  }
+}
+
+/** Who fills the pipe sleeps until there is room again: the task is to have work for that long. */
+const INPUT_PIPE_BYTES = 512 * 1024;
+
+type Input = {
+  readonly readFd: number;
+  /** Until the task has ended; to be called once. */
+  readonly feed: (ended: Promise<unknown>) => void;
+};
+
+function openInput(launch: TaskLaunch): Input {
+  const { stdin } = launch;
+  if (stdin === null) return { readFd: openSync("/dev/null", "r"), feed: () => undefined };
+  const { readFd, writeFd } = createPipe();
+  widenPipe(writeFd, INPUT_PIPE_BYTES);
+  giveToTask(readFd, launch);
+  return { readFd, feed: (ended) => void feedPipe(writeFd, stdin, ended) };
+}
+
+/** The task may open it anew, as `/dev/stderr`: then its user matters. */
+function taskPipe(launch: TaskLaunch): ReturnType<typeof createPipe> {
+  const pipe = createPipe();
+  giveToTask(pipe.writeFd, launch);
+  return pipe;
+}
+
+/** Joins its cgroups before anything else, so that nothing the task does is outside of them. */
+function limited(argv: readonly string[], cgroup: TaskCgroup | null): readonly string[] {
+  const join = 'while [ "$1" != -- ]; do echo $$ >"$1" || exit 1; shift; done; shift; ';
+  // Where memory is short, the kernel is to end tasks before it ends nl.
+  const first = "echo 500 >/proc/self/oom_score_adj 2>/dev/null; ";
+  const script = `${join}${first}umask 022; ulimit -c 0; ulimit -n 1024 2>/dev/null; exec "$@"`;
+  return ["/bin/sh", "-c", script, "nl", ...(cgroup?.joinFiles ?? []), "--", ...argv];
+}
+
+function watch(
+  child: Bun.Subprocess,
+  [stdoutFd, stderrFd, statusFd]: readonly [number, number, number],
+  { launch: { onOutput }, entry }: { readonly launch: TaskLaunch; readonly entry: SandboxEntry },
+): Spawned {
+  const early = new EarlyOutput((bytes) => onOutput("stderr", bytes));
+  const stdout = readPipe(stdoutFd, (bytes) => onOutput("stdout", bytes));
+  const stderr = readPipe(stderrFd, (bytes) => early.write(bytes));
+  return {
+    child,
+    mainPid: releasing(early, readStatus(statusFd)),
+    complaint: () =>
+      early.text() || lastOf(entry.logFile) || `it ended with code ${child.exitCode}`,
+    outputEnded: () => drained([stdout, stderr]),
+  };
+}
+
+async function releasing(
+  early: EarlyOutput,
+  mainPid: Promise<number | null>,
+): Promise<number | null> {
+  const pid = await mainPid;
+  if (pid !== null) early.release();
+  return pid;
+}
+
+/** The one line that the innermost step writes; null when the pipe ends without it. */
+function readStatus(fd: number): Promise<number | null> {
+  let told = "";
+  return new Promise((resolve) => {
+    const reader = readPipe(fd, (bytes) => {
+      told += Buffer.from(bytes).toString("latin1");
+      if (told.endsWith("\n")) resolve(Number.parseInt(told, 10));
+    });
+    void reader.ended.then(() => resolve(null));
+  });
+}
+
+/** What a log says last; empty = nothing, or there is none. */
+function lastOf(logFile: string): string {
+  if (logFile === "" || !existsSync(logFile)) return "";
+  return readFileSync(logFile, "utf8").trim().slice(-COMPLAINT_BYTES_MAX);
+}
+
+/** The time in which the taker of the output has no room does not count. */
+async function drained(readers: readonly PipeReader[], most = OF_PIPES): Promise<void> {
+  let [seconds, silentSeconds, before] = [0, 0, -1];
+  const timer = setInterval(() => {
+    if (readers.some((reader) => reader.isHeld())) return;
+    const bytes = readers.reduce((sum, reader) => sum + reader.bytes(), 0);
+    silentSeconds = bytes === before ? silentSeconds + 1 : 0;
+    before = bytes;
+    seconds += 1;
+    const isFinished = silentSeconds >= most.silentSeconds || seconds >= most.seconds;
+    if (isFinished) for (const reader of readers) reader.cancel();
+  }, 1000);
+  await Promise.all(readers.map(({ ended }) => ended));
+  clearInterval(timer);
+}
+
+function runningTask(start: Start, spawned: Spawned, mainPid: number): LaunchedProcess {
+  const { sandbox, launch, cgroup } = start;
+  const { child } = spawned;
+  const tree = new ProcessTree({
+    rootPid: child.pid,
+    mainPid,
+    isNamespace: sandbox.isNamespace,
+    marks: marksOf(launch.env),
+    cgroup,
+  });
+  // From then on its process id may be given to somebody else; what is left of it ends below.
+  const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
+  const exited = async (): Promise<TaskExit> => {
+    await child.exited;
+    await tree.killRest();
+    await spawned.outputEnded();
+    const exit = exitOf(child, cgroup);
+    void cgroup?.remove();
+    return exit;
+  };
+  return {
+    pid: child.pid,
+    exited: exited(),
+    outputAtLeast: false,
+    terminate: async () => !hasEnded() && tree.terminate(),
+    kill: async () => !hasEnded() && tree.kill(),
+    signal: async (signal) => !hasEnded() && tree.signal(signal),
+    mainPid: () => (hasEnded() ? null : tree.mainPid()),
+    resize: (size) => spawned.resize?.(size),
+  };
+}
+
+function exitOf(child: Bun.Subprocess, cgroup: TaskCgroup | null): TaskExit {
+  const usage = cgroup?.usage() ?? { oomKills: 0, peakMemoryBytes: 0 };
+  const signal = String(child.signalCode ?? signalOf(child.exitCode ?? 0));
+  const exitCode = child.exitCode ?? 128 + signalNumber(signal);
+  return {
+    exitCode,
+    signal,
+    oomKilled: usage.oomKills > 0,
+    peakMemoryBytes: usage.peakMemoryBytes || (child.resourceUsage()?.maxRSS ?? 0),
+    lostDetail: "",
+  };
+}

@@ -1,0 +1,74 @@
+import { chownSync, lstatSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { err, ok } from "../../../lib/result.ts";
+import type { AttemptId } from "../../../model/ids.ts";
+import type { TaskLaunch } from "../task-driver.ts";
+import { entryEnvironment, mainProgram, openEnvironment, verifyIds } from "./main-program.ts";
+import { becomeUser, isRoot, type Sandbox, type SandboxEntry, SYSTEM_PATH } from "./sandbox.ts";
+import { isImageUser } from "./unsupported-options.ts";
+
+/**
+ * No sandbox: a process group in a directory of the task, only where configuration allows it. Where
+ * nl is root the task is nobody, unless this node says that it may be root.
+ */
+export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
+  const isGivenUp = (): boolean => isRoot() && !mayBeRoot();
+  const homeOf = (launch: TaskLaunch): string =>
+    isGivenUp() ? directoryOf(launch.attemptId) : join(launch.directory, "work");
+  const entryOf = (launch: TaskLaunch): SandboxEntry => ({
+    argv: [
+      ...["setpriv", "--pdeathsig=KILL", ...(isGivenUp() ? becomeUser(launch) : [])],
+      ...mainProgram(launch, homeOf(launch), isGivenUp() ? verifyIds(launch) : ""),
+    ],
+    fds: [openEnvironment(launch, homeOf(launch))],
+    cwd: "/",
+    env: entryEnvironment(launch),
+    logFile: "",
+  });
+  return {
+    name: "plain",
+    get caveat() {
+      const user = isGivenUp() ? "nobody" : "nl's own user, with its files";
+      return `no isolation: tasks run as ${user} and with this machine's network`;
+    },
+    isNamespace: false,
+    ownLimits: [],
+    programs: ["setpriv"],
+    enter(launch) {
+      const fault = plainError(launch);
+      if (fault !== null) return err(`${fault}: --driver process, or docker`);
+      const isNobody = isGivenUp();
+      const home = homeOf(launch);
+      mkdirSync(home, { recursive: !isNobody, mode: 0o700 });
+      if (isNobody) chownSync(home, launch.uid, launch.gid);
+      return ok(entryOf(launch));
+    },
+    join: entryOf,
+    remove: removeDirectory,
+  };
+}
+
+/** What needs a sandbox, in words that go before the way out. */
+function plainError({ spec, mounts, uid }: TaskLaunch): string | null {
+  if (mounts.length > 0)
+    return "a job without a sandbox finds no mounted directories, files or secrets";
+  if (spec.network === "bridge") return "a job without a sandbox has the network of its machine";
+  if (spec.tmpBytes > 0) return "a job without a sandbox has no /tmp of its own";
+  if (spec.devices.length > 0 || spec.gpus !== "") return "devices are given to containers only";
+  if (isRoot() && uid === 0) return "a job without a sandbox does not run as root";
+  if (isImageUser(spec.user)) return "a job without a sandbox takes its user as a number";
+  return !isRoot() && spec.user !== "" ? "a job without a sandbox runs as nl's own user" : null;
+}
+
+/** Outside of nl's directories, which nobody may enter. A name that is taken already fails the start. */
+const directoryOf = (attemptId: AttemptId): string => `/tmp/nl-task-${attemptId}`;
+
+/** By the user whose it is: in such a directory a link could lead root to anywhere. */
+async function removeDirectory(attemptId: AttemptId): Promise<void> {
+  const directory = directoryOf(attemptId);
+  const found = lstatSync(directory, { throwIfNoEntry: false });
+  if (found === undefined) return;
+  const become = becomeUser({ uid: found.uid, gid: found.gid });
+  const env = { PATH: SYSTEM_PATH };
+  await Bun.spawn(["setpriv", ...become, "rm", "-rf", "--", directory], { cwd: "/", env }).exited;
+}

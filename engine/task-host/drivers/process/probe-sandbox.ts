@@ -1,0 +1,58 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { basename, join } from "node:path";
+import type { AttemptId } from "../../../model/ids.ts";
+import { SPEC_DEFAULTS } from "../../../model/job-spec.ts";
+import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
+import { launchProcess } from "./launch-process.ts";
+import type { Sandbox } from "./sandbox.ts";
+
+/** Below the time that an agent waits for its host to tell of its drivers. */
+const PROBE_MILLIS = 10_000;
+
+/** Enters the sandbox once, to run `true`. Empty = it works, else one sentence that says why not. */
+export async function probeSandbox(sandbox: Sandbox, hostDirectory: string): Promise<string> {
+  try {
+    return await enterOnce(sandbox, mkdtempSync(join(hostDirectory, "probe-")));
+  } catch (error) {
+    // A full disk, for example: that passes, and the next look finds it better.
+    return `the sandbox could not be tried out: ${String(error)}`;
+  }
+}
+
+async function enterOnce(sandbox: Sandbox, directory: string): Promise<string> {
+  const signal = AbortSignal.timeout(PROBE_MILLIS);
+  try {
+    const launch = probeLaunch(directory);
+    const started = await launchProcess({ sandbox, launch, cgroup: null, signal });
+    if (signal.aborted) return `the sandbox could not be entered within ${PROBE_MILLIS / 1000} s`;
+    if (!started.ok) return `${started.error.detail}${adviceFor(started.error.detail)}`;
+    const exit = await started.value.exited;
+    return exit.exitCode === 0 ? "" : `\`true\` ended with code ${exit.exitCode} in it`;
+  } finally {
+    await sandbox.remove?.(basename(directory) as AttemptId);
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+function probeLaunch(directory: string): TaskLaunch {
+  const spec = { ...SPEC_DEFAULTS, name: "", command: ["true"], image: "", env: {}, labels: {} };
+  return {
+    // Other hosts of this machine try theirs, too.
+    attemptId: basename(directory) as AttemptId,
+    fence: 0,
+    clusterId: "",
+    spec,
+    directory,
+    env: {},
+    onOutput: () => undefined,
+    ...EMPTY_SANDBOX,
+  };
+}
+
+function adviceFor(detail: string): string {
+  const isForbidden = detail.includes("Operation not permitted") || detail.includes("uid_map");
+  return isForbidden
+    ? " (are unprivileged user namespaces switched off? see sysctl kernel.unprivileged_userns_clone" +
+        " and kernel.apparmor_restrict_unprivileged_userns)"
+    : "";
+}

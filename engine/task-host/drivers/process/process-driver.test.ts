@@ -1,0 +1,176 @@
+import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ok } from "../../../lib/result.ts";
+import type { AttemptId } from "../../../model/ids.ts";
+import { SPEC_DEFAULTS } from "../../../model/job-spec.ts";
+import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
+import { ProcessDriver } from "./process-driver.ts";
+import { readProcess } from "./process-table.ts";
+import type { Sandbox } from "./sandbox.ts";
+
+let directory = "";
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-process-driver-"));
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+/** A sandbox that is entered by running `argv`. */
+function driverOf(
+  argv: readonly string[],
+  hostDirectory = directory,
+  isNamespace = false,
+): ProcessDriver {
+  const sandbox: Sandbox = {
+    name: "plain",
+    caveat: "",
+    isNamespace,
+    ownLimits: [],
+    programs: [],
+    enter: () => ok({ argv, fds: [], cwd: "/", env: {}, logFile: "" }),
+    join: () => ({ argv, fds: [], cwd: "/", env: {}, logFile: "" }),
+  };
+  return new ProcessDriver({ sandbox, cgroups: null, hostDirectory });
+}
+
+const launch = (): TaskLaunch => ({
+  attemptId: "testtesttest.1" as AttemptId,
+  fence: 1,
+  clusterId: "c",
+  directory,
+  env: {},
+  spec: { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} },
+  onOutput: () => undefined,
+  ...EMPTY_SANDBOX,
+});
+
+test("a disk that takes no file makes the driver unusable for now, with the reason", async () => {
+  const driver = driverOf(["/bin/true"], join(directory, "missing"));
+
+  const { status } = await driver.probe();
+
+  expect(status.usable).toBe(false);
+  expect(status.detail).toContain("ENOENT");
+});
+
+test("a process that the machine cannot make is no failure of the job: it runs elsewhere", async () => {
+  const rejection = new Error("EAGAIN: resource temporarily unavailable, posix_spawn '/bin/sh'");
+  const spawning = spyOn(Bun, "spawn").mockImplementation(() => {
+    throw rejection;
+  });
+  const gate = { mayStart: () => true, signal: new AbortController().signal };
+
+  const started = await driverOf(["/bin/true"]).start(launch(), gate);
+
+  spawning.mockRestore();
+  expect(started).toMatchObject({ ok: false, error: { kind: "aborted" } });
+});
+
+test("a sandbox that hangs while it is entered ends when the start is given up", async () => {
+  const driver = driverOf(["/bin/sh", "-c", "/bin/sleep 600 & wait"]);
+  const stop = new AbortController();
+  const starting = driver.start(launch(), { mayStart: () => true, signal: stop.signal });
+
+  setTimeout(() => stop.abort(), 50);
+
+  expect(await starting).toMatchObject({ ok: false, error: { kind: "aborted" } });
+});
+
+test("a sandbox that is being entered when the start is given up is ended as a whole, once it stands", async () => {
+  const stands = join(directory, "stands");
+  const enter = `sleep 0.2; : >${stands}; echo $$ >&3; exec 3>&-; exec /bin/sleep 600`;
+  const stop = new AbortController();
+  const gate = { mayStart: () => true, signal: stop.signal };
+  const starting = driverOf(["/bin/sh", "-c", enter]).start(launch(), gate);
+
+  stop.abort();
+
+  expect(await starting).toMatchObject({ ok: false, error: { kind: "aborted" } });
+  expect(existsSync(stands)).toBe(true);
+});
+
+test("a kill ends what is in a sandbox also before that is bound to its parent", async () => {
+  const pidFile = join(directory, "pid");
+  const main = `echo $$ >${pidFile}; echo $$ >&3; exec 3>&-; exec /bin/sleep 600`;
+  const argv = ["/bin/sh", "-c", `(/bin/sh -c '${main}'; :) & wait`];
+  const gate = { mayStart: () => true, signal: new AbortController().signal };
+  const started = await driverOf(argv, directory, true).start(launch(), gate);
+  if (!started.ok) throw new Error(started.error.detail);
+
+  expect(await started.value.kill()).toBe(true);
+
+  await started.value.exited;
+  const left = () => readProcess(Number(readFileSync(pidFile, "utf8")));
+  // No kernel waits for it here, as it does for all of a real sandbox: KILL takes its moment.
+  while (left()?.isZombie === false) await Bun.sleep(1);
+  expect(left()?.isZombie ?? true).toBe(true);
+});
+
+test("once its first process has ended, no signal goes to that number: it may be another's", async () => {
+  const holder = "setsid env -i /bin/sleep 0.5 & exit 3";
+  const driver = driverOf(["/bin/sh", "-c", `echo $$ >&3; exec 3>&-; ${holder}`]);
+  const gate = { mayStart: () => true, signal: new AbortController().signal };
+  const started = await driver.start(launch(), gate);
+  if (!started.ok) throw new Error(started.error.detail);
+  const { pid, exited, kill, terminate } = started.value;
+  while (existsSync(`/proc/${pid}`)) await Bun.sleep(1);
+  const signals = spyOn(process, "kill");
+
+  const found = [await terminate(), await kill()];
+
+  const signalled = signals.mock.calls.map(([number]) => number);
+  signals.mockRestore();
+  expect(found).toEqual([false, false]);
+  expect(signalled).not.toContain(pid);
+  expect(await exited).toMatchObject({ exitCode: 3 });
+});
+
+test("a shell on a terminal ends with its exit, and not with what it has left running", async () => {
+  const shell = "trap '' HUP; while sleep 0.2; do echo; done & echo $!; exit 3";
+  const enter = `echo $$ >&3; exec 3>&-; test -t 1 || exec /bin/sleep 600; ${shell}`;
+  const gate = { mayStart: () => true, signal: new AbortController().signal };
+  const started = await driverOf(["/bin/sh", "-c", enter]).start(launch(), gate);
+  if (!started.ok) throw new Error(started.error.detail);
+
+  let said = "";
+  const opened = await started.value.open({
+    command: ["sh"],
+    terminal: { columns: 80, rows: 24 },
+    stdin: new ReadableStream(),
+    onOutput: (_, bytes) => {
+      said += Buffer.from(bytes).toString();
+    },
+  });
+
+  if (!opened.ok) throw new Error(opened.error);
+  expect(await opened.value.exited).toBe(3);
+  // Its window may change until the caller knows.
+  await opened.value.resize({ columns: 81, rows: 25 });
+  expect(process.kill(Number(said), "SIGKILL")).toBe(true);
+  await started.value.kill();
+  await started.value.exited;
+});
+
+test("a terminal that nobody reads takes little of what is typed", async () => {
+  const enter = "echo $$ >&3; exec 3>&-; test -t 1 || exec /bin/sleep 600; exec /bin/sleep 0.3";
+  const gate = { mayStart: () => true, signal: new AbortController().signal };
+  const started = await driverOf(["/bin/sh", "-c", enter]).start(launch(), gate);
+  if (!started.ok) throw new Error(started.error.detail);
+  let chunks = 0;
+  async function* typed(): AsyncGenerator<Uint8Array> {
+    for (; chunks < 100; chunks++) yield Buffer.alloc(64 * 1024, "a\n");
+  }
+
+  const opened = await started.value.open({
+    command: ["sh"],
+    terminal: { columns: 80, rows: 24 },
+    stdin: typed(),
+    onOutput: () => undefined,
+  });
+
+  expect(opened.ok && (await opened.value.exited)).toBe(0);
+  expect(chunks).toBeLessThan(10);
+  await started.value.kill();
+  await started.value.exited;
+});

@@ -1,0 +1,121 @@
+import { err, ok, type Result } from "../../../lib/result.ts";
+import type { AttemptId } from "../../../model/ids.ts";
+import type {
+  DriverProbe,
+  ExecLaunch,
+  RunningTask,
+  StartFailure,
+  TaskDriver,
+  TaskLaunch,
+} from "../task-driver.ts";
+import type { Cgroups, TaskCgroup } from "./cgroups.ts";
+import { execInTask } from "./exec.ts";
+import { launchProcess } from "./launch-process.ts";
+import { probeSandbox } from "./probe-sandbox.ts";
+import { processesWithEnvironment, sendSignal } from "./process-table.ts";
+import { isInstalled, marksOf, type Sandbox } from "./sandbox.ts";
+
+/** Runs tasks as processes of this machine, in one kind of sandbox, limited by cgroups if it may. */
+export class ProcessDriver implements TaskDriver {
+  readonly name: Sandbox["name"];
+  readonly outlivesHost = false;
+  readonly #sandbox: Sandbox;
+  readonly #cgroups: Cgroups | null;
+  readonly #hostDirectory: string;
+
+  constructor(options: {
+    readonly sandbox: Sandbox;
+    readonly cgroups: Cgroups | null;
+    readonly hostDirectory: string;
+  }) {
+    this.name = options.sandbox.name;
+    this.#sandbox = options.sandbox;
+    this.#cgroups = options.cgroups;
+    this.#hostDirectory = options.hostDirectory;
+  }
+
+  async probe(): Promise<DriverProbe> {
+    const lacking = this.#sandbox.programs.filter((program) => !isInstalled(program));
+    const failure =
+      lacking.length > 0
+        ? `${lacking.join(", ")} not found: install ${packagesOf(lacking)}`
+        : await probeSandbox(this.#sandbox, this.#hostDirectory);
+    const usable = failure === "";
+    const limits = this.#cgroups?.limits ?? this.#sandbox.ownLimits;
+    const detail = usable ? this.#describe(limits) : failure;
+    return { status: { name: this.name, usable, detail, limits }, runsUnnamed: usable };
+  }
+
+  async start(
+    launch: TaskLaunch,
+    gate: { readonly mayStart: () => boolean; readonly signal: AbortSignal },
+  ): Promise<Result<RunningTask, StartFailure>> {
+    const cgroup = this.#limit(launch);
+    if (!cgroup.ok) return cgroup;
+    if (gate.signal.aborted || !gate.mayStart()) {
+      await cgroup.value?.remove();
+      return err({ kind: "aborted", detail: "" });
+    }
+    const { signal } = gate;
+    const parts = { sandbox: this.#sandbox, launch, cgroup: cgroup.value, signal };
+    const started = await launchProcess(parts);
+    if (!started.ok) {
+      await this.#sandbox.remove?.(launch.attemptId);
+      return started;
+    }
+    const task = started.value;
+    const open = (program: ExecLaunch) =>
+      execInTask({ ...parts, mainPid: task.mainPid() }, program);
+    return ok({ ...task, open });
+  }
+
+  /** Sandboxed tasks end with their host. What a plain one left behind ends here. */
+  async adopt(launch: TaskLaunch): Promise<null> {
+    const cgroup = this.#cgroups?.find(launch.attemptId) ?? null;
+    for (let round = 0; round < 100; round++) {
+      const marked = processesWithEnvironment(marksOf(launch.env));
+      const left = new Set([...(cgroup?.processes() ?? []), ...marked]);
+      if (left.size === 0) break;
+      for (const pid of left) sendSignal(pid, "SIGKILL");
+      await Bun.sleep(20);
+    }
+    await cgroup?.remove();
+    return null;
+  }
+
+  async remove(attemptId: AttemptId): Promise<void> {
+    await this.#cgroups?.find(attemptId)?.remove();
+    await this.#sandbox.remove?.(attemptId);
+  }
+
+  async sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void> {
+    for (const name of (await this.#cgroups?.names()) ?? []) {
+      if (isKnown(name as AttemptId)) continue;
+      const cgroup = this.#cgroups?.find(name) ?? null;
+      cgroup?.kill();
+      await cgroup?.remove();
+    }
+  }
+
+  #limit({ attemptId, spec }: TaskLaunch): Result<TaskCgroup | null, StartFailure> {
+    const { resources, tmpBytes } = spec;
+    // What lies in /tmp is memory, too.
+    const memoryBytes = resources.memoryBytes + tmpBytes;
+    try {
+      return ok(this.#cgroups?.create(attemptId, { ...resources, memoryBytes }) ?? null);
+    } catch (error) {
+      const detail = `the kernel refused the limits of this job: ${String(error)}`;
+      return err({ kind: "not-started", detail });
+    }
+  }
+
+  #describe(limits: readonly string[]): string {
+    const missing = ["memory", "cpu", "pids"].filter((limit) => !limits.includes(limit));
+    const unlimited = missing.length > 0 ? `not limited here: ${missing.join(", ")}` : "";
+    return [this.#sandbox.caveat, unlimited].filter(Boolean).join("; ");
+  }
+}
+
+function packagesOf(programs: readonly string[]): string {
+  return programs.includes("bwrap") ? "bubblewrap (and util-linux)" : "util-linux";
+}

@@ -1,0 +1,47 @@
+import { closeSync } from "node:fs";
+import { OutputThrottle } from "../output-throttle.ts";
+
+export type PipeReader = {
+  /** Resolves when every writer has closed the pipe, or after `cancel`. */
+  readonly ended: Promise<void>;
+  /** Whoever takes the bytes has no room for more yet. */
+  readonly isHeld: () => boolean;
+  /** So many have arrived. */
+  readonly bytes: () => number;
+  cancel(): void;
+};
+
+/**
+ * Hands over what arrives on the pipe, chunk by chunk, and closes `fd` at its end. Nothing is read
+ * until a promise that `onBytes` returned has resolved: then its writers have to wait, too.
+ */
+export function readPipe(
+  fd: number,
+  onBytes: (bytes: Uint8Array) => void | Promise<void>,
+): PipeReader {
+  const reader = Bun.file(fd).stream().getReader();
+  const gate = new OutputThrottle();
+  let isHeld = false;
+  let bytes = 0;
+  const drain = async (): Promise<void> => {
+    for (;;) {
+      const { value, done } = await reader.read();
+      if (done) return;
+      bytes += value.length;
+      const room = onBytes(value);
+      if (room !== undefined) {
+        isHeld = true;
+        await room;
+        isHeld = false;
+      }
+      const pause = gate.pauseAfter(value.length);
+      if (pause > 0) await Bun.sleep(pause);
+    }
+  };
+  // A pipe that breaks has ended.
+  const ended = drain()
+    .catch(() => undefined)
+    .finally(() => closeSync(fd));
+  const cancel = () => void reader.cancel().catch(() => undefined);
+  return { ended, isHeld: () => isHeld, bytes: () => bytes, cancel };
+}

@@ -1,0 +1,87 @@
+import {
+  chmodSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { type Mount, NOBODY_ID, type TaskLaunch } from "../task-driver.ts";
+
+/** Links into /usr on most systems, directories of their own on others. */
+const MERGED = ["/bin", "/sbin", "/lib", "/lib32", "/lib64"];
+
+/** What programs from /usr need to find libraries, time zones, services and certificates. */
+export const SYSTEM_FILES: readonly string[] = [
+  ...["/etc/alternatives", "/etc/ld.so.cache", "/etc/ld.so.conf", "/etc/ld.so.conf.d"],
+  ...["/etc/localtime", "/etc/timezone", "/etc/protocols", "/etc/services"],
+  ...["/etc/ssl", "/etc/pki", "/etc/ca-certificates"],
+];
+
+/** Where a link of the system's root points to; null = a directory of its own. */
+export function mergedDirectories(): readonly {
+  readonly path: string;
+  readonly link: string | null;
+}[] {
+  return MERGED.flatMap((path) => {
+    const found = lstatSync(path, { throwIfNoEntry: false });
+    if (found === undefined) return [];
+    return [{ path, link: found.isSymbolicLink() ? readlinkSync(path) : null }];
+  });
+}
+
+/**
+ * Files of the task's own in /etc: a user with a name, and names that resolve. Without a network
+ * that is `localhost` alone.
+ */
+export function ownSystemFiles(launch: TaskLaunch): readonly Mount[] {
+  const directory = join(launch.directory, "etc");
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  return Object.entries(contents(launch)).map(([name, content]) => {
+    const source = join(directory, name);
+    writeFileSync(source, content);
+    // The host's mask would keep the task out.
+    chmodSync(source, 0o644);
+    return { source, target: `/etc/${name}`, readOnly: true };
+  });
+}
+
+function contents({ spec, uid, gid }: TaskLaunch): Readonly<Record<string, string>> {
+  const hosts = spec.network === "host" ? readText("/etc/hosts") : LOCALHOST;
+  const resolvers = { none: "", host: readText("/etc/resolv.conf"), bridge: outerResolvers() };
+  const user = uid === NOBODY_ID ? "" : `job:x:${uid}:${gid}:job:/tmp:/bin/sh\n`;
+  const group = gid === NOBODY_ID ? "" : `job:x:${gid}:\n`;
+  return {
+    hosts: `${hosts}127.0.0.1 job\n`,
+    "resolv.conf": resolvers[spec.network],
+    "nsswitch.conf": "passwd: files\ngroup: files\nhosts: files dns\nservices: files\n",
+    passwd: `${user}nobody:x:${NOBODY_ID}:${NOBODY_ID}:nobody:/tmp:/bin/sh\n`,
+    group: `${group}nogroup:x:${NOBODY_ID}:\n`,
+  };
+}
+
+const LOCALHOST = "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n";
+
+/**
+ * The name servers that can be reached from outside of the machine's own loopback. Where a local one
+ * stands before them, systemd keeps the list of those that it asks.
+ */
+function outerResolvers(): string {
+  const isLocal = /^\s*nameserver\s+(127\.|::1)/;
+  const files = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"];
+  for (const lines of files.map((path) => readText(path).split("\n"))) {
+    const outer = lines.filter((line) => !isLocal.test(line));
+    if (outer.some((line) => /^\s*nameserver\s/.test(line))) return `${outer.join("\n")}\n`;
+  }
+  return "";
+}
+
+/** A machine without such a file has nothing to say in it. */
+function readText(path: string): string {
+  try {
+    return readFileSync(path, "utf8").replace(/\n*$/, "\n");
+  } catch {
+    return "";
+  }
+}

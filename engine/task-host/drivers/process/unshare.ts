@@ -1,0 +1,163 @@
+import { join } from "node:path";
+import { err, ok } from "../../../lib/result.ts";
+import type { Mount, TaskLaunch } from "../task-driver.ts";
+import {
+  entryEnvironment,
+  FIRST_SANDBOX_FD,
+  limitProcesses,
+  mainProgram,
+  openEnvironment,
+  quoted,
+  verifyIds,
+} from "./main-program.ts";
+import { nsenterCommand } from "./nsenter.ts";
+import { pastaError, pastaNetwork } from "./pasta.ts";
+import { GIVE_UP, isRoot, type Sandbox, SHARED_MEMORY_BYTES, tmpBytesOf } from "./sandbox.ts";
+import { ownSystemFiles, SYSTEM_FILES } from "./system-files.ts";
+import { unsupportedOption } from "./unsupported-options.ts";
+
+const HOME = "/tmp";
+
+/**
+ * Namespaces by util-linux alone, for machines without bubblewrap: a read-only root and no
+ * capabilities, but no filter on system calls.
+ */
+export function unshareSandbox(): Sandbox {
+  return {
+    name: "unshare",
+    caveat: "no filter on system calls, unlike bubblewrap",
+    isNamespace: true,
+    ownLimits: isRoot() ? [] : ["pids"],
+    programs: ["unshare", "setpriv", "mount", "chroot"],
+    enter(launch) {
+      const fault = unsupportedOption(launch) ?? pastaError(launch);
+      if (fault !== null) return err(fault);
+      const network = launch.spec.network === "bridge" ? pastaNetwork(launch) : null;
+      return ok({
+        argv: ["setpriv", "--pdeathsig=KILL", ...(network?.argv ?? []), ...unshareArgv(launch)],
+        fds: [openEnvironment(launch, HOME)],
+        cwd: "/",
+        env: entryEnvironment(launch),
+        logFile: network?.logFile ?? "",
+      });
+    },
+    join(launch, { pid }) {
+      const place = nsenterCommand(pid, FIRST_SANDBOX_FD);
+      return {
+        argv: ["setpriv", "--pdeathsig=KILL", ...asTask(launch, place.argv)],
+        fds: [openEnvironment(launch, HOME), ...place.fds],
+        cwd: "/",
+        env: entryEnvironment(launch),
+        logFile: "",
+      };
+    },
+  };
+}
+
+function unshareArgv(launch: TaskLaunch): readonly string[] {
+  const { uid, gid, spec } = launch;
+  const asUser = ["--user", `--map-user=${uid}`, `--map-group=${gid}`, "--keep-caps"];
+  return [
+    ...["unshare", ...(isRoot() ? [] : asUser), ...(spec.network === "none" ? ["--net"] : [])],
+    ...["--mount", "--pid", "--ipc", "--uts", "--cgroup", "--fork", "--kill-child=KILL"],
+    ...[
+      "/bin/sh",
+      "-c",
+      setup(launch),
+      "nl",
+      ...(isRoot() ? leaveRoot(launch) : [...leave(launch), ...GIVE_UP]),
+    ],
+    // Processes are counted per user and user namespace: only who has one can be limited so.
+    ...mainProgram(
+      launch,
+      HOME,
+      isRoot() ? verifyIds(launch) : limitProcesses(spec.resources.pids),
+    ),
+  ];
+}
+
+/** As at the task's own start, nothing that the job could have brought along runs as root. */
+function asTask(
+  launch: TaskLaunch,
+  [nsenter = "", ...place]: readonly string[],
+): readonly string[] {
+  const main = mainProgram(launch, HOME, isRoot() ? verifyIds(launch) : "");
+  if (!isRoot()) return [nsenter, ...place, "setpriv", ...GIVE_UP, ...main];
+  const withoutWayUp = ["--no-new-privs", "--inh-caps=-all", "--ambient-caps=-all"];
+  const user = [`--setuid=${launch.uid}`, `--setgid=${launch.gid}`];
+  return ["setpriv", ...withoutWayUp, nsenter, ...user, ...place, ...main];
+}
+
+const leave = (launch: TaskLaunch): readonly string[] => ["chroot", rootOf(launch), "setpriv"];
+
+/** `chroot` changes the user, too: so nothing that the job could have brought along runs as root. */
+const leaveRoot = (launch: TaskLaunch): readonly string[] => [
+  ...["setpriv", "--inh-caps=-all,+sys_chroot,+setuid,+setgid"],
+  // In one step the kernel would refuse the first for the second.
+  ...["setpriv", "--no-new-privs", "--bounding-set=-all"],
+  ...["chroot", `--userspec=+${launch.uid}:+${launch.gid}`, "--groups="],
+  ...[rootOf(launch), "setpriv", "--inh-caps=-all"],
+];
+
+/** Below no directory that a job may mount, so that it hides none of them. */
+const rootOf = ({ directory }: TaskLaunch): string => join(directory, "root");
+
+/**
+ * Runs as the first process of the new namespaces. It stays: were the command itself the first
+ * process, signals without a handler would not reach it. What it says on stderr until the root
+ * stands tells why it does not; after that stderr belongs to the command alone.
+ */
+const setup = (launch: TaskLaunch): string => `
+set -e
+root=${quoted(rootOf(launch))}
+mkdir -p "$root"
+mount -t tmpfs -o nosuid,nodev,size=1m,mode=755 nl "$root"
+cd "$root"
+mkdir usr proc dev tmp etc
+place() {
+  if [ -d "$1" ]; then [ -d ".$2" ] || mkdir -p ".$2"
+  else [ -d ".\${2%/*}" ] || mkdir -p ".\${2%/*}"; : >>".$2"; fi
+  mount -o "rbind,$3,nosuid,nodev" "$1" ".$2"
+}
+place /usr /usr ro
+for directory in /bin /sbin /lib /lib32 /lib64; do
+  if [ -L $directory ]; then ln -s "$(readlink $directory)" .$directory
+  elif [ -d $directory ]; then place $directory $directory ro; fi
+done
+files=
+for path in ${SYSTEM_FILES.join(" ")}; do
+  if [ -d $path ]; then place $path $path ro; elif [ -e $path ]; then files="$files $path"; fi
+done
+cp -L $files ${ownSystemFiles(launch)
+  .map(({ source }) => quoted(source))
+  .join(" ")} etc
+for name in null zero full random urandom; do
+  : > dev/$name; mount --bind /dev/$name dev/$name
+done
+ln -s /proc/self/fd dev/fd
+ln -s /proc/self/fd/0 dev/stdin
+ln -s /proc/self/fd/1 dev/stdout
+ln -s /proc/self/fd/2 dev/stderr
+mkdir dev/shm
+mount -t tmpfs -o nosuid,nodev,size=${SHARED_MEMORY_BYTES},mode=1777 shm dev/shm
+mount -t proc -o nosuid,nodev,noexec proc proc
+for name in sys sysrq-trigger irq bus; do
+  if [ -e proc/$name ]; then mount --bind proc/$name proc/$name
+    mount -o remount,bind,ro,nosuid,nodev,noexec proc/$name; fi
+done
+mount -t tmpfs -o nosuid,nodev,size=${tmpBytesOf(launch.spec)},mode=1777 tmp tmp
+${launch.mounts.map(placed).join("\n")}
+hostname job 2>/dev/null || true
+${launch.spec.network === "none" ? LOOPBACK : ""}
+mount -o remount,bind,ro,nosuid,nodev "$root"
+set +e
+exec 9>&2 2>/dev/null
+(exec 2>&9 9>&-; exec "$@")
+exit $?
+`;
+
+/** Whatever this machine has for it; without either `localhost` resolves, but nothing listens. */
+const LOOPBACK = "ip link set lo up 2>/dev/null || ifconfig lo up 2>/dev/null || true";
+
+const placed = ({ source, target, readOnly }: Mount): string =>
+  `place ${quoted(source)} ${quoted(target)} ${readOnly ? "ro" : "rw"}`;

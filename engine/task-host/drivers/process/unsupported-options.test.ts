@@ -1,0 +1,87 @@
+import { expect, spyOn, test } from "bun:test";
+import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { AttemptId } from "../../../model/ids.ts";
+import { type JobSpec, SPEC_DEFAULTS } from "../../../model/job-spec.ts";
+import { EMPTY_SANDBOX, type Mount, type TaskLaunch } from "../task-driver.ts";
+import { plainSandbox } from "./plain.ts";
+import { unsupportedOption } from "./unsupported-options.ts";
+
+const launch = (spec: Partial<JobSpec>, ...targets: readonly string[]): TaskLaunch => ({
+  attemptId: "testtesttest.1" as AttemptId,
+  fence: 1,
+  clusterId: "c",
+  directory: "/",
+  env: {},
+  spec: { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {}, ...spec },
+  onOutput: () => undefined,
+  ...EMPTY_SANDBOX,
+  mounts: targets.map((target) => ({ source: "/srv", target, readOnly: true })),
+});
+
+test("a place without special wishes can be had", () => {
+  expect(
+    unsupportedOption(launch({ user: "1000:1000" }, "/data", "/data2", "/etc/app/conf")),
+  ).toBeNull();
+});
+
+test.each([
+  ["devices", launch({ devices: ["/dev/fuse"] })],
+  ["GPUs", launch({ gpus: "all" })],
+  ["the name alice", launch({ user: "alice" })],
+  ["/usr/bin", launch({}, "/data", "//usr/./bin/")],
+  ["/etc/ld.so.preload", launch({}, "/etc/ld.so.preload")],
+])("%s is refused by name, with the way out", (name, asked) => {
+  expect(unsupportedOption(asked)).toContain(name);
+  expect(unsupportedOption(asked)).toContain("--");
+});
+
+test.skipIf(process.getuid?.() !== 0)("root mounts nothing in a directory of a job's", () => {
+  expect(unsupportedOption(launch({}, "/data/in", "/data"))).toContain(
+    "/data/in lies in another directory",
+  );
+});
+
+test.each([
+  ["folders", launch({}, "/data")],
+  ["network", launch({ network: "bridge" })],
+  ["/tmp", launch({ tmpBytes: 1024 ** 2 })],
+])("without a sandbox %s cannot be had, and is refused", (name, asked) => {
+  const entry = plainSandbox().enter(asked);
+
+  expect(entry).toMatchObject({ ok: false, error: expect.stringContaining(name) });
+});
+
+test("an ordinary user's sandbox mounts nothing through a link, or where another job could make one", () => {
+  const source = mkdtempSync(join(tmpdir(), "nl-nested-"));
+  symlinkSync("/elsewhere", join(source, "link"));
+  const getuid = spyOn(process, "getuid").mockReturnValue(1234);
+  const faultOf = (target: string, outer: Partial<Mount> = {}) => {
+    const inner = { source: "/srv", target, readOnly: true };
+    const mounts = [{ source, target: "/work", readOnly: false, ...outer }, inner];
+    return unsupportedOption({ ...launch({}), mounts }) !== null;
+  };
+
+  const faults = [
+    faultOf("/work/link/x"),
+    faultOf("/work/link"),
+    faultOf("/work/x", { isShared: true }),
+    faultOf("/work/x"),
+  ];
+  getuid.mockRestore();
+  rmSync(source, { recursive: true });
+
+  expect(faults).toEqual([true, true, true, false]);
+});
+
+test("root's sandbox takes no file that selects libraries for the programs that set it up", () => {
+  const getuid = spyOn(process, "getuid").mockReturnValue(0);
+
+  const faults = ["/etc/nsswitch.conf", "/etc/alternatives"].map((path) =>
+    unsupportedOption(launch({}, path)),
+  );
+  getuid.mockRestore();
+
+  for (const fault of faults) expect(fault).toContain("is the machine's own");
+});

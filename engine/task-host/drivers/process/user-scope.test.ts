@@ -1,0 +1,47 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, join } from "node:path";
+import { inUserScope, userScope } from "./user-scope.ts";
+
+/** A stand-in for systemd-run: it notes how it was called. */
+
+let directory = "";
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-scope-"));
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+function run(systemdRun: string) {
+  const script = `#!/bin/sh\necho "$*" >>${directory}/calls\n${systemdRun}\n`;
+  writeFileSync(join(directory, "systemd-run"), script, { mode: 0o755 });
+  const command = inUserScope(["sh", "-c", 'echo "$$ $1"; exit 3', "sh", "a  b"]);
+  const env = { PATH: [directory, process.env["PATH"]].join(delimiter) };
+  const child = Bun.spawnSync([...command], { env });
+  return { ...child, said: child.stdout.toString() };
+}
+
+test("runs a command in a delegated scope of the user's manager, once, under its own process id", () => {
+  const { exitCode, pid, said } = run('while [ "$1" != -- ]; do shift; done; shift; exec "$@"');
+
+  expect([exitCode, said]).toEqual([3, `${pid} a  b\n`]);
+  const [, call] = readFileSync(join(directory, "calls"), "utf8").split("\n");
+  expect(call).toStartWith("--user --scope --quiet --collect --property=Delegate=yes");
+  expect(call).toContain(`--unit=nl-task-host-${pid} -- sh -c`);
+});
+
+test("runs it all the same where there is no such manager", () => {
+  const { exitCode, pid, said, stderr } = run("echo 'Failed to connect to bus' >&2; exit 1");
+
+  expect([exitCode, said, stderr.toString()]).toEqual([3, `${pid} a  b\n`, ""]);
+});
+
+test("takes no other group for its own", () => {
+  const manager = "/user.slice/user-1000.slice/user@1000.service/app.slice";
+
+  expect(userScope(`0::${manager}/nl-task-host-7.scope\n`)).toBe(
+    `/sys/fs/cgroup${manager}/nl-task-host-7.scope`,
+  );
+  expect(userScope(`0::${manager}/vte-spawn-7.scope\n`)).toBeNull();
+  expect(userScope("4:memory:/nl-task-host-7.scope\n0::/\n")).toBeNull();
+});

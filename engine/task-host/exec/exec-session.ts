@@ -1,0 +1,194 @@
+import type { ExecCall, ExecUpdate } from "../../platform/task-exec.ts";
+import { afterMillis } from "../after-millis.ts";
+import type {
+  ExecLaunch,
+  OutputStream,
+  RunningExec,
+  TerminalSize,
+} from "../drivers/task-driver.ts";
+import { Changes } from "../tasks/changes.ts";
+import { TaskInput } from "../tasks/task-input.ts";
+
+/** Held for a caller that reads slowly; then the program waits. */
+const HELD_BYTES_MAX = 1024 * 1024;
+/** A terminal waits for nobody: what it shows beyond this is left out. */
+const SHOWN_BYTES_MAX = 8 * HELD_BYTES_MAX;
+const ANSWER_BYTES_MAX = 256 * 1024;
+/** A caller that gets no answer for long takes the node for dead. */
+const WAIT_MILLIS_MAX = 2_000;
+/** A caller that lives asks every few seconds. */
+const SILENCE_MILLIS = 30_000;
+
+const STREAMS: Readonly<Record<OutputStream, number>> = { stdout: 1, stderr: 2 };
+
+type Chunk = { readonly stream: number; readonly data: Uint8Array };
+
+/** One program beside that of a task, between its caller and the driver that runs it. */
+export class ExecSession {
+  readonly #input = new TaskInput();
+  readonly #changes = new Changes();
+  readonly #onForgotten: () => void;
+  readonly #silenceMillis: number;
+  /** Written, and not known to have arrived. */
+  #chunks: Chunk[] = [];
+  #heldFrom = 0;
+  #heldBytes = 0;
+  #leftOut = 0;
+  #size: TerminalSize | null;
+  #running: RunningExec | null = null;
+  #exitCode: number | null = null;
+  #isTold = false;
+  #isClosed = false;
+  /** One for all that wait: a terminal writes on, and each chunk of it would wait by itself. */
+  #room: Promise<void> | null = null;
+  #cancelSilence: () => void = () => undefined;
+
+  constructor(
+    { columns, rows }: Pick<ExecCall, "columns" | "rows">,
+    options: { readonly onForgotten: () => void; readonly silenceMillis?: number },
+  ) {
+    this.#size = columns > 0 && rows > 0 ? { columns, rows } : null;
+    this.#onForgotten = options.onForgotten;
+    this.#silenceMillis = options.silenceMillis ?? SILENCE_MILLIS;
+    this.#heard();
+  }
+
+  /** It has ended, and its caller was told how. */
+  get isOver(): boolean {
+    return this.#isTold;
+  }
+
+  launch(command: readonly string[]): ExecLaunch {
+    return {
+      command,
+      terminal: this.#size,
+      stdin: this.#input,
+      onOutput: (stream, bytes) => this.#take(STREAMS[stream], bytes),
+    };
+  }
+
+  run(running: RunningExec): void {
+    this.#running = running;
+    void running.exited.then((exitCode) => {
+      this.#exitCode = exitCode;
+      this.#input.close();
+      this.#changes.tell();
+    });
+  }
+
+  async exchange(call: ExecCall): Promise<ExecUpdate> {
+    this.#heard();
+    if (call.stop) await this.#running?.kill();
+    await this.#resize(call);
+    const { inputOffset: offset, input: data, inputEnd: end } = call;
+    if (data.length > 0 || end) {
+      const { offset: inputOffset, closed } = await this.#input.write({ offset, data, end });
+      return { inputOffset, inputClosed: closed, output: [] };
+    }
+    this.#forgetBefore(call.outputOffset);
+    const until = performance.now() + Math.min(call.waitMillis, WAIT_MILLIS_MAX);
+    while (this.#chunks.length === 0 && this.#exitCode === null) {
+      const left = until - performance.now();
+      if (left <= 0) break;
+      await this.#changes.next(left);
+    }
+    const output = this.#next();
+    const isFinished = this.#exitCode !== null && output.length === 0;
+    this.#isTold ||= isFinished;
+    return {
+      inputOffset: offset,
+      inputClosed: false,
+      output,
+      exitCode: isFinished ? (this.#exitCode ?? 0) : undefined,
+    };
+  }
+
+  /** Who began it has gone, or it never ran. */
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelSilence();
+    this.#input.close();
+    // It is asked again by nobody; and what nobody catches would end the host, with all its tasks.
+    void this.#running?.kill().catch(() => undefined);
+    this.#chunks = [];
+    this.#heldBytes = 0;
+    this.#changes.tell();
+  }
+
+  #take(stream: number, bytes: Uint8Array): Promise<void> | undefined {
+    // Its last words: nobody would ever make room for them.
+    if (this.#isClosed) return;
+    if (this.#size !== null && this.#heldBytes >= SHOWN_BYTES_MAX) {
+      this.#leftOut += bytes.length;
+      return;
+    }
+    this.#hold({ stream, data: Uint8Array.from(bytes) });
+    if (this.#heldBytes < HELD_BYTES_MAX) return;
+    this.#room ??= this.#untilRoom();
+    return this.#room;
+  }
+
+  #hold(chunk: Chunk): void {
+    this.#chunks.push(chunk);
+    this.#heldBytes += chunk.data.length;
+    this.#changes.tell();
+  }
+
+  async #untilRoom(): Promise<void> {
+    while (this.#heldBytes >= HELD_BYTES_MAX) await this.#changes.next();
+    this.#room = null;
+  }
+
+  #forgetBefore(offset: number): void {
+    let arrived = Math.min(offset - this.#heldFrom, this.#heldBytes);
+    if (arrived <= 0) return;
+    this.#heldFrom += arrived;
+    this.#heldBytes -= arrived;
+    while (arrived > 0) {
+      const chunk = this.#chunks.shift();
+      if (chunk === undefined) break;
+      if (chunk.data.length > arrived) {
+        this.#chunks.unshift({ ...chunk, data: chunk.data.subarray(arrived) });
+      }
+      arrived -= Math.min(arrived, chunk.data.length);
+    }
+    this.#tellLeftOut();
+    this.#changes.tell();
+  }
+
+  /** There is room again, and the place where something is missing is said. */
+  #tellLeftOut(): void {
+    if (this.#leftOut === 0 || this.#heldBytes > 0) return;
+    const note = `\r\n[nl: ${this.#leftOut} bytes that came too fast are not shown]\r\n`;
+    this.#leftOut = 0;
+    this.#hold({ stream: STREAMS.stdout, data: Buffer.from(note) });
+  }
+
+  #next(): readonly Chunk[] {
+    const next: Chunk[] = [];
+    let room = ANSWER_BYTES_MAX;
+    for (const chunk of this.#chunks) {
+      if (room === 0) break;
+      const data = chunk.data.subarray(0, room);
+      room -= data.length;
+      next.push({ ...chunk, data });
+    }
+    return next;
+  }
+
+  async #resize({ columns, rows }: ExecCall): Promise<void> {
+    const size = this.#size;
+    if (size === null || columns === 0 || rows === 0) return;
+    if (size.columns === columns && size.rows === rows) return;
+    this.#size = { columns, rows };
+    await this.#running?.resize(this.#size);
+  }
+
+  #heard(): void {
+    this.#cancelSilence();
+    this.#cancelSilence = afterMillis(this.#silenceMillis, () => {
+      this.close();
+      this.#onForgotten();
+    });
+  }
+}

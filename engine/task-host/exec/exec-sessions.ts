@@ -1,0 +1,49 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { ExecCall, ExecUpdate } from "../../platform/task-exec.ts";
+import type { TaskHostError } from "../../platform/task-host.ts";
+import type { ExecLaunch, RunningExec } from "../drivers/task-driver.ts";
+import { ExecSession } from "./exec-session.ts";
+
+/** On one machine. Each may hold some megabytes of output. */
+const PROGRAMS_MAX = 64;
+
+type Open = (program: ExecLaunch) => Promise<Result<RunningExec, string>>;
+
+/** The programs that people run beside those of tasks. Nothing of them is kept. */
+export class ExecSessions {
+  readonly #programs = new Map<string, ExecSession>();
+
+  /** `open` runs one in the place of the task; null: that one does not run. */
+  async exchange(call: ExecCall, open: Open | null): Promise<Result<ExecUpdate, TaskHostError>> {
+    const key = `${call.attemptId} ${call.programId}`;
+    const known = this.#programs.get(key);
+    if (known !== undefined) return ok(await known.exchange(call));
+    if (call.command.length === 0) return refused("that program is over: begin it again");
+    if (open === null) return refused("its program does not run at this moment");
+    if (this.#programs.size >= PROGRAMS_MAX) this.#forgetOver();
+    if (this.#programs.size >= PROGRAMS_MAX) {
+      return refused(`${PROGRAMS_MAX} programs run beside the jobs of this node already`);
+    }
+    const program = new ExecSession(call, { onForgotten: () => this.#programs.delete(key) });
+    this.#programs.set(key, program);
+    const running = await open(program.launch(call.command)).catch((error) => err(String(error)));
+    if (!running.ok) {
+      program.close();
+      this.#programs.delete(key);
+      return refused(running.error);
+    }
+    program.run(running.value);
+    return ok(await program.exchange(call));
+  }
+
+  /** Each stays for a while after its end: its last call may come again. */
+  #forgetOver(): void {
+    for (const [key, program] of this.#programs) {
+      if (!program.isOver) continue;
+      program.close();
+      this.#programs.delete(key);
+    }
+  }
+}
+
+const refused = (detail: string) => err<TaskHostError>({ kind: "refused", detail });

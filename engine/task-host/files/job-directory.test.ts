@@ -1,0 +1,98 @@
+import { afterAll, expect, test } from "bun:test";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { JobDirectory } from "./job-directory.ts";
+
+const place = mkdtempSync(join(tmpdir(), "nl-remove-"));
+afterAll(() => rmSync(place, { recursive: true, force: true }));
+
+/** Root may remove anything; without its capabilities it is an owner like others. */
+const asOwner =
+  process.getuid?.() === 0 ? ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] : [];
+
+test("a directory that a build has made read-only goes, also where nl is not root", async () => {
+  const directory = join(place, "work");
+  mkdirSync(join(directory, "module/deep"), { recursive: true });
+  writeFileSync(join(directory, "module/deep/file"), "x");
+  for (const path of ["module/deep", "module"]) chmodSync(join(directory, path), 0o500);
+  const [plain, ours] = [`rm -r ${directory}`, join(import.meta.dir, "job-directory.ts")];
+  const script = `await (await import("${ours}")).JobDirectory.remove("${directory}")`;
+
+  const refused = Bun.spawnSync([...asOwner, "sh", "-c", plain]);
+  const removed = Bun.spawnSync([...asOwner, process.execPath, "-e", script]);
+
+  expect(refused.exitCode).not.toBe(0);
+  expect([removed.exitCode, `${removed.stderr}`]).toEqual([0, ""]);
+  expect(existsSync(directory)).toBe(false);
+});
+
+/** A job's directory with `a/one` and `a/two`, and one outside with the same names. */
+function twins() {
+  const root = mkdtempSync(join(place, "twins-"));
+  const [job, outside] = [join(root, "job"), join(root, "outside")];
+  for (const [directory, text] of [
+    [join(job, "a"), "own"],
+    [outside, "secret"],
+  ] as const) {
+    mkdirSync(directory, { recursive: true });
+    for (const name of ["one", "two"]) writeFileSync(join(directory, name), text);
+  }
+  return { root, job, outside };
+}
+
+test("a directory that is replaced by a link during a walk leads nowhere", async () => {
+  const { root, job, outside } = twins();
+  using directory = JobDirectory.open(job);
+  const taken: string[] = [];
+
+  for await (const entry of directory.files()) {
+    if (taken.length === 0) {
+      renameSync(join(job, "a"), join(job, "moved"));
+      symlinkSync(outside, join(job, "a"));
+    }
+    const target = join(root, `taken-${taken.length}`);
+    if (entry.kind === "file" && (await entry.moveTo(target)))
+      taken.push(readFileSync(target, "utf8"));
+  }
+
+  expect(taken).toEqual(["own", "own"]);
+  expect(readdirSync(outside).sort()).toEqual(["one", "two"]);
+});
+
+test("a file that is replaced by a link after it was found is not taken", async () => {
+  const { root, job, outside } = twins();
+  using directory = JobDirectory.open(job);
+  const moved: boolean[] = [];
+
+  for await (const entry of directory.files()) {
+    rmSync(join(job, `${entry.path}`));
+    symlinkSync(join(outside, "one"), join(job, `${entry.path}`));
+    if (entry.kind === "file") moved.push(await entry.moveTo(join(root, "taken")));
+  }
+
+  expect(moved).toEqual([false, false]);
+});
+
+test("removal follows no link, and copes with any depth and any name", async () => {
+  const { job, outside } = twins();
+  symlinkSync(outside, join(job, "link"));
+  writeFileSync(Buffer.concat([Buffer.from(`${job}/`), Buffer.from([0xff])]), "");
+  mkdirSync(join(job, "d/".repeat(700)), { recursive: true });
+
+  await JobDirectory.remove(job);
+
+  expect(existsSync(job)).toBe(false);
+  expect(readdirSync(outside).sort()).toEqual(["one", "two"]);
+});

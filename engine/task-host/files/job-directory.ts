@@ -1,0 +1,337 @@
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  constants,
+  fchmodSync,
+  fchownSync,
+  fstatSync,
+  lchownSync,
+  linkSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  rmdirSync,
+  type Stats,
+  statSync,
+  symlinkSync,
+  unlinkSync,
+} from "node:fs";
+import { chmod, copyFile, lstat, readdir, rename, rmdir, unlink } from "node:fs/promises";
+import { setImmediate } from "node:timers/promises";
+
+/** The fault is in a path or an archive that the job supplied: another try would fail, too. */
+export class JobPathError extends Error {}
+
+export type Ids = { readonly uid: number; readonly gid: number };
+
+/** How entries are created. The owner is set only where nl is root. */
+export type Creation = { readonly owner: Ids; readonly directoryMode: number };
+
+/** Relative to the directory. File names are bytes, and need not be UTF-8. */
+type Path = string | Buffer;
+
+export type FoundEntry =
+  | {
+      readonly kind: "file";
+      readonly path: Buffer;
+      readonly stats: Stats;
+      /** Valid until the walk goes on. False: it is not a regular file any more. */
+      readonly moveTo: (target: string) => Promise<boolean>;
+    }
+  | { readonly kind: "unreadable" | "too-deep"; readonly path: Buffer };
+
+type Budget = { seen: number; readonly entriesMax: number };
+
+/** The same on x86-64 and arm64; `fs.constants` lacks it. */
+const O_PATH = 0o10000000;
+const O_CLOEXEC = 0o2000000;
+const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
+const OPEN_ENTRY = O_PATH | O_NOFOLLOW | O_CLOEXEC;
+
+/** Each level of a walk holds a file descriptor. */
+const DEPTH_MAX = 256;
+/** Entries handled before other work of the host gets its turn. */
+const BATCH = 128;
+
+/**
+ * The only way in which the task host touches a directory whose content a job or its submitter
+ * controls. Every step opens a single name relative to an open directory and never follows a symbolic
+ * link, so no operation leaves the directory, even while the job replaces parts of the path.
+ * `/proc/self/fd/N/name` stands in for `openat(N, name)`, which Bun lacks.
+ */
+export class JobDirectory {
+  readonly #fd: number;
+
+  private constructor(path: Path) {
+    this.#fd = openSync(path, OPEN_ENTRY | O_DIRECTORY);
+  }
+
+  /** The directories above `path` must be out of the job's reach. Use it with `using`. */
+  static open(path: string): JobDirectory {
+    return new JobDirectory(path);
+  }
+
+  /** Removes `path` with all that a job has left in it. A path that does not exist is no error. */
+  static async remove(path: string): Promise<void> {
+    if (await unlinkUnlessDirectory(path)) return;
+    using root = new JobDirectory(path);
+    // Each pass lifts what lies too deep up to the root.
+    while (await root.#empty(root, 0));
+    await rmdir(path).catch(ignoreMissing);
+  }
+
+  [Symbol.dispose](): void {
+    closeSync(this.#fd);
+  }
+
+  makeDirectory(path: Path, creation: Creation, mode = creation.directoryMode): void {
+    const names = namesOf(path);
+    if (names.length === 0) return;
+    using made = this.#descend(names, creation);
+    chmodSync(made.#self(), mode);
+  }
+
+  /** Replaces what has this name, and returns the open file. Set-id and sticky bits are dropped. */
+  createFile(path: Path, creation: Creation, mode: number): number {
+    return this.#replace(path, creation, (entry) => {
+      const fd = openSync(entry, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600);
+      try {
+        if (isRoot()) fchownSync(fd, creation.owner.uid, creation.owner.gid);
+        fchmodSync(fd, mode & 0o777);
+        return fd;
+      } catch (error) {
+        closeSync(fd);
+        throw error;
+      }
+    });
+  }
+
+  /** The link may point anywhere: only the job follows it, inside its sandbox. */
+  createSymlink(path: Path, creation: Creation, target: Buffer): void {
+    if (target.length === 0 || target.includes(0)) throw new JobPathError("its target is invalid");
+    this.#replace(path, creation, (entry) => {
+      symlinkSync(target, entry);
+      if (isRoot()) lchownSync(entry, creation.owner.uid, creation.owner.gid);
+    });
+  }
+
+  /** `existing` is relative to this directory, too. */
+  createHardLink(path: Path, creation: Creation, existing: Path): void {
+    const names = namesOf(existing);
+    if (names.join("/") === namesOf(path).join("/")) return;
+    using parent = this.#descend(names.slice(0, -1), null);
+    const source = parent.#entry(names.at(-1) ?? ".");
+    const found = lstatSync(source, { throwIfNoEntry: false });
+    if (found === undefined || found.isDirectory()) {
+      throw new JobPathError(`it is a hard link to ${existing}, which is not a file here`);
+    }
+    this.#replace(path, creation, (entry) => linkSync(source, entry));
+  }
+
+  /** Whether a part of `path` is a symbolic link at this moment. */
+  hasLinkOn(path: Path): boolean {
+    const [name, ...rest] = namesOf(path);
+    if (name === undefined) return false;
+    const found = lstatSync(this.#entry(name), { throwIfNoEntry: false });
+    if (found?.isDirectory() !== true) return found?.isSymbolicLink() ?? false;
+    using child = new JobDirectory(this.#entry(name));
+    return child.hasLinkOn(bytesOf(rest.join("/")));
+  }
+
+  /** Regular files, and directories that cannot be searched. `entriesMax` counts entries of any kind. */
+  files(entriesMax = Number.POSITIVE_INFINITY): AsyncGenerator<FoundEntry> {
+    return this.#walk([], { seen: 0, entriesMax });
+  }
+
+  async *#walk(above: readonly string[], budget: Budget): AsyncGenerator<FoundEntry> {
+    const names = await this.#list().catch(() => null);
+    if (names === null) yield { kind: "unreadable", path: bytesOf(above.join("/")) };
+    for (const name of names ?? []) {
+      budget.seen += 1;
+      if (budget.seen > budget.entriesMax) return;
+      if (budget.seen % BATCH === 0) await setImmediate();
+      yield* this.#visit(name, above, budget);
+    }
+  }
+
+  /** The job may still be running: an entry can vanish or change its kind at any time. */
+  async *#visit(
+    name: string,
+    above: readonly string[],
+    budget: Budget,
+  ): AsyncGenerator<FoundEntry> {
+    const entry = this.#entry(name);
+    const path = bytesOf([...above, name].join("/"));
+    const stats = orNull(() => lstatSync(entry));
+    if (stats?.isFile()) yield { kind: "file", path, stats, moveTo: (to) => moveFile(entry, to) };
+    if (stats?.isDirectory() !== true) return;
+    if (above.length >= DEPTH_MAX) return yield { kind: "too-deep", path };
+    using child = orNull(() => new JobDirectory(entry));
+    if (child === null) yield { kind: "unreadable", path };
+    else yield* child.#walk([...above, name], budget);
+  }
+
+  /** True: something was moved up to `root` instead of being removed. */
+  async #empty(root: JobDirectory, depth: number): Promise<boolean> {
+    // Builds leave read-only directories. If it belongs to another user, the removal says so.
+    await chmod(this.#self(), 0o700).catch(() => undefined);
+    const names = await this.#list();
+    let hasLifted = false;
+    for (let start = 0; start < names.length; start += BATCH) {
+      const entries = names.slice(start, start + BATCH).map((name) => this.#entry(name));
+      // All are awaited before an error is thrown: they name this directory by its descriptor.
+      const results = await Promise.allSettled(entries.map(unlinkUnlessDirectory));
+      for (const [i, entry] of entries.entries()) {
+        const result = results[i];
+        if (result?.status === "rejected") throw result.reason;
+        if (result?.value === false && (await root.#removeDirectory(entry, depth)))
+          hasLifted = true;
+      }
+    }
+    return hasLifted;
+  }
+
+  async #removeDirectory(entry: Buffer, depth: number): Promise<boolean> {
+    using child = new JobDirectory(entry);
+    if (depth >= DEPTH_MAX) {
+      await chmod(child.#self(), 0o700).catch(() => undefined);
+      await rename(entry, this.#entry(crypto.randomUUID()));
+      return true;
+    }
+    const hasLifted = await child.#empty(this, depth + 1);
+    await rmdir(entry).catch(ignoreMissing);
+    return hasLifted;
+  }
+
+  #replace<T>(path: Path, creation: Creation, create: (entry: Buffer) => T): T {
+    const names = namesOf(path);
+    const name = names.at(-1);
+    if (name === undefined) throw new JobPathError("it has no name");
+    using parent = this.#descend(names.slice(0, -1), creation);
+    const entry = parent.#entry(name);
+    const found = lstatSync(entry, { throwIfNoEntry: false });
+    if (found?.isDirectory()) rmdirSync(entry);
+    else if (found !== undefined) unlinkSync(entry);
+    return create(entry);
+  }
+
+  /** With `creation`, missing directories are made. */
+  #descend(names: readonly string[], creation: Creation | null): JobDirectory {
+    let current = new JobDirectory(this.#entry("."));
+    for (const name of names) {
+      using parent = current;
+      current = parent.#child(name, creation);
+    }
+    return current;
+  }
+
+  #child(name: string, creation: Creation | null): JobDirectory {
+    const entry = this.#entry(name);
+    const found = lstatSync(entry, { throwIfNoEntry: false });
+    // Only for the message: it is `O_NOFOLLOW` that holds against a running job.
+    if (found !== undefined && !found.isDirectory()) {
+      const kind = found.isSymbolicLink() ? "a symbolic link" : "not a directory";
+      throw new JobPathError(`${bytesOf(name)} is ${kind}`);
+    }
+    if (found !== undefined || creation === null) return new JobDirectory(entry);
+    mkdirSync(entry, 0o700);
+    using made = new JobDirectory(entry);
+    if (isRoot()) chownSync(made.#self(), creation.owner.uid, creation.owner.gid);
+    chmodSync(made.#self(), creation.directoryMode);
+    return new JobDirectory(made.#entry("."));
+  }
+
+  async #list(): Promise<readonly string[]> {
+    const names = await readdir(this.#self(), { encoding: "buffer" });
+    return names.map((name) => Buffer.from(name).toString("latin1"));
+  }
+
+  #self(): string {
+    return `/proc/self/fd/${this.#fd}`;
+  }
+
+  #entry(name: string): Buffer {
+    return bytesOf(`${this.#self()}/${name}`);
+  }
+}
+
+/** Whether a part of `path` is a symbolic link. `root` is the node's choice, and may itself be one. */
+export function hasLinkBelow(root: string, path: string): boolean {
+  if (statSync(root, { throwIfNoEntry: false })?.isDirectory() !== true) return false;
+  using directory = JobDirectory.open(`${root}/.`);
+  return directory.hasLinkOn(path);
+}
+
+/** The reason in words if the path or the archive is at fault; null if the node is, as with a full disk. */
+export function pathError(error: unknown): string | null {
+  if (error instanceof JobPathError) return error.message;
+  return PATH_FAULTS[codeOf(error)] ?? null;
+}
+
+const PATH_FAULTS: Readonly<Record<string, string>> = {
+  ENAMETOOLONG: "its name is too long",
+  ENOTEMPTY: "a directory has the same name",
+  ENOTDIR: "a part of its path is not a directory",
+  ENOENT: "it refers to a path that does not exist",
+  EMLINK: "it has too many hard links",
+};
+
+/** One character for each byte. A leading slash is ignored, as tar does. */
+function namesOf(path: Path): readonly string[] {
+  const text = Buffer.from(path).toString("latin1");
+  const names = text.split("/").filter((name) => name !== "" && name !== ".");
+  if (names.includes("..")) throw new JobPathError("a path must not contain ..");
+  if (text.includes("\0")) throw new JobPathError("a path must not contain a NUL byte");
+  if (names.length > DEPTH_MAX) throw new JobPathError(`it is over ${DEPTH_MAX} directories deep`);
+  return names;
+}
+
+const bytesOf = (names: string): Buffer => Buffer.from(names, "latin1");
+
+/** `target` is in a directory of the host, so what arrives there cannot be swapped any more. */
+async function moveFile(entry: Buffer, target: string): Promise<boolean> {
+  const fd = orNull(() => openSync(entry, OPEN_ENTRY));
+  if (fd === null) return false;
+  try {
+    const stats = fstatSync(fd);
+    if (!stats.isFile()) return false;
+    const copy = () => copyFile(`/proc/self/fd/${fd}`, target);
+    // A file with other names is copied, so that they keep their mode. Nothing can be renamed out of a
+    // directory that a container made as another user.
+    await (stats.nlink > 1 ? copy() : rename(entry, target).catch(copy));
+  } finally {
+    closeSync(fd);
+  }
+  if (!(await lstat(target)).isFile()) {
+    await JobDirectory.remove(target);
+    return false;
+  }
+  // Where nl is not root the file may belong to another user, and must be readable as it is.
+  await chmod(target, 0o600).catch(() => undefined);
+  return true;
+}
+
+/** False: it is a directory, and still there. */
+async function unlinkUnlessDirectory(entry: Path): Promise<boolean> {
+  if (lstatSync(entry, { throwIfNoEntry: false })?.isDirectory()) return false;
+  await unlink(entry).catch(ignoreMissing);
+  return true;
+}
+
+function ignoreMissing(error: unknown): void {
+  if (codeOf(error) !== "ENOENT") throw error;
+}
+
+const codeOf = (error: unknown): string =>
+  error instanceof Error && "code" in error ? String(error.code) : "";
+
+function orNull<T>(attempt: () => T): T | null {
+  try {
+    return attempt();
+  } catch {
+    return null;
+  }
+}
+
+const isRoot = (): boolean => process.getuid?.() === 0;

@@ -1,0 +1,119 @@
+import {
+  chmodSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { AttemptId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import type { TaskSecret } from "../../platform/task-host.ts";
+import type { Mount, StartFailure } from "../drivers/task-driver.ts";
+import { hostKeyOf } from "../server/host-key.ts";
+import { hasMemoryDirectory, MEMORY_DIRECTORY } from "./memory-directory.ts";
+
+const TARGET = "/run/secrets";
+
+export type GivenSecrets = {
+  readonly mounts: readonly Mount[];
+  readonly variables: Readonly<Record<string, string>>;
+};
+
+const NONE: GivenSecrets = { mounts: [], variables: {} };
+
+/** The secrets of this host's tasks: in memory until they end, and nowhere else. */
+export class SecretFiles {
+  /** Of this host alone; everybody may make directories beside it. */
+  readonly directory: string;
+  /** Of tasks that have not started yet. */
+  readonly #waiting = new Map<AttemptId, readonly TaskSecret[]>();
+
+  constructor(hostDirectory: string) {
+    this.directory = join(MEMORY_DIRECTORY, `nl-${hostKeyOf(hostDirectory)}`);
+  }
+
+  keep(attemptId: AttemptId, secrets: readonly TaskSecret[]): void {
+    if (secrets.length > 0) this.#waiting.set(attemptId, secrets);
+  }
+
+  /** What the task gets of them, as its spec asks. Throws when there is no room for the files. */
+  give(attemptId: AttemptId, { secrets }: JobSpec): Result<GivenSecrets, StartFailure> {
+    if (secrets.length === 0) return ok(NONE);
+    if (!hasMemoryDirectory()) {
+      return refused(`this node has no directory in memory: mount a tmpfs at ${MEMORY_DIRECTORY}`);
+    }
+    const given = this.#waiting.get(attemptId) ?? [];
+    this.#waiting.delete(attemptId);
+    const mounts = new Map<string, Mount>();
+    const variables: Record<string, string> = {};
+    for (const { name, variable } of secrets) {
+      const secret = given.find((one) => one.name === name);
+      if (secret?.kind !== "open") return refused(secret?.why ?? `secret ${name} did not arrive`);
+      if (variable === "") {
+        mounts.set(name, this.#write(attemptId, secret));
+        continue;
+      }
+      const text = textOf(secret.value);
+      if (text === null) return refused(`secret ${name} is no text: take it as a file`);
+      variables[variable] = text;
+    }
+    return ok({ mounts: [...mounts.values()], variables });
+  }
+
+  /** The task has ended, or never begins. */
+  remove(attemptId: AttemptId): void {
+    this.#waiting.delete(attemptId);
+    if (!existsSync(this.directory)) return;
+    rmSync(join(this.directory, attemptId), { recursive: true, force: true });
+    if (readdirSync(this.directory).length === 0) rmdirSync(this.directory);
+  }
+
+  /** What a host before this one has left of tasks that do not run. */
+  sweep(isLive: (attemptId: AttemptId) => boolean): void {
+    if (!existsSync(this.directory)) return;
+    for (const name of readdirSync(this.directory)) {
+      if (!isLive(name as AttemptId)) this.remove(name as AttemptId);
+    }
+  }
+
+  /** Whoever the task runs as may read it; nobody else comes through the directories above. */
+  #write(attemptId: AttemptId, { name, value }: Extract<TaskSecret, { kind: "open" }>): Mount {
+    this.#makeDirectory();
+    const directory = join(this.directory, attemptId);
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    const source = join(directory, name);
+    writeFileSync(source, value, { mode: 0o600 });
+    chmodSync(source, 0o444);
+    return { source, target: `${TARGET}/${name}`, readOnly: true };
+  }
+
+  #makeDirectory(): void {
+    mkdirSync(this.directory, { recursive: true, mode: 0o700 });
+    const found = lstatSync(this.directory);
+    const isOurs = found.isDirectory() && found.uid === process.getuid?.();
+    if (!isOurs || (found.mode & 0o077) !== 0) {
+      throw new Error(`${this.directory} is not a directory of this node's own`);
+    }
+  }
+}
+
+/** As `$(cat FILE)` gives it. Null: no variable can hold it. */
+function textOf(value: Uint8Array): string | null {
+  if (value.includes(0)) return null;
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
+      .decode(value)
+      .replace(/\n+$/, "");
+  } catch {
+    return null;
+  }
+}
+
+/** In the words of the spec, like a field that the schema refuses. */
+const refused = (why: string): Result<never, StartFailure> =>
+  err({ kind: "not-started", detail: `secrets: ${why}` });

@@ -1,0 +1,74 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { unpackUpload } from "./unpack-upload.ts";
+
+let root = "";
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), "nl-unpack-"));
+  for (const name of ["uploads", "source"]) mkdirSync(join(root, name));
+});
+afterEach(() => rmSync(root, { recursive: true, force: true }));
+
+/** Runs in the source directory, and returns its output. */
+function sh(script: string): Buffer {
+  const ran = Bun.spawnSync(["sh", "-ec", script], { cwd: join(root, "source") });
+  if (ran.exitCode !== 0) throw new Error(`${ran.stdout}${ran.stderr}`);
+  return ran.stdout;
+}
+
+/** The error, or empty. */
+async function unpack(archive: Uint8Array, hasCapacity = true): Promise<string> {
+  writeFileSync(join(root, "uploads/hash.tar"), archive);
+  const unpacked = await unpackUpload({
+    hostDirectory: join(root, "host"),
+    directory: join(root, "task"),
+    hash: "hash",
+    user: { uid: 1234, gid: 1234 },
+    hasRoom: () => hasCapacity,
+    signal: new AbortController().signal,
+  });
+  return unpacked.ok ? "" : unpacked.error;
+}
+
+const unpacked = (path = ""): string => join(root, "task/upload", path);
+
+const TREE = `long=$(printf %060d 0)/$(printf %070d 1); mkdir -p $long empty; echo deep >$long/file
+head -c 700000 /dev/urandom >large; echo run >tool; chmod 4755 tool; touch -d @1000000000 tool
+ln tool same; ln -s /etc/passwd link; echo odd >"$(printf 'n\\377')"`;
+
+test.each(["--format=gnu", "--format=pax", "--format=ustar", "--gzip"])(
+  "what tar %s has packed arrives unchanged, without set-id bits",
+  async (format) => {
+    expect(await unpack(sh(`${TREE}; tar -c ${format} .`))).toBe("");
+
+    sh(`diff -r --no-dereference . ${unpacked()}`);
+    const { mode, mtimeMs, nlink } = statSync(unpacked("tool"));
+    expect([mode & 0o7777, mtimeMs, nlink]).toEqual([0o755, 1e12, 2]);
+  },
+);
+
+test("entries behind the padding of an archive are unpacked, too", async () => {
+  expect(await unpack(sh("touch a b; tar -c a; tar -c b"))).toBe("");
+
+  expect(readdirSync(unpacked()).sort()).toEqual(["a", "b"]);
+});
+
+test.each([
+  ["is not a tar", "echo some text"],
+  ["truncated", "head -c 9000 /dev/zero >a; tar -c a | head -c 2000"],
+  ["invalid gzip data", "head -c 9000 /dev/urandom >a; tar -cz a | head -c 2000"],
+  ["FIFOs", "mkfifo pipe; tar -c pipe"],
+  ["must not contain ..", "touch a; tar -cP ../source/a"],
+  ["link is a symbolic link", "touch a; ln -s . link; tar -c link link/a"],
+  ["too long", "touch a; tar -c --transform s/a/$(printf %0300d 0)/ a"],
+])("a fault of the archive is reported, not retried: %s", async (why, script) => {
+  expect(await unpack(sh(script))).toContain(why);
+});
+
+test("an archive that expands while the disk is low is the node's fault", async () => {
+  const archive = sh("truncate -s 66M a; tar -c a | gzip -1");
+
+  await expect(unpack(archive, false)).rejects.toThrow("too full");
+});

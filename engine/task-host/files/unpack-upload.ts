@@ -1,0 +1,142 @@
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  createReadStream,
+  existsSync,
+  futimesSync,
+  mkdirSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join } from "node:path";
+import { pipeline } from "node:stream";
+import { setImmediate } from "node:timers/promises";
+import { createGunzip } from "node:zlib";
+import { unreachable } from "../../lib/assert.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { isGzip, isZlibError } from "../../lib/tar-header.ts";
+import { UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
+import { type Creation, type Ids, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
+import { readTar, type TarMember } from "./read-tar.ts";
+
+/** In the directory of the task. */
+export const UPLOAD_DIRECTORY = "upload";
+
+/** An upload has at most 1 GiB, but a compressed one can expand a thousandfold. */
+const UNPACKED_BYTES_MAX = 4 * 1024 ** 3;
+const MEMBERS_MAX = 1_000_000;
+/** The node's disk is checked whenever this much more has been unpacked. */
+const ROOM_CHECK_BYTES = 64 * 1024 ** 2;
+const CHUNK_BYTES = 128 * 1024;
+const NAME_SHOWN_MAX = 200;
+
+type Unpacking = {
+  /** Of the host. */
+  readonly hostDirectory: string;
+  /** Of the task. */
+  readonly directory: string;
+  readonly hash: string;
+  readonly user: Ids;
+  /** False: the disk is low. */
+  readonly hasRoom: () => boolean;
+  readonly signal: AbortSignal;
+};
+
+/**
+ * Unpacks a tar or tar.gz upload for one attempt, and returns where. The error is one sentence about a
+ * fault that another try would have, too. Throws if the node is at fault.
+ */
+export async function unpackUpload(unpacking: Unpacking): Promise<Result<string, string>> {
+  const { hostDirectory, directory: folder, hash, user } = unpacking;
+  const archive = join(dirname(hostDirectory), UPLOADS_DIRECTORY, `${hash}.tar`);
+  if (!existsSync(archive)) {
+    const remedy = "nl run --upload DIR, or nl apply -f FILE, sends it again";
+    return err(`no node that answers has the directory any more: ${remedy}`);
+  }
+  const target = join(folder, UPLOAD_DIRECTORY);
+  mkdirSync(target, { recursive: true });
+  // A name that only the image knows is another user there, who reads it at least.
+  chmodSync(target, 0o755);
+  if (process.getuid?.() === 0) chownSync(target, user.uid, user.gid);
+  using directory = JobDirectory.open(target);
+  const chunks = chunksOf(archive, unpacking);
+  try {
+    const fault = await extractAll(chunks, directory, { owner: user, directoryMode: 0o755 });
+    return fault === null ? ok(target) : err(`${fault}: correct the archive and upload it again`);
+  } finally {
+    await chunks.return(undefined);
+  }
+}
+
+async function* chunksOf(
+  archive: string,
+  { hasRoom: hasCapacity, signal }: Unpacking,
+): AsyncGenerator<Buffer> {
+  const isCompressed = isGzip(await Bun.file(archive).slice(0, 3).bytes());
+  const file = createReadStream(archive, { highWaterMark: CHUNK_BYTES });
+  const gunzip = () => pipeline(file, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined);
+  let bytes = 0;
+  let checkedAt = 0;
+  for await (const chunk of isCompressed ? gunzip() : file) {
+    signal.throwIfAborted();
+    bytes += chunk.length;
+    if (bytes > UNPACKED_BYTES_MAX) throw new JobPathError("it expands to more than 4 GiB");
+    if (bytes - checkedAt > ROOM_CHECK_BYTES) {
+      checkedAt = bytes;
+      if (!hasCapacity()) throw new Error("the disk of this node is too full to unpack the upload");
+    }
+    yield chunk;
+    // Files are written synchronously, and the lease and other tasks must not wait for all of them.
+    await setImmediate();
+  }
+}
+
+/** Returns what is wrong with the archive, or null. */
+async function extractAll(
+  chunks: AsyncIterable<Buffer>,
+  directory: JobDirectory,
+  creation: Creation,
+): Promise<string | null> {
+  let subject = "the archive";
+  let count = 0;
+  try {
+    for await (const member of readTar(chunks)) {
+      count += 1;
+      if (count > MEMBERS_MAX) throw new JobPathError(`it has more than ${MEMBERS_MAX} entries`);
+      subject = JSON.stringify(member.name.toString().slice(0, NAME_SHOWN_MAX));
+      await extract(member, directory, creation);
+      subject = "the archive";
+    }
+    return null;
+  } catch (error) {
+    const why = isZlibError(error) ? `invalid gzip data (${error.message})` : pathError(error);
+    if (why === null) throw error;
+    return `cannot unpack ${subject}: ${why}`;
+  }
+}
+
+async function extract(member: TarMember, directory: JobDirectory, creation: Creation) {
+  const { kind, name, target, mode, modifiedSeconds } = member;
+  switch (kind) {
+    case "directory":
+      // Later members may still have to be written into it.
+      return directory.makeDirectory(name, creation, mode | 0o700);
+    case "symlink":
+      return directory.createSymlink(name, creation, target);
+    case "hard-link":
+      return directory.createHardLink(name, creation, target);
+    case "special":
+      throw new JobPathError("devices, FIFOs and sparse files are not supported");
+    case "file":
+      break;
+    default:
+      return unreachable(kind);
+  }
+  const fd = directory.createFile(name, creation, mode);
+  try {
+    for await (const chunk of member.content()) writeFileSync(fd, chunk);
+    futimesSync(fd, modifiedSeconds, modifiedSeconds);
+  } finally {
+    closeSync(fd);
+  }
+}

@@ -1,0 +1,69 @@
+import { closeSync, mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { plainPath } from "../../model/constraints.ts";
+import type { SpecFile } from "../../model/job-spec.ts";
+import { enclosingMount, type Mount } from "../drivers/task-driver.ts";
+import { type Creation, type Ids, JobDirectory, pathError } from "./job-directory.ts";
+
+type Writing = {
+  /** Of the task. */
+  readonly directory: string;
+  readonly user: Ids;
+  readonly upload: readonly Mount[];
+  /** Writable for any user, as the task's may be one that only its image knows. */
+  readonly artifacts: readonly Mount[];
+  readonly volumes: readonly Mount[];
+};
+
+/**
+ * Writes the small files of a spec, and returns those that must be mounted. A file that belongs into a
+ * directory of the task is written there; the others are kept under a number. The error is one sentence.
+ */
+export function writeFiles(
+  files: readonly SpecFile[],
+  writing: Writing,
+): Result<readonly Mount[], string> {
+  const mounts: Mount[] = [];
+  for (const [number, file] of files.entries()) {
+    try {
+      mounts.push(...placeFile(file, number, writing));
+    } catch (error) {
+      const why = pathError(error);
+      if (why === null) throw error;
+      return err(`cannot write ${file.path}: ${why}: choose another path`);
+    }
+  }
+  return ok(mounts);
+}
+
+function placeFile(file: SpecFile, number: number, writing: Writing): readonly Mount[] {
+  const { directory, user: owner, upload, artifacts, volumes } = writing;
+  const target = plainPath(file.path);
+  const around =
+    enclosingMount(target, upload) ?? enclosingMount(target, [...artifacts, ...volumes]);
+  if (around !== null && !volumes.includes(around)) {
+    const path = target.slice(around.target.length);
+    const directoryMode = artifacts.includes(around) ? 0o1777 : 0o755;
+    writeFile(around.source, { ...file, path }, { owner, directoryMode });
+    return [];
+  }
+  const home = join(directory, "files");
+  mkdirSync(home, { recursive: true, mode: 0o700 });
+  writeFile(home, { ...file, path: `${number}` }, { owner, directoryMode: 0o700 });
+  return [{ source: join(home, `${number}`), target, readOnly: false }];
+}
+
+function writeFile(
+  root: string,
+  { path, content, executable }: SpecFile,
+  creation: Creation,
+): void {
+  using directory = JobDirectory.open(root);
+  const fd = directory.createFile(path, creation, executable ? 0o755 : 0o644);
+  try {
+    writeFileSync(fd, Buffer.from(content, "base64"));
+  } finally {
+    closeSync(fd);
+  }
+}

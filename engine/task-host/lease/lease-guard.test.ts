@@ -1,0 +1,78 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import type { Task } from "../tasks/task.ts";
+import { bootMillis } from "./boot-clock.ts";
+import { LeaseFile } from "./lease-file.ts";
+import { LeaseGuard } from "./lease-guard.ts";
+
+let directory = "";
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-lease-"));
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+test("a lease that ended while the machine slept has ended, also when a new one comes first", () => {
+  const stops: string[] = [];
+  const spec = { ...SPEC_DEFAULTS, killGraceMillis: 300_000, onLost: "rerun" };
+  const stop = (reason: string, graceMillis: number) => stops.push(`${reason} ${graceMillis}`);
+  const task = { request: { spec }, stop } as unknown as Task;
+  const running: Task[] = [];
+  const file = new LeaseFile(join(directory, "lease.json"));
+  const guard = new LeaseGuard({ file, fenced: () => running });
+  const times = { termAfterMillis: 150, killAfterMillis: 250, servers: [] };
+  guard.renew({ sentAtBootMillis: bootMillis(), ...times });
+  running.push(task);
+
+  // No timer runs meanwhile, and the clock since boot goes on: as in a suspend.
+  Bun.sleepSync(400);
+  guard.renew({ sentAtBootMillis: bootMillis(), ...times });
+
+  expect(stops).toEqual(["lease 0"]);
+});
+
+test("a lease from before a pause of the machine lets nothing start", () => {
+  let isPaused = false;
+  const pauses = { look: () => isPaused };
+  const file = new LeaseFile(join(directory, "lease.json"));
+  const guard = new LeaseGuard({ file, fenced: () => [], pauses });
+  const old = {
+    sentAtBootMillis: bootMillis() - 20,
+    termAfterMillis: 9_000,
+    killAfterMillis: 9_900,
+    servers: [],
+  };
+  guard.renew({ ...old, sentAtBootMillis: old.sentAtBootMillis - 20 });
+  const before = guard.holds();
+
+  isPaused = true;
+  guard.renew(old);
+
+  expect([before, guard.holds()]).toEqual([true, false]);
+});
+
+test("S5: with its lease a task ends in its own grace, but never after the lease", () => {
+  const stops: [string, number][] = [];
+  const taskWith = (killGraceMillis: number) => {
+    const stop = (reason: string, graceMillis: number) => stops.push([reason, graceMillis]);
+    return { request: { spec: { ...SPEC_DEFAULTS, killGraceMillis } }, stop } as unknown as Task;
+  };
+  const file = new LeaseFile(join(directory, "lease.json"));
+  const running: Task[] = [];
+  const guard = new LeaseGuard({ file, fenced: () => running });
+  const times = { termAfterMillis: 1_000, killAfterMillis: 61_000, servers: [] };
+
+  guard.renew({ sentAtBootMillis: bootMillis() - 1_000, ...times });
+  running.push(taskWith(3_000), taskWith(300_000));
+
+  guard.enforce();
+
+  running.length = 0;
+  guard.enforce();
+  const [[, own = 0] = [], [, rest = 0] = []] = stops;
+  expect(own).toBe(3_000);
+  expect(rest).toBeGreaterThan(own);
+  expect(rest).toBeLessThanOrEqual(60_000);
+});

@@ -1,0 +1,75 @@
+import type { Lease } from "../../platform/task-host.ts";
+import { afterMillis } from "../after-millis.ts";
+import type { Task } from "../tasks/task.ts";
+import { bootMillis } from "./boot-clock.ts";
+import type { LeaseFile } from "./lease-file.ts";
+import { LeaseWatch } from "./lease-watch.ts";
+import { PauseWatch } from "./pause-watch.ts";
+
+/** A timer does not run while the machine sleeps: so the clock that does is looked at this often. */
+const POLL_MILLIS_MAX = 1000;
+
+type Options = {
+  readonly file: LeaseFile;
+  /** The live tasks that must end with the lease. */
+  readonly fenced: () => readonly Task[];
+  readonly pauses?: Pick<PauseWatch, "look">;
+};
+
+/**
+ * Ends the tasks that the cluster may run again elsewhere, when this node has lost its lease:
+ * TERM first, KILL at the end. Asks nobody, so it works without nl.
+ */
+export class LeaseGuard {
+  readonly #options: Options;
+  readonly #watch: LeaseWatch;
+  readonly #pauses: Pick<PauseWatch, "look">;
+  #cancelLook: () => void = () => undefined;
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#pauses = options.pauses ?? new PauseWatch();
+    this.#watch = new LeaseWatch(options.file.read());
+  }
+
+  holds(): boolean {
+    return this.#watch.holdsAt(this.#look());
+  }
+
+  renew(lease: Lease): void {
+    // A machine that slept hears of its new lease before it has looked at the old one: what that
+    // one
+    // held may run elsewhere by now.
+    this.enforce();
+    this.#watch.renew(lease);
+    const { lease: newest } = this.#watch;
+    if (newest === lease) this.#options.file.write(lease);
+    this.enforce();
+  }
+
+  /** Does what is due now, and looks again when the next thing may be. */
+  enforce(): void {
+    this.#cancelLook();
+    const now = this.#look();
+    const fenced = this.#options.fenced();
+    if (fenced.length === 0) return;
+    const state = this.#watch.stateAt(now);
+    if (state.kind === "kill") {
+      for (const task of fenced) task.stop("lease", 0);
+      return;
+    }
+    const left = state.untilBootMillis - now;
+    if (state.kind === "term") {
+      for (const task of fenced) {
+        task.stop("lease", Math.min(left, task.request.spec.killGraceMillis));
+      }
+    }
+    this.#cancelLook = afterMillis(Math.min(left, POLL_MILLIS_MAX), () => this.enforce());
+  }
+
+  #look(): number {
+    const now = bootMillis();
+    if (this.#pauses.look(now)) this.#watch.doubt(now);
+    return now;
+  }
+}

@@ -1,0 +1,158 @@
+import { beforeEach, expect, test } from "bun:test";
+import { err } from "../../lib/result.ts";
+import { nlError } from "../../model/error-code.ts";
+import type { AttemptId, NodeId } from "../../model/ids.ts";
+import { NOTHING_RAN } from "../../model/run-facts.ts";
+import type { HostBeat, HostLink, HostOrders } from "../../platform/host-link.ts";
+import type { Lease, TaskStatus } from "../../platform/task-host.ts";
+import { LeaseProxy } from "./lease-proxy.ts";
+
+const LEASE: Lease = {
+  sentAtBootMillis: 0,
+  termAfterMillis: 6_000,
+  killAfterMillis: 9_000,
+  servers: [{ nodeId: "n2" as NodeId, address: "127.0.0.1:1" }],
+};
+const NO_ORDERS: HostOrders = {
+  servers: [],
+  starts: [],
+  granted: true,
+  stops: [],
+  declines: [],
+  settled: [],
+};
+
+/** Time that passes when it is told to, and a leader that answers after `answerMillis`. */
+class World {
+  now = 0;
+  hasAgent = false;
+  mayStandIn = true;
+  answerMillis = 0;
+  answer: HostOrders | null = NO_ORDERS;
+  tasks: TaskStatus[] = [];
+  readonly beats: HostBeat[] = [];
+  readonly did: unknown[] = [];
+  #timers: { readonly at: number; readonly callback: () => void }[] = [];
+
+  readonly after = (millis: number, callback: () => void): (() => void) => {
+    const timer = { at: this.now + millis, callback };
+    this.#timers.push(timer);
+    return () => {
+      this.#timers = this.#timers.filter((other) => other !== timer);
+    };
+  };
+
+  readonly link: HostLink = {
+    holdTasks: (beat, done) => {
+      this.beats.push(beat);
+      const { answer } = this;
+      this.after(this.answerMillis, () =>
+        done(answer === null ? err(nlError("no_leader", "")) : { ok: true, value: answer }),
+      );
+    },
+  };
+
+  pass(millis: number): void {
+    const end = this.now + millis;
+    for (;;) {
+      const [next] = this.#timers.sort((left, right) => left.at - right.at);
+      if (next === undefined || next.at > end) break;
+      this.#timers.shift();
+      this.now = Math.max(this.now, next.at);
+      next.callback();
+    }
+    this.now = end;
+  }
+}
+
+let world: World;
+let standIn: LeaseProxy;
+
+beforeEach(() => {
+  world = new World();
+  standIn = new LeaseProxy({
+    nodeId: "n1" as NodeId,
+    link: world.link,
+    tasks: {
+      list: () => world.tasks,
+      stop: (stop) => world.did.push(stop),
+      decline: (declined) => world.did.push(declined),
+      renew: (lease) => world.did.push(lease),
+    },
+    lease: null,
+    hasAgent: () => world.hasAgent,
+    mayStandIn: () => world.mayStandIn,
+    bootMillis: () => world.now,
+    after: world.after,
+  });
+});
+
+test("is silent while the agent renews the lease", () => {
+  world.hasAgent = true;
+
+  for (let beat = 0; beat < 10; beat++) {
+    standIn.onLease(LEASE);
+    world.pass(2_000);
+  }
+
+  expect(world.beats).toEqual([]);
+});
+
+test("without an agent the lease is renewed from the time at which the call left", () => {
+  standIn.onLease(LEASE);
+  world.answerMillis = 300;
+
+  world.pass(1_300);
+
+  expect(world.did).toEqual([{ ...LEASE, sentAtBootMillis: 1_000 }]);
+});
+
+test("an agent that is connected and says nothing is stood in for before its lease ends", () => {
+  world.hasAgent = true;
+  standIn.onLease(LEASE);
+
+  world.pass(3_900);
+  expect(world.beats).toEqual([]);
+  world.pass(900);
+
+  expect(world.beats).toHaveLength(1);
+});
+
+test("a lease that is not granted runs out, and is asked for again soon", () => {
+  standIn.onLease(LEASE);
+  world.answer = null;
+
+  world.pass(2_000);
+  world.answer = { ...NO_ORDERS, granted: false };
+  world.pass(1_000);
+
+  expect(world.beats.length).toBeGreaterThan(8);
+  expect(world.did).toEqual([]);
+});
+
+test("does what the agent would do, and tells an end until the cluster knows it", () => {
+  const attemptId = "aaaaaaaaaaaa.1" as AttemptId;
+  const ended = { attemptId, fence: 1, phase: "exited", ...NOTHING_RAN, end: "exited" } as const;
+  const running = { ...ended, attemptId: "bbbbbbbbbbbb.1" as AttemptId, phase: "running" } as const;
+  const stop = { attemptId: running.attemptId, reason: "cancelled", graceMillis: 5 } as const;
+  const declined = { attemptId: "cccccccccccc.1" as AttemptId, fence: 7, end: "drained" } as const;
+  world.tasks = [ended, running];
+  world.answer = { ...NO_ORDERS, stops: [stop], declines: [declined], settled: [attemptId] };
+  standIn.onLease(LEASE);
+
+  world.pass(2_000);
+
+  expect(world.beats.map(({ tasks }) => tasks)).toEqual([[running, ended], [running]]);
+  expect(world.did.slice(0, 3)).toEqual([expect.objectContaining(LEASE_TIMES), stop, declined]);
+});
+
+test("keeps quiet beside a host that could not keep its own tasks", () => {
+  world.mayStandIn = false;
+  standIn.onLease(LEASE);
+
+  world.pass(10_000);
+
+  expect(world.beats).toEqual([]);
+});
+
+const LEASE_TIMES = { termAfterMillis: 6_000, killAfterMillis: 9_000 };

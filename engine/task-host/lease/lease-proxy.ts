@@ -1,0 +1,121 @@
+import type { AttemptId, NodeId } from "../../model/ids.ts";
+import type { HostLink, HostOrders } from "../../platform/host-link.ts";
+import type { LinkedNode } from "../../platform/leader-link.ts";
+import type { Declined, Lease, TaskStatus, TaskStop } from "../../platform/task-host.ts";
+
+/** Beats in the time that a lease holds. */
+const BEATS = 6;
+/** An agent that is connected and silent may only be slow: it has this part of the lease. */
+const TIMEOUT = 2 / 3;
+/** Of the time between two beats, after one that was not granted. */
+const FAILED = 1 / 5;
+/** Ends that are told in one beat, newest first; the next one tells the next ones. */
+const ENDS_TOLD_MAX = 200;
+
+export type LeaseProxyOptions = {
+  readonly nodeId: NodeId;
+  readonly link: HostLink;
+  readonly tasks: {
+    list(): readonly TaskStatus[];
+    stop(stop: TaskStop): unknown;
+    decline(declined: Declined): unknown;
+    renew(lease: Lease): void;
+  };
+  /** Of the host before this one. */
+  readonly lease: Lease | null;
+  /** One is connected; it may be frozen. */
+  readonly hasAgent: () => boolean;
+  /** False: another host of this node could not, and would lose its tasks to the next node. */
+  readonly mayStandIn: () => boolean;
+  readonly bootMillis: () => number;
+  readonly after: (millis: number, callback: () => void) => () => void;
+};
+
+/**
+ * Speaks for the agent while that one is away: renews the lease through any server, by the same rule
+ * as a heartbeat, tells what the tasks do, and does what the leader says that the agent would do.
+ * It never starts anything.
+ */
+export class LeaseProxy {
+  readonly #options: LeaseProxyOptions;
+  readonly #settled = new Set<AttemptId>();
+  #lease: Lease | null;
+  #renewedAtMillis: number;
+  #cancel: () => void = () => undefined;
+  #isStopped = false;
+
+  constructor(options: LeaseProxyOptions) {
+    this.#options = options;
+    this.#lease = options.lease;
+    this.#renewedAtMillis = options.bootMillis();
+    if (this.#lease !== null) this.#lookIn(1);
+  }
+
+  /** Those that the agent has named last. */
+  get servers(): readonly LinkedNode[] {
+    return this.#lease?.servers ?? [];
+  }
+
+  /** The agent has renewed the lease. */
+  onLease(lease: Lease): void {
+    const isFirst = this.#lease === null;
+    this.#lease = lease;
+    this.#renewedAtMillis = this.#options.bootMillis();
+    if (isFirst) this.#lookIn(1);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancel();
+  }
+
+  #lookIn(beats: number): void {
+    if (this.#isStopped) return;
+    this.#cancel = this.#options.after(this.#beatMillis() * beats, () => this.#look());
+  }
+
+  #look(): void {
+    const lease = this.#lease;
+    const isWanted = lease !== null && lease.servers.length > 0 && this.#isAgentAway(lease);
+    if (isWanted && this.#options.mayStandIn()) this.#beat(lease);
+    else this.#lookIn(1);
+  }
+
+  #isAgentAway({ termAfterMillis }: Lease): boolean {
+    const silentMillis = this.#options.bootMillis() - this.#renewedAtMillis;
+    if (!this.#options.hasAgent()) return silentMillis >= this.#beatMillis();
+    return silentMillis >= termAfterMillis * TIMEOUT;
+  }
+
+  #beat(lease: Lease): void {
+    const { nodeId, link, bootMillis } = this.#options;
+    // The lease runs from here, however long the call and its answer take.
+    const sentAtBootMillis = Math.floor(bootMillis());
+    link.holdTasks({ nodeId, tasks: this.#told(), agent: null }, (answer) => {
+      if (this.#isStopped) return;
+      const isGranted = answer.ok && answer.value.granted;
+      if (isGranted) this.#obey(answer.value, { ...lease, sentAtBootMillis });
+      this.#lookIn(isGranted ? 1 : FAILED);
+    });
+  }
+
+  #obey({ stops, declines, settled }: HostOrders, lease: Lease): void {
+    const { tasks } = this.#options;
+    tasks.renew(lease);
+    for (const stop of stops) tasks.stop(stop);
+    for (const declined of declines) tasks.decline(declined);
+    for (const attemptId of settled) this.#settled.add(attemptId);
+  }
+
+  #told(): readonly TaskStatus[] {
+    const all = this.#options.tasks.list();
+    const unsettled = all
+      .filter(({ phase, attemptId }) => phase === "exited" && !this.#settled.has(attemptId))
+      .sort((left, right) => (right.finishedAt ?? 0) - (left.finishedAt ?? 0));
+    return [...all.filter(({ phase }) => phase !== "exited"), ...unsettled.slice(0, ENDS_TOLD_MAX)];
+  }
+
+  #beatMillis(): number {
+    return (this.#lease?.termAfterMillis ?? 0) / BEATS;
+  }
+}

@@ -1,0 +1,100 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { OutputRetention } from "./output-retention.ts";
+import { TaskOutput } from "./task-output.ts";
+import { isTrimmed } from "./trim-output.ts";
+
+let directory = "";
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-room-"));
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+const KIB = 1024;
+const LINE = Buffer.from("0123456789abcde\n".repeat(256));
+
+/** Finished, with 1 MiB on stdout, or so many lines of 4 KiB. */
+function outputOf(name: string, lines = 256): string {
+  const path = join(directory, name);
+  const output = new TaskOutput(path, { keepBytes: 2 * KIB * KIB });
+  for (let i = 0; i < lines; i++) void output.write("stdout", LINE);
+  output.complete();
+  return path;
+}
+
+async function read(path: string) {
+  const output = new TaskOutput(path, { keepBytes: 0 });
+  output.find(KIB * KIB);
+  const { signal } = new AbortController();
+  const whole = { offset: 0, tailBytes: 0, follow: false, holds: false, signal };
+  const chunks = await Array.fromAsync(output.read(whole));
+  const kept = chunks.reduce((sum, { data }) => sum + data.length, 0);
+  const causes = chunks.map(({ skippedCause }) => skippedCause).filter((cause) => cause !== "");
+  const ends = [chunks.at(0)?.offset, chunks.at(-1)?.skippedBytes];
+  return { kept, causes, ends };
+}
+
+test("new output is kept while the disk has the room that was asked for, and only then (S17)", () => {
+  const ample = new OutputRetention({ directory, settings: { minFreeBytes: 0 } });
+  const low = new OutputRetention({
+    directory,
+    settings: { minFreeBytes: Number.MAX_SAFE_INTEGER },
+  });
+
+  expect([ample.hasRoom(), low.hasRoom()]).toEqual([true, false]);
+});
+
+test("the oldest outputs give way to newer ones, but for their two ends", async () => {
+  const settings = { minFreeBytes: 0 };
+  const room = new OutputRetention({ directory, settings, quotaBytes: 2.5 * KIB * KIB });
+  const outputs = ["a", "b", "c"].map((name) => outputOf(name));
+
+  for (const output of outputs) room.add(output);
+
+  const [oldest, ...others] = await Promise.all(outputs.map(read));
+  expect(oldest).toMatchObject({ causes: ["quota"], ends: [0, 0] });
+  expect(oldest?.kept).toBeGreaterThanOrEqual(128 * KIB);
+  expect(oldest?.kept).toBeLessThan(300 * KIB);
+  expect(others.map(({ kept }) => kept)).toEqual([KIB * KIB, KIB * KIB]);
+});
+
+test("on a full disk finished outputs go wholly, and say why", async () => {
+  const room = new OutputRetention({
+    directory,
+    settings: { minFreeBytes: Number.MAX_SAFE_INTEGER },
+  });
+  const output = outputOf("a");
+
+  room.add(output);
+
+  expect(await read(output)).toEqual({ kept: 0, causes: ["quota"], ends: [KIB * KIB, KIB * KIB] });
+});
+
+test("what is little stays on a full disk, and goes by the quota", () => {
+  const full = new OutputRetention({
+    directory,
+    settings: { minFreeBytes: Number.MAX_SAFE_INTEGER },
+  });
+  const small = new OutputRetention({
+    directory,
+    settings: { minFreeBytes: 0 },
+    quotaBytes: 6 * KIB,
+  });
+  const [one, other] = [outputOf("one", 1), outputOf("other", 1)];
+
+  full.add(one);
+  const stayed = isTrimmed(one);
+  for (const output of [one, other]) small.add(output);
+
+  expect(stayed).toBe(false);
+  expect([one, other].map(isTrimmed)).toEqual([true, false]);
+});
+
+test("what the disk refuses to remove ends no host", () => {
+  const room = new OutputRetention({ directory, settings: { minFreeBytes: 0 }, quotaBytes: -1 });
+
+  // No file system knows such a name.
+  expect(() => room.add("no\0folder")).not.toThrow();
+});

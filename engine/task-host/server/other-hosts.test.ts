@@ -1,0 +1,37 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { AttemptId } from "../../model/ids.ts";
+import { attemptDirectory, hostDirectory } from "../../model/node/host-directories.ts";
+import { lockDirectory } from "./host-lock.ts";
+import { beginsOnlyHere, olderHostLives } from "./other-hosts.ts";
+
+const ATTEMPT = "aaaaaaaaaaaa.1" as AttemptId;
+let node = "";
+const directoryOf = (protocol?: number): string => join(node, hostDirectory(protocol));
+
+beforeEach(() => {
+  node = mkdtempSync(join(tmpdir(), "nl-node-"));
+  for (const directory of [directoryOf(1), directoryOf()]) mkdirSync(directory);
+});
+afterEach(() => rmSync(node, { recursive: true, force: true }));
+
+test("a host of the first versions that runs is noticed, and one that has ended is not", () => {
+  const lock = lockDirectory(directoryOf(1));
+  if (!lock.ok) throw new Error("held by nobody");
+
+  const whileItLives = olderHostLives(directoryOf());
+  lock.value.release();
+
+  expect([whileItLives, olderHostLives(directoryOf())]).toEqual([true, false]);
+});
+
+test("an attempt may have begun in another host, or begin in a newer one", () => {
+  expect(beginsOnlyHere(directoryOf(), ATTEMPT)).toBe(true);
+  expect(beginsOnlyHere(directoryOf(1), ATTEMPT)).toBe(false);
+
+  mkdirSync(attemptDirectory(directoryOf(1), ATTEMPT), { recursive: true });
+
+  expect(beginsOnlyHere(directoryOf(), ATTEMPT)).toBe(false);
+});

@@ -1,0 +1,16 @@
+import type { Result } from "../../lib/result.ts";
+import { NO_PERMISSIONS, type Permissions } from "../../model/permissions.ts";
+import { readHandoff, writeHandoff } from "./agent-handoff.ts";
+
+const FILE = "permissions.json";
+
+export const writePermissions = (
+  directory: string,
+  permissions: Permissions,
+): Result<void, string> => writeHandoff(directory, FILE, permissions);
+
+/** What cannot be read allows nothing. */
+export const readPermissions = (directory: string): Permissions => ({
+  ...NO_PERMISSIONS,
+  ...readHandoff<Permissions>(directory, FILE),
+});

@@ -1,0 +1,249 @@
+import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { NodeId } from "../../model/ids.ts";
+import { DEFAULT_IMAGE, type DriverChoice } from "../../model/job-spec.ts";
+import type { PlainAccess } from "../../model/node/plain-access.ts";
+import type { HostLink } from "../../platform/host-link.ts";
+import type { LinkedNode } from "../../platform/leader-link.ts";
+import type { DriverStatus } from "../../platform/task-host.ts";
+import { afterMillis } from "../after-millis.ts";
+import { DockerDriver } from "../drivers/docker/docker-driver.ts";
+import { DriverLadder } from "../drivers/driver-ladder.ts";
+import { bubblewrapSandbox } from "../drivers/process/bubblewrap.ts";
+import { Cgroups } from "../drivers/process/cgroups.ts";
+import { leaveParentCgroup, removeOwnCgroup } from "../drivers/process/own-cgroup.ts";
+import { plainSandbox } from "../drivers/process/plain.ts";
+import { ProcessDriver } from "../drivers/process/process-driver.ts";
+import { isRoot } from "../drivers/process/sandbox.ts";
+import { unshareSandbox } from "../drivers/process/unshare.ts";
+import { userScope } from "../drivers/process/user-scope.ts";
+import { bootMillis } from "../lease/boot-clock.ts";
+import { LeaseFile } from "../lease/lease-file.ts";
+import { LeaseProxy } from "../lease/lease-proxy.ts";
+import { OutputRetention } from "../output/output-retention.ts";
+import { socketAddress, socketFile } from "../socket-path.ts";
+import { Journal } from "../tasks/journal.ts";
+import { Tasks } from "../tasks/tasks.ts";
+import { hostKeyOf } from "./host-key.ts";
+import { type HostLock, lockDirectory } from "./host-lock.ts";
+import { currentSettings, type HostSettings } from "./host-settings.ts";
+import { olderHostLives } from "./other-hosts.ts";
+import { readPermissions } from "./permissions-file.ts";
+import { removeHostFile, writeHostFile } from "./task-host-file.ts";
+import { TaskHostServer } from "./task-host-server.ts";
+
+export type TaskHostOptions = {
+  /** Holds the tasks' files, the journal and the socket; made when it is not there. */
+  readonly directory: string;
+  readonly nodeId: string;
+  readonly driver: DriverChoice;
+  readonly plainFor: PlainAccess;
+  /** With less room on its disk, new output is not kept. */
+  readonly minFreeBytes: number;
+  readonly version: string;
+  /** To whichever of the servers answers, for the time without an agent. */
+  readonly link: (servers: () => readonly LinkedNode[]) => HostLink;
+  /** Without tasks and without an agent the host ends itself after this. */
+  readonly idleMillis?: number;
+};
+
+const IDLE_MILLIS = 60_000;
+/** Of tasks that are running when the host is told to end: SIGTERM gives at most this. */
+const SIGNAL_GRACE_MILLIS = 10_000;
+
+const COLLECT_AFTER_MILLIS = 1000;
+
+const EXIT_DONE = 0;
+const EXIT_DAMAGED = 74;
+/** Another host serves the directory: what the caller wanted is the case. */
+const EXIT_HELD = 0;
+
+/** Serves one directory until it is told to end or nobody needs it. Resolves to the exit code. */
+export async function runTaskHost(options: TaskHostOptions): Promise<number> {
+  // Nothing here is for others to read; tasks get the usual mask back.
+  process.umask(0o077);
+  mkdirSync(options.directory, { recursive: true, mode: 0o700 });
+  const directory = realpathSync(options.directory);
+  const lock = lockDirectory(directory);
+  if (!lock.ok) return EXIT_HELD;
+  const journal = await Journal.open(join(directory, "tasks.journal"));
+  if (!journal.ok) {
+    console.error(journal.error.detail);
+    return EXIT_DAMAGED;
+  }
+  return serve({ options, directory, lock: lock.value, journal: journal.value });
+}
+
+type Serving = {
+  readonly options: TaskHostOptions;
+  readonly directory: string;
+  readonly lock: HostLock;
+  readonly journal: Journal;
+};
+
+async function serve({ options, directory, lock, journal }: Serving): Promise<number> {
+  const hostKey = hostKeyOf(directory);
+  const cgroupRoot = isRoot() ? "/sys/fs/cgroup" : userScope();
+  // First of all: a group that holds processes has no limits to hand down.
+  if (cgroupRoot !== null) leaveParentCgroup(hostKey, cgroupRoot);
+  const cgroups = cgroupRoot === null ? null : Cgroups.open(hostKey, cgroupRoot);
+  const settings = currentSettings(directory, { ...options, choice: options.driver });
+  const ladder = ladderOf(settings, { directory, hostKey, cgroups });
+  const leaseFile = new LeaseFile(join(directory, "lease.json"));
+  const outputRoom = new OutputRetention({ directory, settings });
+  const tasks = new Tasks({ directory, journal, ladder, leaseFile, outputRoom });
+  tasks.recover();
+  collectWhenIdle(tasks);
+  const { ended, end } = ending();
+  const idle = new IdleEnd(options.idleMillis ?? IDLE_MILLIS, () => tasks.liveCount === 0, end);
+  const hasAgent = (): boolean => idle.hasAgent;
+  const standIn = leaseProxyOf(options, { directory, tasks, leaseFile, hasAgent });
+  const server = new TaskHostServer({
+    version: options.version,
+    nodeId: options.nodeId,
+    tasks,
+    drivers: () => ladder.statuses(),
+    onAgents: (count) => idle.onAgents(count),
+    onLease: (lease) => standIn.onLease(lease),
+    onShutdown: end,
+  });
+  onSignals((graceMillis) => void tasks.stopAll(graceMillis).then(end));
+  const address = socketAddress(directory);
+  // The lock is ours: a socket that is there belongs to a host that was killed.
+  rmSync(socketFile(directory), { force: true });
+  await server.listen(address);
+  chmodSync(socketFile(directory), 0o600);
+  writeHostFile(directory);
+  await ended;
+  idle.stop();
+  standIn.stop();
+  server.stop();
+  address.close();
+  rmSync(socketFile(directory), { force: true });
+  removeHostFile(directory);
+  await journal.close();
+  if (cgroupRoot !== null) removeOwnCgroup(hostKey, cgroupRoot);
+  lock.release();
+  return EXIT_DONE;
+}
+
+/**
+ * The drivers of this machine as a node of this user finds them: each is tried once, in a directory and
+ * in control groups that are gone afterwards.
+ */
+export async function tryDrivers(): Promise<readonly DriverStatus[]> {
+  const directory = mkdtempSync(join(tmpdir(), "nl-drivers-"));
+  const hostKey = hostKeyOf(directory);
+  const cgroups = Cgroups.open(hostKey);
+  try {
+    const settings = { choice: "auto", plainFor: "everyone", defaultImage: DEFAULT_IMAGE } as const;
+    return await ladderOf(settings, { directory, hostKey, cgroups }).statuses();
+  } finally {
+    await cgroups?.removeAll();
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+type HostContext = {
+  readonly directory: string;
+  readonly hostKey: string;
+  readonly cgroups: Cgroups | null;
+};
+
+function ladderOf(
+  settings: Omit<HostSettings, "minFreeBytes">,
+  { directory, hostKey, cgroups }: HostContext,
+): DriverLadder {
+  const plain = plainSandbox(() => readPermissions(directory).plainAsRoot);
+  const sandboxes = [bubblewrapSandbox(directory), unshareSandbox(), plain];
+  const processDrivers = sandboxes.map(
+    (sandbox) => new ProcessDriver({ sandbox, cgroups, hostDirectory: directory }),
+  );
+  const docker = new DockerDriver({ hostKey, directory, settings });
+  return new DriverLadder([docker, ...processDrivers], settings);
+}
+
+type StandingIn = {
+  readonly directory: string;
+  readonly tasks: Tasks;
+  readonly leaseFile: LeaseFile;
+  readonly hasAgent: () => boolean;
+};
+
+function leaseProxyOf(
+  { nodeId, link }: TaskHostOptions,
+  { directory, tasks, leaseFile, hasAgent }: StandingIn,
+): LeaseProxy {
+  const standIn: LeaseProxy = new LeaseProxy({
+    nodeId: nodeId as NodeId,
+    link: link(() => standIn.servers),
+    tasks,
+    lease: leaseFile.read(),
+    hasAgent,
+    mayStandIn: () => !olderHostLives(directory),
+    bootMillis,
+    after: afterMillis,
+  });
+  return standIn;
+}
+
+/** What the last tasks left in memory goes at once: a host without tasks is to be small. */
+function collectWhenIdle(tasks: Tasks): void {
+  let cancel: () => void = () => undefined;
+  tasks.listen(({ phase }) => {
+    cancel();
+    if (phase !== "exited" || tasks.liveCount > 0) return;
+    cancel = afterMillis(COLLECT_AFTER_MILLIS, () => Bun.gc(true));
+  });
+}
+
+function ending(): { readonly ended: Promise<void>; readonly end: () => void } {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  return { ended: promise, end: resolve };
+}
+
+/**
+ * The host has no terminal: what ends one must not end it, and a stop ends its tasks first. A
+ * second one gives them no more time.
+ */
+function onSignals(stop: (graceMillis: number) => void): void {
+  process.on("SIGHUP", () => undefined);
+  process.on("SIGINT", () => undefined);
+  process.on("SIGPIPE", () => undefined);
+  let graceMillis = SIGNAL_GRACE_MILLIS;
+  process.on("SIGTERM", () => {
+    stop(graceMillis);
+    graceMillis = 0;
+  });
+}
+
+/** Ends a host that nobody needs: no agent for a while, and no task that runs. */
+class IdleEnd {
+  readonly #millis: number;
+  readonly #isIdle: () => boolean;
+  readonly #end: () => void;
+  #cancel: () => void = () => undefined;
+  hasAgent = false;
+
+  constructor(millis: number, isIdle: () => boolean, end: () => void) {
+    this.#millis = millis;
+    this.#isIdle = isIdle;
+    this.#end = end;
+    this.#wait();
+  }
+
+  onAgents(count: number): void {
+    this.hasAgent = count > 0;
+    this.#cancel();
+    if (count === 0) this.#wait();
+  }
+
+  stop(): void {
+    this.#cancel();
+  }
+
+  #wait(): void {
+    this.#cancel = afterMillis(this.#millis, () => (this.#isIdle() ? this.#end() : this.#wait()));
+  }
+}

@@ -1,0 +1,111 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { credentials, type ServiceError } from "@grpc/grpc-js";
+import { TaskHostClient as WireClient } from "../../../proto/gen/nl/v1/task_host.ts";
+import type { AttemptId } from "../../model/ids.ts";
+import { SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { DriverLadder } from "../drivers/driver-ladder.ts";
+import { bootMillis } from "../lease/boot-clock.ts";
+import { LeaseFile } from "../lease/lease-file.ts";
+import { OutputRetention } from "../output/output-retention.ts";
+import { type SocketAddress, socketAddress } from "../socket-path.ts";
+import { Journal } from "../tasks/journal.ts";
+import { Tasks } from "../tasks/tasks.ts";
+import { TaskHostServer } from "./task-host-server.ts";
+
+/** A disk that cannot be read when output is asked for. */
+class UnreadableTasks extends Tasks {
+  override output(): never {
+    throw new Error("too many open files");
+  }
+}
+
+let directory: string;
+let address: SocketAddress;
+let server: TaskHostServer;
+let client: WireClient;
+let journal: Journal;
+let tasks: Tasks;
+
+beforeEach(async () => {
+  directory = mkdtempSync(join(tmpdir(), "nl-host-"));
+  const opened = await Journal.open(join(directory, "tasks.journal"));
+  if (!opened.ok) throw new Error(opened.error.detail);
+  journal = opened.value;
+  const ladder = new DriverLadder([], { choice: "plain", plainFor: "everyone" });
+  const leaseFile = new LeaseFile(join(directory, "lease.json"));
+  const parts = { directory, journal, ladder, leaseFile };
+  tasks = new UnreadableTasks({
+    ...parts,
+    outputRoom: new OutputRetention({ directory, settings: { minFreeBytes: 0 } }),
+  });
+  server = new TaskHostServer({
+    version: "test",
+    nodeId: "n1",
+    tasks,
+    drivers: async () => [],
+    onAgents: () => undefined,
+    onLease: () => undefined,
+    onShutdown: () => undefined,
+  });
+  address = socketAddress(directory);
+  await server.listen(address);
+  client = new WireClient(address.target, credentials.createInsecure());
+});
+
+afterEach(() => {
+  client.close();
+  server.stop();
+  address.close();
+  rmSync(directory, { recursive: true });
+});
+
+test("output that cannot be read costs its reader an error, and the tasks nothing", async () => {
+  const job = { jobId: "0123456789ab", attempt: 1, offset: 0, tailBytes: 0 };
+
+  const call = client.readOutput({ ...job, follow: false, holds: false, untilJobOver: false });
+  const failure = await new Promise<ServiceError>((resolve) => {
+    call.on("data", () => undefined);
+    call.on("error", resolve);
+  });
+
+  expect(failure.details).toContain("too many open files");
+});
+
+test("an agent that comes while a start is written down is not told that there is none", async () => {
+  const append = journal.append.bind(journal);
+  const disk = Promise.withResolvers<void>();
+  journal.append = (record) => disk.promise.then(() => append(record));
+  tasks.renew({
+    sentAtBootMillis: bootMillis(),
+    termAfterMillis: 9_000,
+    killAfterMillis: 9_000,
+    servers: [],
+  });
+  const spec = { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} };
+  const attemptId = "testtesttest.1" as AttemptId;
+  const starting = tasks.start({
+    attemptId,
+    fence: 1,
+    clusterId: "c",
+    principal: "user/alice",
+    spec,
+  });
+
+  const told: string[] = [];
+  const listed = new Promise<void>((resolve) => {
+    const call = client.watchTasks({});
+    call.on("error", () => undefined);
+    call.on("data", (status) => {
+      told.push(status.snapshotDone ? "listed" : status.attemptId);
+      if (status.snapshotDone) resolve();
+    });
+  });
+  await Bun.sleep(50);
+  disk.resolve();
+  await Promise.all([starting, listed]);
+
+  expect(told[0]).toBe(attemptId);
+});

@@ -1,0 +1,224 @@
+import {
+  status as Code,
+  type handleUnaryCall,
+  Server,
+  ServerCredentials,
+  type ServerUnaryCall,
+  type ServerWritableStream,
+  type sendUnaryData,
+} from "@grpc/grpc-js";
+import { OutputChunk, type ReadOutputRequest } from "../../../proto/gen/nl/v1/jobs.ts";
+import {
+  type ShutdownRequest,
+  type TaskHostServer as TaskHostHandlers,
+  TaskHostService,
+  type WatchTasksRequest,
+  type TaskStatus as WireStatus,
+} from "../../../proto/gen/nl/v1/task_host.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { withDataBytes } from "../../lib/with-data-bytes.ts";
+import { type AttemptId, attemptId, type JobId } from "../../model/ids.ts";
+import { parseSignal } from "../../model/task-signals.ts";
+import type { DriverStatus, Lease, TaskHostError } from "../../platform/task-host.ts";
+import type { SocketAddress } from "../socket-path.ts";
+import type { Tasks } from "../tasks/tasks.ts";
+import {
+  decodeLease,
+  decodeRequest,
+  decodeSecrets,
+  encodeChunk,
+  encodeDriver,
+  encodeExecUpdate,
+  encodeStatus,
+  isStopReason,
+  SNAPSHOT_DONE,
+} from "../wire.ts";
+
+/** Statuses that an agent may leave unread; beyond that it is cut off and lists anew. */
+const UNREAD_STATUSES_MAX = 10_000;
+
+/** A chunk of input is up to 1 MiB, the secrets of a job are up to 4. */
+const RECEIVE_BYTES_MAX = 5 * 1024 * 1024;
+
+/** Before the answer that announces the end is lost with it. */
+const GOODBYE_MILLIS = 50;
+
+type Options = {
+  readonly version: string;
+  readonly nodeId: string;
+  readonly tasks: Tasks;
+  readonly drivers: () => Promise<readonly DriverStatus[]>;
+  /** The last agent has gone, or the first one has come. */
+  readonly onAgents: (count: number) => void;
+  readonly onLease: (lease: Lease) => void;
+  readonly onShutdown: () => void;
+};
+
+const SERVICE = {
+  ...TaskHostService,
+  readOutput: { ...TaskHostService.readOutput, responseSerialize: withDataBytes(OutputChunk) },
+};
+
+/** The task host as its agent sees it, over a socket that only its own user may open. */
+export class TaskHostServer {
+  readonly #options: Options;
+  readonly #server = new Server({ "grpc.max_receive_message_length": RECEIVE_BYTES_MAX });
+  readonly #watchers = new Set<ServerWritableStream<WatchTasksRequest, WireStatus>>();
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#server.addService(SERVICE, this.#handlers());
+  }
+
+  listen(address: SocketAddress): Promise<void> {
+    return new Promise<void>((resolve, reject) => {
+      const credentials = ServerCredentials.createInsecure();
+      this.#server.bindAsync(address.target, credentials, (error) =>
+        error === null ? resolve() : reject(error),
+      );
+    });
+  }
+
+  stop(): void {
+    this.#server.forceShutdown();
+  }
+
+  #handlers(): TaskHostHandlers {
+    const { tasks, version, nodeId, drivers, onLease } = this.#options;
+    return {
+      hello: unary(async ({ nodeId: asked }) => {
+        if (asked !== "" && asked !== nodeId) return err(refused(`this is the host of ${nodeId}`));
+        const found = await drivers();
+        return ok({ version, pid: process.pid, drivers: found.map(encodeDriver) });
+      }),
+      start: unary(async (wire) => {
+        const request = decodeRequest(wire);
+        if (request === null) return err(refused("there is no command to run"));
+        return answer(await tasks.start(request, decodeSecrets(wire)));
+      }),
+      stop: unary(async ({ attemptId: id, graceMillis, reason }) => {
+        if (!isStopReason(reason)) return err(refused(`unknown reason to stop: ${reason}`));
+        return answer(tasks.stop({ attemptId: id as AttemptId, graceMillis, reason }));
+      }),
+      decline: unary(async ({ attemptId, fence, end }) => {
+        const isEnd = end === "drained" || end === "agent-fault";
+        if (!isEnd) return err(refused(`unknown end: ${end}`));
+        return answer(await tasks.decline({ attemptId: attemptId as AttemptId, fence, end }));
+      }),
+      remove: unary(async ({ attemptId: id }) => answer(await tasks.remove(id as AttemptId))),
+      renewLease: unary(async (wire) => {
+        const lease = decodeLease(wire);
+        tasks.renew(lease);
+        onLease(lease);
+        return ok({});
+      }),
+      shutdown: unary((request) => this.#shutdown(request)),
+      writeInput: unary(async ({ attemptId: id, ...chunk }) => {
+        const input = tasks.input(id as AttemptId);
+        // What has ended reads no more.
+        if (input === null) return ok({ offset: chunk.offset, closed: true });
+        return ok(await input.write(chunk));
+      }),
+      signal: unary(async ({ attemptId: id, signal }) => {
+        const name = parseSignal(signal);
+        if (name === null) return err(refused(`unknown signal: ${signal}`));
+        return answer(await tasks.signal(id as AttemptId, name));
+      }),
+      exchange: unary(async ({ jobId, attempt, ...call }) => {
+        const id = attemptId(jobId as JobId, attempt);
+        const news = await tasks.exchange({ ...call, attemptId: id });
+        return news.ok ? ok(encodeExecUpdate(news.value, attempt)) : news;
+      }),
+      watchTasks: (call) => this.#watch(call),
+      // Nothing that goes wrong for a reader may end the host, and with it the tasks.
+      readOutput: (call) => {
+        this.#read(call).catch((error: unknown) => {
+          call.emit("error", { code: Code.INTERNAL, details: String(error) });
+        });
+      },
+    };
+  }
+
+  async #shutdown({
+    killTasks,
+    graceMillis,
+  }: ShutdownRequest): Promise<Result<object, TaskHostError>> {
+    const { tasks, onShutdown } = this.#options;
+    if (!killTasks && tasks.liveCount > 0) return err(refused(`${tasks.liveCount} tasks run`));
+    await tasks.stopAll(graceMillis);
+    setTimeout(onShutdown, GOODBYE_MILLIS);
+    return ok({});
+  }
+
+  #watch(call: ServerWritableStream<WatchTasksRequest, WireStatus>): void {
+    const { tasks, onAgents } = this.#options;
+    let unread = 0;
+    const send = (status: WireStatus): void => {
+      unread += 1;
+      call.write(status, () => {
+        unread -= 1;
+      });
+      if (unread > UNREAD_STATUSES_MAX) call.destroy();
+    };
+    const cancel = tasks.listen((status) => send(encodeStatus(status)));
+    this.#watchers.add(call);
+    onAgents(this.#watchers.size);
+    const leave = (): void => {
+      cancel();
+      if (this.#watchers.delete(call)) onAgents(this.#watchers.size);
+    };
+    for (const event of ["cancelled", "close", "error", "finish"]) call.once(event, leave);
+    void tasks.written().then(() => {
+      if (!this.#watchers.has(call)) return;
+      for (const status of tasks.list()) call.write(encodeStatus(status));
+      send(SNAPSHOT_DONE);
+    });
+  }
+
+  async #read(call: ServerWritableStream<ReadOutputRequest, OutputChunk>): Promise<void> {
+    const { jobId, attempt, offset, tailBytes, follow, holds } = call.request;
+    const output = this.#options.tasks.output(attemptId(jobId as JobId, attempt));
+    if (output === null) {
+      const details = "this node has no output of that attempt";
+      call.emit("error", { code: Code.NOT_FOUND, details });
+      return;
+    }
+    const gone = new AbortController();
+    for (const event of ["cancelled", "close", "error"]) call.once(event, () => gone.abort());
+    const request = { offset, tailBytes, follow, holds, signal: gone.signal };
+    for await (const chunk of output.read(request)) {
+      if (!call.write(encodeChunk(chunk, attempt))) await drained(call, gone.signal);
+    }
+    call.end();
+  }
+}
+
+function unary<Request, Response>(
+  handle: (request: Request) => Promise<Result<Response, TaskHostError>>,
+): handleUnaryCall<Request, Response> {
+  // gRPC waits for ever for a handler that throws.
+  return (call: ServerUnaryCall<Request, Response>, done: sendUnaryData<Response>) => {
+    handle(call.request).then(
+      (result) => {
+        if (result.ok) done(null, result.value);
+        else done({ code: codeOf(result.error), details: result.error.detail });
+      },
+      (error: unknown) => done({ code: Code.INTERNAL, details: String(error) }),
+    );
+  };
+}
+
+const codeOf = (error: TaskHostError): Code =>
+  error.kind === "refused" ? Code.FAILED_PRECONDITION : Code.UNAVAILABLE;
+
+const answer = (result: Result<void, TaskHostError>): Result<object, TaskHostError> =>
+  result.ok ? ok({}) : result;
+
+const refused = (detail: string): TaskHostError => ({ kind: "refused", detail });
+
+function drained(stream: NodeJS.EventEmitter, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    stream.once("drain", resolve);
+    signal.addEventListener("abort", () => resolve(), { once: true });
+  });
+}

@@ -1,0 +1,23 @@
+import { afterMillis } from "../after-millis.ts";
+
+/** For those that wait until something is another way than it was. */
+export class Changes {
+  readonly #waiting = new Set<() => void>();
+
+  /** Resolves at the next change, or after `millis`. */
+  next(millis = Number.POSITIVE_INFINITY): Promise<void> {
+    return new Promise((resolve) => {
+      const finish = (): void => {
+        cancel();
+        this.#waiting.delete(finish);
+        resolve();
+      };
+      const cancel = millis === Number.POSITIVE_INFINITY ? () => {} : afterMillis(millis, finish);
+      this.#waiting.add(finish);
+    });
+  }
+
+  tell(): void {
+    for (const finish of [...this.#waiting]) finish();
+  }
+}

@@ -1,0 +1,247 @@
+import { type FileHandle, open, readFile, rename } from "node:fs/promises";
+import { dirname } from "node:path";
+import { assert, unreachable } from "../../lib/assert.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { AttemptId, UnixMillis } from "../../model/ids.ts";
+import { SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
+import { bootId, bootMillis } from "../lease/boot-clock.ts";
+import type { Ending } from "./task-end.ts";
+
+/** What the host must know after a crash about each attempt it was told to run. */
+export type JournalRecord =
+  /** Durable before anything of the task exists: this attempt id is used up. */
+  | { readonly kind: "intent"; readonly request: TaskRequest; readonly at: UnixMillis }
+  | StartedRecord
+  /** Durable before it is reported. */
+  | { readonly kind: "exit"; readonly status: TaskStatus }
+  | { readonly kind: "removed"; readonly attemptId: AttemptId };
+
+type StartedRecord = {
+  readonly kind: "started";
+  readonly attemptId: AttemptId;
+  readonly driver: TaskStatus["driver"];
+} & Began;
+
+export type Began = {
+  /** For people. */
+  readonly at: UnixMillis;
+  /** On the clock that nobody sets: only that one measures how long a task has run. */
+  readonly atBootMillis: number;
+  readonly bootId: string;
+  /** Why nl has told it to end since then; null = it has not. */
+  readonly ending: Ending | null;
+};
+
+export const beganNow = (at: UnixMillis): Began => ({
+  at,
+  atBootMillis: bootMillis(),
+  bootId: bootId(),
+  ending: null,
+});
+
+/** One attempt as the journal tells it. What is finished needs no spec any more. */
+export type JournalledTask =
+  | {
+      readonly kind: "unfinished";
+      readonly request: TaskRequest;
+      readonly acceptedAt: UnixMillis;
+      /** Null: at most about to start, and by no driver whose tasks outlive the host. */
+      readonly started: Omit<StartedRecord, "kind" | "attemptId"> | null;
+    }
+  | { readonly kind: "finished"; readonly status: TaskStatus };
+
+export type JournalError = { readonly kind: "damaged"; readonly detail: string };
+
+/** The file is rewritten without what was removed when so much has been added. */
+const COMPACT_BYTES = 4 * 1024 * 1024;
+
+type Waiting = { readonly record: JournalRecord; readonly done: (written: boolean) => void };
+
+/**
+ * The host's memory: one file of checked lines. Records that wait are written together, as one
+ * line, and synced once: a power cut may take any page of what was not synced, so only the last
+ * line may be torn. After a failed write the whole file is written anew before anything is acknowledged.
+ */
+export class Journal {
+  readonly tasks: Map<AttemptId, JournalledTask>;
+  readonly #path: string;
+  #file: FileHandle | null = null;
+  /** Since the file was written anew. */
+  #addedBytes = 0;
+  #mustRewrite = true;
+  #waiting: Waiting[] = [];
+  #isWriting = false;
+
+  private constructor(path: string, tasks: Map<AttemptId, JournalledTask>) {
+    this.#path = path;
+    this.tasks = tasks;
+  }
+
+  /**
+   * Reads what a host before this one wrote. A torn last line is what a crash leaves: dropped. A
+   * last line that is there to its end, and yet is not what was written, has rotted: it may be the
+   * only trace of an attempt that began.
+   */
+  static async open(path: string): Promise<Result<Journal, JournalError>> {
+    const text = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
+      if (error.code === "ENOENT") return "";
+      throw error;
+    });
+    const tasks = new Map<AttemptId, JournalledTask>();
+    const lines = text.split("\n");
+    for (const [number, line] of lines.entries()) {
+      // Without its end it may be whole: then only the newline has rotted.
+      const isEnd = number === lines.length - 1;
+      const records = parseLine(line) ?? (isEnd ? parseLine(line.slice(0, -1)) : null);
+      if (records !== null) for (const record of records) note(tasks, record);
+      else if (!isTorn(lines, number)) return err(damagedAt(path, number + 1));
+    }
+    return ok(new Journal(path, tasks));
+  }
+
+  /** Resolves true when the record is on disk; false when the disk refused: try again. */
+  append(record: JournalRecord): Promise<boolean> {
+    note(this.tasks, record);
+    return new Promise((done) => {
+      this.#waiting.push({ record, done });
+      if (!this.#isWriting) this.#isWriting = this.#startWriting();
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#file?.close();
+    this.#file = null;
+    this.#mustRewrite = true;
+  }
+
+  #startWriting(): true {
+    void this.#writeAll();
+    return true;
+  }
+
+  async #writeAll(): Promise<void> {
+    while (this.#waiting.length > 0) {
+      const batch = this.#waiting;
+      this.#waiting = [];
+      const written = await this.#write(batch).catch(() => false);
+      if (!written) this.#mustRewrite = true;
+      for (const { done } of batch) done(written);
+    }
+    this.#isWriting = false;
+  }
+
+  async #write(batch: readonly Waiting[]): Promise<boolean> {
+    if (this.#mustRewrite || this.#addedBytes > COMPACT_BYTES) return this.#rewrite();
+    assert(this.#file !== null, "the journal is open unless it is written anew");
+    const text = formatLine(batch.map(({ record }) => record));
+    await this.#file.appendFile(text);
+    await this.#file.datasync();
+    this.#addedBytes += Buffer.byteLength(text);
+    return true;
+  }
+
+  /** What waits is in `tasks` already, so the new file contains it. */
+  async #rewrite(): Promise<boolean> {
+    await this.#file?.close();
+    this.#file = null;
+    const lines = [...this.tasks.values()].map((task) => formatLine(recordsOf(task)));
+    const text = lines.join("");
+    const temporary = `${this.#path}.new`;
+    const file = await open(temporary, "w", 0o600);
+    try {
+      await file.writeFile(text);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await rename(temporary, this.#path);
+    await syncDirectory(dirname(this.#path));
+    this.#file = await open(this.#path, "a", 0o600);
+    this.#addedBytes = 0;
+    this.#mustRewrite = false;
+    return true;
+  }
+}
+
+function note(tasks: Map<AttemptId, JournalledTask>, record: JournalRecord): void {
+  switch (record.kind) {
+    case "intent": {
+      const request = completed(record.request);
+      const acceptedAt = record.at;
+      const task = { kind: "unfinished", request, acceptedAt, started: null } as const;
+      tasks.set(request.attemptId, task);
+      break;
+    }
+    case "started": {
+      const { kind: _, attemptId, ...started } = record;
+      const task = tasks.get(attemptId);
+      if (task?.kind !== "unfinished") break;
+      // Older builds wrote less: what they started is measured from now on, not ended.
+      tasks.set(attemptId, { ...task, started: { ...beganNow(record.at), ...started } });
+      break;
+    }
+    case "exit":
+      tasks.set(record.status.attemptId, { kind: "finished", status: record.status });
+      break;
+    case "removed":
+      tasks.delete(record.attemptId);
+      break;
+    default:
+      unreachable(record);
+  }
+}
+
+/** An older host's: what a spec could not say then is as if nobody had said it. */
+const completed = (request: TaskRequest): TaskRequest => ({
+  ...request,
+  principal: request.principal ?? "",
+  spec: { ...SPEC_DEFAULTS, ...request.spec },
+});
+
+function recordsOf(task: JournalledTask): readonly JournalRecord[] {
+  if (task.kind === "finished") return [{ kind: "exit", status: task.status }];
+  const { request, acceptedAt, started } = task;
+  const intent = { kind: "intent", request, at: acceptedAt } as const;
+  if (started === null) return [intent];
+  return [intent, { kind: "started", attemptId: request.attemptId, ...started }];
+}
+
+/** `<crc32 of the rest in hex> <JSON of the records>` and a newline. */
+function formatLine(records: readonly JournalRecord[]): string {
+  const json = JSON.stringify(records);
+  return `${checksum(json)} ${json}\n`;
+}
+
+function parseLine(line: string): readonly JournalRecord[] | null {
+  const json = line.slice(9);
+  if (line.slice(0, 8) !== checksum(json) || json === "") return null;
+  // The checksum says that this process's own code wrote it.
+  const content = JSON.parse(json) as JournalRecord | readonly JournalRecord[];
+  // A single record may stand without brackets.
+  return [content].flat();
+}
+
+/** A crash leaves a line without its end, or with zeros where a page did not reach the disk. */
+function isTorn(lines: readonly string[], number: number): boolean {
+  const isEnd = number === lines.length - 1;
+  return isEnd || (number === lines.length - 2 && lines[number]?.includes("\0\0") === true);
+}
+
+const checksum = (json: string): string => Bun.hash.crc32(json).toString(16).padStart(8, "0");
+
+function damagedAt(path: string, line: number): JournalError {
+  const detail =
+    `${path} is damaged at line ${line}: this machine no longer knows which attempts it has run. ` +
+    "Remove this node from the cluster and join it anew, with an empty data directory.";
+  return { kind: "damaged", detail };
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path, "r");
+  try {
+    await directory.sync();
+  } finally {
+    await directory.close();
+  }
+}

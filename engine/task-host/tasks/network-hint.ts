@@ -1,0 +1,24 @@
+import type { JobSpec } from "../../model/job-spec.ts";
+import type { TaskOutput } from "../output/task-output.ts";
+import type { Outcome } from "./task-end.ts";
+
+/** How the usual libraries and tools say that they found no way out. */
+const SIGNS =
+  /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address/i;
+const LAST_BYTES = 4096;
+
+/** For a job that failed and may have wanted a network that it did not ask for; empty = it did not. */
+export async function networkHint(
+  { network }: JobSpec,
+  { end, exitCode }: Outcome,
+  output: TaskOutput,
+): Promise<string> {
+  if (network !== "none" || end !== "exited" || exitCode === 0) return "";
+  const { signal } = new AbortController();
+  let last = "";
+  const request = { offset: 0, tailBytes: LAST_BYTES, follow: false, holds: false, signal };
+  for await (const { stream, data } of output.read(request)) {
+    if (stream === "stderr") last += Buffer.from(data).toString("latin1");
+  }
+  return SIGNS.test(last) ? "it had no network: --network bridge" : "";
+}

@@ -1,0 +1,97 @@
+import type { InputChunk, InputTaken } from "../../platform/input-writer.ts";
+import { afterMillis } from "../after-millis.ts";
+import { Changes } from "./changes.ts";
+
+/** Held for a task that reads slowly, beside the chunk that came last. */
+const HELD_BYTES_MAX = 1024 * 1024;
+/** A writer that waits for room is answered after this: to it, silence is a dead node. */
+const ROOM_MILLIS = 2_000;
+/** A client that lives says something every few seconds. */
+const SILENCE_MILLIS = 30_000;
+
+/** The input of one task, between who sends it and the driver that passes it on. */
+export class TaskInput implements AsyncIterable<Uint8Array> {
+  readonly #silenceMillis: number;
+  readonly #chunks: Uint8Array[] = [];
+  #heldBytes = 0;
+  #takenBytes = 0;
+  #isWhole = false;
+  #isClosed = false;
+  #onSilence: (() => void) | null = null;
+  #cancelSilence: () => void = () => undefined;
+  readonly #changes = new Changes();
+
+  constructor(silenceMillis = SILENCE_MILLIS) {
+    this.#silenceMillis = silenceMillis;
+  }
+
+  /** Calls back when whoever sends has gone before the end of the input. */
+  watch(onSilence: () => void): void {
+    this.#onSilence = onSilence;
+    this.#heard();
+  }
+
+  async write(chunk: Omit<InputChunk, "attemptId">): Promise<InputTaken> {
+    this.#heard();
+    const until = performance.now() + ROOM_MILLIS;
+    // Several chunks are on their way at a time, and may overtake each other.
+    while (!this.#isClosed && (chunk.offset > this.#takenBytes || this.#hasNoRoom(chunk))) {
+      const left = until - performance.now();
+      if (left <= 0) return this.#taken;
+      await this.#changes.next(left);
+    }
+    // The same chunk may have been taken meanwhile, by way of another node.
+    const known = this.#takenBytes - chunk.offset;
+    if (!this.#isClosed && known <= chunk.data.length)
+      this.#take(chunk.data.subarray(known), chunk);
+    return this.#taken;
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
+    try {
+      while (!this.#isClosed) {
+        const chunk = this.#chunks.shift();
+        if (chunk !== undefined) {
+          yield chunk;
+          this.#heldBytes -= chunk.length;
+          this.#changes.tell();
+        } else if (this.#isWhole) return;
+        else await this.#changes.next();
+      }
+    } finally {
+      this.close();
+    }
+  }
+
+  /** Nobody reads any more. */
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelSilence();
+    this.#chunks.length = 0;
+    this.#changes.tell();
+  }
+
+  #take(data: Uint8Array, { end }: { readonly end: boolean }): void {
+    if (data.length > 0) this.#chunks.push(data);
+    this.#heldBytes += data.length;
+    this.#takenBytes += data.length;
+    this.#isWhole ||= end;
+    if (this.#isWhole) this.#cancelSilence();
+    this.#changes.tell();
+  }
+
+  /** An end without more data needs none: its sender takes it for taken, and never sends it again. */
+  #hasNoRoom({ offset, data }: Omit<InputChunk, "attemptId">): boolean {
+    return this.#heldBytes >= HELD_BYTES_MAX && offset + data.length > this.#takenBytes;
+  }
+
+  get #taken(): InputTaken {
+    return { offset: this.#takenBytes, closed: this.#isClosed };
+  }
+
+  #heard(): void {
+    this.#cancelSilence();
+    if (this.#onSilence === null || this.#isWhole || this.#isClosed) return;
+    this.#cancelSilence = afterMillis(this.#silenceMillis, this.#onSilence);
+  }
+}

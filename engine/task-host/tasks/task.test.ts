@@ -1,0 +1,355 @@
+import { afterEach, beforeEach, describe, expect, spyOn, test } from "bun:test";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { AttemptId, UnixMillis } from "../../model/ids.ts";
+import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { DriverLadder } from "../drivers/driver-ladder.ts";
+import {
+  EMPTY_SANDBOX,
+  type RunningTask,
+  type StartFailure,
+  type TaskDriver,
+  type TaskExit,
+} from "../drivers/task-driver.ts";
+import { TaskOutput } from "../output/task-output.ts";
+import { beganNow } from "./journal.ts";
+import { Task } from "./task.ts";
+
+/** The races of one task, with a driver that does what the test says. */
+
+const EXITED: TaskExit = {
+  exitCode: 0,
+  signal: "",
+  oomKilled: false,
+  peakMemoryBytes: 0,
+  lostDetail: "",
+};
+
+class FakeRunning implements RunningTask {
+  readonly pid = 1;
+  readonly outputAtLeast = false;
+  readonly signals: string[] = [];
+  readonly exited: Promise<TaskExit>;
+  isAlive = true;
+  exit: (exit: Partial<TaskExit>) => void = () => undefined;
+
+  constructor() {
+    const { promise, resolve } = Promise.withResolvers<TaskExit>();
+    this.exited = promise;
+    this.exit = (exit) => {
+      this.isAlive = false;
+      resolve({ ...EXITED, ...exit });
+    };
+  }
+
+  async open() {
+    return err("no programs here");
+  }
+
+  async terminate(): Promise<boolean> {
+    this.signals.push("TERM");
+    return this.isAlive;
+  }
+
+  async signal(signal: string): Promise<boolean> {
+    this.signals.push(signal);
+    return this.isAlive;
+  }
+
+  async kill(): Promise<boolean> {
+    const wasAlive = this.isAlive;
+    this.signals.push("KILL");
+    if (wasAlive) this.exit({ exitCode: 137, signal: "SIGKILL" });
+    return wasAlive;
+  }
+}
+
+/** Starts when told to, unless the gate is shut by then. */
+class FakeDriver implements TaskDriver {
+  readonly name = "plain";
+  readonly outlivesHost = false;
+  readonly running = new FakeRunning();
+  readonly asked = Promise.withResolvers<void>();
+  readonly #go = Promise.withResolvers<void>();
+
+  go(): void {
+    this.#go.resolve();
+  }
+
+  async probe() {
+    const status = { name: this.name, usable: true, detail: "", limits: [] } as const;
+    return { status, runsUnnamed: true };
+  }
+
+  async start(
+    _launch: unknown,
+    gate: { readonly mayStart: () => boolean; readonly signal: AbortSignal },
+  ): Promise<Result<RunningTask, StartFailure>> {
+    this.asked.resolve();
+    const aborted = new Promise<void>((resolve) =>
+      gate.signal.addEventListener("abort", () => resolve()),
+    );
+    await Promise.race([this.#go.promise, aborted]);
+    if (gate.signal.aborted || !gate.mayStart()) return err({ kind: "aborted", detail: "" });
+    return ok(this.running);
+  }
+
+  async adopt() {
+    return null;
+  }
+  async remove() {}
+  async sweep() {}
+}
+
+let directory = "";
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-task-"));
+});
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+type World = { readonly leaseHolds?: () => boolean; readonly hasRoom?: () => boolean };
+
+function prepared(spec: Partial<JobSpec> = {}, world: World = {}) {
+  const driver = new FakeDriver();
+  const task = new Task({
+    request: {
+      attemptId: "testtesttest.1" as AttemptId,
+      fence: 7,
+      clusterId: "c",
+      principal: "user/alice",
+      spec: { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {}, ...spec },
+    },
+    directory,
+    output: new TaskOutput(directory, { keepBytes: 1024 }),
+    world: {
+      ladder: new DriverLadder([driver], { choice: "plain", plainFor: "everyone" }),
+      now: () => Date.now() as UnixMillis,
+      leaseHolds: world.leaseHolds ?? (() => true),
+      hasRoom: world.hasRoom ?? (() => true),
+      prepare: async ({ spec: wanted }) => ok({ ...EMPTY_SANDBOX, variables: {}, spec: wanted }),
+      onStarted: async () => true,
+      onChange: () => undefined,
+      onEnd: async () => undefined,
+    },
+  });
+  return { task, driver, running: driver.running };
+}
+
+function create(spec: Partial<JobSpec> = {}, world: World = {}) {
+  const parts = prepared(spec, world);
+  return { ...parts, run: parts.task.run() };
+}
+
+async function started(spec: Partial<JobSpec> = {}) {
+  const parts = create({ driver: "plain", ...spec });
+  parts.driver.go();
+  while (parts.task.status.phase !== "running") await Promise.resolve();
+  return parts;
+}
+
+test("S5: a task is told its job, its attempt and its fence, whatever its spec says", () => {
+  const { task } = prepared({ env: { NL_FENCE: "8", A: "1" } });
+
+  expect(task.launch().env).toMatchObject({
+    NL_JOB_ID: "testtesttest",
+    NL_ATTEMPT: "1",
+    NL_FENCE: "7",
+    A: "1",
+  });
+});
+
+test("an exit before the first signal is the task's own", async () => {
+  const { task, running, run } = await started();
+
+  running.isAlive = false;
+  task.stop("cancelled", 1000);
+  running.exit({ exitCode: 4 });
+
+  await run;
+  expect(task.status).toMatchObject({ end: "exited", exitCode: 4, phase: "exited" });
+});
+
+test("the copy of an uploaded directory goes with the end, whatever the task has left in it", async () => {
+  mkdirSync(join(directory, "upload/target"), { recursive: true });
+  writeFileSync(join(directory, "upload/target/large"), "built");
+  const { running, run } = await started({ upload: "0".repeat(64) });
+
+  running.exit({ exitCode: 0 });
+
+  await run;
+  expect(existsSync(join(directory, "upload"))).toBe(false);
+});
+
+test("a machine that goes down tells host and tasks at once: their exit is not their own", async () => {
+  const { task, running, run } = await started();
+
+  running.isAlive = false;
+  task.stop("shutdown", 1000);
+  running.exit({ exitCode: 143, signal: "SIGTERM" });
+
+  await run;
+  expect(task.status).toMatchObject({ end: "drained", signal: "SIGTERM" });
+});
+
+test("an exit after the signal is nl's doing, whatever the code", async () => {
+  const { task, running, run } = await started();
+
+  task.stop("cancelled", 1000);
+  running.exit({ exitCode: 0 });
+
+  await run;
+  expect(task.status).toMatchObject({ end: "cancelled", exitCode: 0 });
+  expect(running.signals).toEqual(["TERM"]);
+});
+
+test("KILL follows TERM after the grace", async () => {
+  const { task, running, run } = await started();
+
+  task.stop("drain", 20);
+
+  await run;
+  expect(running.signals).toEqual(["TERM", "KILL"]);
+  expect(task.status).toMatchObject({ end: "drained", signal: "SIGKILL" });
+});
+
+test("a stricter stop brings the kill forward and keeps the first reason", async () => {
+  const { task, run } = await started();
+
+  task.stop("cancelled", 60_000);
+  task.stop("lease", 10);
+
+  await run;
+  expect(task.status.end).toBe("cancelled");
+});
+
+test("a stop before the start means that nothing starts", async () => {
+  const { task, driver, run } = create({ driver: "plain" });
+  await driver.asked.promise;
+
+  task.stop("cancelled", 1000);
+
+  await run;
+  expect(task.status).toMatchObject({ end: "cancelled", startedAt: null, exitCode: null });
+});
+
+test("what took too long to start is not started any more", async () => {
+  const { task, run } = create({ driver: "plain", startTimeoutMillis: 20 });
+
+  await run;
+
+  expect(task.status).toMatchObject({ end: "start-timeout", startedAt: null });
+  expect(task.status.detail).toContain("0.02 s");
+});
+
+test("a lease that is gone at the last moment keeps the gate shut", async () => {
+  const { task, driver, run } = create({ driver: "plain" }, { leaseHolds: () => false });
+
+  driver.go();
+
+  await run;
+  expect(task.status).toMatchObject({ end: "lease-lost", startedAt: null });
+});
+
+test("the time-out counts from the start", async () => {
+  const { task, running, run } = await started({ timeoutMillis: 30, killGraceMillis: 10 });
+
+  await run;
+
+  expect(task.status).toMatchObject({ end: "timeout", signal: "SIGKILL" });
+  expect(running.signals).toEqual(["TERM", "KILL"]);
+});
+
+test("a task that was told to end keeps its grace when another host takes it over", async () => {
+  const { task, running } = prepared();
+  const ending = { end: "drained", detail: "" } as const;
+
+  const run = task.resume(running, "docker", { ...beganNow(1 as UnixMillis), ending });
+  await Promise.resolve();
+  const signals = [...running.signals];
+  running.exit({ exitCode: 0 });
+
+  await run;
+  expect(signals).toEqual(["TERM"]);
+  expect(task.status).toMatchObject({ end: "drained" });
+});
+
+test("a driver that is refused by configuration ends the attempt with a sentence", async () => {
+  const { task, run } = create({ driver: "docker" });
+
+  await run;
+
+  expect(task.status.end).toBe("no-docker");
+  expect(task.status.detail).toContain("configured");
+});
+
+describe("a job whose machine has no room for what a start writes", () => {
+  async function waiting(pause: Promise<void>) {
+    const sleeping = spyOn(Bun, "sleep").mockReturnValue(pause);
+    const { task, driver, run } = create({ driver: "plain" });
+    driver.start = () => Promise.reject(new Error("ENOSPC: no space left on device"));
+    const isFinished = () => sleeping.mock.calls.length > 0 || task.status.phase === "exited";
+    while (!isFinished()) await Promise.resolve();
+    sleeping.mockRestore();
+    return { task, run };
+  }
+
+  test("keeps its place for a while, and runs elsewhere then", async () => {
+    const pause = Promise.withResolvers<void>();
+    const { task, run } = await waiting(pause.promise);
+    const { phase } = task.status;
+    pause.resolve();
+
+    await run;
+    expect(phase).toBe("starting");
+    expect(task.status.end).toBe("agent-fault");
+    expect(task.status.detail).toContain("ENOSPC");
+  });
+
+  test("ends at once when it is cancelled", async () => {
+    const { task, run } = await waiting(new Promise(() => undefined));
+
+    task.stop("cancelled", 60_000);
+
+    await run;
+    expect(task.status.end).toBe("cancelled");
+  });
+});
+
+test("a signal that cannot be sent is no reason to give up the task", async () => {
+  const { task, running, run } = await started();
+  running.terminate = () => Promise.reject(new Error("too many open files"));
+
+  task.stop("cancelled", 20);
+
+  await run;
+  expect(task.status).toMatchObject({ end: "cancelled", signal: "SIGKILL" });
+});
+
+test("a task that fills the disk of its node ends, and one that holds little does not", async () => {
+  const hasCapacity = (): boolean => false;
+  const [small, large] = [
+    create({ artifacts: ["*"] }, { hasRoom: hasCapacity }),
+    create({ artifacts: ["/tmp/*"] }, { hasRoom: hasCapacity }),
+  ];
+  for (const [name, mebibytes] of [
+    ["work", 1],
+    ["tmp", 65],
+  ] as const) {
+    mkdirSync(join(directory, `artifacts-${name}`));
+    writeFileSync(
+      join(directory, `artifacts-${name}`, "x"),
+      Buffer.alloc(mebibytes * 1024 * 1024, 1),
+    );
+  }
+  small.driver.go();
+  large.driver.go();
+
+  await large.task.ended;
+
+  expect(large.task.status).toMatchObject({ end: "output-limit", signal: "SIGKILL" });
+  expect(small.running.signals).toEqual([]);
+  small.running.exit({});
+  await small.task.ended;
+});

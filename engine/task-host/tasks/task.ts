@@ -1,0 +1,369 @@
+import { join } from "node:path";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { AttemptId, UnixMillis } from "../../model/ids.ts";
+import { parseAttemptId } from "../../model/ids.ts";
+import { NOTHING_RAN } from "../../model/run-facts.ts";
+import type { TaskSignal } from "../../model/task-signals.ts";
+import { TRACE_VARIABLE, traceIdOf, traceParentOf } from "../../model/trace-ids.ts";
+import type { StopReason, TaskRequest, TaskStatus } from "../../platform/task-host.ts";
+import { afterMillis } from "../after-millis.ts";
+import { collectArtifacts } from "../artifacts/collect-artifacts.ts";
+import { watchDisk } from "../artifacts/watch-disk.ts";
+import type { DriverLadder } from "../drivers/driver-ladder.ts";
+import {
+  EMPTY_SANDBOX,
+  type ExecLaunch,
+  type RunningExec,
+  type RunningTask,
+  type StartFailure,
+  type StartGate,
+  type TaskDriver,
+  type TaskLaunch,
+} from "../drivers/task-driver.ts";
+import { JobDirectory } from "../files/job-directory.ts";
+import type { PreparedSandbox } from "../files/prepare-sandbox.ts";
+import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
+import { bootMillis } from "../lease/boot-clock.ts";
+import type { TaskOutput } from "../output/task-output.ts";
+import { type Began, beganNow } from "./journal.ts";
+import { networkHint } from "./network-hint.ts";
+import {
+  type Ending,
+  endingOf,
+  HOST_DIED,
+  type Outcome,
+  outcomeOf,
+  outcomeOfFailure,
+} from "./task-end.ts";
+import { TaskInput } from "./task-input.ts";
+
+/**
+ * What a machine lacks, processes or room on its disk, it may have again soon. Without a pause its
+ * jobs would be through their tries by then, and the whole queue after them.
+ */
+const LACK_MILLIS = 5000;
+
+/** A process that survives KILL waits in the kernel; it is told again. */
+const KILL_AGAIN_MILLIS = 2000;
+
+export type TaskWorld = {
+  readonly ladder: DriverLadder;
+  readonly now: () => UnixMillis;
+  readonly leaseHolds: () => boolean;
+  /** False: the disk is low. */
+  readonly hasRoom: () => boolean;
+  /** Makes the place that the task finds, in its directory. */
+  readonly prepare: (
+    request: TaskRequest,
+    directory: string,
+    signal: AbortSignal,
+  ) => Promise<Result<PreparedSandbox, StartFailure>>;
+  /** Remembers which driver has the task, and since when. False: the disk refused. */
+  readonly onStarted: (attemptId: AttemptId, driver: string, began: Began) => Promise<boolean>;
+  readonly onChange: () => void;
+  /** Makes the end durable; only then it is told. */
+  readonly onEnd: (status: TaskStatus) => Promise<void>;
+};
+
+/** The node's fault, not the job's: it runs elsewhere. */
+const FORGETFUL: StartFailure = {
+  kind: "aborted",
+  detail: "the journal of this node's tasks cannot be written: is its disk full?",
+};
+
+const SENDER_GONE: Ending = {
+  end: "agent-fault",
+  detail: "who sent its input went away before the end of it",
+};
+
+const DISK_FULL: Ending = {
+  end: "output-limit",
+  detail: "the disk of its node is nearly full, and its /work or /tmp held much of it",
+};
+
+type Parts = {
+  readonly request: TaskRequest;
+  readonly directory: string;
+  readonly output: TaskOutput;
+  readonly world: TaskWorld;
+};
+
+/** The life of one attempt on this machine, from its accepted request to its durable end. */
+export class Task {
+  readonly request: TaskRequest;
+  readonly output: TaskOutput;
+  /** Null: it is not streamed. */
+  readonly input: TaskInput | null;
+  /** Resolves when the end is durable. */
+  readonly ended: Promise<void>;
+  readonly #world: TaskWorld;
+  readonly #directory: string;
+  readonly #abort = new AbortController();
+  #status: TaskStatus;
+  #running: RunningTask | null = null;
+  #began: Began | null = null;
+  /** Null: whatever happens now is the task's own doing. */
+  #ending: Ending | null = null;
+  /** Answers whether the first signal found the task alive. */
+  #firstSignal: Promise<boolean> | null = null;
+  #killAt = Number.POSITIVE_INFINITY;
+  #cancelKill: () => void = () => undefined;
+  #resolveEnded: () => void = () => undefined;
+
+  constructor({ request, directory, output, world }: Parts) {
+    this.request = request;
+    this.output = output;
+    this.input = request.spec.interactive ? new TaskInput() : null;
+    this.#directory = directory;
+    this.#world = world;
+    this.#status = firstStatus(request);
+    this.ended = new Promise((resolve) => {
+      this.#resolveEnded = resolve;
+    });
+  }
+
+  get status(): TaskStatus {
+    const { stdout, stderr } = this.output.totals;
+    return { ...this.#status, stdoutBytes: stdout, stderrBytes: stderr };
+  }
+
+  async run(): Promise<void> {
+    const { startTimeoutMillis } = this.request.spec;
+    const cancelTimer = afterMillis(startTimeoutMillis, () => this.#giveUpStarting());
+    const started = await this.#start();
+    cancelTimer();
+    if (!started.ok) {
+      if (started.error.kind === "aborted") await this.#pause();
+      return this.#end(outcomeOfFailure(started.error, this.#ending));
+    }
+    const began = beganNow(this.#world.now());
+    // Not worth waiting for.
+    void this.#world.onStarted(this.request.attemptId, this.#status.driver, began);
+    await this.#supervise(started.value, began);
+  }
+
+  /** Goes on with a task of a host before this one; null = it died with that host. */
+  async resume(running: RunningTask | null, driver: string, began: Began): Promise<void> {
+    // What was in the pipes when the host died is lost.
+    this.#change({ driver, startedAt: began.at, outputAtLeast: true });
+    if (running === null) return this.#end(HOST_DIED);
+    // The driver knows whether the task had all of it, and ends it if not.
+    this.input?.close();
+    await this.#supervise(running, began);
+  }
+
+  /** Without the place: that one is there already for who adopts a task. */
+  launch(): TaskLaunch {
+    const { attemptId, fence, clusterId, spec } = this.request;
+    const { jobId, number } = parseAttemptId(attemptId);
+    const own = {
+      NL_JOB_ID: jobId,
+      NL_ATTEMPT: `${number}`,
+      NL_FENCE: `${fence}`,
+      [TRACE_VARIABLE]: traceParentOf(traceIdOf(jobId, spec.env), attemptId),
+    };
+    return {
+      attemptId,
+      fence,
+      clusterId,
+      spec,
+      directory: this.#directory,
+      env: { ...spec.env, ...own },
+      onOutput: (stream, bytes) => this.output.write(stream, bytes),
+      ...EMPTY_SANDBOX,
+    };
+  }
+
+  /** The first reason stays; a later and stricter stop only brings the kill forward. */
+  stop(reason: StopReason, graceMillis: number): void {
+    this.#stop(endingOf(reason), graceMillis);
+    // Who ends the host, a machine that goes down, tells its tasks as well: they may have heard first.
+    if (reason === "shutdown") this.#firstSignal = Promise.resolve(true);
+  }
+
+  /** False: its program does not run yet, or has ended. */
+  async signal(signal: TaskSignal): Promise<boolean> {
+    return (await this.#running?.signal(signal)) ?? false;
+  }
+
+  /** Runs a program beside it; null: its own does not run at this moment. */
+  get open(): ((program: ExecLaunch) => Promise<Result<RunningExec, string>>) | null {
+    const running = this.#running;
+    return this.#status.phase === "running" && running !== null
+      ? (program) => running.open(program)
+      : null;
+  }
+
+  async #start(): Promise<Result<RunningTask, StartFailure>> {
+    const chosen = await this.#world.ladder.choose(this.request, this.#abort.signal);
+    if (!chosen.ok) return chosen;
+    if (this.#ending !== null) return err({ kind: "aborted", detail: "" });
+    const driver = chosen.value;
+    this.#change({ phase: "starting", driver: driver.name });
+    if (driver.outlivesHost && !(await this.#rememberDriver(driver))) return err(FORGETFUL);
+    const gate: StartGate = {
+      mayStart: () => this.#mayStart(),
+      signal: this.#abort.signal,
+      onProgress: (detail) => this.#change({ detail }),
+    };
+    return startWith(driver, gate, async () => {
+      const place = await this.#world.prepare(this.request, this.#directory, gate.signal);
+      if (!place.ok) return place;
+      const { variables, ...found } = place.value;
+      const launch = this.launch();
+      const env = { ...variables, ...launch.env };
+      return ok({ ...launch, ...found, env, stdin: this.input ?? found.stdin });
+    });
+  }
+
+  /** Before anything of the task exists: a host that finds no driver in the journal asks no daemon. */
+  #rememberDriver({ name }: TaskDriver): Promise<boolean> {
+    return this.#world.onStarted(this.request.attemptId, name, beganNow(this.#world.now()));
+  }
+
+  /** None for a task that was told to end. */
+  async #pause(): Promise<void> {
+    if (this.#ending !== null) return;
+    const { signal } = this.#abort;
+    const stopped = new Promise<void>((resolve) => {
+      signal.addEventListener("abort", () => resolve(), { once: true });
+    });
+    await Promise.race([Bun.sleep(LACK_MILLIS), stopped]);
+  }
+
+  #mayStart(): boolean {
+    if (this.#ending === null && !this.#world.leaseHolds()) {
+      const detail = "not started: the node had lost its contact to the cluster";
+      this.#ending = { end: "lease-lost", detail };
+    }
+    return this.#ending === null;
+  }
+
+  #giveUpStarting(): void {
+    const { startTimeoutMillis } = this.request.spec;
+    const detail = `not started within ${startTimeoutMillis / 1000} s`;
+    this.#stop({ end: "start-timeout", detail }, 0);
+  }
+
+  async #supervise(running: RunningTask, began: Began): Promise<void> {
+    this.#running = running;
+    this.#began = began;
+    const { outputAtLeast } = running;
+    const { timeoutMillis, killGraceMillis } = this.request.spec;
+    // Stopped before this host had it: whatever it did since then was not wanted. What only the host
+    // before had told to end may still do so in order.
+    const graceMillis = this.#ending === null ? killGraceMillis : 0;
+    this.#ending = began.ending ?? this.#ending;
+    this.#change({ phase: "running", startedAt: began.at, outputAtLeast, detail: "" });
+    const left = timeoutMillis - Math.max(0, bootMillis() - began.atBootMillis);
+    const cancelTimeout = afterMillis(left, () => {
+      const detail = `still running after ${timeoutMillis / 1000} s`;
+      this.#stop({ end: "timeout", detail }, killGraceMillis);
+    });
+    if (this.#ending !== null) this.#signalFirst(running, graceMillis);
+    this.input?.watch(() => this.#stop(SENDER_GONE, killGraceMillis));
+    const cancelWatch = watchDisk({
+      spec: this.request.spec,
+      directory: this.#directory,
+      hasRoom: this.#world.hasRoom,
+      onFull: () => this.#stop(DISK_FULL, 0),
+    });
+    const exit = await running.exited;
+    cancelWatch();
+    cancelTimeout();
+    this.#cancelKill();
+    const wasStopped = began.ending !== null || ((await this.#firstSignal) ?? false);
+    const outcome = outcomeOf(exit, wasStopped ? this.#ending : null, this.request.spec);
+    const hasNetwork = this.#status.driver === "plain";
+    const hint = hasNetwork ? "" : await networkHint(this.request.spec, outcome, this.output);
+    const directories = { directory: this.#directory, target: this.output.directory };
+    const missing = await collectArtifacts(this.request.spec, directories);
+    const detail = [hint === "" ? outcome.detail : hint, missing].filter((word) => word !== "");
+    await this.#end({ ...outcome, detail: detail.join("; ") });
+  }
+
+  #stop(ending: Ending, graceMillis: number): void {
+    if (this.#status.phase === "exited") return;
+    this.#ending ??= ending;
+    if (this.#status.phase !== "stopping") this.#change({ phase: "stopping" });
+    this.#abort.abort();
+    const running = this.#running;
+    if (running === null) return;
+    if (this.#firstSignal === null) this.#signalFirst(running, graceMillis);
+    this.#killWithin(running, graceMillis);
+  }
+
+  #signalFirst(running: RunningTask, graceMillis: number): void {
+    this.#rememberEnding();
+    const signalled = graceMillis > 0 ? running.terminate() : running.kill();
+    // Whether it found the task alive is not known then: the kill goes on until it has ended.
+    this.#firstSignal = signalled.catch(() => true);
+    this.#killWithin(running, graceMillis);
+  }
+
+  /** For a host after this one, as a container may outlive it. A disk that is slow delays no signal. */
+  #rememberEnding(): void {
+    if (this.#began === null) return;
+    const began = { ...this.#began, ending: this.#ending };
+    void this.#world.onStarted(this.request.attemptId, this.#status.driver, began);
+  }
+
+  #killWithin(running: RunningTask, graceMillis: number): void {
+    const killAt = performance.now() + graceMillis;
+    if (killAt >= this.#killAt) return;
+    this.#killAt = killAt;
+    this.#cancelKill();
+    const kill = (): void => {
+      this.#cancelKill = afterMillis(KILL_AGAIN_MILLIS, kill);
+      void running.kill().catch(() => undefined);
+    };
+    this.#cancelKill = afterMillis(graceMillis, kill);
+  }
+
+  #change(change: Partial<TaskStatus>): void {
+    this.#status = { ...this.#status, ...change };
+    this.#world.onChange();
+  }
+
+  /** Its copy of the directory may be large, and is of no use once its artifacts are taken out. */
+  async #removeUpload(): Promise<void> {
+    if (this.request.spec.upload === "") return;
+    // What cannot be removed now goes with the task.
+    await JobDirectory.remove(join(this.#directory, UPLOAD_DIRECTORY)).catch(() => undefined);
+  }
+
+  async #end(outcome: Outcome): Promise<void> {
+    this.input?.close();
+    this.output.complete();
+    const finishedAt = this.#world.now();
+    const status = { ...this.status, ...outcome, phase: "exited", finishedAt } as const;
+    await this.#world.onEnd(status);
+    this.#status = status;
+    this.#world.onChange();
+    await this.#removeUpload();
+    this.#resolveEnded();
+  }
+}
+
+/** What a driver throws is the node's trouble, not the job's: a full disk, no file descriptor left. */
+async function startWith(
+  driver: TaskDriver,
+  gate: StartGate,
+  prepare: () => Promise<Result<TaskLaunch, StartFailure>>,
+): Promise<Result<RunningTask, StartFailure>> {
+  try {
+    const launch = await prepare();
+    return launch.ok ? await driver.start(launch.value, gate) : launch;
+  } catch (error) {
+    return err({ kind: "aborted", detail: `${driver.name}: ${String(error)}` });
+  }
+}
+
+function firstStatus({ attemptId, fence }: TaskRequest): TaskStatus {
+  return {
+    attemptId,
+    fence,
+    phase: "preparing",
+    ...NOTHING_RAN,
+  };
+}

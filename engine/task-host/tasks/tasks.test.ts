@@ -1,0 +1,334 @@
+import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { err, ok } from "../../lib/result.ts";
+import type { AttemptId, UnixMillis } from "../../model/ids.ts";
+import { SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
+import { DriverLadder } from "../drivers/driver-ladder.ts";
+import type { RunningTask, TaskDriver, TaskExit } from "../drivers/task-driver.ts";
+import { bootMillis } from "../lease/boot-clock.ts";
+import { LeaseFile } from "../lease/lease-file.ts";
+import { OutputRetention } from "../output/output-retention.ts";
+import { beganNow, Journal } from "./journal.ts";
+import { Tasks } from "./tasks.ts";
+
+/** A driver whose tasks outlive their host, and whose daemon is not on this machine. */
+const absentDocker: TaskDriver = {
+  name: "docker",
+  outlivesHost: true,
+  probe: async () => ({
+    status: { name: "docker", usable: false, detail: "absent", limits: [] },
+    runsUnnamed: false,
+  }),
+  start: async () => err({ kind: "no-docker", detail: "absent" }),
+  adopt: () => Promise.reject(new Error("no Docker daemon")),
+  remove: async () => undefined,
+  sweep: async () => undefined,
+};
+
+let directory = "";
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "nl-tasks-"));
+});
+afterEach(async () => {
+  for (const journal of journals.splice(0)) await journal.close();
+  rmSync(directory, { recursive: true, force: true });
+});
+
+const journals: Journal[] = [];
+
+const spec = { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} };
+const request: TaskRequest = {
+  attemptId: "testtesttest.1" as AttemptId,
+  fence: 1,
+  clusterId: "c",
+  principal: "user/alice",
+  spec,
+};
+
+async function opened(drivers: readonly TaskDriver[] = []) {
+  const journal = await Journal.open(join(directory, "tasks.journal"));
+  if (!journal.ok) throw new Error(journal.error.detail);
+  journals.push(journal.value);
+  const ladder = new DriverLadder(drivers, { choice: "auto", plainFor: "everyone" });
+  const leaseFile = new LeaseFile(join(directory, "lease.json"));
+  const parts = {
+    directory,
+    journal: journal.value,
+    ladder,
+    leaseFile,
+    outputRoom: new OutputRetention({ directory, settings: { minFreeBytes: 0 } }),
+  };
+  const tasks = new Tasks(parts);
+  tasks.renew({
+    sentAtBootMillis: bootMillis(),
+    termAfterMillis: 9_000,
+    killAfterMillis: 9_000,
+    servers: [],
+  });
+  return { tasks, journal: journal.value };
+}
+
+test("an attempt that was declined is told as ended, and never begins, not even under another host", async () => {
+  const { attemptId, fence } = request;
+  const before = await opened();
+  await before.tasks.decline({ attemptId, fence, end: "drained" });
+
+  const { tasks } = await opened();
+  tasks.recover();
+  const started = await tasks.start(request);
+
+  expect(started).toEqual(ok(undefined));
+  expect(tasks.liveCount).toBe(0);
+  expect(tasks.list()).toMatchObject([{ attemptId, phase: "exited", end: "drained", driver: "" }]);
+});
+
+test("a decline that the journal cannot record is rejected", async () => {
+  const { tasks, journal } = await opened();
+  journal.append = async () => false;
+
+  const declined = await tasks.decline({ ...request, end: "drained" });
+
+  expect(declined).toMatchObject({ ok: false, error: { kind: "refused" } });
+  expect(tasks.list()).toEqual([]);
+});
+
+test("an attempt that began is not declined", async () => {
+  const { tasks, journal } = await opened([absentDocker]);
+  await journal.append({ kind: "intent", request, at: 1 as UnixMillis });
+  tasks.recover();
+
+  await tasks.decline({ ...request, end: "drained" });
+
+  expect(tasks.list()).not.toMatchObject([{ end: "drained" }]);
+});
+
+test("a task whose directory cannot be made is refused, so that its attempt can be cancelled", async () => {
+  const { tasks, journal } = await opened();
+  writeFileSync(join(directory, "tasks"), "in the way");
+
+  const started = await tasks.start(request);
+
+  expect(started).toMatchObject({ ok: false, error: { kind: "refused" } });
+  expect(tasks.list()).toEqual([]);
+  expect(journal.tasks.size).toBe(0);
+});
+
+test("an attempt that was about to start when its host died ends, also where Docker is absent", async () => {
+  const { tasks, journal } = await opened([absentDocker]);
+  await journal.append({ kind: "intent", request, at: 1 as UnixMillis });
+  const ended = new Promise<TaskStatus>((resolve) => {
+    tasks.listen((status) => status.phase === "exited" && resolve(status));
+  });
+
+  tasks.recover();
+
+  expect(await ended).toMatchObject({ attemptId: request.attemptId, end: "agent-fault" });
+});
+
+test("S16: a wall clock that was set does not time out a task that a new host takes over", async () => {
+  const exited = Promise.withResolvers<TaskExit>();
+  const running: RunningTask = {
+    pid: 0,
+    exited: exited.promise,
+    outputAtLeast: true,
+    open: async () => err("no programs here"),
+    terminate: async () => true,
+    signal: async () => true,
+    kill: async () => true,
+  };
+  const { tasks, journal } = await opened([{ ...absentDocker, adopt: async () => running }]);
+  const { attemptId } = request;
+  await journal.append({ kind: "intent", request, at: 1 as UnixMillis });
+  // Started a moment ago, when the clock was still decades behind.
+  await journal.append({
+    kind: "started",
+    attemptId,
+    driver: "docker",
+    ...beganNow(1 as UnixMillis),
+  });
+  const ended = new Promise<TaskStatus>((resolve) => {
+    tasks.listen((status) => status.phase === "exited" && resolve(status));
+  });
+
+  tasks.recover();
+  await Bun.sleep(50);
+  exited.resolve({
+    exitCode: 0,
+    signal: "",
+    oomKilled: false,
+    peakMemoryBytes: 0,
+    lostDetail: "",
+  });
+
+  expect(await ended).toMatchObject({ end: "exited", exitCode: 0 });
+});
+
+test("a container that went on while this machine was started anew is still ended when nobody wants it", async () => {
+  const exited = Promise.withResolvers<TaskExit>();
+  const exit = { exitCode: 137, signal: "SIGKILL", oomKilled: false, peakMemoryBytes: 0 };
+  const running: RunningTask = {
+    pid: 0,
+    exited: exited.promise,
+    outputAtLeast: true,
+    open: async () => err("no programs here"),
+    terminate: async () => true,
+    signal: async () => true,
+    kill: async () => {
+      exited.resolve({ ...exit, lostDetail: "" });
+      return true;
+    },
+  };
+  const { tasks, journal } = await opened([{ ...absentDocker, adopt: async () => running }]);
+  const { attemptId } = request;
+  const at = 1 as UnixMillis;
+  await journal.append({ kind: "intent", request, at });
+  const began = { ...beganNow(at), bootId: "another" };
+  await journal.append({ kind: "started", attemptId, driver: "docker", ...began });
+  const ended = new Promise<TaskStatus>((resolve) => {
+    tasks.listen((status) => status.phase === "exited" && resolve(status));
+  });
+
+  tasks.recover();
+  tasks.stop({ attemptId, graceMillis: 0, reason: "cancelled" });
+
+  expect(await ended).toMatchObject({ end: "cancelled", signal: "SIGKILL" });
+});
+
+test("a host that follows knows why a container was told to end", async () => {
+  const never = new Promise<TaskExit>(() => undefined);
+  const told = Promise.withResolvers<void>();
+  const running: RunningTask = {
+    pid: 0,
+    exited: never,
+    outputAtLeast: false,
+    signal: async () => true,
+    open: async () => err("no programs here"),
+    terminate: async () => {
+      told.resolve();
+      return true;
+    },
+    kill: async () => true,
+  };
+  const exit = { exitCode: 143, signal: "SIGTERM", oomKilled: false, peakMemoryBytes: 0 };
+  const ended = { ...running, exited: Promise.resolve({ ...exit, lostDetail: "" }) };
+  const status = { name: "docker", usable: true, detail: "", limits: [] } as const;
+  const docker: TaskDriver = {
+    ...absentDocker,
+    probe: async () => ({ status, runsUnnamed: true }),
+    start: async () => ok(running),
+    adopt: async () => ({ ...ended, kill: async () => false }),
+  };
+  const { tasks, journal } = await opened([docker]);
+  const phase = (host: Tasks, wanted: string) =>
+    new Promise<TaskStatus>((resolve) => {
+      host.listen((task) => task.phase === wanted && resolve(task));
+    });
+  const started = phase(tasks, "running");
+  await tasks.start(request);
+  await started;
+
+  tasks.stop({ attemptId: request.attemptId, graceMillis: 60_000, reason: "drain" });
+  await told.promise;
+  // Written by now, with whatever comes after it.
+  await journal.append({ kind: "removed", attemptId: "anotheranoth.1" as AttemptId });
+  const next = await opened([docker]);
+  const end = phase(next.tasks, "exited");
+  next.tasks.recover();
+
+  expect(await end).toMatchObject({ end: "drained", signal: "SIGTERM" });
+});
+
+test("a disk that refuses to remember a container's driver costs the job nothing: it runs elsewhere", async () => {
+  const sleeping = spyOn(Bun, "sleep").mockResolvedValue();
+  const works = { name: "docker", usable: true, detail: "", limits: [] } as const;
+  const probe = async () => ({ status: works, runsUnnamed: true });
+  const { tasks, journal } = await opened([{ ...absentDocker, probe }]);
+  const append = journal.append.bind(journal);
+  journal.append = async (record) => record.kind !== "started" && append(record);
+  const ended = new Promise<TaskStatus>((resolve) => {
+    tasks.listen((task) => task.phase === "exited" && resolve(task));
+  });
+
+  await tasks.start(request);
+
+  const status = await ended;
+  sleeping.mockRestore();
+  expect(status).toMatchObject({
+    end: "agent-fault",
+    detail: expect.stringContaining("disk"),
+  });
+});
+
+test("after a boot a job waits for the Docker that has run others here before", async () => {
+  let looks = 0;
+  const docker: TaskDriver = {
+    ...absentDocker,
+    probe: async () => {
+      looks += 1;
+      const status = { name: "docker", usable: looks > 1, detail: "", limits: [] } as const;
+      return { status, runsUnnamed: true };
+    },
+    start: async () => err({ kind: "not-started", detail: "the daemon was asked" }),
+  };
+  const { tasks, journal } = await opened([docker]);
+  const before = { attemptId: "oldoldoldold.1", driver: "docker" } as TaskStatus;
+  await journal.append({ kind: "exit", status: before });
+  tasks.recover();
+  const ended = new Promise<TaskStatus>((resolve) => {
+    tasks.listen((task) => task.phase === "exited" && resolve(task));
+  });
+
+  await tasks.start({ ...request, spec: { ...spec, image: "python:3" } });
+
+  expect(await ended).toMatchObject({ detail: "the daemon was asked" });
+});
+
+test("output that a crash left behind when its task was removed goes with the next host", async () => {
+  const { tasks, journal } = await opened();
+  const status = { attemptId: "keptkeptkept.1", stdoutBytes: 0, stderrBytes: 0 } as TaskStatus;
+  await journal.append({ kind: "exit", status });
+  for (const name of ["keptkeptkept.1", "gonegonegone.1"]) {
+    mkdirSync(join(directory, "tasks", name, "output"), { recursive: true });
+  }
+
+  tasks.recover();
+
+  const left = () => readdirSync(join(directory, "tasks"));
+  expect(left()).not.toContain("gonegonegone.1");
+  while (left().length > 1) await Bun.sleep(5);
+  expect(left()).toEqual(["keptkeptkept.1"]);
+});
+
+test("a host that is about to end starts nothing more", async () => {
+  const { tasks } = await opened();
+  await tasks.stopAll(0);
+
+  expect(await tasks.start(request)).toMatchObject({ ok: false, error: { kind: "refused" } });
+});
+
+test("an agent is not told of an attempt before the journal has it: it may be refused", async () => {
+  const { tasks, journal } = await opened();
+  const told: string[] = [];
+  tasks.listen(({ phase }) => told.push(phase));
+  mkdirSync(join(directory, "tasks.journal.new"));
+
+  const starting = tasks.start(request);
+  const listed = tasks.list();
+  tasks.stop({ attemptId: request.attemptId, graceMillis: 0, reason: "cancelled" });
+
+  expect(await starting).toMatchObject({ ok: false, error: { kind: "refused" } });
+  expect([listed, told, journal.tasks.size]).toEqual([[], [], 0]);
+});
+
+test("a host that is told to end while its journal refuses a start does end", async () => {
+  const { tasks } = await opened();
+  mkdirSync(join(directory, "tasks.journal.new"));
+  const started = tasks.start(request);
+
+  await tasks.stopAll(0);
+
+  expect(await started).toMatchObject({ ok: false });
+});

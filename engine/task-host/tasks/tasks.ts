@@ -1,0 +1,436 @@
+import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
+import { readdir, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { AttemptId, UnixMillis } from "../../model/ids.ts";
+import {
+  ATTEMPTS_DIRECTORY,
+  attemptDirectory,
+  outputDirectory,
+} from "../../model/node/host-directories.ts";
+import { NOTHING_RAN } from "../../model/run-facts.ts";
+import type { TaskSignal } from "../../model/task-signals.ts";
+import type { ExecCall, ExecUpdate } from "../../platform/task-exec.ts";
+import type {
+  Declined,
+  Lease,
+  TaskHostError,
+  TaskRequest,
+  TaskSecret,
+  TaskStatus,
+  TaskStop,
+} from "../../platform/task-host.ts";
+import type { DriverLadder } from "../drivers/driver-ladder.ts";
+import type { RunningTask, TaskDriver } from "../drivers/task-driver.ts";
+import { ExecSessions } from "../exec/exec-sessions.ts";
+import { JobDirectory } from "../files/job-directory.ts";
+import { prepareSandbox } from "../files/prepare-sandbox.ts";
+import { sealedPaths } from "../files/sealed.ts";
+import { SecretFiles } from "../files/secret-files.ts";
+import { bootId } from "../lease/boot-clock.ts";
+import type { LeaseFile } from "../lease/lease-file.ts";
+import { LeaseGuard } from "../lease/lease-guard.ts";
+import type { OutputRetention } from "../output/output-retention.ts";
+import { ReaderHold } from "../output/reader-hold.ts";
+import { TaskOutput } from "../output/task-output.ts";
+import { beginsOnlyHere } from "../server/other-hosts.ts";
+import { readPermissions } from "../server/permissions-file.ts";
+import { type Began, beganNow, type Journal, type JournalledTask } from "./journal.ts";
+import { Leftovers } from "./leftovers.ts";
+import { Task, type TaskWorld } from "./task.ts";
+import type { TaskInput } from "./task-input.ts";
+
+const RETRY_MILLIS = 1000;
+
+type Entry =
+  | { readonly kind: "live"; readonly task: Task }
+  | { readonly kind: "finished"; readonly status: TaskStatus };
+
+type Options = {
+  readonly directory: string;
+  readonly journal: Journal;
+  readonly ladder: DriverLadder;
+  readonly leaseFile: LeaseFile;
+  readonly outputRoom: OutputRetention;
+};
+
+/** Every task of this machine, live or finished and not yet removed. */
+export class Tasks {
+  readonly #options: Options;
+  readonly #entries = new Map<AttemptId, Entry>();
+  readonly #listeners = new Set<(status: TaskStatus) => void>();
+  readonly #leftovers = new Leftovers();
+  readonly #secrets: SecretFiles;
+  readonly #lease: LeaseGuard;
+  /** Accepted, but not in the journal yet: nobody is told of them, because they may be refused. */
+  readonly #unwritten = new Map<AttemptId, Promise<boolean>>();
+  readonly #programs = new ExecSessions();
+  #isEnding = false;
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#secrets = new SecretFiles(options.directory);
+    this.#lease = new LeaseGuard({
+      file: options.leaseFile,
+      // `taskSpec` sends `on_lost: fail` as `rerun`, so only `wait` tasks outlive the lease.
+      fenced: () => this.#live().filter(({ request }) => request.spec.onLost === "rerun"),
+    });
+  }
+
+  get liveCount(): number {
+    return this.#live().length;
+  }
+
+  list(): readonly TaskStatus[] {
+    return [...this.#entries.values()]
+      .map((entry) => (entry.kind === "live" ? entry.task.status : entry.status))
+      .filter(({ attemptId }) => !this.#unwritten.has(attemptId));
+  }
+
+  /**
+   * Resolves when the list has whatever was accepted before, unless it was refused: who finds an
+   * attempt missing there concludes that it never starts.
+   */
+  async written(): Promise<void> {
+    await Promise.all(this.#unwritten.values());
+  }
+
+  /** Called with every change of a task. Returns the cancellation. */
+  listen(onChange: (status: TaskStatus) => void): () => void {
+    this.#listeners.add(onChange);
+    return () => this.#listeners.delete(onChange);
+  }
+
+  /** Done = the intent is on disk. To start an attempt that is known changes nothing. */
+  async start(
+    request: TaskRequest,
+    secrets: readonly TaskSecret[] = [],
+  ): Promise<Result<void, TaskHostError>> {
+    const known = this.#entries.get(request.attemptId);
+    if (known !== undefined) return sameFence(known, request);
+    if (this.#isEnding) return err(refused("the task host is about to end"));
+    if (!this.#lease.holds()) return err(refused("the lease of this node does not hold"));
+    const created = this.#tryCreate(request);
+    if (!created.ok) return created;
+    const task = created.value;
+    const { journal } = this.#options;
+    const at = Date.now() as UnixMillis;
+    const writing = journal.append({ kind: "intent", request, at });
+    if (!(await this.#write(request.attemptId, writing))) {
+      return err(refused("the journal of this node's tasks cannot be written: is its disk full?"));
+    }
+    this.#secrets.keep(request.attemptId, secrets);
+    this.#tell(task.status);
+    void task.run();
+    this.#lease.enforce();
+    return ok(undefined);
+  }
+
+  /**
+   * The attempt never begins on this machine: written down before it is told, so that no agent
+   * begins it later. One that another host may have begun, or may begin, is left alone.
+   */
+  async decline({ attemptId, fence, end }: Declined): Promise<Result<void, TaskHostError>> {
+    const { directory, journal } = this.#options;
+    if (this.#entries.has(attemptId)) return ok(undefined);
+    if (!beginsOnlyHere(directory, attemptId)) {
+      return err(refused("another task host of this node may have started the attempt"));
+    }
+    const ended = { end, finishedAt: Date.now() as UnixMillis } as const;
+    const detail = end === "drained" ? "not started by its node" : "its node does not know it";
+    const status = { attemptId, fence, phase: "exited", ...NOTHING_RAN, ...ended, detail } as const;
+    this.#entries.set(attemptId, { kind: "finished", status });
+    if (!(await this.#write(attemptId, journal.append({ kind: "exit", status })))) {
+      return err(refused("the journal of this node's tasks cannot be written: is its disk full?"));
+    }
+    this.#tell(status);
+    return ok(undefined);
+  }
+
+  /** A task that is not there, or has ended, counts as stopped. */
+  stop(stop: TaskStop): Result<void, TaskHostError> {
+    const entry = this.#entries.get(stop.attemptId);
+    if (entry?.kind !== "live") return ok(undefined);
+    if (stop.reason === "unknown" && !this.#lease.holds()) {
+      return err(refused("without a lease this node cannot know what the cluster knows"));
+    }
+    entry.task.stop(stop.reason, stop.graceMillis);
+    return ok(undefined);
+  }
+
+  async signal(attemptId: AttemptId, signal: TaskSignal): Promise<Result<void, TaskHostError>> {
+    const entry = this.#entries.get(attemptId);
+    try {
+      const isTold = entry?.kind === "live" && (await entry.task.signal(signal));
+      return isTold ? ok(undefined) : err(refused("its program does not run at this moment"));
+    } catch (error) {
+      return err(refused(`${signal} was not sent: ${String(error)}`));
+    }
+  }
+
+  exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
+    const entry = this.#entries.get(call.attemptId);
+    return this.#programs.exchange(call, entry?.kind === "live" ? entry.task.open : null);
+  }
+
+  async remove(attemptId: AttemptId): Promise<Result<void, TaskHostError>> {
+    const entry = this.#entries.get(attemptId);
+    if (entry === undefined) return ok(undefined);
+    if (entry.kind === "live") return err(refused("the task has not ended"));
+    if (!(await this.#options.journal.append({ kind: "removed", attemptId }))) {
+      return err(refused("the journal of this node's tasks cannot be written: is its disk full?"));
+    }
+    this.#entries.delete(attemptId);
+    this.#options.outputRoom.forget(this.#outputOf(attemptId));
+    await JobDirectory.remove(this.#directoryOf(attemptId));
+    return ok(undefined);
+  }
+
+  renew(lease: Lease): void {
+    this.#lease.renew(lease);
+  }
+
+  /** Null: this host does not know the attempt. */
+  output(attemptId: AttemptId): TaskOutput | null {
+    const entry = this.#entries.get(attemptId);
+    if (entry === undefined) return null;
+    if (entry.kind === "live") return entry.task.output;
+    const output = new TaskOutput(this.#outputOf(attemptId), { keepBytes: 0 });
+    output.find(entry.status.stdoutBytes + entry.status.stderrBytes);
+    return output;
+  }
+
+  /** Null: the attempt does not run here, or its input is not streamed. */
+  input(attemptId: AttemptId): TaskInput | null {
+    const entry = this.#entries.get(attemptId);
+    return entry?.kind === "live" ? entry.task.input : null;
+  }
+
+  /** Takes over from the host before: reports what died with it, goes on with what did not. */
+  recover(): void {
+    const { journal, ladder, outputRoom } = this.#options;
+    const finished: string[] = [];
+    for (const [attemptId, known] of journal.tasks) {
+      if (driverOf(known) === "docker") ladder.expectDocker();
+      if (known.kind === "finished") {
+        this.#entries.set(attemptId, known);
+        finished.push(this.#outputOf(attemptId));
+      } else this.#adopt(known);
+    }
+    void outputRoom.recover(finished);
+    for (const driver of ladder.allowed()) void this.#sweep(driver);
+    this.#removeOrphans();
+    this.#secrets.sweep((attemptId) => this.#entries.get(attemptId)?.kind === "live");
+    this.#lease.enforce();
+  }
+
+  /** Ends every task, for good, and resolves when their ends are durable. */
+  async stopAll(graceMillisMax: number): Promise<void> {
+    this.#isEnding = true;
+    for (const task of this.#live()) {
+      task.stop("shutdown", Math.min(graceMillisMax, task.request.spec.killGraceMillis));
+    }
+    // What the journal refuses meanwhile never begins, and so never ends.
+    await this.written();
+    await Promise.all(this.#live().map(({ ended }) => ended));
+    await this.#leftovers.removeNow();
+  }
+
+  /** Nobody is told of the attempt until then; what could not be written never was. */
+  async #write(attemptId: AttemptId, writing: Promise<boolean>): Promise<boolean> {
+    this.#unwritten.set(attemptId, writing);
+    const isWritten = await writing;
+    this.#unwritten.delete(attemptId);
+    if (!isWritten) {
+      this.#options.journal.tasks.delete(attemptId);
+      this.#entries.delete(attemptId);
+    }
+    return isWritten;
+  }
+
+  #live(): readonly Task[] {
+    const live: Task[] = [];
+    for (const entry of this.#entries.values()) if (entry.kind === "live") live.push(entry.task);
+    return live;
+  }
+
+  /** Refused, not failed: the agent must know that there is nothing here to wait for. */
+  #tryCreate(request: TaskRequest): Result<Task, TaskHostError> {
+    try {
+      return ok(this.#create(request));
+    } catch (error) {
+      return err(refused(`the directory of the task cannot be made: ${String(error)}`));
+    }
+  }
+
+  #create(request: TaskRequest): Task {
+    const directory = this.#directoryOf(request.attemptId);
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    const { outputKeepBytes: keepBytes, held } = request.spec;
+    const hold = held ? new ReaderHold() : null;
+    const { hasRoom: hasCapacity } = this.#options.outputRoom;
+    const output = new TaskOutput(this.#outputOf(request.attemptId), {
+      keepBytes,
+      hasRoom: hasCapacity,
+      hold,
+    });
+    const task: Task = new Task({ request, directory, output, world: this.#worldOf(() => task) });
+    this.#entries.set(request.attemptId, { kind: "live", task });
+    return task;
+  }
+
+  #worldOf(task: () => Task): TaskWorld {
+    const { ladder, journal } = this.#options;
+    return {
+      ladder,
+      now: () => Date.now() as UnixMillis,
+      leaseHolds: () => this.#lease.holds(),
+      hasRoom: this.#options.outputRoom.hasRoom,
+      prepare: (...asked) => this.#prepare(...asked),
+      onStarted: (attemptId, driver, began) =>
+        journal.append({ kind: "started", attemptId, driver, ...began }),
+      onChange: () => this.#tell(task().status),
+      onEnd: (status) => this.#onEnd(status),
+    };
+  }
+
+  #prepare(...asked: Parameters<TaskWorld["prepare"]>): ReturnType<TaskWorld["prepare"]> {
+    const [request, directory, signal] = asked;
+    const { directory: hostDirectory } = this.#options;
+    const permissions = readPermissions(hostDirectory);
+    const secrets = this.#secrets;
+    const own = [...permissions.sealed, hostDirectory, secrets.directory];
+    const sealed = sealedPaths(own, process.env);
+    const { hasRoom: hasCapacity } = this.#options.outputRoom;
+    return prepareSandbox({
+      request,
+      directory,
+      permissions,
+      sealed,
+      hostDirectory,
+      signal,
+      secrets,
+      hasRoom: hasCapacity,
+    });
+  }
+
+  async #onEnd(status: TaskStatus): Promise<void> {
+    this.#secrets.remove(status.attemptId);
+    while (!(await this.#options.journal.append({ kind: "exit", status }))) {
+      await Bun.sleep(RETRY_MILLIS);
+    }
+    this.#entries.set(status.attemptId, { kind: "finished", status });
+    this.#options.outputRoom.add(this.#outputOf(status.attemptId));
+    const driver = this.#options.ladder.driver(status.driver);
+    if (driver !== null) this.#leftovers.removeSoon(driver, status.attemptId);
+  }
+
+  #tell(status: TaskStatus): void {
+    if (this.#unwritten.has(status.attemptId)) return;
+    for (const listener of this.#listeners) listener(status);
+  }
+
+  #adopt(known: Extract<JournalledTask, { kind: "unfinished" }>): void {
+    const task = this.#create(known.request);
+    task.output.recover();
+    const began = known.started ?? beganNow(known.acceptedAt);
+    const resume = async (): Promise<void> => {
+      const { running, driver } = await this.#findRunning(task, known.started);
+      await task.resume(running, driver, began);
+    };
+    void resume();
+  }
+
+  /**
+   * Without a record of its driver the crash came before or during the start, and only what ends
+   * with its host may be left: a daemon that is not even there is not waited for.
+   */
+  async #findRunning(
+    task: Task,
+    started: (Began & { readonly driver: string }) | null,
+  ): Promise<{ readonly running: RunningTask | null; readonly driver: string }> {
+    const { ladder } = this.#options;
+    const lastOutputAt = await newestWrite(this.#outputOf(task.request.attemptId));
+    const isOfAnotherBoot = started !== null && started.bootId !== bootId();
+    const before = { delivered: task.output.totals, lastOutputAt, isOfAnotherBoot };
+    const candidates = ladder
+      .all()
+      .filter(({ name, outlivesHost }) =>
+        started === null ? !outlivesHost : name === started.driver,
+      );
+    for (const driver of candidates) {
+      const running = await insist(() => driver.adopt(task.launch(), before));
+      if (running !== null) return { running, driver: driver.name };
+    }
+    return { running: null, driver: started?.driver ?? "" };
+  }
+
+  /**
+   * Directories of tasks whose removal was written down, and then cut short by a crash. Done before an
+   * agent is heard, which may ask for a start that was refused to the host before.
+   */
+  #removeOrphans(): void {
+    const directory = join(this.#options.directory, ATTEMPTS_DIRECTORY);
+    if (!existsSync(directory)) return;
+    for (const name of readdirSync(directory)) {
+      if (this.#entries.has(name as AttemptId)) continue;
+      try {
+        // Its name is free at once, however long the removal takes.
+        const aside = join(directory, `.removed-${crypto.randomUUID()}`);
+        renameSync(join(directory, name), aside);
+        void JobDirectory.remove(aside).catch(() => undefined);
+      } catch {
+        // The next host tries again.
+      }
+    }
+  }
+
+  async #sweep(driver: TaskDriver): Promise<void> {
+    try {
+      await driver.sweep((attemptId) => this.#entries.get(attemptId)?.kind === "live");
+    } catch {
+      // The daemon is away: what is left harms nobody and is swept by the next host.
+    }
+  }
+
+  #outputOf(attemptId: AttemptId): string {
+    return outputDirectory(this.#options.directory, attemptId);
+  }
+
+  #directoryOf(attemptId: AttemptId): string {
+    return attemptDirectory(this.#options.directory, attemptId);
+  }
+}
+
+const driverOf = (known: JournalledTask): string =>
+  known.kind === "finished" ? known.status.driver : (known.started?.driver ?? "");
+
+/** Repeats what only fails while a daemon is away. */
+async function insist<T>(action: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await action();
+    } catch {
+      await Bun.sleep(RETRY_MILLIS);
+    }
+  }
+}
+
+async function newestWrite(directory: string): Promise<number> {
+  const names = await readdir(directory).catch(() => []);
+  const times = names.map((name) =>
+    stat(join(directory, name)).then(
+      ({ size, mtimeMs }) => (size > 0 ? mtimeMs : 0),
+      () => 0,
+    ),
+  );
+  return Math.max(0, ...(await Promise.all(times)));
+}
+
+function sameFence(known: Entry, request: TaskRequest): Result<void, TaskHostError> {
+  const fence = known.kind === "live" ? known.task.request.fence : known.status.fence;
+  if (fence === request.fence) return ok(undefined);
+  return err(refused(`this attempt was started with the fence ${fence}, not ${request.fence}`));
+}
+
+const refused = (detail: string): TaskHostError => ({ kind: "refused", detail });

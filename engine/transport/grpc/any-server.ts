@@ -1,0 +1,90 @@
+import type { ChannelCredentials, Client, ServiceError } from "@grpc/grpc-js";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { LinkedNode } from "../../platform/leader-link.ts";
+import { errorOfCall } from "./grpc-failure.ts";
+import { NodeChannels } from "./node-channels.ts";
+
+/** A server that cannot be reached in this time is skipped. */
+const CONNECT_MILLIS_MAX = 1_000;
+
+/** A task host calls only while its agent is down, and may never need the connection again. */
+const IDLE_MILLIS = 30_000;
+
+export type AnyServerOptions = {
+  readonly credentials: ChannelCredentials;
+  /** The currently known servers. */
+  readonly servers: () => readonly LinkedNode[];
+  /** Timeout per server, since one may be frozen. */
+  readonly callMillis: number;
+};
+
+/**
+ * Sends calls from a non-server process to any server that answers. Use it only for idempotent
+ * calls: if the response is lost, the next server is tried. The same happens when a server rejects
+ * the call, since it may be partitioned or too old to know the method.
+ */
+export class AnyServer {
+  readonly #options: AnyServerOptions;
+  readonly #channels: NodeChannels;
+  /** The server that answered last is tried first. */
+  #preferred = "";
+
+  constructor(options: AnyServerOptions) {
+    this.#options = options;
+    this.#channels = new NodeChannels(options.credentials, IDLE_MILLIS);
+  }
+
+  async call(path: string, request: Buffer): Promise<Result<Uint8Array, NlError>> {
+    const servers = this.#options.servers();
+    const isPreferred = ({ nodeId }: LinkedNode): boolean => nodeId === this.#preferred;
+    const inOrder = [
+      ...servers.filter(isPreferred),
+      ...servers.filter((server) => !isPreferred(server)),
+    ];
+    let failure = nlError("unreachable", "no server of the cluster can be reached");
+    for (const server of inOrder) {
+      const client = await this.#connected(server);
+      if (client === null) continue;
+      const answer = await this.#ask(client, { path, request, server });
+      if (answer.ok) {
+        this.#preferred = server.nodeId;
+        return answer;
+      }
+      failure = answer.error;
+    }
+    return err(failure);
+  }
+
+  /** Uses new certificates for subsequent calls. */
+  renew(credentials: ChannelCredentials): void {
+    this.#channels.renew(credentials);
+  }
+
+  close(): void {
+    this.#channels.close();
+  }
+
+  #connected(server: LinkedNode): Promise<Client | null> {
+    return new Promise((resolve) =>
+      this.#channels.connected(server, Date.now() + CONNECT_MILLIS_MAX, resolve),
+    );
+  }
+
+  #ask(
+    client: Client,
+    call: { readonly path: string; readonly request: Buffer; readonly server: LinkedNode },
+  ): Promise<Result<Uint8Array, NlError>> {
+    const { path, request, server } = call;
+    const options = { deadline: Date.now() + this.#options.callMillis };
+    return new Promise((resolve) => {
+      const done = (failure: ServiceError | null, answer?: Buffer): void => {
+        if (answer !== undefined) resolve(ok(answer));
+        else if (failure) resolve(err(errorOfCall(failure, `${path} at node ${server.nodeId}`)));
+      };
+      client.makeUnaryRequest(path, asIs, asIs, request, options, done);
+    });
+  }
+}
+
+const asIs = (bytes: Buffer): Buffer => bytes;

@@ -1,0 +1,40 @@
+import { type ServiceError, status } from "@grpc/grpc-js";
+import { Failure } from "../../../proto/gen/nl/v1/jobs.ts";
+import { fromFailure, type NlError, nlError } from "../../model/error-code.ts";
+
+const FAILURE_TRAILER = "nl-failure-bin";
+
+/** Interprets a failed call between nodes; `subject` describes the request and its target. */
+export function errorOfCall(error: ServiceError, subject: string): NlError {
+  const [trailer] = error.metadata?.get(FAILURE_TRAILER) ?? [];
+  if (Buffer.isBuffer(trailer)) return decode(trailer) ?? broken(subject);
+  switch (error.code) {
+    case status.RESOURCE_EXHAUSTED:
+      return nlError("too_large", `${subject}: the message is too large`, "send less at once");
+    case status.UNAUTHENTICATED:
+    case status.PERMISSION_DENIED:
+      return nlError("forbidden", `${subject}: refused`, "the nodes must share one CA");
+    case status.UNIMPLEMENTED:
+      return nlError("refused", `${subject}: not known there`, "upgrade that node");
+    default:
+      return broken(subject);
+  }
+}
+
+/** The call may have taken effect before the connection broke. */
+const broken = (subject: string): NlError =>
+  nlError(
+    "indefinite",
+    `${subject}: the connection broke before the answer, so it may still happen`,
+    "ask by id, or repeat it with the same id: that is safe",
+    100,
+  );
+
+function decode(trailer: Buffer): NlError | null {
+  try {
+    return fromFailure(Failure.decode(trailer));
+  } catch {
+    // Ignore a trailer that is not a Failure, and use the status alone.
+    return null;
+  }
+}

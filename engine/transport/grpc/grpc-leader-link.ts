@@ -1,0 +1,109 @@
+import type { ChannelCredentials, Client } from "@grpc/grpc-js";
+import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
+import { err, ok } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { NodeId } from "../../model/ids.ts";
+import type { Clock } from "../../platform/clock.ts";
+import type { Done } from "../../platform/completion.ts";
+import type { ForwardedCall, LeaderLink, LinkedNode } from "../../platform/leader-link.ts";
+import { formatPrincipal } from "../../security/identity.ts";
+import { errorOfCall } from "./grpc-failure.ts";
+import { NodeChannels } from "./node-channels.ts";
+
+/** If the leader cannot be reached in this time, the caller looks for another. */
+const CONNECT_MILLIS_MAX = 1_000;
+
+const GREETING_MILLIS = 500;
+
+const asIs = (response: { readonly response: Uint8Array }): Uint8Array => response.response;
+
+/**
+ * Forwards calls to the leader over a dedicated channel. A call that was never sent fails with
+ * `no_leader`, since it had no effect. One whose response was lost fails with `indefinite`.
+ */
+export class GrpcLeaderLink implements LeaderLink {
+  readonly #channels: NodeChannels;
+  readonly #clock: Clock;
+  readonly #nodeId: NodeId;
+
+  constructor(options: {
+    readonly nodeId: NodeId;
+    readonly credentials: ChannelCredentials;
+    readonly clock: Clock;
+  }) {
+    this.#nodeId = options.nodeId;
+    this.#channels = new NodeChannels(options.credentials);
+    this.#clock = options.clock;
+  }
+
+  call(leader: LinkedNode, call: ForwardedCall, done: Done<Uint8Array, NlError>): void {
+    const now = this.#clock.now();
+    const deadline = now + call.timeoutMillis;
+    const connectBy = Math.min(deadline, now + CONNECT_MILLIS_MAX);
+    this.#channels.connected(leader, connectBy, (client) => {
+      if (client === null) queueMicrotask(() => done(err(notReached(leader))));
+      else send(client, { leader, call, deadline }, done);
+    });
+  }
+
+  /** Make a full call, not just a handshake, to warm up the JIT at both ends. */
+  greet(node: LinkedNode, done: () => void): void {
+    const { path, requestSerialize } = ClusterService.getStatus;
+    const call = {
+      principal: formatPrincipal({ kind: "node", nodeId: this.#nodeId }),
+      shown: null,
+      method: path,
+      request: requestSerialize({}),
+      timeoutMillis: GREETING_MILLIS,
+    };
+    this.call(node, call, () => done());
+  }
+
+  renew(credentials: ChannelCredentials): void {
+    this.#channels.renew(credentials);
+  }
+
+  close(): void {
+    this.#channels.close();
+  }
+}
+
+type Hop = {
+  readonly leader: LinkedNode;
+  readonly call: ForwardedCall;
+  /** Wall clock, as grpc-js takes it. */
+  readonly deadline: number;
+};
+
+function send(client: Client, hop: Hop, done: Done<Uint8Array, NlError>): void {
+  const { path, requestSerialize, responseDeserialize } = ForwardService.call;
+  const { principal, shown, method, request, timeoutMillis } = hop.call;
+  client.makeUnaryRequest(
+    path,
+    requestSerialize,
+    responseDeserialize,
+    {
+      principal,
+      method,
+      request,
+      deadlineMillis: Math.round(timeoutMillis),
+      shown: shown?.text ?? "",
+      shownUntil: shown?.until ?? 0,
+      shownEndsWith: shown?.endsWith ?? "",
+    },
+    { deadline: hop.deadline },
+    (failure, response) => {
+      if (response !== undefined) done(ok(asIs(response)));
+      else if (failure) done(err(errorOfCall(failure, `${method} at node ${hop.leader.nodeId}`)));
+    },
+  );
+}
+
+const notReached = (leader: LinkedNode): NlError =>
+  nlError(
+    "no_leader",
+    `node ${leader.nodeId} is said to lead but cannot be reached`,
+    "a majority of the servers must reach each other: nl status",
+    200,
+  );

@@ -1,0 +1,103 @@
+import { type ChannelCredentials, Metadata, type ServiceError } from "@grpc/grpc-js";
+import type { OutputChunk as ChunkMessage } from "../../../proto/gen/nl/v1/jobs.ts";
+import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { type NodeId, parseAttemptId } from "../../model/ids.ts";
+import type { ArtifactChunk } from "../../platform/artifact-reader.ts";
+import type { OutputLink } from "../../platform/output-link.ts";
+import { type OutputChunk, skipCauseOf } from "../../platform/output-reader.ts";
+import { errorOfCall } from "./grpc-failure.ts";
+import { NodeChannels } from "./node-channels.ts";
+
+const STREAMS = ["none", "stdout", "stderr"] as const;
+
+type Rpc<Req, Res> = {
+  readonly path: string;
+  readonly requestSerialize: (request: Req) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => Res;
+};
+
+/** Reads output from the node that holds it, at the reader's pace. */
+export class GrpcOutputLink implements OutputLink {
+  readonly #channels: NodeChannels;
+
+  constructor(options: { readonly credentials: ChannelCredentials }) {
+    this.#channels = new NodeChannels(options.credentials);
+  }
+
+  async *read(
+    request: Parameters<OutputLink["read"]>[0],
+  ): AsyncGenerator<Result<OutputChunk, NlError>> {
+    const { jobId, number } = parseAttemptId(request.attemptId);
+    const { offset, tailBytes, follow, holds } = request;
+    const place = { offset, tailBytes, follow, holds, untilJobOver: false };
+    const rpc = WorkerService.readLocalOutput;
+    const message = { jobId, attempt: number, ...place };
+    for await (const chunk of this.#stream(rpc, message, request)) {
+      yield chunk.ok ? ok(decode(chunk.value)) : chunk;
+    }
+  }
+
+  readArtifacts(
+    request: Parameters<OutputLink["readArtifacts"]>[0],
+  ): AsyncGenerator<Result<ArtifactChunk, NlError>> {
+    const { jobId, number: attempt } = parseAttemptId(request.attemptId);
+    const { path, list } = request;
+    return this.#stream(WorkerService.readLocalArtifacts, { jobId, attempt, path, list }, request);
+  }
+
+  async *#stream<Req, Res>(
+    rpc: Rpc<Req, Res>,
+    message: Req,
+    { source, signal }: Pick<Parameters<OutputLink["read"]>[0], "source" | "signal">,
+  ): AsyncGenerator<Result<Res, NlError>> {
+    const { nodeId, address } = source;
+    const client = this.#channels.to({ nodeId: nodeId as NodeId, address });
+    const { path, requestSerialize, responseDeserialize } = rpc;
+    const call = client.makeServerStreamRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      message,
+      new Metadata(),
+    );
+    const cancel = (): void => call.cancel();
+    signal.addEventListener("abort", cancel);
+    if (signal.aborted) cancel();
+    try {
+      for await (const item of call as AsyncIterable<Res>) yield ok(item);
+    } catch (error) {
+      if (!signal.aborted) yield err(lost(error as ServiceError, nodeId));
+    } finally {
+      signal.removeEventListener("abort", cancel);
+      call.cancel();
+    }
+  }
+
+  renew(credentials: ChannelCredentials): void {
+    this.#channels.renew(credentials);
+  }
+
+  close(): void {
+    this.#channels.close();
+  }
+}
+
+function decode(chunk: ChunkMessage): OutputChunk {
+  const { offset, data, skippedBytes, complete, written } = chunk;
+  const stream = STREAMS[chunk.stream] ?? "none";
+  const skippedCause = skipCauseOf(chunk.skippedCause);
+  return { offset, stream, data, skippedBytes, skippedCause, complete, written };
+}
+
+function lost(error: ServiceError, nodeId: string): NlError {
+  const known = errorOfCall(error, `output on node ${nodeId}`);
+  if (known.code !== "indefinite") return known;
+  return nlError(
+    "unreachable",
+    `node ${nodeId}, which holds this output, cannot be reached`,
+    "the output is on that node's disk: try again when it is back",
+    1_000,
+  );
+}

@@ -1,0 +1,161 @@
+import { X509Certificate } from "node:crypto";
+import {
+  createServer,
+  type PeerCertificate,
+  type TLSSocket,
+  type Server as TlsServer,
+} from "node:tls";
+import { type ConnectionInjector, Server, ServerCredentials } from "@grpc/grpc-js";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { Timers } from "../../platform/timers.ts";
+import { isTrusted, type TlsIdentity } from "../../security/certificates/certificate-files.ts";
+import { HANDSHAKE_MILLIS, HandshakeGuard } from "../../security/handshake-guard.ts";
+import { type NodeProtocol, RAFT_PROTOCOL, SNAPSHOT_PROTOCOL } from "../frame-socket.ts";
+import { gatherWrites } from "../gather-writes.ts";
+import { secureOptions } from "../secure-options.ts";
+
+/**
+ * The largest request of any method: a batch submit of 4 MiB in the envelope of a forwarded call.
+ * Each service measures its own, smaller or equal, before it decodes.
+ */
+const RECEIVE_BYTES_MAX = (4 * 1024 + 64) * 1024;
+/** Clients manage their own connections; this only closes those of clients that vanished. */
+const KEEPALIVE_MILLIS = 15_000;
+const KEEPALIVE_TIMEOUT_MILLIS = 5000;
+
+/** A grace period, because one of the callers may have requested the change that excludes it. */
+const LAST_ANSWER_MILLIS = 1_000;
+
+export type ListenError =
+  | { readonly kind: "port-in-use"; readonly host: string; readonly port: number }
+  | { readonly kind: "not-listening"; readonly address: string; readonly detail: string };
+
+/**
+ * A node's single port. TLS terminates in our own listener, so that only callers with a certificate
+ * from the cluster's CA reach gRPC or Raft, and pending handshakes are limited in number and time.
+ */
+export class GrpcServer {
+  /** Services are added here, before `listen`. */
+  readonly server: Server;
+  readonly #timers: Timers;
+  readonly #tls: TlsIdentity;
+  readonly #listener: TlsServer;
+  readonly #injector: ConnectionInjector;
+  readonly #guard: HandshakeGuard;
+  /** Handlers for node-to-node protocols other than gRPC, by ALPN name. */
+  readonly #accept = new Map<string, (socket: TLSSocket) => void>();
+  #onDrained: (() => void) | null = null;
+
+  constructor(options: {
+    readonly tls: TlsIdentity;
+    readonly timers: Timers;
+    /** How long a TLS handshake may take; 5 s when not given. */
+    readonly handshakeMillis?: number;
+  }) {
+    this.#timers = options.timers;
+    this.#tls = options.tls;
+    this.server = new Server({
+      "grpc.max_receive_message_length": RECEIVE_BYTES_MAX,
+      "grpc.keepalive_time_ms": KEEPALIVE_MILLIS,
+      "grpc.keepalive_timeout_ms": KEEPALIVE_TIMEOUT_MILLIS,
+      "grpc.enable_channelz": 0,
+    });
+    // TLS is done by then: the injected sockets are already encrypted and identified.
+    this.#injector = this.server.createConnectionInjector(ServerCredentials.createInsecure());
+    this.#listener = createServer({
+      ...secureOptions(options.tls),
+      requestCert: true,
+      rejectUnauthorized: true,
+      ALPNProtocols: [RAFT_PROTOCOL, SNAPSHOT_PROTOCOL, "h2"],
+      handshakeTimeout: options.handshakeMillis ?? HANDSHAKE_MILLIS,
+    });
+    this.#guard = new HandshakeGuard(this.#listener, {
+      onSecure: (socket) => this.#onSecure(socket),
+      onClosed: () => this.#checkDrained(),
+    });
+  }
+
+  /**
+   * Applies a new certificate or CA list. Existing connections stay open, except that those of
+   * callers no longer trusted are closed soon, after their pending responses.
+   */
+  renew(): void {
+    this.#listener.setSecureContext(secureOptions(this.#tls));
+    const { caPem } = this.#tls;
+    const isForgotten = (socket: TLSSocket): boolean => {
+      // Despite its type, this is null for a connection that is closing.
+      const raw = (socket.getPeerCertificate() as PeerCertificate | null)?.raw;
+      return raw !== undefined && !isTrusted(new X509Certificate(raw), caPem);
+    };
+    this.#timers.after(LAST_ANSWER_MILLIS, () => this.#guard.endAll(isForgotten));
+  }
+
+  /** Registers the handler for node connections that use `protocol`. Call it before `listen`. */
+  serve(protocol: NodeProtocol, accept: (socket: TLSSocket) => void): void {
+    this.#accept.set(protocol, accept);
+  }
+
+  /** The port that is listened on; port 0 takes a free one. */
+  listen(address: {
+    readonly host: string;
+    readonly port: number;
+  }): Promise<Result<number, ListenError>> {
+    const { host, port } = address;
+    const { promise, resolve } = Promise.withResolvers<Result<number, ListenError>>();
+    // Keep the handler: a later error, such as too many open files, must not end the process.
+    this.#listener.on("error", (error: NodeJS.ErrnoException) => {
+      const detail = { address: `${host}:${port}`, detail: error.message };
+      const isTaken = error.code === "EADDRINUSE";
+      resolve(
+        err(isTaken ? { kind: "port-in-use", host, port } : { kind: "not-listening", ...detail }),
+      );
+    });
+    this.#listener.listen(port, host, () => {
+      const bound = this.#listener.address();
+      resolve(ok(typeof bound === "object" && bound !== null ? bound.port : port));
+    });
+    return promise;
+  }
+
+  /** Lets calls in progress finish for at most `timeoutMillis`, then aborts them. */
+  stop(timeoutMillis: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const finish = () => {
+      cancel();
+      this.#onDrained = null;
+      this.server.forceShutdown();
+      this.#guard.endAll();
+      resolve();
+    };
+    const cancel = this.#timers.after(timeoutMillis, finish);
+    // The callback of `tryShutdown` does not wait for injected connections: we count sockets.
+    this.#onDrained = finish;
+    this.#listener.close();
+    this.#guard.endUnfinished();
+    this.server.tryShutdown(() => this.#checkDrained());
+    return promise;
+  }
+
+  #checkDrained(): void {
+    if (this.#guard.openCount === 0) this.#onDrained?.();
+  }
+
+  #onSecure(socket: TLSSocket): void {
+    // The listener already rejects other callers, but do not depend on a single option for this.
+    const accept = this.#accept.get(socket.alpnProtocol || "");
+    if (!socket.authorized) socket.destroy();
+    else if (accept !== undefined) accept(socket);
+    else if (socket.alpnProtocol !== "h2") socket.destroy();
+    else this.#injector.injectConnection(gatherWrites(rememberCertificate(socket), this.#timers));
+  }
+}
+
+/**
+ * Caches the peer certificate per connection; extracting it on every call took an eighth of a busy
+ * leader's time. It cannot change, because neither TLS 1.3 nor HTTP/2 allows renegotiation.
+ */
+function rememberCertificate(socket: TLSSocket): TLSSocket {
+  const certificate = socket.getPeerCertificate();
+  const value = (): typeof certificate => certificate;
+  return Object.defineProperty(socket, "getPeerCertificate", { value, configurable: true });
+}

@@ -1,0 +1,99 @@
+import type { Job } from "../../client/client.ts";
+import { formatCount } from "./format.ts";
+import { nameOf } from "./job-rows.ts";
+import type { Model } from "./model.ts";
+import type { Dialog, Effect } from "./ui-state.ts";
+
+/** Number of job IDs that fit in a dialog's command line. */
+const IDS_SHOWN = 3;
+
+const isFinished = ({ finishedAt }: Job): boolean => finishedAt > 0;
+
+/** The confirmation dialog for cancelling jobs, or a message if none can be cancelled. */
+export function cancelDialog(jobs: readonly Job[]): Dialog | string | null {
+  const [first] = jobs;
+  const live = jobs.filter((job) => !isFinished(job));
+  const [one] = live;
+  if (first === undefined) return null;
+  if (one === undefined) {
+    return jobs.length === 1
+      ? `${first.id} is already ${first.state}`
+      : `all ${formatCount(jobs.length)} jobs have already finished`;
+  }
+  const facts = live.length === 1 ? ofOne(one) : ofMany(jobs);
+  return askOfJobs("cancel", live, facts);
+}
+
+/** The confirmation dialog for rerunning jobs, or a message if none can be rerun. */
+export function rerunDialog(jobs: readonly Job[]): Dialog | string | null {
+  const over = jobs.filter(isFinished);
+  const [first] = jobs;
+  const [one] = over;
+  if (first === undefined) return null;
+  if (one === undefined) {
+    return jobs.length === 1 ? `${first.id} has not finished` : "none of these jobs has finished";
+  }
+  const left = jobs.length - over.length;
+  return askOfJobs("rerun", over, [
+    over.length === 1 ? nameOf(one) : "each job reruns with the same spec and a new ID",
+    ...(left === 0 ? [] : [`${formatCount(left)} unfinished: not affected`]),
+  ]);
+}
+
+function askOfJobs(
+  kind: "cancel" | "rerun",
+  jobs: readonly Job[],
+  facts: readonly string[],
+): Dialog {
+  const jobIds = jobs.map(({ id }) => id);
+  const shown = jobIds.slice(0, IDS_SHOWN).join(" ");
+  const cli = `nl ${kind} ${shown}${jobIds.length > IDS_SHOWN ? " …" : ""}`;
+  const what = jobs.length === 1 ? shown : `${formatCount(jobs.length)} jobs`;
+  const verb = kind === "cancel" ? "Cancel" : "Rerun";
+  return ask(`${verb} ${what}?`, cli, { kind, jobIds }, facts);
+}
+
+function ofOne(job: Job): readonly string[] {
+  const where = job.nodeId === "" ? "" : ` on ${job.nodeId}`;
+  return [nameOf(job), `${job.state}${where}; SIGTERM, then SIGKILL after the grace period`];
+}
+
+function ofMany(jobs: readonly Job[]): readonly string[] {
+  const count = (states: readonly string[]): string =>
+    formatCount(jobs.filter(({ state }) => states.includes(state)).length);
+  const over = jobs.filter(isFinished).length;
+  return [
+    `${count(["running"])} running: SIGTERM, then SIGKILL after the grace period`,
+    `${count(["pending", "assigned"])} pending: will not start`,
+    ...(over === 0 ? [] : [`${formatCount(over)} finished: not affected`]),
+  ];
+}
+
+export function drainDialog(nodeId: string, model: Model): Dialog {
+  const node = model.nodes.get(nodeId);
+  const live = node === undefined ? 0 : node.running + node.assigned;
+  const leads = model.status?.leaderId === nodeId;
+  return ask(`Drain ${nodeId}?`, `nl drain ${nodeId}`, { kind: "drain", nodeId }, [
+    `${live} active ${live === 1 ? "job has" : "jobs have"} 1h to finish before rescheduling`,
+    `${nodeId} accepts no new jobs until you run nl undrain`,
+    ...(leads ? ["leadership is transferred to another node first"] : []),
+  ]);
+}
+
+export function transferDialog(nodeId: string, model: Model): Dialog {
+  const leader = model.status?.leaderId ?? "";
+  const isLeader = leader === nodeId;
+  return ask(
+    isLeader ? `Transfer leadership from ${leader}?` : `Transfer leadership to ${nodeId}?`,
+    isLeader ? "nl transfer-leader" : `nl transfer-leader --to ${nodeId}`,
+    { kind: "transfer", nodeId: isLeader ? "" : nodeId },
+    [
+      `current leader: ${leader === "" ? "none" : leader}, term ${model.status?.term ?? 0}`,
+      "writes pause for a few milliseconds; none are lost",
+    ],
+  );
+}
+
+function ask(title: string, cli: string, effect: Effect, facts: readonly string[]): Dialog {
+  return { title, facts, cli, effect, focus: "no" };
+}

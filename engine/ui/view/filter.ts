@@ -1,0 +1,108 @@
+import { nearest } from "../../lib/nearest.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+
+/**
+ * The filter grammar shared by all interfaces: space-separated terms that must all match, such as
+ * `state:running,failed node:n3 name:train id:01j9 label:team=ml word`. A bare word searches the ID
+ * and name. A label can be matched by its key alone.
+ */
+export type JobFilter = {
+  readonly states: readonly string[];
+  readonly nodes: readonly string[];
+  readonly names: readonly string[];
+  readonly ids: readonly string[];
+  readonly labels: readonly string[];
+  readonly words: readonly string[];
+};
+
+export type Filterable = {
+  readonly id: string;
+  readonly name: string;
+  readonly state: string;
+  readonly nodeId: string;
+  readonly labels: Readonly<Record<string, string>>;
+};
+
+export const EVERYTHING: JobFilter = {
+  states: [],
+  nodes: [],
+  names: [],
+  ids: [],
+  labels: [],
+  words: [],
+};
+
+export const JOB_STATES = [
+  "pending",
+  "assigned",
+  "running",
+  "completed",
+  "failed",
+  "cancelled",
+] as const;
+
+const KEYS = {
+  state: "states",
+  node: "nodes",
+  name: "names",
+  id: "ids",
+  label: "labels",
+} as const;
+
+/** On failure, the error is one sentence to show to the user. */
+export function parseFilter(text: string): Result<JobFilter, string> {
+  const filter: Record<keyof JobFilter, string[]> = {
+    states: [],
+    nodes: [],
+    names: [],
+    ids: [],
+    labels: [],
+    words: [],
+  };
+  for (const word of text.trim().toLowerCase().split(/\s+/).filter(Boolean)) {
+    const colon = word.indexOf(":");
+    if (colon < 0) {
+      filter.words.push(word);
+      continue;
+    }
+    const key = word.slice(0, colon);
+    if (!isKey(key)) return err(unknown("filter", key, Object.keys(KEYS)));
+    filter[KEYS[key]].push(
+      ...word
+        .slice(colon + 1)
+        .split(",")
+        .filter(Boolean),
+    );
+  }
+  const wrong = filter.states.find((state) => !JOB_STATES.some((known) => known === state));
+  return wrong === undefined ? ok(filter) : err(unknown("state", wrong, JOB_STATES));
+}
+
+export function matches(filter: JobFilter, job: Filterable): boolean {
+  const name = job.name.toLowerCase();
+  return (
+    isAny(filter.states, (state) => job.state === state) &&
+    isAny(filter.nodes, (node) => job.nodeId === node) &&
+    isAny(filter.names, (part) => name.includes(part)) &&
+    isAny(filter.ids, (prefix) => job.id.startsWith(prefix)) &&
+    isAny(filter.labels, (label) => hasLabel(job, label)) &&
+    filter.words.every((word) => name.includes(word) || job.id.includes(word))
+  );
+}
+
+/** Filter terms are already in lower case. */
+const hasLabel = ({ labels }: Filterable, wanted: string): boolean =>
+  Object.entries(labels).some(([name, value]) =>
+    [name, `${name}=${value}`].some((label) => label.toLowerCase() === wanted),
+  );
+
+const isKey = (key: string): key is keyof typeof KEYS => Object.hasOwn(KEYS, key);
+
+const isAny = (wanted: readonly string[], test: (word: string) => boolean): boolean =>
+  wanted.length === 0 || wanted.some(test);
+
+function unknown(what: string, word: string, known: readonly string[]): string {
+  const guess = nearest(word, known);
+  const hint = guess === null ? `expected one of ${known.join(", ")}` : `did you mean "${guess}"?`;
+  return `unknown ${what} "${word}": ${hint}`;
+}

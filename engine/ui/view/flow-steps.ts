@@ -1,0 +1,80 @@
+import type { FlowInfo, FlowStep, Job } from "../../client/client.ts";
+import { cleanLine } from "../../lib/clean-text.ts";
+import { formatDuration } from "../../lib/format-duration.ts";
+import { cellWidth, fit, type Tone } from "./format.ts";
+import { stateText, stateTone } from "./job-rows.ts";
+
+/** A flow step as all interfaces display it. */
+export type StepRow = {
+  readonly job: Job | null;
+  /** Depth in the dependency graph. A step is listed below its dependencies. */
+  readonly depth: number;
+  readonly name: string;
+  readonly glyph: string;
+  readonly tone: Tone;
+  /** State, duration and node. */
+  readonly facts: readonly string[];
+  readonly after: readonly string[];
+};
+
+export function stepRows(steps: readonly FlowStep[], now: number): readonly StepRow[] {
+  const depths = new Map<string, number>();
+  for (const { name, after } of steps) {
+    depths.set(name, Math.max(0, ...after.map((before) => (depths.get(before) ?? -1) + 1)));
+  }
+  return steps.map((step) => ({
+    job: step.job ?? null,
+    depth: depths.get(step.name) ?? 0,
+    name: cleanLine(step.name),
+    ...(step.job === undefined ? { glyph: "·", tone: "muted" } : stateTone(step.job)),
+    facts: factsOf(step, now),
+    after: step.after.map(cleanLine),
+  }));
+}
+
+/** Formats one line per step, aligned in columns. */
+export function stepTexts(rows: readonly StepRow[]): readonly string[] {
+  const names = rows.map(({ depth, name }) => "  ".repeat(depth) + name);
+  const width = Math.min(NAME_MAX, Math.max(0, ...names.map(cellWidth)));
+  return rows.map(({ job, glyph, facts: [state = "", ...rest], after }, at) =>
+    [
+      ...[`${glyph} ${fit(names[at] ?? "", width)}`, job?.id ?? "", state.padEnd(STATE_WIDTH)],
+      ...[...rest, orderText(after)],
+    ]
+      .join("  ")
+      .trimEnd(),
+  );
+}
+
+export const orderText = (after: readonly string[]): string =>
+  after.length === 0 ? "" : `after ${after.join(", ")}`;
+
+const NAME_MAX = 32;
+/** "running 137/200" */
+const STATE_WIDTH = 15;
+
+function factsOf({ job }: FlowStep, now: number): readonly string[] {
+  if (job === undefined) return [""];
+  const { startedAt, finishedAt, nodeId, state, reason, elements } = job;
+  // The detail would repeat the row, which shows an array's progress and a step's dependencies.
+  const isTold = elements !== undefined || reason === "dependency";
+  const detail = isTold ? "" : cleanLine(job.detail);
+  const took = startedAt === 0 ? "" : formatDuration((finishedAt || now) - startedAt);
+  const words = reason === "blocked" ? state : stateText(job);
+  return [words, ...[took, nodeId, detail].filter((part) => part !== "")];
+}
+
+/** `3 completed, 1 running` */
+export const flowCounts = ({ counts }: FlowInfo): string =>
+  Object.entries(counts)
+    .map(([word, count]) => `${count} ${word}`)
+    .join(", ");
+
+/** A fingerprint that changes when any step changes, which triggers a reload of the flow. */
+export const flowMark = (steps: readonly FlowStep[], jobs: ReadonlyMap<string, Job>): string =>
+  steps
+    .map(({ job }) => {
+      const row = job && jobs.get(job.id);
+      return row && `${stateText(row)} ${row.nodeId} ${row.startedAt}`;
+    })
+    .join();

@@ -1,0 +1,234 @@
+import type { ClusterStatus } from "../../client/client.ts";
+import { cleanLine } from "../../lib/clean-text.ts";
+import { formatCount } from "./format.ts";
+import { wholeJobs } from "./job-counts.ts";
+import { BINDINGS, keyName } from "./keymap.ts";
+import {
+  bold,
+  cutLine,
+  EMPTY_LINE,
+  type Line,
+  plainLine,
+  type Size,
+  type Span,
+  span,
+  spread,
+} from "./line.ts";
+import { type Model, whyActionsWait } from "./model.ts";
+import { chosenSchedule } from "./schedule-selection.ts";
+import { firingText } from "./schedule-text.ts";
+import { arrayScreen } from "./screens/array-screen.ts";
+import { clusterScreen } from "./screens/cluster-screen.ts";
+import { dialogScreen } from "./screens/dialog-screen.ts";
+import { flowScreen } from "./screens/flow-screen.ts";
+import { helpScreen } from "./screens/help-screen.ts";
+import { jobScreen } from "./screens/job-screen.ts";
+import { jobsScreen } from "./screens/jobs-screen.ts";
+import { nodeScreen } from "./screens/node-screen.ts";
+import { scheduleScreen } from "./screens/schedule-screen.ts";
+import { findJob, selectedJob } from "./selection.ts";
+import { CHROME_ROWS, type UiState, type View } from "./ui-state.ts";
+import { waitReason } from "./wait-reasons.ts";
+
+export type Scene = {
+  readonly model: Model;
+  readonly ui: UiState;
+  readonly size: Size;
+  /** Unix milliseconds. */
+  readonly now: number;
+};
+
+const COLUMNS_MIN = 60;
+const ROWS_MIN = 16;
+
+/** The whole screen: exactly `size.rows` lines of at most `size.columns` cells. */
+export function frame(scene: Scene): readonly Line[] {
+  const { columns, rows } = scene.size;
+  if (columns < COLUMNS_MIN || rows < ROWS_MIN) return tooSmall(scene.size);
+  const body = bodyOf(scene, rows - CHROME_ROWS).slice(0, rows - CHROME_ROWS);
+  const blank = Array.from({ length: rows - CHROME_ROWS - body.length }, () => EMPTY_LINE);
+  const isStale = scene.model.connection.kind === "reconnecting";
+  const lines = [
+    header(scene),
+    tabs(scene),
+    plainLine((isStale ? "~" : "─").repeat(columns), "muted"),
+    ...body,
+    ...blank,
+    messageLine(scene).map((part) => ({ ...part, text: cleanLine(part.text) })),
+    footer(scene),
+  ];
+  return lines.map((line) => cutLine(line.map(printable), columns));
+}
+
+/** Sanitises any text that a screen failed to clean. A tab would occupy more than one cell. */
+const printable = (part: Span): Span => ({
+  ...part,
+  text: cleanLine(part.text).replaceAll("\t", " "),
+});
+
+function bodyOf(scene: Scene, rows: number): readonly Line[] {
+  if (scene.ui.help) return helpScreen(scene.ui.view);
+  if (scene.ui.dialog !== null) return dialogScreen(scene.ui.dialog, scene.size.columns, rows);
+  switch (scene.ui.view) {
+    case "cluster":
+      return clusterScreen(scene, rows);
+    case "jobs":
+      return jobsScreen(scene, rows);
+    case "node":
+      return nodeScreen(scene, rows);
+    case "job":
+      return jobScreen(scene, rows);
+    case "array":
+      return arrayScreen(scene, rows);
+    case "flow":
+      return flowScreen(scene, rows);
+    case "schedules":
+      return scheduleScreen(scene, rows);
+    default:
+      return scene.ui.view satisfies never;
+  }
+}
+
+function header({ model, size, now }: Scene): Line {
+  const { status } = model;
+  const name = model.clusterName === "" ? "…" : model.clusterName;
+  const left: Line = [
+    bold(` nl ${name}`),
+    span("   "),
+    ...(status === null ? [] : leaderSpans(status.leaderId)),
+    span(
+      status === null ? "" : `   term ${status.term}   commit ${formatCount(status.commitIndex)}`,
+    ),
+  ];
+  return spread(left, [connectionSpan(model, now), span(" ")], size.columns);
+}
+
+const leaderSpans = (leaderId: string): Line =>
+  leaderId === "" ? [span("✗ no leader", "error")] : [span(`▲ leader ${leaderId}`, "accent")];
+
+function connectionSpan(model: Model, now: number) {
+  const { connection } = model;
+  switch (connection.kind) {
+    case "connecting":
+      return span(`◌ connecting ${connection.address}`, "warn");
+    case "loading":
+      return span(loadingWords(model.jobs.size, connection.total), "warn");
+    case "attached":
+      return attachedSpan(model, connection, now);
+    case "reconnecting":
+      return span(
+        `◌ reconnecting ${seconds(now - connection.since)} retry ${connection.tries}`,
+        "error",
+      );
+    case "refused":
+      return span("✗ rejected", "error");
+    default:
+      return connection satisfies never;
+  }
+}
+
+/** The total is unknown until the first jobs arrive. */
+const loadingWords = (known: number, total: number): string =>
+  total === 0 ? "◌ loading" : `◌ loading ${formatCount(known)} of ${formatCount(total)}`;
+
+const SILENT_MILLIS = 3_000;
+
+function attachedSpan(
+  model: Model,
+  connection: Extract<Model["connection"], { kind: "attached" }>,
+  now: number,
+) {
+  const silence = now - model.heardAt;
+  if (silence > SILENT_MILLIS)
+    return span(`◍ ${connection.nodeId} no reply ${seconds(silence)}`, "warn");
+  const trip = connection.roundTripMillis;
+  const millis = trip === null ? "" : `  ${Math.max(1, Math.round(trip))}ms`;
+  return span(`● live via ${connection.nodeId}${millis}`, "live");
+}
+
+const seconds = (millis: number): string => `${(Math.max(0, millis) / 1000).toFixed(1)}s`;
+
+const TAB_OF: Partial<Record<View, string>> = {
+  cluster: "cluster",
+  node: "cluster",
+  schedules: "schedules",
+};
+
+function tabs({ model, ui, size }: Scene): Line {
+  const open = TAB_OF[ui.view] ?? "jobs";
+  const tab = (view: string, text: string) =>
+    open === view ? bold(`[${text}]`) : span(` ${text} `);
+  const filtered = ui.filterText === "" ? "" : `filter ${ui.filterText}  `;
+  const load = model.status === null ? "" : loadWords(model.status);
+  return spread(
+    [
+      ...[span(" "), tab("cluster", "1 Cluster"), tab("jobs", "2 Jobs")],
+      tab("schedules", "3 Schedules"),
+    ],
+    [span(filtered, "accent"), span(`${load}`)],
+    size.columns,
+  );
+}
+
+/** An array counts as one job; its running elements are counted separately. */
+function loadWords(status: ClusterStatus): string {
+  const jobs = wholeJobs(status);
+  if (jobs === null) return "";
+  const running = (status.elements?.running ?? 0) + (status.elements?.assigned ?? 0);
+  const elements = running === 0 ? "" : ` (+${formatCount(running)} array)`;
+  const queue = formatCount(jobs.pending + jobs.assigned);
+  return `running ${formatCount(jobs.running)}${elements}  queued ${queue} `;
+}
+
+function messageLine({ model, ui }: Scene): Line {
+  if (ui.draft !== null)
+    return [span(" /"), bold(ui.draft), span("▏", "accent"), ...filterHint(ui)];
+  const isPast = ui.message?.isOfWaiting === true && whyActionsWait(model) === "";
+  if (ui.message !== null && !isPast) return plainLine(` ${ui.message.text}`, ui.message.tone);
+  const { connection } = model;
+  if (connection.kind === "reconnecting") {
+    return plainLine(
+      ` disconnected: ${connection.reason}. Data is stale; trying other nodes`,
+      "warn",
+    );
+  }
+  if (connection.kind === "refused") return plainLine(` ${connection.message}`, "error");
+  const why = whySelected(model, ui);
+  if (why !== "") return plainLine(` ${why}`, "muted");
+  const { nodeId = "", warnings: [warning] = [] } = model.status ?? {};
+  return warning === undefined ? EMPTY_LINE : plainLine(` ! ${nodeId}: ${warning}`, "warn");
+}
+
+/** The selected job's reason. A narrow table has no column for it, and a wide one truncates it. */
+function whySelected(model: Model, ui: UiState): string {
+  if (ui.view === "schedules") {
+    const last = chosenSchedule(ui)?.history.at(-1);
+    return last === undefined || last.jobs.length > 0 ? "" : firingText(last);
+  }
+  if (ui.view === "cluster" || ui.view === "job") return "";
+  const job = findJob(ui, model, selectedJob(ui, model) ?? "");
+  return job === undefined ? "" : waitReason(job, model);
+}
+
+function filterHint(ui: UiState): Line {
+  if (ui.message !== null) return [span(`   ${ui.message.text}`, ui.message.tone)];
+  if (ui.view === "job") return [span("   text to find; ↵ search, esc cancel", "muted")];
+  return [span("   state: node: name: label: or text; ↵ apply, esc cancel", "muted")];
+}
+
+/** The view's shortcuts, dropped from the right on narrow screens. Help and quit always remain. */
+function footer({ ui, size }: Scene): Line {
+  if (ui.dialog !== null) return plainLine(" ←→ select  ↵ confirm  y yes  n no", "muted");
+  const shown = BINDINGS.filter(({ footer: isShown, views }) => isShown && views.includes(ui.view));
+  const word = ({ keys, label }: (typeof shown)[number]) => `${keyName(keys[0] ?? "")} ${label}`;
+  const last = shown.filter(({ action }) => action === "help" || action === "quit").map(word);
+  const first = shown.filter(({ action }) => action !== "help" && action !== "quit").map(word);
+  const left: Line = [span(` ${first.join("  ")}`, "muted")];
+  return spread(left, [span(`  ${last.join("  ")} `, "muted")], size.columns);
+}
+
+function tooSmall({ columns, rows }: Size): readonly Line[] {
+  const text = `nl top needs ${COLUMNS_MIN}x${ROWS_MIN}, found ${columns}x${rows}`;
+  const lines = [plainLine(text.slice(0, Math.max(0, columns)))];
+  return [...lines, ...Array.from({ length: Math.max(0, rows - 1) }, () => EMPTY_LINE)];
+}

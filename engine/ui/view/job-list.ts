@@ -1,0 +1,57 @@
+import type { Job } from "../../client/client.ts";
+import type { Scene } from "./frame.ts";
+import { jobHeader, jobLine } from "./job-columns.ts";
+import { EMPTY_LINE, inverted, type Line, plainLine, span } from "./line.ts";
+import type { Model } from "./model.ts";
+import { listedJobs, selectedJob, sortOf } from "./selection.ts";
+
+/** Cells before each row, for the selection cursor and the mark. */
+const GUTTER = 3;
+
+type JobWindow = {
+  readonly lines: readonly Line[];
+  /** Index of the first visible row; `to` is exclusive. */
+  readonly from: number;
+  readonly to: number;
+};
+
+/** The visible jobs around the selection. Windowing is done here, not by a list component. */
+export function jobWindow(scene: Scene, rows: number): JobWindow {
+  const { model, ui } = scene;
+  const jobs = listedJobs(ui, model);
+  const header = jobHeader(scene.size.columns - GUTTER, sortOf(ui));
+  if (jobs.length === 0) {
+    const none = ui.view === "array" ? EMPTY_LINE : noJobs(model);
+    return { lines: [header, EMPTY_LINE, none], from: 0, to: 0 };
+  }
+  const chosen = selectedJob(ui, model);
+  const at = jobs.findIndex(({ id }) => id === chosen);
+  const room = Math.max(1, rows - 1);
+  const { from, to } = windowAround(at, { length: jobs.length, room });
+  const shown = jobs.slice(from, to);
+  const lines = shown.map((job): Line => {
+    const mark = ui.marked.has(job.id) ? "▌" : " ";
+    const line = [span(` ${job.id === chosen ? ">" : " "}${mark}`), ...rowOf(job, scene)];
+    return job.id === chosen ? inverted(line) : line;
+  });
+  return { lines: [header, ...lines], from, to };
+}
+
+/** A window into a list, centred on the given index where possible. */
+export function windowAround(
+  at: number,
+  { length, room }: { readonly length: number; readonly room: number },
+): { readonly from: number; readonly to: number } {
+  const from = Math.max(0, Math.min(length - room, at - Math.floor(room / 2)));
+  return { from, to: Math.min(length, from + Math.max(0, room)) };
+}
+
+export const rowOf = (job: Job, { model, size, now }: Scene): Line =>
+  jobLine(job, size.columns - GUTTER, { now, nodes: model.nodes, jobs: model.jobs });
+
+/** The empty state. Blank until the jobs have loaded. */
+export function noJobs({ jobs, connection }: Model): Line {
+  if (jobs.size > 0) return plainLine("   No jobs match the filter", "muted");
+  const isKnown = connection.kind === "attached" || connection.kind === "reconnecting";
+  return isKnown ? plainLine("   No jobs yet. Try: nl run -- echo hello", "muted") : EMPTY_LINE;
+}

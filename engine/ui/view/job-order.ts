@@ -1,0 +1,111 @@
+import type { Job } from "../../client/client.ts";
+import { EVERYTHING, type JobFilter, matches } from "./filter.ts";
+import { nameOf } from "./job-rows.ts";
+import type { Model } from "./model.ts";
+
+/** Sort keys. `submitted` is the default and has no column. */
+export const SORT_KEYS = ["submitted", "time", "state", "name", "node", "cpu", "memory"] as const;
+export type SortKey = (typeof SORT_KEYS)[number];
+
+/** Each key sorts in its most useful direction unless reversed. */
+export type JobSort = { readonly by: SortKey; readonly isReversed: boolean };
+
+export const NEWEST_FIRST: JobSort = { by: "submitted", isReversed: false };
+
+export const isSortKey = (word: string): word is SortKey => SORT_KEYS.some((key) => key === word);
+
+const WORDS: Readonly<Record<SortKey, readonly [string, string]>> = {
+  submitted: ["newest first", "oldest first"],
+  time: ["longest first", "shortest first"],
+  state: ["failed first", "completed first"],
+  name: ["name A to Z", "name Z to A"],
+  node: ["node A to Z", "node Z to A"],
+  cpu: ["most CPU first", "least CPU first"],
+  memory: ["most memory first", "least memory first"],
+};
+
+export const sortText = ({ by, isReversed }: JobSort): string => WORDS[by][isReversed ? 1 : 0];
+
+export type Wanted = { readonly filter: JobFilter; readonly sort: JobSort };
+
+type Kept = {
+  readonly version: number;
+  readonly sort: JobSort;
+  readonly all: readonly Job[];
+  filter: JobFilter;
+  rows: readonly Job[];
+};
+
+const kept = new WeakMap<Model, Kept>();
+
+/**
+ * The filtered jobs in sort order; jobs of one submission are ordered as in `nl ps`. Both the key
+ * handler and the next frame call this, so the sorted list is cached and only filtered again.
+ */
+export function jobRows(model: Model, { filter, sort }: Wanted): readonly Job[] {
+  let known = kept.get(model);
+  if (known?.version !== model.version || known.sort !== sort) {
+    const all = inOrder(model, sort);
+    known = { version: model.version, sort, all, filter: EVERYTHING, rows: all };
+    kept.set(model, known);
+  }
+  if (known.filter !== filter) {
+    known.filter = filter;
+    known.rows = known.all.filter((job) => passes(job, filter));
+  }
+  return known.rows;
+}
+
+const NO_LABELS = {};
+
+function passes(job: Job, filter: JobFilter): boolean {
+  const { id, state, nodeId, spec } = job;
+  return matches(filter, {
+    id,
+    name: nameOf(job),
+    state,
+    nodeId,
+    labels: spec?.labels ?? NO_LABELS,
+  });
+}
+
+function inOrder({ jobs, heardAt }: Model, { by, isReversed }: JobSort): readonly Job[] {
+  const rows = Array.from(jobs.values(), (job) => ({ job, key: keyOf(job, by, heardAt) }));
+  const sign = isReversed ? -1 : 1;
+  rows.sort((a, b) => {
+    if (a.key === b.key) return sign * bySubmission(a.job, b.job);
+    return a.key < b.key ? -sign : sign;
+  });
+  return rows.map(({ job }) => job);
+}
+
+const bySubmission = (a: Job, b: Job): number =>
+  a.arrayIndex - b.arrayIndex ||
+  b.submittedIndex - a.submittedIndex ||
+  b.submittedOrder - a.submittedOrder ||
+  (a.id < b.id ? 1 : -1);
+
+/** States that need attention come first. */
+const STATES = ["failed", "running", "assigned", "pending", "cancelled", "completed"];
+
+/** Sort value, in ascending order. */
+function keyOf(job: Job, by: SortKey, now: number): string | number {
+  switch (by) {
+    case "submitted":
+      return 0;
+    case "time":
+      return (job.startedAt || job.submittedAt) - (job.finishedAt || now);
+    case "state":
+      return STATES.indexOf(job.state);
+    case "name":
+      return nameOf(job);
+    case "node":
+      return job.nodeId;
+    case "cpu":
+      return -(job.spec?.cpuMillis ?? 0);
+    case "memory":
+      return -(job.spec?.memoryBytes ?? 0);
+    default:
+      return by satisfies never;
+  }
+}

@@ -1,0 +1,67 @@
+import type { Job } from "../../client/client.ts";
+import { cleanLine } from "../../lib/clean-text.ts";
+import { formatClock, type Tone } from "./format.ts";
+
+const GLYPHS: Readonly<Record<string, { readonly glyph: string; readonly tone: Tone }>> = {
+  pending: { glyph: "○", tone: "muted" },
+  assigned: { glyph: "◌", tone: "muted" },
+  running: { glyph: "●", tone: "live" },
+  completed: { glyph: "✓", tone: "ok" },
+  failed: { glyph: "✗", tone: "error" },
+  cancelled: { glyph: "⊘", tone: "warn" },
+};
+
+const names = new WeakMap<Job, string>();
+
+/**
+ * The job's name, or its command if unnamed, plus the index for an array element. Cached, because
+ * the filter reads it on every key press.
+ */
+export function nameOf(job: Job): string {
+  const known = names.get(job);
+  if (known !== undefined) return known;
+  const named = job.spec?.name ?? "";
+  const own = named === "" ? (job.spec?.command ?? []).join(" ") : named;
+  const name = cleanLine(job.array === "" ? own : `${own}/${job.arrayIndex}`);
+  names.set(job, name);
+  return name;
+}
+
+export const stateTone = ({
+  state,
+}: Pick<Job, "state">): { readonly glyph: string; readonly tone: Tone } =>
+  GLYPHS[state] ?? { glyph: "?", tone: "plain" };
+
+/** Failure reasons for which the exit code is informative. For the others, nl stopped the task. */
+const TOLD_BY_CODE: readonly string[] = ["exit-code", "signal", "killed"];
+
+/** The exit code if it explains the failure, otherwise null (as for a timeout). */
+export const failureExitCode = ({ state, reason, exitCode }: Job): number | null =>
+  state === "failed" && TOLD_BY_CODE.includes(reason) ? (exitCode ?? null) : null;
+
+/** "failed exit 137", "failed timeout", "running cancelling", "pending backoff", "running 37/200". */
+export function stateText(job: Job): string {
+  if (job.elements !== undefined) return progressWords(job, job.elements);
+  const code = failureExitCode(job);
+  if (code !== null) return `failed exit ${code}`;
+  const isPlain = job.reason === "" || job.reason === "queued" || job.reason === job.state;
+  return isPlain ? job.state : `${job.state} ${job.reason}`;
+}
+
+function progressWords({ state, reason }: Job, elements: NonNullable<Job["elements"]>): string {
+  const { total, completed, failed, cancelled } = elements;
+  if (state === "failed") return `failed ${shortCount(failed)} of ${shortCount(total)}`;
+  const word = reason === "cancelling" ? reason : state;
+  return `${word} ${shortCount(completed + failed + cancelled)}/${shortCount(total)}`;
+}
+
+/** Abbreviates a count for a narrow column. */
+const shortCount = (count: number): string =>
+  count < 10_000 ? String(count) : `${Math.floor(count / 1_000)}k`;
+
+/** The job's run time, or its wait time if it has not started. */
+export function timeOf(job: Job, now: number): string {
+  const from = job.startedAt > 0 ? job.startedAt : job.submittedAt;
+  const until = job.finishedAt > 0 ? job.finishedAt : now;
+  return formatClock(Math.max(0, until - from));
+}

@@ -1,0 +1,103 @@
+import type { Job } from "../../../client/client.ts";
+import { cleanLine } from "../../../lib/clean-text.ts";
+import { formatCount } from "../format.ts";
+import type { Scene } from "../frame.ts";
+import { type Line, plainLine, type Size, span } from "../line.ts";
+import type { Model } from "../model.ts";
+import type { LogState, Search, UiState } from "../ui-state.ts";
+import { foundLines, linesOf } from "./log-search.ts";
+import { logText, pointedOut, wrapped } from "./log-text.ts";
+import { hasText } from "./output-text.ts";
+
+/** A log and the size of the area that displays it. */
+type LogPage = {
+  readonly lines: readonly string[];
+  readonly rows: number;
+  readonly width: number;
+  readonly wraps: boolean;
+};
+
+/** The title row, and the cell that holds the marker of a search match. */
+const [TITLE_ROWS, MARK_CELLS] = [1, 1];
+
+export const logPage = ({ log, logWraps: wraps }: UiState, { columns, rows }: Size): LogPage => ({
+  lines: log === null ? [] : linesOf(log),
+  rows: Math.max(1, rows - TITLE_ROWS),
+  width: columns - MARK_CELLS,
+  wraps,
+});
+
+/** The scroll offset at which the first line is at the top. */
+export function scrollMax(page: LogPage): number {
+  const { lines, rows, wraps } = page;
+  if (!wraps) return Math.max(0, lines.length - rows);
+  let [count, used] = [0, 0];
+  while (count < lines.length) {
+    used += rowsOf(lines[count] ?? "", page).length;
+    if (used > rows) break;
+    count += 1;
+  }
+  return lines.length - Math.max(1, count);
+}
+
+const rowsOf = (line: string, { width, rows, wraps }: LogPage): readonly Line[] =>
+  wraps ? wrapped(logText(line), { width, rows }) : [logText(line)];
+
+/** A status line, then the end of a job's output or the part that the user scrolled to. */
+export function logLines({ model, ui, size }: Scene, job: Job, rows: number): readonly Line[] {
+  const { log, search } = ui;
+  const page = logPage(ui, { columns: size.columns, rows });
+  const { lines } = page;
+  const end = lines.length - Math.min(ui.logScroll, scrollMax(page));
+  const title =
+    log === null ? "output" : titleOf(log, { below: lines.length - end, job, model, ui });
+  const rule = `── ${title} ${"─".repeat(Math.max(0, size.columns - title.length - 4))}`;
+  const wanted = search?.text.toLowerCase() ?? "";
+  const shown: Line[] = [];
+  for (let at = end - 1; at >= 0 && shown.length < page.rows; at -= 1) {
+    const line = lines[at] ?? "";
+    const isFound = search?.line === (log?.dropped ?? 0) + at && hasText(line, wanted);
+    const parts = rowsOf(line, page);
+    shown.unshift(
+      ...parts.map((part, place): Line => {
+        const mark = span(isFound && place === 0 ? ">" : " ", "accent");
+        return [mark, ...pointedOut(part, wanted)];
+      }),
+    );
+  }
+  return [plainLine(rule, "muted"), ...shown.slice(-page.rows)];
+}
+
+type LogPosition = {
+  /** Number of lines below the visible part. */
+  readonly below: number;
+  readonly job: Job;
+  readonly model: Model;
+  readonly ui: UiState;
+};
+
+function titleOf(log: LogState, place: LogPosition): string {
+  const dropped = log.dropped > 0 ? `, ${formatCount(log.dropped)} earlier lines not shown` : "";
+  const found = place.ui.search === null ? "" : `${foundWords(log, place.ui.search)} · `;
+  const count = linesOf(log).length;
+  const lines = `${formatCount(count)} ${count === 1 ? "line" : "lines"}`;
+  return `output · ${lines} · ${found}${stateOf(log, place)}${dropped}`;
+}
+
+/** Explains why output is paused, so that it is not mistaken for a job that prints nothing. */
+function stateOf(log: LogState, { below, job, model, ui }: LogPosition): string {
+  if (log.state === "failed") return log.note;
+  const hint = ui.search === null ? " (G to follow)" : "";
+  if (below > 0) return `paused, ${formatCount(below)} more below${hint}`;
+  if (log.state === "ended") return "complete";
+  if (model.connection.kind !== "attached") return "paused: not connected";
+  const node = model.nodes.get(job.nodeId);
+  const isAway = job.finishedAt === 0 && node !== undefined && node.liveness !== "alive";
+  return isAway ? `paused: ${node.id} is not responding` : "following";
+}
+
+function foundWords(log: LogState, { text, line }: Search): string {
+  const found = foundLines(log, text);
+  const at = found.indexOf(line - log.dropped);
+  return `/${cleanLine(text)}: ${at < 0 ? "-" : formatCount(at + 1)} of ${formatCount(found.length)}`;
+}

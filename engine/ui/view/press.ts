@@ -1,0 +1,207 @@
+import { cancelDialog, drainDialog, rerunDialog, transferDialog } from "./dialogs.ts";
+import { type JobSort, SORT_KEYS } from "./job-order.ts";
+import { type Action, actionOf } from "./keymap.ts";
+import { scrollLog } from "./logs/log-scroll.ts";
+import { show } from "./logs/log-search.ts";
+import { type Model, whyActionsWait } from "./model.ts";
+import { scheduleEffects } from "./schedule-selection.ts";
+import {
+  actedOn,
+  back,
+  mark,
+  markAll,
+  move,
+  open,
+  openFlowOf,
+  selectedNode,
+  sortOf,
+} from "./selection.ts";
+import { pressWhileTyping, typed } from "./typing.ts";
+import type { Dialog, Effect, UiState, View } from "./ui-state.ts";
+
+export type Pressed = { readonly ui: UiState; readonly effects: readonly Effect[] };
+
+/** Handles a key press. All screen behaviour is here, independent of the terminal. */
+export function press(ui: UiState, key: string, model: Model): Pressed {
+  if (key === "ctrl-c") return { ui, effects: [{ kind: "quit" }] };
+  if (ui.dialog !== null) return pressInDialog(ui, ui.dialog, key);
+  if (ui.draft !== null) return only(pressWhileTyping(ui, ui.draft, key));
+  if (ui.help) return only({ ...ui, help: false });
+  const action = actionOf(key, ui.view);
+  return action === null ? only(ui) : perform({ ...ui, message: null }, action, model);
+}
+
+/** Pasted text never triggers shortcuts: it goes into the active input or is ignored. */
+export function paste(ui: UiState, text: string): UiState {
+  return ui.draft === null ? ui : typed(ui, ui.draft + text.replace(/\s+/g, " "));
+}
+
+function perform(ui: UiState, action: Action, model: Model): Pressed {
+  switch (action) {
+    case "reconnect":
+      return { ui, effects: [{ kind: "reconnect" }] };
+    case "quit":
+      return { ui, effects: [{ kind: "quit" }] };
+    case "copy":
+      return copyIds(ui, model);
+    case "drain":
+    case "undrain":
+    case "transfer":
+    case "cancel-job":
+    case "rerun":
+    case "hold":
+    case "release":
+    case "shell":
+    case "run-schedule":
+    case "pause-schedule":
+      return act(ui, action, model);
+    default:
+      return only(look(ui, action, model));
+  }
+}
+
+function copyIds(ui: UiState, model: Model): Pressed {
+  const text = actedOn(ui, model)
+    .map(({ id }) => id)
+    .join(" ");
+  return { ui, effects: text === "" ? [] : [{ kind: "copy", text }] };
+}
+
+/** Actions that only change what is displayed. */
+function look(ui: UiState, action: Action, model: Model): UiState {
+  switch (action) {
+    case "view-cluster":
+      return elsewhere(ui, "cluster");
+    case "view-jobs":
+      return elsewhere(ui, "jobs");
+    case "view-schedules":
+      return elsewhere(ui, "schedules");
+    case "next-view":
+      return elsewhere(ui, NEXT[ui.view] ?? "schedules");
+    case "open":
+      return open(ui, model);
+    case "flow":
+      return openFlowOf(ui, model);
+    case "back":
+      return back(ui);
+    case "filter":
+      return { ...ui, view: "jobs", draft: ui.filterText };
+    case "search":
+      return { ...ui, draft: "" };
+    case "log":
+      return showLog(ui, model);
+    case "wrap":
+      return { ...ui, logWraps: !ui.logWraps };
+    case "older-match":
+      return show(ui, "older");
+    case "newer-match":
+      return show(ui, "newer");
+    case "mark":
+      return mark(ui, model);
+    case "mark-all":
+      return markAll(ui, model);
+    case "sort":
+      return sorted(ui, nextSort(sortOf(ui)));
+    case "reverse":
+      return sorted(ui, { ...sortOf(ui), isReversed: !sortOf(ui).isReversed });
+    case "help":
+      return { ...ui, help: true };
+    default:
+      return ui.view === "job" ? scrollLog(ui, action, model) : move(ui, action, model);
+  }
+}
+
+/** On the job screen, toggles full-screen output. */
+function showLog(ui: UiState, model: Model): UiState {
+  if (ui.view === "job") return { ...ui, isLogAlone: !ui.isLogAlone };
+  return { ...open(ui, model), isLogAlone: true };
+}
+
+type FirstPage = "cluster" | "jobs" | "schedules";
+const NEXT: Partial<Record<View, FirstPage>> = {
+  cluster: "jobs",
+  node: "jobs",
+  schedules: "cluster",
+};
+
+/** Switches to a top-level view and clears the navigation history. */
+const elsewhere = (ui: UiState, view: FirstPage): UiState => ({
+  ...ui,
+  view,
+  trail: [],
+  arrayId: "",
+  flowId: "",
+});
+
+const sorted = (ui: UiState, sort: JobSort): UiState =>
+  ui.view === "array" ? { ...ui, elementSort: sort } : { ...ui, sort };
+
+function nextSort({ by }: JobSort): JobSort {
+  const at = SORT_KEYS.indexOf(by) + 1;
+  return { by: SORT_KEYS[at % SORT_KEYS.length] ?? "submitted", isReversed: false };
+}
+
+function act(ui: UiState, action: Action, model: Model): Pressed {
+  const text = whyActionsWait(model);
+  if (text !== "") return only({ ...ui, message: { text, tone: "warn", isOfWaiting: true } });
+  if (action === "cancel-job") return only(asked(ui, cancelDialog(actedOn(ui, model))));
+  if (action === "rerun") return only(asked(ui, rerunDialog(actedOn(ui, model))));
+  if (action === "hold" || action === "release") return keep(ui, action, model);
+  if (action === "shell") return openShell(ui, model);
+  if (action === "run-schedule") return { ui, effects: scheduleEffects(ui, "run") };
+  if (action === "pause-schedule") return { ui, effects: scheduleEffects(ui, "pause") };
+  const nodeId = selectedNode(ui, model);
+  if (nodeId === null) return only(ui);
+  if (action === "undrain") return { ui, effects: [{ kind: "undrain", nodeId }] };
+  const dialog = action === "drain" ? drainDialog : transferDialog;
+  return only({ ...ui, dialog: dialog(nodeId, model) });
+}
+
+function openShell(ui: UiState, model: Model): Pressed {
+  const [job, ...others] = actedOn(ui, model);
+  if (job?.state !== "running" || others.length > 0) {
+    return only(warned(ui, "select one running job to open a shell"));
+  }
+  return { ui, effects: [{ kind: "shell", jobId: job.id }] };
+}
+
+/** Hold and release are easily undone, so they need no confirmation. */
+function keep(ui: UiState, kind: "hold" | "release", model: Model): Pressed {
+  const jobs = actedOn(ui, model).filter(({ state }) => state === "pending");
+  if (jobs.length === 0) return only(warned(ui, "only pending jobs can be held or released"));
+  const jobIds = jobs.map(({ id }) => id);
+  return { ui: { ...ui, marked: new Set() }, effects: [{ kind, jobIds }] };
+}
+
+const warned = (ui: UiState, text: string): UiState => ({ ...ui, message: { text, tone: "warn" } });
+
+/** Opens the dialog, or shows the message that explains why there is none. */
+const asked = (ui: UiState, dialog: Dialog | string | null): UiState =>
+  typeof dialog === "string" ? warned(ui, dialog) : { ...ui, dialog };
+
+function pressInDialog(ui: UiState, dialog: Dialog, key: string): Pressed {
+  const closed = { ...ui, dialog: null };
+  // The action consumes the marks.
+  const taken = { ui: { ...closed, marked: new Set<string>() }, effects: [dialog.effect] };
+  switch (key) {
+    case "escape":
+    case "n":
+    case "q":
+      return only(closed);
+    case "y":
+      return taken;
+    case "return":
+      return dialog.focus === "yes" ? taken : only(closed);
+    case "tab":
+    case "left":
+    case "right":
+      return only({
+        ...ui,
+        dialog: { ...dialog, focus: dialog.focus === "no" ? "yes" : "no" },
+      });
+    default:
+      return only(ui);
+  }
+}
+
+const only = (ui: UiState): Pressed => ({ ui, effects: [] });

@@ -1,0 +1,48 @@
+import type { ScheduleFiring } from "../../client/client.ts";
+import type { Tone } from "./format.ts";
+import { stateTone } from "./job-rows.ts";
+
+/** Formats a duration as in a job file: `10m`. */
+export function shortestSpan(millis: number): string {
+  for (const [unit, size] of UNITS) if (millis % size === 0) return `${millis / size}${unit}`;
+  return `${millis}ms`;
+}
+
+const UNITS = [
+  ["d", 86_400_000],
+  ["h", 3_600_000],
+  ["m", 60_000],
+  ["s", 1_000],
+] as const;
+
+type Started = { readonly jobs: readonly { readonly state: string }[] };
+
+/** `started (completed)`, `skipped: 4yjcfsa39vcn was still active` */
+export function firingText({
+  outcome,
+  detail,
+  jobs,
+}: Pick<ScheduleFiring, "outcome" | "detail"> & Started): string {
+  switch (outcome) {
+    case "started": {
+      const states = [...new Set(jobs.map(({ state }) => state || "deleted"))];
+      return `started (${states.join(", ")})`;
+    }
+    case "skipped":
+      return `skipped: ${detail} was still active`;
+    case "waiting":
+      return `waiting for ${detail}`;
+    case "missed":
+      return "missed: could not be started in time";
+    default:
+      return `${outcome}: ${detail}`;
+  }
+}
+
+/** The glyph and tone of the worst state among a run's jobs. */
+export function firingMark({ jobs }: Started): { readonly glyph: string; readonly tone: Tone } {
+  const state = WORST_FIRST.find((one) => jobs.some((job) => job.state === one));
+  return state === undefined ? { glyph: "–", tone: "warn" } : stateTone({ state });
+}
+
+const WORST_FIRST = ["failed", "cancelled", "running", "assigned", "pending", "completed"] as const;

@@ -1,0 +1,48 @@
+import type { Job } from "../../../client/client.ts";
+import { cleanLine } from "../../../lib/clean-text.ts";
+import { formatCount } from "../format.ts";
+import type { Scene } from "../frame.ts";
+import { jobWindow } from "../job-list.ts";
+import { nameOf, stateText, stateTone, timeOf } from "../job-rows.ts";
+import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
+
+/** The array screen: progress, then the elements with failed ones first. */
+export function arrayScreen(scene: Scene, rows: number): readonly Line[] {
+  const { model, ui, size, now } = scene;
+  const job = model.jobs.get(ui.arrayId);
+  if (job === undefined) {
+    return [EMPTY_LINE, plainLine(`   ${ui.arrayId} no longer exists`, "warn")];
+  }
+  const top = [...facts(job, now), plainLine("─".repeat(size.columns), "muted")];
+  return [...top, ...jobWindow(scene, rows - top.length).lines];
+}
+
+function facts(job: Job, now: number): readonly Line[] {
+  const { glyph, tone } = stateTone(job);
+  const parallel = job.spec?.array?.maxParallel ?? 0;
+  const limit = parallel === 0 ? "" : `   parallelism ${formatCount(parallel)}`;
+  return [
+    [bold(` ${job.id}  ${nameOf(job)}`)],
+    [
+      span(` ${glyph} ${stateText(job)}`, tone),
+      span(`  ${timeOf(job, now)}   by ${cleanLine(job.principal)}${limit}`),
+    ],
+    plainLine(` ${elementSummary(job)}`, "muted"),
+  ];
+}
+
+/** `200 elements: 3 failed, 34 completed, 20 active, 143 not started` */
+export function elementSummary({ elements }: Job): string {
+  if (elements === undefined) return "";
+  const { total, created, completed, failed, cancelled } = elements;
+  const counts = [
+    [failed, "failed"],
+    [completed, "completed"],
+    [cancelled, "cancelled"],
+    [created - completed - failed - cancelled, "active"],
+    [total - created, "not started"],
+  ] as const;
+  const words = counts.filter(([count]) => count > 0);
+  const list = words.map(([count, word]) => `${formatCount(count)} ${word}`).join(", ");
+  return `${formatCount(total)} elements: ${list}`;
+}

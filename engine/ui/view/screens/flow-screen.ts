@@ -1,0 +1,39 @@
+import { cleanLine } from "../../../lib/clean-text.ts";
+import { flowCounts, type StepRow, stepRows, stepTexts } from "../flow-steps.ts";
+import type { Scene } from "../frame.ts";
+import { windowAround } from "../job-list.ts";
+import { bold, EMPTY_LINE, inverted, type Line, plainLine, span } from "../line.ts";
+import { selectedJob } from "../selection.ts";
+import type { OpenFlow } from "../ui-state.ts";
+
+/** The flow screen: each job is listed below its dependencies. */
+export function flowScreen(scene: Scene, rows: number): readonly Line[] {
+  const { ui, model, size, now } = scene;
+  if (ui.flow?.info.id !== ui.flowId) return [EMPTY_LINE, plainLine("   …", "muted")];
+  const top = [...facts(ui.flow), plainLine("─".repeat(size.columns), "muted")];
+  const steps = stepRows(ui.flow.steps, now);
+  const texts = stepTexts(steps);
+  const chosen = selectedJob(ui, model);
+  const at = steps.findIndex(({ job }) => job?.id === chosen);
+  const { from, to } = windowAround(at, { length: steps.length, room: rows - top.length });
+  const lines = steps.slice(from, to).map((step, place): Line => {
+    const line = lineOf(step, texts[from + place] ?? "", from + place === at);
+    return from + place === at ? inverted(line) : line;
+  });
+  return [...top, ...lines];
+}
+
+function facts({ info }: OpenFlow): readonly Line[] {
+  const from = info.schedule === "" ? info.principal : `schedule ${info.schedule}`;
+  return [
+    [bold(` flow ${cleanLine(info.name)}`), span(`  ${info.id}`)],
+    plainLine(` ${info.state}   ${flowCounts(info)}   by ${cleanLine(from)}`),
+  ];
+}
+
+/** Colours the glyph by state. */
+const lineOf = ({ glyph, tone }: StepRow, text: string, isChosen: boolean): Line => [
+  span(isChosen ? " > " : "   "),
+  span(glyph, tone),
+  span(text.slice(glyph.length)),
+];

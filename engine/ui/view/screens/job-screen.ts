@@ -1,0 +1,116 @@
+import type { Attempt, Job } from "../../../client/client.ts";
+import { cleanLine } from "../../../lib/clean-text.ts";
+import { fit, fitRight, formatBytes, formatClock, formatTimeOfDay } from "../format.ts";
+import type { Scene } from "../frame.ts";
+import { commandOf, labelsOf } from "../job-columns.ts";
+import { nameOf, stateText, stateTone, timeOf } from "../job-rows.ts";
+import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
+import { logLines } from "../logs/log-lines.ts";
+import { findJob } from "../selection.ts";
+import { CHROME_ROWS } from "../ui-state.ts";
+import { waitReason } from "../wait-reasons.ts";
+
+const ATTEMPTS_MAX = 4;
+
+/** The job screen: details, attempts and live output. */
+export function jobScreen(scene: Scene, rows: number): readonly Line[] {
+  const { model, ui } = scene;
+  const job = withAttempts(findJob(ui, model, ui.jobId), ui.detail);
+  if (job === undefined) return [EMPTY_LINE, plainLine(`   ${ui.jobId} no longer exists`, "warn")];
+  const top = aboveLog(job, scene);
+  return [...top, ...logLines(scene, job, rows - top.length)];
+}
+
+function aboveLog(job: Job, scene: Scene): readonly Line[] {
+  if (scene.ui.isLogAlone) {
+    return [[bold(` ${job.id}  ${nameOf(job)}  `), ...stateOf(job, scene)]];
+  }
+  return [...facts(job, scene), EMPTY_LINE, ...attempts(job, scene), EMPTY_LINE];
+}
+
+/** Rows available for the output, including its title. */
+export function logRows(scene: Scene): number {
+  const { model, ui, size } = scene;
+  const job = withAttempts(findJob(ui, model, ui.jobId), ui.detail);
+  return size.rows - CHROME_ROWS - (job === undefined ? 0 : aboveLog(job, scene).length);
+}
+
+function withAttempts(row: Job | undefined, detail: Job | null): Job | undefined {
+  if (row === undefined || detail?.id !== row.id) return row;
+  const { attempts, waitingFor, spec } = detail;
+  return { ...row, attempts, waitingFor, spec: spec ?? row.spec };
+}
+
+function stateOf(job: Job, { now }: Scene): Line {
+  const { glyph, tone } = stateTone(job);
+  const node = job.nodeId === "" ? "-" : job.nodeId;
+  const rest = `  ${timeOf(job, now)}   node ${node}   by ${cleanLine(job.principal)}`;
+  return [span(`${glyph} ${stateText(job)}`, tone), span(rest)];
+}
+
+function facts(job: Job, scene: Scene): readonly Line[] {
+  const { model } = scene;
+  const { spec, flow } = job;
+  const image = spec === undefined || spec.image === "" ? "default image" : spec.image;
+  const memory = formatBytes(spec?.memoryBytes ?? 0);
+  const cpu = ((spec?.cpuMillis ?? 0) / 1000).toFixed(1);
+  const why = waitReason(job, model);
+  return [
+    [bold(` ${job.id}  ${nameOf(job)}`)],
+    [span(" "), ...stateOf(job, scene)],
+    plainLine(
+      ` ${cleanLine(image)}   cpu ${cpu}   memory ${memory}   priority ${spec?.priority ?? 0}${flow === "" ? "" : `   f: flow ${flow}`}`,
+      "muted",
+    ),
+    ...commandLine(job),
+    ...(why === "" ? [] : [plainLine(` ${why}`, "warn")]),
+  ];
+}
+
+/** The command, shown below the name. An unnamed job shows it as the title instead. */
+function commandLine(job: Job): readonly Line[] {
+  const labels = labelsOf(job);
+  const command = (job.spec?.name ?? "") === "" ? "" : commandOf(job);
+  const text = [command, labels].filter((part) => part !== "").join("   ");
+  return text === "" ? [] : [plainLine(` ${text}`, "muted")];
+}
+
+/** Screen width from which each attempt's resource usage is shown. */
+const WIDE = 120;
+
+function attempts(job: Job, { now, size }: Scene): readonly Line[] {
+  if (job.attempts.length === 0) {
+    return [plainLine(job.startedAt > 0 ? " …" : " not started yet", "muted")];
+  }
+  const header =
+    ` ${fit("#", 5)}${fit("NODE", 6)}${fit("STATE", 12)}` +
+    `${fit("RESULT", 16)}${fit("REASON", 12)}${fit("STARTED", 10)}${fit("DURATION", 9)}`;
+  const isWide = size.columns >= WIDE;
+  const used = `${fitRight("MEMORY", 10)}${fitRight("OUTPUT", 11)}  ${fit("DRIVER", 12)}ERROR`;
+  const newest = job.attempts.slice(-ATTEMPTS_MAX).reverse();
+  return [
+    plainLine(isWide ? header + used : header, "muted"),
+    ...newest.map((attempt) =>
+      plainLine(attemptText(attempt, now) + (isWide ? usageText(attempt) : "")),
+    ),
+  ];
+}
+
+function attemptText(attempt: Attempt, now: number): string {
+  const code = attempt.exitCode === undefined ? "" : ` ${attempt.exitCode}`;
+  const end = `${attempt.end === "" ? "-" : attempt.end}${code}`;
+  const started = attempt.startedAt > 0 ? formatTimeOfDay(attempt.startedAt) : "-";
+  const until = attempt.finishedAt > 0 ? attempt.finishedAt : now;
+  const took = attempt.startedAt > 0 ? formatClock(until - attempt.startedAt) : "-";
+  return (
+    ` ${fit(String(attempt.number), 5)}${fit(attempt.nodeId, 6)}${fit(attempt.state, 12)}` +
+    `${fit(end, 16)}${fit(attempt.cause, 12)}${fit(started, 10)}${fit(took, 9)}`
+  );
+}
+
+/** Peak usage. Attempts that finished before being measured have none. */
+function usageText({ peakMemoryBytes, stdoutBytes, stderrBytes, driver, detail }: Attempt): string {
+  const memory = peakMemoryBytes > 0 ? formatBytes(peakMemoryBytes) : "-";
+  const output = formatBytes(stdoutBytes + stderrBytes);
+  return `${fitRight(memory, 10)}${fitRight(output, 11)}  ${fit(driver, 12)}${cleanLine(detail)}`;
+}

@@ -1,0 +1,65 @@
+import type { Node } from "../../../client/client.ts";
+import { cleanLine } from "../../../lib/clean-text.ts";
+import { fit, formatBytes, formatCount } from "../format.ts";
+import type { Scene } from "../frame.ts";
+import { jobWindow } from "../job-list.ts";
+import { bold, EMPTY_LINE, type Line, plainLine, span } from "../line.ts";
+import { nodeNotes } from "../node-notes.ts";
+import {
+  diskOf,
+  type PeerRow,
+  peerRows,
+  roleOf,
+  roundTripOf,
+  workOf,
+  workTone,
+} from "../peer-rows.ts";
+
+/** The node screen: details, replication status, and the node's current and past jobs. */
+export function nodeScreen(scene: Scene, rows: number): readonly Line[] {
+  const { model, ui, size } = scene;
+  const row = peerRows(model).find(({ id }) => id === ui.nodeId);
+  if (row === undefined) {
+    return [EMPTY_LINE, plainLine(`   ${ui.nodeId} is no longer in the cluster`, "warn")];
+  }
+  const top = [...facts(row, scene.now), plainLine("─".repeat(size.columns), "muted")];
+  return [...top, ...jobWindow(scene, rows - top.length).lines];
+}
+
+function facts(row: PeerRow, now: number): readonly Line[] {
+  const { glyph, word, tone } = roleOf(row);
+  const { node, peer } = row;
+  const head: Line = [
+    bold(` ${row.id}${row.isAttached ? " ◂you" : ""}  `),
+    span(`${glyph} ${word}`, tone),
+    span("   status "),
+    span(workOf(row), workTone(node)),
+  ];
+  const raft =
+    peer?.known === true
+      ? fact("log", `match ${formatCount(peer.matchIndex)}   lag ${formatCount(peer.lag)}`) +
+        `   RTT ${roundTripOf(peer)}   disk ${diskOf(peer)}`
+      : fact("log", "unknown");
+  const notes = node === null ? [] : nodeNotes([node], now);
+  return [
+    head,
+    ...notes.map((note) => plainLine(` ${note}`, "warn")),
+    ...(node === null ? [] : machine(node)),
+    plainLine(raft, "muted"),
+  ];
+}
+
+function machine(node: Node): readonly Line[] {
+  const labels = Object.entries(node.labels).map(([key, value]) => `${key}=${value}`);
+  const roles = `${node.roles.join(", ")}   ${node.rpcAddress}   nl ${node.version}`;
+  const jobs = `${node.running} running, ${node.assigned} starting, ${node.slots} slots`;
+  const size = `cpu ${node.cpuMillis / 1000}   memory ${formatBytes(node.memoryBytes)}`;
+  return [
+    fact("roles", roles),
+    fact("capacity", `${size}   ${node.drivers.join(", ") || "no driver"}`),
+    fact("jobs", jobs),
+    ...(labels.length === 0 ? [] : [fact("labels", labels.join(" "))]),
+  ].map((text) => plainLine(cleanLine(text), "muted"));
+}
+
+const fact = (name: string, text: string): string => ` ${fit(name, 10)}${text}`;

@@ -1,0 +1,71 @@
+import type { Schedule, ScheduleFiring } from "../../../client/client.ts";
+import { cleanLine } from "../../../lib/clean-text.ts";
+import { fit, formatClock, type Tone } from "../format.ts";
+import type { Scene } from "../frame.ts";
+import { windowAround } from "../job-list.ts";
+import { inverted, type Line, plainLine, span } from "../line.ts";
+import { chosenSchedule, nameOfSchedule } from "../schedule-selection.ts";
+import { firingMark, firingText, shortestSpan } from "../schedule-text.ts";
+
+const [NEXT, MARKS] = [12, 11];
+/** Widths of the name and schedule columns. Like the result column, they grow with the screen. */
+function textCells(columns: number): readonly [number, number] {
+  const more = Math.max(0, columns - 80);
+  return [22 + Math.min(28, Math.floor(more / 3)), 14 + Math.min(22, Math.floor(more / 4))];
+}
+
+/** The schedules screen: each schedule's next run and recent results. */
+export function scheduleScreen(scene: Scene, rows: number): readonly Line[] {
+  const { ui, size } = scene;
+  const { schedules } = ui;
+  const [name, when] = textCells(size.columns);
+  const titles = `   ${fit("NAME", name)}${fit("SCHEDULE", when)}${fit("NEXT", NEXT)}RECENT RUNS`;
+  if (schedules === null) return [plainLine("   …", "muted")];
+  const chosen = chosenSchedule(ui);
+  if (chosen === undefined) {
+    return [plainLine("   No schedules yet. See: nl help schedules", "muted")];
+  }
+  const at = schedules.indexOf(chosen);
+  const { from, to } = windowAround(at, { length: schedules.length, room: rows - 1 });
+  const lines = schedules.slice(from, to).map((schedule) => {
+    const isChosen = schedule === chosen;
+    const line = [span(isChosen ? " > " : "   "), ...scheduleLine(schedule, scene)];
+    return isChosen ? inverted(line) : line;
+  });
+  return [plainLine(titles, "muted"), ...lines];
+}
+
+function scheduleLine(schedule: Schedule, { model: { jobs }, size, now }: Scene): Line {
+  const [name, when] = textCells(size.columns);
+  const [next, tone] = nextWords(schedule, now);
+  const history = schedule.history.map((firing) => ({
+    ...firing,
+    jobs: firing.jobs.map(({ id, state }) => ({ id, state: jobs.get(id)?.state ?? state })),
+  }));
+  const last = history.at(-1);
+  return [
+    span(`${fit(nameOfSchedule(schedule), name - 1)} ${fit(whenOf(schedule), when - 1)} `),
+    span(`${fit(next, NEXT - 1)} `, tone),
+    ...marksOf(history.slice(-(MARKS - 1))),
+    span(last === undefined ? "" : cleanLine(firingText(last)), "muted"),
+  ];
+}
+
+const marksOf = (history: readonly ScheduleFiring[]): Line => [
+  ...history.map((firing) => {
+    const { glyph, tone } = firingMark(firing);
+    return span(glyph, tone);
+  }),
+  span(" ".repeat(MARKS - history.length)),
+];
+
+function nextWords({ definition, nextAt }: Schedule, now: number): readonly [string, Tone] {
+  if (definition?.paused === true) return ["paused", "warn"];
+  return nextAt === 0 ? ["-", "muted"] : [`in ${formatClock(nextAt - now)}`, "plain"];
+}
+
+function whenOf({ definition }: Schedule): string {
+  if (definition === undefined) return "";
+  if (definition.cron !== "") return cleanLine(definition.cron);
+  return definition.everyMillis > 0 ? `every ${shortestSpan(definition.everyMillis)}` : "once";
+}

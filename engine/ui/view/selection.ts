@@ -1,0 +1,164 @@
+import type { Job, Schedule } from "../../client/client.ts";
+import { EVERYTHING } from "./filter.ts";
+import { type JobSort, jobRows } from "./job-order.ts";
+import type { Action } from "./keymap.ts";
+import type { Model } from "./model.ts";
+import { peerRows } from "./peer-rows.ts";
+import { chosenSchedule, nameOfSchedule } from "./schedule-selection.ts";
+import { CHROME_ROWS, type OpenFlow, type Stop, type UiState } from "./ui-state.ts";
+
+/** Rows excluded from a page step: the header, the footer and one row of overlap. */
+const AROUND_ROWS = 3;
+
+/** The view's jobs, in display order. */
+export function listedJobs(ui: UiState, model: Model): readonly Job[] {
+  const sort = sortOf(ui);
+  switch (ui.view) {
+    case "flow":
+      return openFlow(ui)?.steps.flatMap(({ job }) => job ?? []) ?? [];
+    case "array":
+      return model.elements === null ? [] : jobRows(model.elements, { filter: EVERYTHING, sort });
+    default:
+      return jobRows(model, { filter: ui.view === "node" ? ui.nodeFilter : ui.filter, sort });
+  }
+}
+
+export const sortOf = (ui: UiState): JobSort => (ui.view === "array" ? ui.elementSort : ui.sort);
+
+const openFlow = ({ flow, flowId }: UiState): OpenFlow | null =>
+  flow?.info.id === flowId ? flow : null;
+
+/** Finds a displayed job. The main table omits array elements and older finished jobs. */
+export const findJob = (ui: UiState, model: Model, id: string): Job | undefined =>
+  model.jobs.get(id) ??
+  model.elements?.jobs.get(id) ??
+  openFlow(ui)?.steps.find(({ job }) => job?.id === id)?.job;
+
+export function selectedJob(ui: UiState, model: Model): string | null {
+  if (ui.view === "job") return ui.jobId;
+  const rows = listedJobs(ui, model);
+  const chosen = rows.find(({ id }) => id === ui.jobId) ?? rows[0];
+  return chosen?.id ?? null;
+}
+
+export function selectedNode(ui: UiState, model: Model): string | null {
+  if (ui.view === "node") return ui.nodeId;
+  const rows = peerRows(model);
+  const chosen = rows.find(({ id }) => id === ui.nodeId) ?? rows[0];
+  return chosen?.id ?? null;
+}
+
+/** Moves the selection. */
+export function move(ui: UiState, action: Action, model: Model): UiState {
+  const { ids, field } = choiceOf(ui, model);
+  const at = Math.max(0, ids.indexOf(ui[field]));
+  const page = ui.size.rows - CHROME_ROWS - AROUND_ROWS;
+  const to = ids[positionAfter(at, action, { length: ids.length, page })];
+  return to === undefined ? ui : { ...ui, [field]: to };
+}
+
+type Choice = {
+  readonly ids: readonly string[];
+  /** The UI state field that stores the selection. */
+  readonly field: "nodeId" | "jobId" | "scheduleName";
+};
+
+function choiceOf(ui: UiState, model: Model): Choice {
+  switch (ui.view) {
+    case "cluster":
+      return { ids: peerRows(model).map(({ id }) => id), field: "nodeId" };
+    case "schedules":
+      return { ids: (ui.schedules ?? []).map(nameOfSchedule), field: "scheduleName" };
+    default:
+      return { ids: listedJobs(ui, model).map(({ id }) => id), field: "jobId" };
+  }
+}
+
+type Extent = { readonly length: number; readonly page: number };
+
+/** The list index after a navigation key. */
+export function positionAfter(at: number, action: Action, { length, page }: Extent): number {
+  const steps: Partial<Record<Action, number>> = {
+    up: -1,
+    down: 1,
+    first: -length,
+    last: length,
+    "page-up": -page,
+    "page-down": page,
+  };
+  return Math.max(0, Math.min(length - 1, at + (steps[action] ?? 0)));
+}
+
+/** Toggles the mark on the selected job and moves to the next row. */
+export function mark(ui: UiState, model: Model): UiState {
+  const jobId = selectedJob(ui, model);
+  if (jobId === null) return ui;
+  const marked = new Set(ui.marked);
+  if (!marked.delete(jobId)) marked.add(jobId);
+  return move({ ...ui, jobId, marked }, "down", model);
+}
+
+/** Marks all listed jobs, or clears the marks if all are already marked. */
+export function markAll(ui: UiState, model: Model): UiState {
+  const ids = listedJobs(ui, model).map(({ id }) => id);
+  const isAll = ids.every((id) => ui.marked.has(id));
+  return { ...ui, marked: new Set(isAll ? [] : ids) };
+}
+
+/** The targets of an action: the marked jobs that still exist, or else the selected job. */
+export function actedOn(ui: UiState, model: Model): readonly Job[] {
+  const selected = selectedJob(ui, model);
+  const isMany = ui.view !== "job" && ui.marked.size > 0;
+  const ids = isMany ? [...ui.marked] : selected === null ? [] : [selected];
+  return ids.flatMap((id) => findJob(ui, model, id) ?? []);
+}
+
+/** Opens the screen of the selected item. */
+export function open(ui: UiState, model: Model): UiState {
+  if (ui.view === "cluster") {
+    const nodeId = selectedNode(ui, model);
+    if (nodeId === null) return ui;
+    return { ...ui, view: "node", nodeId, nodeFilter: { ...EVERYTHING, nodes: [nodeId] } };
+  }
+  const jobId = ui.view === "schedules" ? newestJobOf(chosenSchedule(ui)) : selectedJob(ui, model);
+  if (jobId === null || ui.view === "job") return ui;
+  const trail = [...ui.trail, stopAt(ui, jobId)];
+  if (findJob(ui, model, jobId)?.elements !== undefined) {
+    return { ...ui, view: "array", arrayId: jobId, jobId: "", trail, marked: new Set() };
+  }
+  return { ...ui, view: "job", jobId, trail, logScroll: 0, search: null, isLogAlone: false };
+}
+
+const newestJobOf = (schedule: Schedule | undefined): string | null =>
+  schedule?.history.findLast(({ jobs }) => jobs.length > 0)?.jobs[0]?.id ?? null;
+
+/** Opens the flow that the selected job belongs to. */
+export function openFlowOf(ui: UiState, model: Model): UiState {
+  const jobId = selectedJob(ui, model);
+  if (jobId === null) return ui;
+  const flowId = findJob(ui, model, jobId)?.flow ?? "";
+  if (flowId === "") {
+    return { ...ui, message: { text: "this job is not part of a flow", tone: "warn" } };
+  }
+  const trail = [...ui.trail, stopAt(ui, jobId)];
+  return { ...ui, view: "flow", flowId, jobId, trail, marked: new Set() };
+}
+
+const stopAt = ({ view, arrayId, flowId }: UiState, jobId: string): Stop => ({
+  view,
+  jobId,
+  arrayId,
+  flowId,
+});
+
+/** Closes the view, or else clears the marks, or else the filter. Never quits. */
+export function back(ui: UiState): UiState {
+  if (ui.marked.size > 0 && ui.view !== "job") return { ...ui, marked: new Set() };
+  const stop = ui.trail.at(-1);
+  if (stop !== undefined) {
+    return { ...ui, ...stop, trail: ui.trail.slice(0, -1), logScroll: 0, search: null };
+  }
+  if (ui.view === "node") return { ...ui, view: "cluster" };
+  if (ui.view === "schedules") return ui;
+  return { ...ui, filter: EVERYTHING, filterText: "" };
+}

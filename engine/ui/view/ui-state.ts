@@ -1,0 +1,142 @@
+import type { FlowInfo, FlowStep, Job, Schedule } from "../../client/client.ts";
+import { EVERYTHING, type JobFilter } from "./filter.ts";
+import { type JobSort, NEWEST_FIRST } from "./job-order.ts";
+import type { Size } from "./line.ts";
+
+/** Header, tabs and rule above the body; message and shortcuts below it. */
+export const CHROME_ROWS = 5;
+
+export type View = "cluster" | "node" | "jobs" | "job" | "array" | "flow" | "schedules";
+
+/** Confirms a moderately dangerous action: consequences first, the equivalent command last. */
+export type Dialog = {
+  readonly title: string;
+  readonly facts: readonly string[];
+  readonly cli: string;
+  readonly effect: Effect;
+  /** Defaults to No. */
+  readonly focus: "no" | "yes";
+};
+
+/** A side effect for the renderer's host to perform. The result comes back as a message. */
+export type Effect =
+  | { readonly kind: "drain"; readonly nodeId: string }
+  | { readonly kind: "undrain"; readonly nodeId: string }
+  | { readonly kind: "transfer"; readonly nodeId: string }
+  | { readonly kind: "cancel"; readonly jobIds: readonly string[] }
+  | { readonly kind: "rerun"; readonly jobIds: readonly string[] }
+  | { readonly kind: "hold" | "release"; readonly jobIds: readonly string[] }
+  | { readonly kind: "run"; readonly name: string }
+  | { readonly kind: "pause"; readonly name: string; readonly paused: boolean }
+  | { readonly kind: "shell"; readonly jobId: string }
+  /** Copies text to the clipboard. */
+  | { readonly kind: "copy"; readonly text: string }
+  | { readonly kind: "reconnect" }
+  | { readonly kind: "quit" };
+
+export type Message = {
+  readonly text: string;
+  readonly tone: "plain" | "ok" | "warn" | "error";
+  /** The message explains why actions are unavailable, and clears when they are available. */
+  readonly isOfWaiting?: boolean;
+};
+
+/** Output lines of the open job. */
+export type LogState = {
+  readonly jobId: string;
+  readonly lines: readonly string[];
+  readonly partial: string;
+  readonly dropped: number;
+  readonly state: "reading" | "ended" | "failed";
+  readonly note: string;
+};
+
+/** `line` counts from the first line ever read, so it stays valid when old lines are dropped. */
+export type Search = { readonly text: string; readonly line: number };
+
+export type OpenFlow = { readonly info: FlowInfo; readonly steps: readonly FlowStep[] };
+
+/** A navigation history entry: the view to return to. */
+export type Stop = Pick<UiState, "view" | "jobId" | "arrayId" | "flowId">;
+
+/** The user's selections and inputs, independent of cluster data. */
+export type UiState = {
+  /** The terminal size, which determines the page size. */
+  readonly size: Size;
+  readonly view: View;
+  readonly nodeId: string;
+  /** Selection follows the job's id, not its row: rows may move under the cursor. */
+  readonly jobId: string;
+  /** The last valid filter; updated while the user types. */
+  readonly filter: JobFilter;
+  readonly filterText: string;
+  readonly sort: JobSort;
+  /** IDs of the jobs that the next action applies to, instead of the selected job. */
+  readonly marked: ReadonlySet<string>;
+  /** Selects the jobs listed on the node screen. */
+  readonly nodeFilter: JobFilter;
+  /** The array and flow that are open, or from which the job was opened. Empty if none. */
+  readonly arrayId: string;
+  readonly flowId: string;
+  /** Sort order of array elements. */
+  readonly elementSort: JobSort;
+  readonly trail: readonly Stop[];
+  /** The filter or log search being typed; otherwise null. */
+  readonly draft: string | null;
+  readonly dialog: Dialog | null;
+  readonly message: Message | null;
+  readonly help: boolean;
+  /** Lines scrolled up from the end of the log; 0 = following. */
+  readonly logScroll: number;
+  /** Whether long lines wrap. */
+  readonly logWraps: boolean;
+  /** Whether the output fills the screen. */
+  readonly isLogAlone: boolean;
+  readonly log: LogState | null;
+  readonly search: Search | null;
+  /** The open job with its attempts, which list rows omit. Null until loaded. */
+  readonly detail: Job | null;
+  /** The open flow. Null until loaded. */
+  readonly flow: OpenFlow | null;
+  /** Null until loaded. */
+  readonly schedules: readonly Schedule[] | null;
+  readonly scheduleName: string;
+};
+
+export const INITIAL_UI: UiState = {
+  size: { columns: 80, rows: 24 },
+  view: "cluster",
+  nodeId: "",
+  jobId: "",
+  filter: EVERYTHING,
+  filterText: "",
+  sort: NEWEST_FIRST,
+  marked: new Set(),
+  nodeFilter: EVERYTHING,
+  arrayId: "",
+  flowId: "",
+  trail: [],
+  elementSort: { by: "state", isReversed: false },
+  draft: null,
+  dialog: null,
+  message: null,
+  help: false,
+  logScroll: 0,
+  logWraps: false,
+  isLogAlone: false,
+  log: null,
+  search: null,
+  detail: null,
+  flow: null,
+  schedules: null,
+  scheduleName: "",
+};
+
+/** Applies new output. If the user has scrolled up, the same lines stay visible. */
+export function withLog(ui: UiState, log: LogState): UiState {
+  const grown = ui.log?.jobId === log.jobId ? lineCount(log) - lineCount(ui.log) : 0;
+  const logScroll = ui.logScroll === 0 ? 0 : Math.min(log.lines.length, ui.logScroll + grown);
+  return { ...ui, log, logScroll };
+}
+
+const lineCount = ({ lines, dropped }: LogState): number => lines.length + dropped;

@@ -1,0 +1,61 @@
+import type { Job, Node } from "../../client/client.ts";
+import { cleanLine } from "../../lib/clean-text.ts";
+import { nameOf } from "./job-rows.ts";
+
+type Known = {
+  readonly nodes: ReadonlyMap<string, Node>;
+  readonly jobs: ReadonlyMap<string, Job>;
+};
+
+/** Text for the reasons of a pending job, other than `queued`. */
+const REASONS: Readonly<Record<string, string>> = {
+  backoff: "waiting to retry",
+  held: "held: start with nl release",
+};
+
+/**
+ * A short wait reason or error. Only the leader knows the full reason: it is always available for a
+ * single job, and is used here when present.
+ */
+export function waitReason(job: Job, { nodes, jobs }: Known): string {
+  if (job.detail !== "") return cleanLine(job.detail);
+  if (job.state !== "pending") return cleanLine(job.waitingFor);
+  if (job.reason === "blocked") return blockedBy(job, jobs);
+  if (job.waitingFor !== "") return cleanLine(job.waitingFor);
+  return REASONS[job.reason] ?? inTheWay(job, nodes);
+}
+
+/** Names the job's unfinished dependencies, or else its concurrency key. */
+function blockedBy({ spec }: Job, jobs: ReadonlyMap<string, Job>): string {
+  const before = (spec?.after ?? []).flatMap(({ job }) => jobs.get(job) ?? []);
+  const open = before.filter(({ finishedAt }) => finishedAt === 0);
+  if (open.length > 0) return `waiting for ${open.map(nameOf).join(", ")}`;
+  const key = spec?.concurrency?.key ?? "";
+  return key === "" ? "waiting for other jobs" : `waiting for key ${cleanLine(key)}`;
+}
+
+/** Explains why no node can run the job, regardless of the queue. */
+function inTheWay({ spec }: Job, nodes: ReadonlyMap<string, Node>): string {
+  const workers = [...nodes.values()].filter(({ slots }) => slots > 0);
+  const ready = workers.filter(isReady);
+  if (workers.length === 0 || spec === undefined) return "";
+  if (ready.length === 0) return "no node is accepting jobs";
+  const fits = (node: Node): boolean =>
+    node.cpuMillis >= spec.cpuMillis &&
+    node.memoryBytes >= spec.memoryBytes &&
+    spec.require.every((label) => hasLabel(node, label));
+  const missing = spec.require.find((label) => !workers.some((node) => hasLabel(node, label)));
+  if (missing !== undefined) return `waiting for a node with label ${cleanLine(missing)}`;
+  if (ready.some(fits)) return "queued";
+  return workers.some(fits) ? "no matching node is accepting jobs" : "does not fit on any node";
+}
+
+/** Matches `KEY=VALUE`, or `KEY` with any value. Every node has its ID as the label `node`. */
+function hasLabel({ id, labels }: Node, label: string): boolean {
+  const [key = "", ...value] = label.split("=");
+  const own = key === "node" ? id : labels[key];
+  return own !== undefined && (value.length === 0 || own === value.join("="));
+}
+
+const isReady = ({ liveness, eligibility }: Node): boolean =>
+  liveness !== "lost" && (eligibility === "" || eligibility === "ready");

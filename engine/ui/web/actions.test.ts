@@ -1,0 +1,29 @@
+import { expect, spyOn, test } from "bun:test";
+import { cancelFlow } from "./actions.ts";
+import { toasts } from "./toasts.ts";
+
+test("cancelling a flow continues past a job that has just finished", async () => {
+  const over = { code: "already_over", detail: "job b is already completed", hint: "" };
+  const cancelled: string[] = [];
+  const { fetch } = globalThis;
+  // Other tests in this process fetch other URLs concurrently.
+  const answer = async (asked: string | URL | Request, init?: RequestInit): Promise<Response> => {
+    const path = String(asked);
+    if (!path.startsWith("/v1/jobs/")) return fetch(asked, init);
+    cancelled.push(path);
+    return path.includes("/b/") ? Response.json(over, { status: 409 }) : Response.json({});
+  };
+  const fetching = spyOn(globalThis, "fetch").mockImplementation(answer as typeof fetch);
+  const said = spyOn(toasts, "say");
+  const told = new Promise<unknown[]>((resolve) => {
+    said.mockImplementation((...words) => resolve(words));
+  });
+
+  cancelFlow({ id: "f", name: "nightly", jobs: ["a", "b", "c"] }).onYes();
+  const words = await told;
+  fetching.mockRestore();
+  said.mockRestore();
+
+  expect(words).toEqual(["Cancelling nightly", "ok"]);
+  expect(cancelled).toEqual(["c", "b", "a"].map((id) => `/v1/jobs/${id}/cancel`));
+});

@@ -1,0 +1,69 @@
+import { join } from "node:path";
+
+type Asset = { readonly type: string; readonly body: Uint8Array<ArrayBuffer> };
+
+const directory = import.meta.dir;
+
+/**
+ * Bundles the dashboard's assets. From source this runs on the first request and takes under a
+ * second. In the binary, `scripts/build.ts` replaces this module with the prebuilt result.
+ */
+export async function bundlePage(): Promise<ReadonlyMap<string, Asset>> {
+  const built = await Bun.build({
+    entrypoints: [join(directory, "main.tsx")],
+    naming: "page.[ext]",
+    target: "browser",
+    minify: true,
+    define: { "process.env.NODE_ENV": '"production"' },
+  });
+  const assets = new Map<string, Asset>();
+  for (const output of built.outputs) {
+    const name = output.path.replace(/^.*\//, "");
+    const type = name.endsWith(".css") ? "text/css" : "text/javascript";
+    assets.set(`/assets/${name}`, { type, body: new Uint8Array(await output.arrayBuffer()) });
+  }
+  const icon = await Bun.file(join(directory, "icon.svg")).text();
+  for (const [name, color] of Object.entries(ICONS)) {
+    const body = new TextEncoder().encode(icon.replace(ICONS.icon, color));
+    assets.set(`/assets/${name}.svg`, { type: "image/svg+xml", body });
+  }
+  for (const [name, text] of await manual()) {
+    assets.set(`/assets/${name}`, { type: "text/markdown", body: new TextEncoder().encode(text) });
+  }
+  assets.set("/", { type: "text/html", body: await read("page.html") });
+  return assets;
+}
+
+/** The favicon's colour shows the status. The keys are named after tones. */
+const ICONS = {
+  icon: "#0a58b8",
+  "icon-live": "#0d9a76",
+  "icon-ok": "#2e9e48",
+  "icon-warn": "#d98a00",
+  "icon-error": "#cf2f25",
+};
+
+/** The manual belongs to the CLI and is bundled here as an asset. */
+const MANUAL = join(directory, "../../../cmd/help/topics.ts");
+
+type Manual = {
+  readonly TOPICS: ReadonlyMap<string, () => Promise<string>>;
+  readonly TOPIC_ALIASES: ReadonlyMap<string, string>;
+};
+
+/** The pages of `nl help`, also under their aliases, and an index with their titles. */
+async function manual(): Promise<readonly (readonly [string, string])[]> {
+  const { TOPICS, TOPIC_ALIASES }: Manual = await import(MANUAL);
+  const pages = new Map(
+    await Promise.all([...TOPICS].map(async ([name, load]) => [name, await load()] as const)),
+  );
+  const list = [...pages].map(([name, text]) => `${name} ${/^# (.*)/.exec(text)?.[1] ?? name}`);
+  for (const [alias, name] of TOPIC_ALIASES) pages.set(alias, pages.get(name) ?? "");
+  return [
+    ["help.txt", list.join("\n")],
+    ...[...pages].map(([name, text]) => [`help-${name}.md`, text] as const),
+  ];
+}
+
+const read = (name: string): Promise<Uint8Array<ArrayBuffer>> =>
+  Bun.file(join(directory, name)).bytes();

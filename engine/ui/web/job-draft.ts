@@ -1,0 +1,113 @@
+/** The form's raw field values. An empty field means the default. */
+export type JobDraft = {
+  readonly run: string;
+  readonly name: string;
+  readonly image: string;
+  readonly env: string;
+  readonly cpu: string;
+  readonly memory: string;
+  readonly timeout: string;
+  readonly retries: string;
+  readonly network: string;
+};
+
+export const EMPTY_DRAFT: JobDraft = {
+  run: "",
+  name: "",
+  image: "",
+  env: "",
+  cpu: "",
+  memory: "",
+  timeout: "",
+  retries: "",
+  network: "",
+};
+
+type Value =
+  | (string | number | boolean | null)
+  | readonly Value[]
+  | { readonly [name: string]: Value };
+export type JobDocument = { readonly [name: string]: Value };
+
+/** The job in job-file form, used for the YAML, the REST request and the command line. */
+export function documentOf(draft: JobDraft): JobDocument {
+  const env = variablesOf(draft.env);
+  const resources = said({ cpu: draft.cpu, memory: draft.memory });
+  return {
+    ...said({ name: draft.name, image: draft.image }),
+    run: draft.run.trim(),
+    ...(Object.keys(env).length === 0 ? {} : { env }),
+    ...(Object.keys(resources).length === 0 ? {} : { resources }),
+    ...said({ timeout: draft.timeout, network: draft.network }),
+    ...(draft.retries.trim() === "" ? {} : { retries: Number(draft.retries) }),
+  };
+}
+
+const said = (fields: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries(fields).flatMap(([name, text]) =>
+      text.trim() === "" ? [] : [[name, text.trim()]],
+    ),
+  );
+
+/** Client-side validation. Returns an error message, or empty if the draft is valid. */
+export function draftError({ env, retries }: JobDraft): string {
+  if (!/^\s*\d*\s*$/.test(retries)) return `Retries: "${retries.trim()}" is not a whole number`;
+  const line = env.split("\n").find((one) => one.trim() !== "" && one.indexOf("=") <= 0);
+  return line === undefined ? "" : `Environment: "${line.trim()}" is not NAME=VALUE`;
+}
+
+/** Parses one `NAME=VALUE` per line. */
+function variablesOf(text: string): Readonly<Record<string, string>> {
+  const pairs = text.split("\n").flatMap((line): [string, string][] => {
+    const equals = line.indexOf("=");
+    return equals <= 0 ? [] : [[line.slice(0, equals).trim(), line.slice(equals + 1)]];
+  });
+  return Object.fromEntries(pairs);
+}
+
+/**
+ * Writes strings and lists as JSON, which is valid YAML, so numeric-looking strings stay strings.
+ */
+export function yamlOf(document: JobDocument, indent = ""): string {
+  return Object.entries(document)
+    .map(([name, value]) =>
+      isDocument(value)
+        ? `${indent}${nameIn(name)}:\n${yamlOf(value, `${indent}  `)}`
+        : `${indent}${nameIn(name)}: ${scalarOf(value, indent)}\n`,
+    )
+    .join("");
+}
+
+/** Environment variable names can contain any character, so they may need quoting. */
+const nameIn = (name: string): string => (/^\w[\w./-]*$/.test(name) ? name : JSON.stringify(name));
+
+/** Uses a block scalar for multi-line text when YAML would preserve it exactly. */
+function scalarOf(value: Value, indent: string): string {
+  const isPlain = typeof value === "string" && /^[!-~][ -~\n]*[!-~]$/.test(value);
+  if (!isPlain || !value.includes("\n")) return JSON.stringify(value);
+  return `|-\n${value.replace(/^(?=.)/gm, `${indent}  `)}`;
+}
+
+const isDocument = (value: Value): value is JobDocument =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+
+export function commandOf(draft: JobDraft): string {
+  const flags = [
+    ["name", draft.name],
+    ["image", draft.image],
+    ...Object.entries(variablesOf(draft.env)).map(([name, value]) => ["env", `${name}=${value}`]),
+    ["cpu", draft.cpu],
+    ["memory", draft.memory],
+    ["timeout", draft.timeout],
+    ["retries", draft.retries],
+    ["network", draft.network],
+  ].flatMap(([name = "", value = ""]) =>
+    value.trim() === "" ? [] : [`--${name} ${quoted(value.trim())}`],
+  );
+  return ["nl run", ...flags, `-- sh -ec ${quoted(draft.run.trim())}`].join(" ");
+}
+
+/** Quotes text as one shell word. */
+export const quoted = (text: string): string =>
+  /^[\w./:=@%+,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;

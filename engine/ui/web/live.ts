@@ -1,0 +1,157 @@
+import type { ClusterEvent, ClusterStatus, Node } from "../../client/client.ts";
+import { createModel, type Model, reduce } from "../view/model.ts";
+import { type JobRecord, jobOf } from "./records.ts";
+import { type Problem, request } from "./request.ts";
+
+/** Maximum finished jobs kept in the page. Older ones must be requested from the cluster. */
+const FINISHED_MAX = 5_000;
+/** The node sends its status every second, so this much silence means a dead connection. */
+const SILENCE_MILLIS = 6_000;
+const RETRY_MILLIS = 1_000;
+
+type Frame = {
+  readonly hello: { readonly nodeId: string; readonly clusterName: string };
+  readonly snapshot: {
+    readonly jobs: readonly JobRecord[];
+    readonly nodes: readonly Node[];
+    readonly done: boolean;
+    readonly totalJobs: number;
+  };
+  readonly delta: {
+    readonly jobs: readonly JobRecord[];
+    readonly nodes: readonly Node[];
+    readonly removedJobs: readonly string[];
+    readonly removedNodes: readonly string[];
+    readonly events: readonly ClusterEvent[];
+  };
+  readonly status: ClusterStatus;
+  readonly resync: object;
+  readonly ping: object;
+  readonly end: Problem;
+};
+
+type Name = keyof Frame;
+
+/**
+ * Live cluster state from one event stream per page. The stream resumes after a disconnect; until
+ * then the data is marked as stale.
+ */
+export class Live {
+  readonly model: Model = createModel(Date.now(), FINISHED_MAX);
+  /** The user is not signed in, so retrying is pointless. */
+  isLocked = false;
+  readonly #listeners = new Set<() => void>();
+  readonly #wanted: Readonly<Record<string, string>>;
+  #clock = 0;
+  #source: EventSource | null = null;
+  #lastId = "";
+  #isFirst = true;
+  #silence = 0;
+  #pause = 0;
+  #isPaintDue = false;
+  #painted = 0;
+
+  /** `wanted` selects the events: all jobs with each array as one row, or one array's elements. */
+  constructor(wanted: Readonly<Record<string, string>> = { wholeArrays: "true" }) {
+    this.#wanted = wanted;
+  }
+
+  readonly subscribe = (listener: () => void): (() => void) => {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  };
+
+  /** Changes at most once per frame, regardless of the event rate. */
+  readonly version = (): number => this.#painted;
+
+  start(): void {
+    this.#open();
+    // Durations of running jobs must advance even without events.
+    this.#clock = window.setInterval(() => this.#paintSoon(), 1_000);
+  }
+
+  stop(): void {
+    clearInterval(this.#clock);
+    clearTimeout(this.#silence);
+    clearTimeout(this.#pause);
+    this.#source?.close();
+    this.#source = null;
+  }
+
+  #open(): void {
+    const query = new URLSearchParams({
+      ...this.#wanted,
+      finished: String(FINISHED_MAX),
+      since: this.#lastId,
+    });
+    const source = new EventSource(`/v1/watch?${query}`);
+    this.#source = source;
+    this.#apply({ kind: "connecting", address: location.host });
+    const on = <N extends Name>(name: N, take: (data: Frame[N]) => void): void =>
+      source.addEventListener(name, ({ data, lastEventId }: MessageEvent<string>) => {
+        if (lastEventId !== "") this.#lastId = lastEventId;
+        this.#listenOn();
+        take(JSON.parse(data) as Frame[N]);
+      });
+    on("hello", ({ nodeId, clusterName }) => {
+      const resumed = this.#lastId !== "" && !this.#isFirst;
+      const address = location.host;
+      this.#apply({ kind: "attached", address, nodeId, clusterName, resumed });
+    });
+    on("snapshot", ({ jobs, ...rest }) => {
+      this.#apply({ kind: "snapshot", ...rest, jobs: jobs.map(jobOf), first: this.#isFirst });
+      this.#isFirst = false;
+    });
+    on("delta", ({ jobs, ...rest }) =>
+      this.#apply({ kind: "delta", ...rest, jobs: jobs.map(jobOf) }),
+    );
+    on("status", (status) => this.#apply({ kind: "status", status }));
+    on("resync", () => {
+      this.#lastId = "";
+      this.#isFirst = true;
+    });
+    on("ping", () => undefined);
+    on("end", ({ detail }) => this.#lose(detail));
+    source.addEventListener("error", () => this.#lose("connection lost"));
+  }
+
+  #listenOn(): void {
+    clearTimeout(this.#silence);
+    this.#silence = window.setTimeout(() => this.#lose("connection timed out"), SILENCE_MILLIS);
+  }
+
+  #lose(reason: string): void {
+    if (this.#source === null) return;
+    this.#source.close();
+    this.#source = null;
+    clearTimeout(this.#silence);
+    this.#apply({ kind: "lost", reason, retryInMillis: RETRY_MILLIS });
+    this.#pause = window.setTimeout(() => void this.#retry(), RETRY_MILLIS);
+  }
+
+  /** EventSource does not expose why it was rejected, so a plain request finds out. */
+  async #retry(): Promise<void> {
+    const answer = await request("GET", "/v1/status");
+    this.isLocked = !answer.ok && answer.error.status === 401;
+    if (this.isLocked) this.#paintSoon();
+    else this.#open();
+  }
+
+  #apply(event: Parameters<typeof reduce>[1]): void {
+    reduce(this.model, event, Date.now());
+    this.#paintSoon();
+  }
+
+  #paintSoon(): void {
+    if (this.#isPaintDue) return;
+    this.#isPaintDue = true;
+    const paint = (): void => {
+      this.#isPaintDue = false;
+      this.#painted += 1;
+      for (const listener of this.#listeners) listener();
+    };
+    // Hidden tabs get no animation frames.
+    if (document.hidden) setTimeout(paint, 1_000);
+    else requestAnimationFrame(paint);
+  }
+}

@@ -1,0 +1,106 @@
+import { formatCount } from "../view/format.ts";
+import { lastWritten } from "../view/logs/output-text.ts";
+
+/** Maximum output lines kept in the page. Older lines are available from `nl logs`. */
+const LINES_MAX = 20_000;
+/** Prevents an unterminated line from exhausting the page's memory. */
+const LINE_LENGTH_MAX = 8_192;
+
+export type OutputState = {
+  readonly lines: readonly string[];
+  readonly dropped: number;
+  readonly state: "reading" | "ended" | "broken";
+  readonly note: string;
+};
+
+type Written = {
+  readonly attempt: number;
+  readonly stream: string;
+  readonly skippedBytes: number;
+  readonly data: string;
+};
+
+/** Streams one job's output while it is displayed. */
+export class OutputLines {
+  readonly #source: EventSource;
+  readonly #onChange: () => void;
+  readonly #decoders = new Map<string, TextDecoder>();
+  #lines: string[] = [];
+  /** The incomplete last line of each stream. */
+  readonly #partial = new Map<string, string>();
+  #attempt = 0;
+  #dropped = 0;
+  #state: OutputState["state"] = "reading";
+  #note = "";
+
+  constructor(jobId: string, onChange: () => void) {
+    this.#onChange = onChange;
+    this.#source = new EventSource(`/v1/jobs/${encodeURIComponent(jobId)}/output?follow=1`);
+    this.#source.addEventListener("output", ({ data }: MessageEvent<string>) =>
+      this.#take(JSON.parse(data) as Written),
+    );
+    this.#source.addEventListener("end", () => this.#end("ended", ""));
+    this.#source.addEventListener("broken", ({ data }: MessageEvent<string>) =>
+      this.#end("broken", (JSON.parse(data) as { readonly detail: string }).detail),
+    );
+    this.#source.addEventListener("error", () => {
+      // Unless the source is closed, the browser reconnects and resumes automatically.
+      if (this.#source.readyState === EventSource.CLOSED && this.#state === "reading") {
+        this.#end("broken", "output is unavailable, or you do not have permission to read it");
+      }
+    });
+  }
+
+  get now(): OutputState {
+    const open = [...this.#partial.values()].filter((line) => line !== "");
+    const lines = open.length === 0 ? this.#lines : [...this.#lines, ...open];
+    return { lines, dropped: this.#dropped, state: this.#state, note: this.#note };
+  }
+
+  stop(): void {
+    this.#source.close();
+  }
+
+  #take({ attempt, stream, skippedBytes, data }: Written): void {
+    if (attempt !== this.#attempt && this.#attempt !== 0) {
+      this.#finishLines();
+      this.#lines.push(`── attempt ${attempt} ──`);
+    }
+    this.#attempt = attempt;
+    if (skippedBytes > 0) {
+      this.#finishLines();
+      this.#lines.push(`… ${formatCount(skippedBytes)} bytes truncated …`);
+    }
+    const bytes = Uint8Array.from(atob(data), (letter) => letter.charCodeAt(0));
+    const decoder = this.#decoders.get(stream) ?? new TextDecoder();
+    this.#decoders.set(stream, decoder);
+    const text = (this.#partial.get(stream) ?? "") + decoder.decode(bytes, { stream: true });
+    const lines = text.split("\n").map(cut);
+    this.#partial.set(stream, lines.pop() ?? "");
+    this.#lines.push(...lines);
+    const excess = this.#lines.length - LINES_MAX;
+    if (excess > 0) {
+      this.#lines = this.#lines.slice(excess);
+      this.#dropped += excess;
+    }
+    this.#onChange();
+  }
+
+  #finishLines(): void {
+    for (const line of this.#partial.values()) if (line !== "") this.#lines.push(line);
+    this.#partial.clear();
+  }
+
+  #end(state: OutputState["state"], note: string): void {
+    this.#finishLines();
+    this.#state = state;
+    this.#note = note;
+    this.#source.close();
+    this.#onChange();
+  }
+}
+
+function cut(line: string): string {
+  const shown = lastWritten(line);
+  return shown.length > LINE_LENGTH_MAX ? `${shown.slice(0, LINE_LENGTH_MAX)}…` : shown;
+}

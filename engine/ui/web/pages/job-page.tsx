@@ -1,0 +1,226 @@
+import type { Attempt, Job } from "../../../client/client.ts";
+import { formatBytes, formatClock } from "../../view/format.ts";
+import { labelsOf } from "../../view/job-columns.ts";
+import { nameOf, timeOf } from "../../view/job-rows.ts";
+import type { Model } from "../../view/model.ts";
+import { shortestSpan } from "../../view/schedule-text.ts";
+import { waitReason } from "../../view/wait-reasons.ts";
+import { cancelJob, hold, release, rerun } from "../actions.ts";
+import { copy } from "../copy.ts";
+import { type JobDocument, quoted, yamlOf } from "../job-draft.ts";
+import type { Question } from "../parts/confirm.tsx";
+import { Copied } from "../parts/copied.tsx";
+import { ElementTable } from "../parts/element-table.tsx";
+import { JobFiles } from "../parts/job-files.tsx";
+import { JobLog } from "../parts/job-log.tsx";
+import { JobState } from "../parts/job-table.tsx";
+import { Link } from "../parts/link.tsx";
+import { WhyWaiting } from "../parts/why-waiting.tsx";
+import { type JobRecord, jobOf } from "../records.ts";
+import { sentenceOf } from "../request.ts";
+import type { Route } from "../route.ts";
+import { relativeTime } from "../times.ts";
+import { useRequest } from "../use-request.ts";
+
+type JobPageProps = {
+  readonly model: Model;
+  readonly id: string;
+  readonly now: number;
+  readonly onAsk: (question: Question) => void;
+};
+
+/** The job page: status, attempts and live output. */
+export function JobPage({ model, id, now, onAsk }: JobPageProps) {
+  const row = model.jobs.get(id);
+  const { job, definition, problem } = useWhole(id, row);
+  if (job === null) {
+    return (
+      <>
+        <h1>Job {id}</h1>
+        <p className="empty">{problem === null ? "Loading …" : sentenceOf(problem)}</p>
+      </>
+    );
+  }
+  // An array's result is already shown next to its name.
+  const why = job.elements !== undefined && job.finishedAt > 0 ? "" : waitReason(job, model);
+  return (
+    <>
+      <header className="title">
+        <h1>{nameOf(job)}</h1>
+        <JobState job={job} />
+        <span className="number muted">{timeOf(job, now)}</span>
+        <span className="actions">
+          <Actions job={job} onAsk={onAsk} />
+        </span>
+      </header>
+      {why === "" ? null : <p className="why">{why}</p>}
+      <WhyWaiting job={job} nodes={model.nodes} />
+      <pre className="command">{typedOf(job, definition)}</pre>
+      <Facts job={job} now={now} />
+      {job.elements === undefined ? (
+        <Run job={job} now={now} />
+      ) : (
+        <ElementTable key={job.id} job={job} model={model} now={now} />
+      )}
+      {definition === null ? null : (
+        <details>
+          <summary>Definition</summary>
+          <Copied title="Job file: nl submit -f job.yaml" text={yamlOf(definition)} />
+        </details>
+      )}
+    </>
+  );
+}
+
+/** The shell command as written, or else the arguments quoted for a shell. */
+const typedOf = ({ spec }: Job, definition: JobDocument | null): string =>
+  typeof definition?.["run"] === "string"
+    ? definition["run"]
+    : (spec?.command ?? []).map(quoted).join(" ");
+
+type RunProps = { readonly job: Job; readonly now: number };
+
+/** The results of a job that has been assigned to a node. */
+function Run({ job, now }: RunProps) {
+  if (job.attempts.length === 0) return null;
+  return (
+    <>
+      <Attempts job={job} now={now} />
+      <JobFiles job={job} />
+      <JobLog jobId={job.id} />
+    </>
+  );
+}
+
+type WholeRecord = JobRecord & { readonly definition: JobDocument | null };
+
+/** Loads the full job, which list rows omit, and reloads it whenever the row changes. */
+function useWhole(id: string, row: Job | undefined) {
+  const change = `${row?.state} ${row?.reason} ${row?.nodeId} ${row?.startedAt}`;
+  const path = `/v1/jobs/${encodeURIComponent(id)}`;
+  const { value, problem } = useRequest<{ readonly job: WholeRecord }>(path, change);
+  const job = value === null ? null : jobOf(value.job);
+  return {
+    job: job && { ...job, elements: row?.elements ?? job.elements },
+    definition: value?.job.definition ?? null,
+    problem,
+  };
+}
+
+function Actions({ job, onAsk }: Pick<JobPageProps, "onAsk"> & { readonly job: Job }) {
+  const { id, state, reason, finishedAt } = job;
+  if (finishedAt > 0) {
+    return (
+      <button type="button" onClick={() => void rerun(id)}>
+        Rerun
+      </button>
+    );
+  }
+  return (
+    <>
+      {state !== "pending" ? null : (
+        <button type="button" onClick={() => (reason === "held" ? release(id) : hold(id))}>
+          {reason === "held" ? "Release" : "Hold"}
+        </button>
+      )}
+      <button type="button" onClick={() => onAsk(cancelJob(id, nameOf(job)))}>
+        Cancel
+      </button>
+    </>
+  );
+}
+
+/** A label, its value, and an optional link target. */
+type Fact = readonly [string, string, Route?];
+
+function Facts({ job, now }: RunProps) {
+  const { spec } = job;
+  const facts: readonly Fact[] = [
+    ["ID", job.id],
+    [
+      "Submitted",
+      `${relativeTime(job.submittedAt, now)} by ${job.principal.replace(/^user\//, "")}`,
+    ],
+    job.nodeId === ""
+      ? ["Node", "-"]
+      : ["Node", job.nodeId, { view: "jobs", filter: `node:${job.nodeId}` }],
+    ["Image", spec?.image || "node default"],
+    ["CPUs", String((spec?.cpuMillis ?? 0) / 1000)],
+    ["Memory", formatBytes(spec?.memoryBytes ?? 0)],
+    ["Timeout", shortestSpan(spec?.timeoutMillis ?? 0)],
+    ["Retries", String(spec?.retries?.count ?? 0)],
+    ...(labelsOf(job) === "" ? [] : [["Labels", labelsOf(job)] as const]),
+    ...linksOf(job),
+  ];
+  return (
+    <dl className="facts card">
+      {facts.map(([name, value, place]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>
+            {place === undefined ? value : <Link to={place}>{value}</Link>}
+            {name === "ID" ? <CopyId id={value} /> : null}
+          </dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+const CopyId = ({ id }: { readonly id: string }) => (
+  <button type="button" className="copy" onClick={() => void copy(id)}>
+    Copy<span className="hidden"> job ID</span>
+  </button>
+);
+
+/** Links to the job's flow, its array, and the job that it reruns. */
+const linksOf = ({ flow, array, rerunOf }: Job): readonly Fact[] => [
+  ...(flow === "" ? [] : [["Flow", flow, { view: "flow", id: flow }] as const]),
+  ...(array === "" ? [] : [["Array", array, { view: "job", id: array }] as const]),
+  ...(rerunOf === "" ? [] : [["Rerun of", rerunOf, { view: "job", id: rerunOf }] as const]),
+];
+
+function Attempts({ job, now }: RunProps) {
+  return (
+    <section aria-labelledby="attempts">
+      <h2 id="attempts">Attempts</h2>
+      <div className="wide card">
+        <table>
+          <thead>
+            <tr>
+              {["#", "Node", "State", "Reason", "Started", "Duration", "Driver"].map((title) => (
+                <th key={title} scope="col" className={title === "Duration" ? "number" : undefined}>
+                  {title}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {[...job.attempts].reverse().map((attempt) => (
+              <AttemptLine key={attempt.id} attempt={attempt} now={now} />
+            ))}
+          </tbody>
+        </table>
+      </div>
+    </section>
+  );
+}
+
+function AttemptLine({ attempt, now }: { readonly attempt: Attempt; readonly now: number }) {
+  const { number, nodeId, state, end, exitCode, cause, driver, detail, startedAt } = attempt;
+  const until = attempt.finishedAt > 0 ? attempt.finishedAt : now;
+  const isBad = end !== "" && exitCode !== 0;
+  return (
+    <tr>
+      <th scope="row">{number}</th>
+      <td>{nodeId}</td>
+      <td className={isBad ? "tone-error" : undefined}>
+        {end === "" ? state : `${end} ${exitCode ?? ""}`}
+      </td>
+      <td className="muted">{detail === "" ? cause : `${cause}: ${detail}`}</td>
+      <td className="muted">{startedAt > 0 ? relativeTime(startedAt, now) : "-"}</td>
+      <td className="number">{startedAt > 0 ? formatClock(until - startedAt) : "-"}</td>
+      <td className="muted">{driver}</td>
+    </tr>
+  );
+}

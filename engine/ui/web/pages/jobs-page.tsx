@@ -1,0 +1,111 @@
+import { useId, useState } from "react";
+import { EVERYTHING, JOB_STATES, parseFilter } from "../../view/filter.ts";
+import { formatCount } from "../../view/format.ts";
+import { jobRows } from "../../view/job-order.ts";
+import type { Model } from "../../view/model.ts";
+import { FlowList } from "../parts/flow-list.tsx";
+import { JobTable, type Sorting } from "../parts/job-table.tsx";
+import { Link } from "../parts/link.tsx";
+import { go } from "../route.ts";
+import { NoJobs } from "./cluster-page.tsx";
+
+type JobsPageProps = {
+  readonly model: Model;
+  readonly filter: string;
+  readonly selected: string;
+  readonly now: number;
+  readonly sorting: Sorting;
+};
+
+/** The filtered job list. The filter is in the URL, so the list can be shared. */
+export function JobsPage({ model, filter, selected, now, sorting }: JobsPageProps) {
+  const parsed = parseFilter(filter);
+  const { sort } = sorting;
+  const jobs = jobRows(model, { filter: parsed.ok ? parsed.value : EVERYTHING, sort });
+  return (
+    <>
+      <h1>Jobs</h1>
+      <FlowList jobs={model.jobs} now={now} />
+      <Search filter={filter} fault={parsed.ok ? "" : parsed.error} />
+      <p className="muted" role="status">
+        {countOf(jobs.length, model)}
+      </p>
+      {model.jobs.size === 0 ? <NoJobs model={model} /> : null}
+      {model.jobs.size > 0 && jobs.length === 0 ? (
+        <p className="empty">
+          No jobs match the filter. <Link to={{ view: "jobs", filter: "" }}>Show all</Link>
+        </p>
+      ) : null}
+      {jobs.length === 0 ? null : (
+        <JobTable
+          jobs={jobs}
+          facts={{ now, nodes: model.nodes, jobs: model.jobs }}
+          selected={selected}
+          sorting={sorting}
+          label="Jobs"
+        />
+      )}
+    </>
+  );
+}
+
+function countOf(shown: number, { jobs, totalJobs }: Model): string {
+  const older =
+    totalJobs > jobs.size ? `; ${formatCount(totalJobs - jobs.size)} older jobs in nl ps` : "";
+  return `${formatCount(shown)} of ${formatCount(jobs.size)} jobs${older}`;
+}
+
+function Search({ filter, fault }: { readonly filter: string; readonly fault: string }) {
+  const id = useId();
+  const [states, rest] = split(filter);
+  const [typed, setTyped] = useState<string | null>(null);
+  const change = (text: string): void => {
+    setTyped(text);
+    go({ view: "jobs", filter: text }, true);
+  };
+  return (
+    <search className="filter">
+      <label htmlFor={id}>Filter</label>
+      <input
+        id={id}
+        type="search"
+        value={typed ?? filter}
+        placeholder="state:failed node:n2 name:nightly or text"
+        aria-invalid={fault !== ""}
+        aria-describedby={`${id}-fault`}
+        onChange={({ target }) => change(target.value)}
+        onBlur={() => setTyped(null)}
+      />
+      <fieldset className="chips">
+        <legend className="hidden">States</legend>
+        {JOB_STATES.map((state) => (
+          <button
+            key={state}
+            type="button"
+            aria-pressed={states.includes(state)}
+            onClick={() => change(joined(toggled(states, state), rest))}
+          >
+            {state}
+          </button>
+        ))}
+      </fieldset>
+      <span id={`${id}-fault`} className="tone-error">
+        {fault}
+      </span>
+    </search>
+  );
+}
+
+/** Splits a filter into its states and the remaining terms. */
+function split(filter: string): readonly [readonly string[], string] {
+  const words = filter.split(/\s+/).filter(Boolean);
+  const states = words.filter((word) => word.startsWith("state:"));
+  const rest = words.filter((word) => !word.startsWith("state:"));
+  return [states.flatMap((word) => word.slice(6).split(",").filter(Boolean)), rest.join(" ")];
+}
+
+const toggled = (states: readonly string[], state: string): readonly string[] =>
+  states.includes(state) ? states.filter((one) => one !== state) : [...states, state];
+
+const joined = (states: readonly string[], rest: string): string =>
+  [states.length === 0 ? "" : `state:${states.join(",")}`, rest].filter(Boolean).join(" ");

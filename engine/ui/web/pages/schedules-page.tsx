@@ -1,0 +1,191 @@
+import { useState } from "react";
+import type { Job } from "../../../client/client.ts";
+import type { Model } from "../../view/model.ts";
+import { firingMark, firingText, shortestSpan } from "../../view/schedule-text.ts";
+import { changeSchedule } from "../actions.ts";
+import { Link } from "../parts/link.tsx";
+import { sentenceOf } from "../request.ts";
+import { relativeTime } from "../times.ts";
+import { useRequest } from "../use-request.ts";
+
+type FiringRecord = {
+  readonly at: string;
+  readonly outcome: string;
+  readonly detail: string;
+  readonly jobs: readonly { readonly id: string; readonly state: string }[];
+};
+
+type ScheduleRecord = {
+  readonly name: string;
+  readonly cron: string | null;
+  readonly everyMillis: number | null;
+  readonly at: string | null;
+  readonly timezone: string;
+  readonly paused: boolean;
+  readonly by: string;
+  readonly nextAt: string | null;
+  readonly history: readonly FiringRecord[];
+};
+
+type SchedulesPageProps = { readonly model: Model; readonly now: number };
+
+/** The schedules page: each schedule's next run and recent results. */
+export function SchedulesPage({ model, now }: SchedulesPageProps) {
+  const [acts, setActs] = useState(0);
+  const [dueAt, setDueAt] = useState(Number.POSITIVE_INFINITY);
+  const late = Math.max(0, Math.ceil((now - dueAt) / LATE_MILLIS));
+  const path = "/v1/schedules";
+  const asked = useRequest<{ readonly schedules: readonly ScheduleRecord[] }>(
+    path,
+    `${acts} ${late}`,
+  );
+  const schedules = asked.value?.schedules ?? null;
+  const next = Math.min(...(schedules ?? []).map(dueOf));
+  if (next !== dueAt) setDueAt(next);
+  if (schedules === null) {
+    const words = asked.problem === null ? "Loading …" : sentenceOf(asked.problem);
+    return <Frame>{words}</Frame>;
+  }
+  if (schedules.length === 0) {
+    return (
+      <Frame>
+        No schedules yet.{" "}
+        <Link to={{ view: "help", topic: "schedules" }}>Learn how to create one</Link>
+      </Frame>
+    );
+  }
+  return (
+    <>
+      <h1>Schedules</h1>
+      <ul className="schedules card">
+        {schedules.map((schedule) => (
+          <ScheduleItem
+            key={schedule.name}
+            schedule={schedule}
+            jobs={model.jobs}
+            now={now}
+            onChange={(change) =>
+              void changeSchedule(schedule.name, change).then(() => setActs((count) => count + 1))
+            }
+          />
+        ))}
+      </ul>
+    </>
+  );
+}
+
+/** Once a run is due, the page polls until the schedule has advanced. */
+const LATE_MILLIS = 3_000;
+
+const dueOf = ({ nextAt, paused }: ScheduleRecord): number =>
+  nextAt === null || paused ? Number.POSITIVE_INFINITY : Date.parse(nextAt);
+
+const Frame = ({ children }: { readonly children: React.ReactNode }) => (
+  <>
+    <h1>Schedules</h1>
+    <p className="empty">{children}</p>
+  </>
+);
+
+type ItemProps = {
+  readonly schedule: ScheduleRecord;
+  readonly jobs: ReadonlyMap<string, Job>;
+  readonly now: number;
+  readonly onChange: (change: "run" | "pause" | "resume") => void;
+};
+
+function ScheduleItem({ schedule, jobs, now, onChange }: ItemProps) {
+  const { name, paused, timezone, by } = schedule;
+  const history = schedule.history.map((firing) => ({
+    ...firing,
+    jobs: firing.jobs.map(({ id, state }) => ({ id, state: jobs.get(id)?.state ?? state })),
+  }));
+  const last = history.at(-1);
+  return (
+    <li>
+      <div>
+        <h2>{name}</h2>
+        <code>{whenOf(schedule)}</code>
+        <p className="muted">
+          {timezone}, {by.replace(/^user\//, "")}
+        </p>
+      </div>
+      <div>
+        <Next schedule={schedule} now={now} />
+        {last === undefined ? null : (
+          <p className="muted">
+            Last run {relativeTime(Date.parse(last.at), now)}: {firingText(last)}
+          </p>
+        )}
+      </div>
+      <ul className="firings" aria-label={`Recent runs of ${name}`}>
+        {history.map((firing) => (
+          <Firing key={firing.at} firing={firing} timezone={timezone} />
+        ))}
+      </ul>
+      <div className="actions">
+        <button type="button" aria-label={`Run now: ${name}`} onClick={() => onChange("run")}>
+          Run now
+        </button>
+        <button
+          type="button"
+          aria-label={`${paused ? "Resume" : "Pause"} ${name}`}
+          onClick={() => onChange(paused ? "resume" : "pause")}
+        >
+          {paused ? "Resume" : "Pause"}
+        </button>
+      </div>
+    </li>
+  );
+}
+
+function Next({
+  schedule: { paused, nextAt, timezone },
+  now,
+}: Pick<ItemProps, "schedule" | "now">) {
+  if (paused) return <p className="tone-warn">Paused</p>;
+  if (nextAt === null) return <p>No upcoming runs</p>;
+  return (
+    <p>
+      Next run {relativeTime(Date.parse(nextAt), now)}, {timeIn(timezone, nextAt)}
+    </p>
+  );
+}
+
+/** A marker for one run. It links to the run's first job and describes the result in text. */
+function Firing({
+  firing,
+  timezone,
+}: {
+  readonly firing: FiringRecord;
+  readonly timezone: string;
+}) {
+  const { jobs, at } = firing;
+  const words = `${timeIn(timezone, at)}: ${firingText(firing)}`;
+  const { glyph, tone } = firingMark(firing);
+  const mark = (
+    <>
+      <span aria-hidden="true">{glyph}</span>
+      <span className="hidden">{words}</span>
+    </>
+  );
+  return (
+    <li title={words} className={`tone-${tone}`}>
+      {jobs[0] === undefined ? mark : <Link to={{ view: "job", id: jobs[0].id }}>{mark}</Link>}
+    </li>
+  );
+}
+
+function whenOf({ cron, everyMillis, at, timezone }: ScheduleRecord): string {
+  if (cron !== null) return cron;
+  return everyMillis === null
+    ? `at ${timeIn(timezone, at ?? "")}`
+    : `every ${shortestSpan(everyMillis)}`;
+}
+
+/** Formats in the schedule's time zone, to match the cron expression next to it. */
+const timeIn = (timeZone: string, time: string): string =>
+  new Date(time).toLocaleString("en", {
+    ...({ timeZone, weekday: "short", day: "numeric", month: "short" } as const),
+    ...({ hour: "2-digit", minute: "2-digit", hourCycle: "h23", timeZoneName: "short" } as const),
+  });

@@ -1,0 +1,174 @@
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
+import { formatCount } from "../../view/format.ts";
+import { type Chunk, chunksOf } from "../../view/logs/output-text.ts";
+import { OutputLines, type OutputState } from "../output-lines.ts";
+import { type Finder, useFinder } from "./use-finder.ts";
+import { useRows } from "./use-rows.ts";
+
+const LINE_PIXELS = 20;
+const NOTHING: OutputState = { lines: [], dropped: 0, state: "reading", note: "" };
+
+/** Wrapped lines vary in height and cannot be virtualised, so only the newest are rendered. */
+const WRAPPED_MAX = 1_000;
+
+/** A job's live output. Scrolling up stops following. */
+export function JobLog({ jobId }: { readonly jobId: string }) {
+  const output = useOutput(jobId);
+  const [follows, setFollows] = useState(true);
+  const [wraps, setWraps] = useState(false);
+  const box = useRef<HTMLElement>(null);
+  const skipped = wraps ? Math.max(0, output.lines.length - WRAPPED_MAX) : 0;
+  const lines = useMemo(() => output.lines.slice(skipped), [output, skipped]);
+  const count = lines.length;
+  const part = useRows(box, count, LINE_PIXELS);
+  const rows = wraps ? { first: 0, end: count, above: 0, below: 0 } : part;
+  const finder = useFinder(lines, output.dropped + skipped);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: new lines are what moves it
+  useLayoutEffect(() => {
+    const element = box.current;
+    if (follows && element !== null) element.scrollTop = element.scrollHeight;
+  }, [output, follows, wraps]);
+  const show = (place: number): void => {
+    setFollows(false);
+    if (box.current !== null) scrollToLine(box.current, place, wraps);
+  };
+  return (
+    <section className="log" aria-labelledby="output">
+      <header>
+        <h2 id="output">Output</h2>
+        <span className="muted">{titleOf(output)}</span>
+        <Switch name="follow" isOn={follows} onSwitch={setFollows} />
+        <Switch name="wrap" isOn={wraps} onSwitch={setWraps} />
+        <a href={`/v1/jobs/${encodeURIComponent(jobId)}/output`} download={`${jobId}.log`}>
+          Download
+        </a>
+        <Find finder={finder} onFound={show} />
+      </header>
+      <section
+        ref={box}
+        className={wraps ? "lines wraps" : "lines"}
+        aria-label="Output lines"
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard
+        tabIndex={0}
+        // A search match stays in view, even if it is one of the last lines.
+        onScroll={({ currentTarget }) =>
+          setFollows((before) => isAtEnd(currentTarget) && (before || finder.at < 0))
+        }
+      >
+        {count === 0 && output.state === "ended" ? <p className="muted">No output.</p> : null}
+        <div style={{ height: rows.above }} />
+        {lines.slice(rows.first, rows.end).map((line, at) => (
+          <LogLine
+            // biome-ignore lint/suspicious/noArrayIndexKey: a line is its place
+            key={rows.first + at}
+            line={line}
+            isFound={finder.at >= 0 && finder.found[finder.at] === rows.first + at}
+          />
+        ))}
+        <div style={{ height: rows.below }} />
+      </section>
+    </section>
+  );
+}
+
+const isAtEnd = ({ scrollHeight, scrollTop, clientHeight }: HTMLElement): boolean =>
+  scrollHeight - scrollTop - clientHeight < LINE_PIXELS;
+
+function scrollToLine(box: HTMLElement, place: number, wraps: boolean): void {
+  const line = wraps ? box.querySelectorAll<HTMLElement>(".line")[place] : undefined;
+  const top = line === undefined ? place * LINE_PIXELS : line.offsetTop - box.offsetTop;
+  box.scrollTop = top - box.clientHeight / 2;
+}
+
+type SwitchProps = {
+  readonly name: string;
+  readonly isOn: boolean;
+  readonly onSwitch: (on: boolean) => void;
+};
+
+const Switch = ({ name, isOn, onSwitch }: SwitchProps) => (
+  <label>
+    <input type="checkbox" checked={isOn} onChange={({ target }) => onSwitch(target.checked)} />
+    {name}
+  </label>
+);
+
+type FindProps = { readonly finder: Finder; readonly onFound: (place: number) => void };
+
+/** As in `nl top`, search starts at the newest match and moves to older ones. */
+function Find({ finder, onFound }: FindProps) {
+  const { wanted, found, at } = finder;
+  const go = (step: 1 | -1): void => {
+    const place = finder.next(step);
+    if (place !== undefined) onFound(place);
+  };
+  const words = at < 0 ? formatCount(found.length) : `${formatCount(at + 1)} of ${found.length}`;
+  return (
+    <search className="find">
+      <input
+        type="search"
+        aria-label="Search output"
+        placeholder="Search"
+        value={wanted}
+        onChange={({ target }) => finder.look(target.value)}
+        onKeyDown={({ key, shiftKey }) => key === "Enter" && go(shiftKey ? 1 : -1)}
+      />
+      <span className="muted" role="status">
+        {wanted === "" ? "" : words}
+      </span>
+      <button type="button" aria-label="Older match" onClick={() => go(-1)}>
+        ↑
+      </button>
+      <button type="button" aria-label="Newer match" onClick={() => go(1)}>
+        ↓
+      </button>
+    </search>
+  );
+}
+
+type LogLineProps = { readonly line: string; readonly isFound: boolean };
+
+function LogLine({ line, isFound }: LogLineProps) {
+  return (
+    <div className={isFound ? "line found" : "line"}>
+      {chunksOf(line).map((chunk, at) => (
+        // biome-ignore lint/suspicious/noArrayIndexKey: a chunk is its place
+        <span key={at} className={lookOf(chunk)}>
+          {chunk.text}
+        </span>
+      ))}
+    </div>
+  );
+}
+
+/** The class names are defined in `style.css`. */
+function lookOf({ color, isBold }: Chunk): string | undefined {
+  const names = [color === "" ? "" : `ansi-${color}`, isBold ? "ansi-bold" : ""].filter(Boolean);
+  return names.length === 0 ? undefined : names.join(" ");
+}
+
+function titleOf({ lines, dropped, state, note }: OutputState): string {
+  const count = `${formatCount(lines.length)} ${lines.length === 1 ? "line" : "lines"}`;
+  const older = dropped === 0 ? "" : `, ${formatCount(dropped)} earlier lines in nl logs`;
+  const end = state === "reading" ? "" : state === "ended" ? " · complete" : ` · ${note}`;
+  return count + older + end;
+}
+
+function useOutput(jobId: string): OutputState {
+  const [output, setOutput] = useState(NOTHING);
+  useEffect(() => {
+    let isDue = false;
+    const lines = new OutputLines(jobId, () => {
+      if (isDue) return;
+      isDue = true;
+      // Batches all output that arrives in this interval into one render.
+      setTimeout(() => {
+        isDue = false;
+        setOutput(lines.now);
+      }, 50);
+    });
+    setOutput(NOTHING);
+    return () => lines.stop();
+  }, [jobId]);
+  return output;
+}

@@ -1,0 +1,188 @@
+import { type RefObject, useEffect, useRef } from "react";
+import type { Job } from "../../../client/client.ts";
+import { JOB_COLUMNS, type JobColumn, type RowFacts } from "../../view/job-columns.ts";
+import { isSortKey, type JobSort, type SortKey } from "../../view/job-order.ts";
+import { stateText, stateTone } from "../../view/job-rows.ts";
+import { waitReason } from "../../view/wait-reasons.ts";
+import { ROWS, rowsBefore } from "../route.ts";
+import { relativeTime } from "../times.ts";
+import { Link } from "./link.tsx";
+import { useMedia } from "./use-media.ts";
+import { useRows } from "./use-rows.ts";
+
+const ROW_PIXELS = 34;
+/** On a phone, each job is a two-line card. */
+const CARD_PIXELS = 58;
+export const NARROW = "(max-width: 640px)";
+/** Wide windows also show each job's requested resources and wait reason. */
+const WIDE = "(min-width: 1100px)";
+const ALWAYS: readonly string[] = ["id", "name", "state", "node", "time"];
+const IF_WIDE: readonly string[] = [...ALWAYS, "cpu", "memory", "why", "by"];
+
+type Column = Pick<JobColumn, "key" | "title" | "text" | "isNumber">;
+
+/** The default sort column. */
+const SUBMITTED: Column = {
+  key: "submitted",
+  title: "SUBMITTED",
+  isNumber: true,
+  text: ({ submittedAt }, { now }) => relativeTime(submittedAt, now),
+};
+
+type TableProps = {
+  readonly jobs: readonly Job[];
+  readonly facts: RowFacts;
+  readonly selected?: string;
+  readonly label: string;
+  readonly sorting?: Sorting;
+};
+
+export type Sorting = { readonly sort: JobSort; readonly onSort: (by: SortKey) => void };
+
+/** A virtualised `<table>`: only the visible rows are rendered. */
+export function JobTable({ jobs, facts, selected = "", label, sorting }: TableProps) {
+  const box = useRef<HTMLElement>(null);
+  const height = useMedia(NARROW) ? CARD_PIXELS : ROW_PIXELS;
+  const rows = useRows(box, jobs.length, height);
+  const keys = useMedia(WIDE) ? IF_WIDE : ALWAYS;
+  const columns = [...JOB_COLUMNS.filter(({ key }) => keys.includes(key)), SUBMITTED];
+  useEffect(() => {
+    if (box.current !== null) box.current.scrollTop = rowsBefore();
+  }, []);
+  useKeepInView(box, { at: jobs.findIndex(({ id }) => id === selected), height });
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard
+    <section ref={box} className={`${ROWS} card`} aria-label={label} tabIndex={0}>
+      <table className="jobs" aria-rowcount={jobs.length + 1}>
+        <thead>
+          <tr>
+            {columns.map((column) => (
+              <Heading key={column.key} column={column} sorting={sorting} />
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          <Gap pixels={rows.above} />
+          {jobs.slice(rows.first, rows.end).map((job, at) => (
+            <JobRow
+              key={job.id}
+              job={job}
+              facts={facts}
+              columns={columns}
+              isSelected={job.id === selected}
+              position={rows.first + at + 2}
+            />
+          ))}
+          <Gap pixels={rows.below} />
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+type HeadingProps = { readonly column: Column; readonly sorting: Sorting | undefined };
+
+/** A column header. Click to sort, and again to reverse. */
+function Heading({ column: { key, title, isNumber }, sorting }: HeadingProps) {
+  const word =
+    key === "cpu" || key === "id" ? title : `${title.slice(0, 1)}${title.slice(1).toLowerCase()}`;
+  const kind = isNumber ? `of-${key} number` : `of-${key}`;
+  if (sorting === undefined || !isSortKey(key)) {
+    return (
+      <th scope="col" className={kind}>
+        {word}
+      </th>
+    );
+  }
+  const { by, isReversed } = sorting.sort;
+  const order = by !== key ? "none" : isReversed ? "descending" : "ascending";
+  return (
+    <th scope="col" className={kind} aria-sort={order}>
+      <button type="button" className="sort" onClick={() => sorting.onSort(key)}>
+        {word}
+        <span aria-hidden="true">{by !== key ? "" : isReversed ? " ▴" : " ▾"}</span>
+      </button>
+    </th>
+  );
+}
+
+function Gap({ pixels }: { readonly pixels: number }) {
+  return pixels === 0 ? null : <tr className="gap" style={{ height: pixels }} />;
+}
+
+type RowProps = {
+  readonly job: Job;
+  readonly facts: RowFacts;
+  readonly columns: readonly Column[];
+  readonly isSelected: boolean;
+  readonly position: number;
+};
+
+function JobRow({ job, facts, columns, isSelected, position }: RowProps) {
+  const hasWhy = columns.some(({ key }) => key === "why");
+  return (
+    <tr aria-rowindex={position} className={isSelected ? "selected" : undefined}>
+      {columns.map((column) => (
+        <td
+          key={column.key}
+          className={column.isNumber ? `${column.key} number` : column.key}
+          title={CUT.has(column.key) ? column.text(job, facts) : undefined}
+        >
+          <Cell column={column} job={job} facts={facts} hasWhy={hasWhy} />
+        </td>
+      ))}
+    </tr>
+  );
+}
+
+/** Columns whose text is often truncated. */
+const CUT: ReadonlySet<string> = new Set(["name", "why"]);
+
+type CellProps = Pick<RowProps, "job" | "facts"> & {
+  readonly column: Column;
+  /** Whether the table has a reason column. */
+  readonly hasWhy: boolean;
+};
+
+function Cell({ column, job, facts, hasWhy }: CellProps) {
+  if (column.key === "state") {
+    const why = hasWhy || job.state !== "pending" ? "" : waitReason(job, facts);
+    return why === "" ? <JobState job={job} /> : <Waiting why={why} />;
+  }
+  const text = column.text(job, facts);
+  return column.key === "name" ? <Link to={{ view: "job", id: job.id }}>{text}</Link> : text;
+}
+
+/** In a narrow table, the wait reason is more useful than the word "pending". */
+const Waiting = ({ why }: { readonly why: string }) => (
+  <span className="tone-muted" title={why}>
+    <span aria-hidden="true">{stateTone({ state: "pending" }).glyph}</span>
+    <span className="hidden">pending:</span> {why}
+  </span>
+);
+
+/** Shows the state as a glyph and a word, so that colour is never the only cue. */
+export function JobState({ job }: { readonly job: Job }) {
+  const { glyph, tone } = stateTone(job);
+  return (
+    <span className={`tone-${tone}`}>
+      <span aria-hidden="true">{glyph}</span> {stateText(job)}
+    </span>
+  );
+}
+
+/** Scrolls to the row selected by keyboard, which may be outside the rendered range. */
+function useKeepInView(
+  box: RefObject<HTMLElement | null>,
+  { at, height }: { readonly at: number; readonly height: number },
+): void {
+  useEffect(() => {
+    const element = box.current;
+    if (element === null || at < 0) return;
+    const [top, bottom] = [at * height, (at + 2) * height];
+    if (top < element.scrollTop) element.scrollTop = top;
+    else if (bottom > element.scrollTop + element.clientHeight) {
+      element.scrollTop = bottom - element.clientHeight;
+    }
+  }, [box, at, height]);
+}

@@ -1,0 +1,27 @@
+import type { ReactNode } from "react";
+import { go, pathOf, type Route } from "../route.ts";
+
+type LinkProps = {
+  readonly to: Route;
+  readonly current?: boolean;
+  readonly className?: string;
+  readonly children: ReactNode;
+};
+
+/** A real `<a>`, so that it can be copied or opened in a new tab. */
+export function Link({ to, current = false, className, children }: LinkProps) {
+  return (
+    <a
+      href={pathOf(to)}
+      className={className}
+      aria-current={current ? "page" : undefined}
+      onClick={(event) => {
+        if (event.metaKey || event.ctrlKey || event.shiftKey || event.button !== 0) return;
+        event.preventDefault();
+        go(to);
+      }}
+    >
+      {children}
+    </a>
+  );
+}

@@ -1,0 +1,131 @@
+import type { Node } from "../../../client/client.ts";
+import { formatBytes, formatCount } from "../../view/format.ts";
+import type { Model } from "../../view/model.ts";
+import {
+  type PeerRow,
+  peerRows,
+  roleOf,
+  roundTripOf,
+  workOf,
+  workTone,
+} from "../../view/peer-rows.ts";
+import { drain, makeLeader, undrain } from "../actions.ts";
+import type { Question } from "./confirm.tsx";
+import { Link } from "./link.tsx";
+
+type PeerTableProps = {
+  readonly model: Model;
+  readonly onAsk: (question: Question) => void;
+};
+
+/** Column titles and their CSS classes, which right-align numbers and hide columns when narrow. */
+const COLUMNS = {
+  Node: "",
+  Role: "role",
+  Status: "",
+  Slots: "slots",
+  Match: "number spare",
+  Lag: "number few",
+  RTT: "number few",
+  Capacity: "spare",
+  Version: "spare",
+  "": "actions",
+};
+
+/** The node table: each node's Raft role, replication progress and worker capacity. */
+export function PeerTable({ model, onAsk }: PeerTableProps) {
+  return (
+    <div className="wide card">
+      <table className="peers">
+        <caption className="hidden">Nodes</caption>
+        <thead>
+          <tr>
+            {Object.entries(COLUMNS).map(([title, kind]) => (
+              <th key={title} scope="col" className={kind}>
+                {title === "" ? <span className="hidden">Actions</span> : title}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {peerRows(model).map((row) => (
+            <PeerLine key={row.id} row={row} onAsk={onAsk} />
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+type PeerLineProps = { readonly row: PeerRow; readonly onAsk: PeerTableProps["onAsk"] };
+
+function PeerLine({ row, onAsk }: PeerLineProps) {
+  const { id, peer, node } = row;
+  const role = roleOf(row);
+  const isKnown = peer?.known === true && peer.matchIndex > 0;
+  return (
+    <tr>
+      <th scope="row">
+        <Link to={{ view: "jobs", filter: `node:${id}` }}>{id}</Link>
+        {row.isAttached ? <small className="muted"> connected</small> : null}
+      </th>
+      <td className={`role tone-${role.tone}`}>
+        <span aria-hidden="true">{role.glyph}</span> {role.word}
+      </td>
+      <td className={`tone-${workTone(node)}`}>{workOf(row)}</td>
+      <td className="slots">{node === null ? "-" : <Slots node={node} />}</td>
+      <td className="number spare">{isKnown ? formatCount(peer.matchIndex) : "-"}</td>
+      <td className="number few">{isKnown ? formatCount(peer.lag) : "-"}</td>
+      <td className="number few">{roundTripOf(peer)}</td>
+      <td className="muted spare">{node === null ? "" : machineOf(node)}</td>
+      <td className="muted spare">{node?.version ?? ""}</td>
+      <td className="actions">
+        <NodeActions row={row} onAsk={onAsk} />
+      </td>
+    </tr>
+  );
+}
+
+function NodeActions({ row: { id, node, peer, isLeader }, onAsk }: PeerLineProps) {
+  const isReady = node === null || node.eligibility === "ready" || node.eligibility === "";
+  const mayLead = !isLeader && peer?.role === "follower";
+  return (
+    <>
+      {isReady ? (
+        <button type="button" onClick={() => onAsk(drain(id, node?.running ?? 0))}>
+          Drain<span className="hidden"> {id}</span>
+        </button>
+      ) : (
+        <button type="button" onClick={() => undrain(id)}>
+          Undrain<span className="hidden"> {id}</span>
+        </button>
+      )}
+      {mayLead ? (
+        <button type="button" onClick={() => onAsk(makeLeader(id))}>
+          Make leader<span className="hidden">: {id}</span>
+        </button>
+      ) : null}
+    </>
+  );
+}
+
+const machineOf = ({ cpuMillis, memoryBytes }: Node): string =>
+  `${cpuMillis / 1000} CPUs, ${formatBytes(memoryBytes)}`;
+
+const BOXES_MAX = 16;
+
+/** One box per task slot. Nodes with many slots show a number instead. */
+function Slots({ node }: { readonly node: Node }) {
+  const used = node.running + node.assigned;
+  const boxes = node.slots > BOXES_MAX ? [] : Array.from({ length: node.slots }, (_, at) => at);
+  return (
+    <span className="boxes">
+      {boxes.map((at) => (
+        <i key={at} className={at < used ? "used" : undefined} />
+      ))}
+      <span>
+        {used} of {node.slots}
+      </span>
+    </span>
+  );
+}

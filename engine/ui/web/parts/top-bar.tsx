@@ -1,0 +1,90 @@
+import type { Model } from "../../view/model.ts";
+import type { Route } from "../route.ts";
+import { Link } from "./link.tsx";
+
+type TopBarProps = {
+  readonly model: Model;
+  readonly place: Route;
+  readonly now: number;
+  readonly onHelp: () => void;
+};
+
+const OF_JOBS: readonly Route["view"][] = ["jobs", "job", "flow"];
+
+/** The navigation bar and the connection status. */
+export function TopBar({ model, place, now, onHelp }: TopBarProps) {
+  return (
+    <>
+      <header className="bar">
+        <Link to={{ view: "cluster" }} className="brand">
+          nl <span>{model.clusterName}</span>
+        </Link>
+        <nav aria-label="Pages">
+          <Link to={{ view: "cluster" }} current={place.view === "cluster"}>
+            Cluster
+          </Link>
+          <Link to={{ view: "jobs", filter: "" }} current={OF_JOBS.includes(place.view)}>
+            Jobs
+          </Link>
+          <Link to={{ view: "schedules" }} current={place.view === "schedules"}>
+            Schedules
+          </Link>
+          <Link to={{ view: "submit" }} current={place.view === "submit"}>
+            Submit
+          </Link>
+          <Link to={{ view: "help", topic: "getting-started" }} current={place.view === "help"}>
+            Manual
+          </Link>
+        </nav>
+        <Connection model={model} />
+        <button type="button" onClick={onHelp} aria-label="Keyboard shortcuts">
+          ?
+        </button>
+      </header>
+      <Stale model={model} now={now} />
+    </>
+  );
+}
+
+function Connection({ model: { connection, status } }: { readonly model: Model }) {
+  switch (connection.kind) {
+    case "attached": {
+      const leader = status?.leaderId ?? "";
+      return (
+        <span className="connection">
+          <span className="tone-live">● live</span> via {connection.nodeId}
+          <span className="more">{leader === "" ? ", no leader" : `, leader ${leader}`}</span>
+        </span>
+      );
+    }
+    case "refused":
+      return <span className="connection tone-error">✗ rejected</span>;
+    default:
+      return <span className="connection tone-warn">◌ connecting</span>;
+  }
+}
+
+const TIMEOUT_MILLIS = 2_000;
+
+/** Shown when the serving node is unreachable. Links to the same page on other known nodes. */
+function Stale({ model, now }: { readonly model: Model; readonly now: number }) {
+  const { connection, nodes } = model;
+  if (connection.kind !== "reconnecting" || now - connection.since < TIMEOUT_MILLIS) return null;
+  const others = [...nodes.values()].flatMap(({ id, labels }) => {
+    const address = labels["nl.web"] ?? "";
+    return address === "" || address === location.origin ? [] : [{ id, address }];
+  });
+  const here = location.pathname + location.search;
+  return (
+    <div className="stale" role="alert">
+      This node is not responding ({connection.reason}). The data is{" "}
+      {Math.round((now - connection.since) / 1000)} s old.
+      {others.length === 0 ? null : " Switch to another node: "}
+      {others.map(({ id, address }) => (
+        <a key={id} href={address + here}>
+          {id}
+        </a>
+      ))}
+    </div>
+  );
+}

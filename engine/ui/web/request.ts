@@ -1,0 +1,52 @@
+/** An API error, in the format of RFC 9457. */
+export type Problem = {
+  readonly status: number;
+  readonly code: string;
+  readonly detail: string;
+  readonly hint: string;
+};
+
+export type Answer<T> =
+  | { readonly ok: true; readonly value: T }
+  | { readonly ok: false; readonly error: Problem };
+
+const AWAY: Problem = {
+  status: 0,
+  code: "unreachable",
+  detail: "the node is not responding",
+  hint: "the request may still succeed; check before you retry",
+};
+
+type Sent = {
+  readonly body?: object | undefined;
+  /** Idempotency key: requests with the same key take effect once. */
+  readonly key?: string;
+};
+
+/** Calls the REST API with the browser's session. Never throws. */
+export async function request<T>(
+  verb: "GET" | "POST",
+  path: string,
+  { body, key }: Sent = {},
+): Promise<Answer<T>> {
+  try {
+    const response = await fetch(path, {
+      method: verb,
+      credentials: "same-origin",
+      headers: {
+        ...(body === undefined ? {} : { "content-type": "application/json" }),
+        ...(key === undefined ? {} : { "idempotency-key": key }),
+      },
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+    });
+    const content: unknown = await response.json();
+    return response.ok
+      ? { ok: true, value: content as T }
+      : { ok: false, error: { ...AWAY, ...(content as Problem) } };
+  } catch {
+    return { ok: false, error: AWAY };
+  }
+}
+
+export const sentenceOf = ({ detail, hint }: Problem): string =>
+  hint === "" ? detail : `${detail}; ${hint}`;

@@ -1,0 +1,44 @@
+import type { PeerId, Term } from "../../../engine/model/ids.ts";
+import type {
+  SnapshotLink,
+  SnapshotLinkEvents,
+  SnapshotMessage,
+} from "../../../engine/platform/snapshot-link.ts";
+import type { SnapshotMeta } from "../../../engine/raft/types.ts";
+import { readChunk } from "../../../engine/storage/snapshots/snapshot-bytes.ts";
+import type { SnapshotFiles } from "../../../engine/storage/snapshots/snapshot-files.ts";
+import { CHUNK_BYTES_MAX } from "../../../engine/transport/snapshots/snapshot-frames.ts";
+import { outcomeOf } from "./single-replica.ts";
+
+const LEADER_ID = 2 as PeerId;
+/** The follower is the only voter it knows of: until the snapshot comes it leads itself. */
+const TERMS_AHEAD = 1_000;
+
+/** All that a follower ever hears of its leader: a snapshot, in chunks as the transport has them. */
+export class FakeLeader implements SnapshotLink {
+  /** The follower's. */
+  readonly store: SnapshotFiles;
+  #onArrived: (message: SnapshotMessage) => void = () => {};
+
+  constructor(store: SnapshotFiles) {
+    this.store = store;
+  }
+
+  start({ onArrived }: SnapshotLinkEvents): void {
+    this.#onArrived = onArrived;
+  }
+
+  async ship(snapshot: SnapshotMeta, path: string, to: PeerId): Promise<void> {
+    for (let at = 0; at < snapshot.bytes; at += CHUNK_BYTES_MAX) {
+      const chunk = await readChunk(path, at, Math.min(CHUNK_BYTES_MAX, snapshot.bytes - at));
+      await outcomeOf<void>((done) => this.store.receive(snapshot, at, chunk, done));
+    }
+    await outcomeOf<void>((done) => this.store.verify(snapshot, done));
+    const term = (snapshot.term + TERMS_AHEAD) as Term;
+    this.#onArrived({ kind: "snapshot", from: LEADER_ID, to, term, session: 1, snapshot });
+  }
+
+  setPeers(): void {}
+  send(): void {}
+  stop(): void {}
+}

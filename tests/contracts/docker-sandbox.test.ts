@@ -1,0 +1,197 @@
+import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { DockerDriver } from "../../engine/task-host/drivers/docker/docker-driver.ts";
+import type { TaskLaunch } from "../../engine/task-host/drivers/task-driver.ts";
+import { isMissing } from "../support/requirements.ts";
+import { DriverLab, type Ran } from "./driver-lab.ts";
+
+setDefaultTimeout(60_000);
+
+const hostKey = `place-${process.pid}`;
+const madeImages: string[] = [];
+
+function docker(words: readonly string[], stdin: Buffer | null = null): Buffer {
+  const ran = Bun.spawnSync(["docker", ...words], { stdin });
+  if (ran.exitCode !== 0) throw new Error(`docker ${words[0]}: ${ran.stderr}`);
+  return ran.stdout;
+}
+
+/** The stand-in for alpine with other words in its configuration. */
+function makeImage(name: string, ...changes: readonly string[]): string {
+  const tag = `nl-${hostKey}/${name}:1`;
+  const flags = changes.flatMap((change) => ["--change", change]);
+  docker(["import", ...flags, "-", tag], root);
+  madeImages.push(tag);
+  return tag;
+}
+
+let root: Buffer = Buffer.alloc(0);
+
+if (!isMissing("docker"))
+  describe("the place that a container gives a task", () => {
+    const lab = new DriverLab((directory) => new DockerDriver({ hostKey, directory }));
+    const shared = mkdtempSync(join(tmpdir(), "nl-place-"));
+    beforeAll(async () => {
+      const container = docker(["create", "alpine:latest", "true"]).toString().trim();
+      root = docker(["export", container]);
+      docker(["rm", container]);
+      // That of a task host.
+      const umask = process.umask(0o077);
+      await lab.driver.probe();
+      process.umask(umask);
+    });
+    afterAll(() => {
+      lab.remove();
+      rmSync(shared, { recursive: true });
+      if (madeImages.length > 0) docker(["rmi", "--force", ...madeImages]);
+    });
+
+    /** With a place that the task host has prepared. */
+    async function runIn(place: Partial<TaskLaunch>, command: readonly string[]): Promise<Ran> {
+      const output = { stdout: [], stderr: [] };
+      const launch = { ...lab.launch(command, place.spec, output), ...place };
+      const spec = { ...launch.spec, command };
+      const gate = { mayStart: () => true, signal: new AbortController().signal };
+      const started = await lab.driver.start({ ...launch, spec }, gate);
+      if (!started.ok) throw new Error(started.error.detail);
+      return lab.end({ task: started.value, launch, output });
+    }
+
+    test("the image's WORKDIR, ENTRYPOINT, USER and HOME hold", async () => {
+      const changes = [
+        "WORKDIR /bin",
+        'ENTRYPOINT ["./busybox", "env", "A=b"]',
+        "USER 1234:5",
+        "ENV HOME=/etc",
+      ];
+      const image = makeImage("words", ...changes);
+
+      const { stdout } = await lab.run(["sh", "-c", "pwd; id -u; id -g; echo $A $HOME"], { image });
+
+      expect(stdout).toBe("/bin\n1234\n5\nb /etc\n");
+    });
+
+    test("the words of a spec replace the image's", async () => {
+      const image = makeImage("replaced", "WORKDIR /bin", 'ENTRYPOINT ["false"]', "USER 1234:5");
+      const words = { image, workdir: "/etc", user: "nobody" };
+
+      const none = await lab.run(["sh", "-c", "pwd; id -un"], { ...words, entrypoint: [""] });
+      const other = await lab.run(["pwd"], { ...words, entrypoint: ["sh", "-c"] });
+
+      expect(none.stdout).toBe("/etc\nnobody\n");
+      expect(other.stdout).toBe("/etc\n");
+    });
+
+    test("a uid that the image does not know is not in group 0", async () => {
+      const { stdout } = await lab.run(["id", "-G"], { user: "4321" }, { uid: 4321, gid: 4321 });
+
+      expect(stdout).toBe("4321\n");
+    });
+
+    test("nobody becomes root, under whichever name", async () => {
+      const asRoot = makeImage("root", "USER root");
+      docker(["create", "--name", hostKey, "alpine:latest", "true"]);
+      writeFileSync(join(shared, "passwd"), "65534:x:0:0::/:/bin/sh\ntoor:x:0:0::/:/bin/sh\n");
+      docker(["cp", join(shared, "passwd"), `${hostKey}:/etc/passwd`]);
+      root = docker(["export", hostKey]);
+      docker(["rm", hostKey]);
+      const lying = makeImage("lying");
+
+      writeFileSync(join(shared, "harmless"), "toor:x:7:7::/:/bin/sh\n");
+      const mounts = [{ source: join(shared, "harmless"), target: "/etc/passwd", readOnly: true }];
+
+      const masked = await lab
+        .run(["id", "-u"], { image: lying, user: "toor" }, { mounts })
+        .catch(String);
+      const plain = await lab.run(["id", "-u"], { image: asRoot });
+      const refused = [
+        { image: asRoot, user: "root" },
+        { image: asRoot, user: "00:1" },
+        { image: lying, user: "toor" },
+        { image: lying },
+      ].map((spec) => lab.run(["id", "-u"], spec).then(String, String));
+
+      expect(masked).toContain("is root, which");
+      expect(plain.stdout).toBe("65534\n");
+      for (const answer of await Promise.all(refused)) expect(answer).toContain("is root, which");
+    });
+
+    test("there are localhost, a /tmp for programs, /dev/shm, and the directories that it was given", async () => {
+      const readable = { source: shared, target: "/data/in", readOnly: true };
+      const own = mkdtempSync(join(shared, "own-"));
+      const writable = { source: own, target: "/tmp/out", readOnly: false };
+      writeFileSync(join(shared, "file"), "of the host\n");
+      const script = [
+        "grep -c localhost /etc/hosts; cat /data/in/file; touch /data/in/new 2>/dev/null || echo kept",
+        "cp /bin/busybox /tmp/out/; /tmp/out/busybox echo runs; cp /bin/busybox /tmp/; /tmp/busybox echo runs",
+        "df -k /tmp /dev/shm | awk 'NR>1 {print $2}'",
+      ];
+
+      const uid = process.getuid?.() === 0 ? 4321 : (process.getuid?.() ?? 0);
+      Bun.spawnSync(["chown", `${uid}`, own]);
+      Bun.spawnSync(["chmod", "755", shared]);
+
+      const { stdout } = await runIn({ uid, gid: uid, mounts: [readable, writable] }, [
+        "sh",
+        "-c",
+        script.join("\n"),
+      ]);
+
+      expect(stdout).toBe("2\nof the host\nkept\nruns\nruns\n65536\n65536\n");
+    });
+
+    test("a /tmp of a size of one's own comes on top of the memory", async () => {
+      const resources = { cpuMillis: 1000, memoryBytes: 32 * 1024 * 1024, pids: 32 };
+      const script = "head -c 90000000 /dev/zero >/tmp/file && ls -l /tmp/file | awk '{print $5}'";
+
+      const { stdout } = await lab.run(["sh", "-c", script], {
+        resources,
+        tmpBytes: 100 * 1024 * 1024,
+      });
+
+      expect(stdout).toBe("90000000\n");
+    });
+
+    test("the smallest CPU and process limits still let a program run", async () => {
+      const resources = { cpuMillis: 1, memoryBytes: 32 * 1024 * 1024, pids: 1 };
+
+      expect((await lab.run(["echo", "ran"], { resources })).stdout).toBe("ran\n");
+    });
+
+    test("input comes whole, and a task that reads none of it is not held up", async () => {
+      let given = 0;
+      async function* chunks(count: number) {
+        for (given = 0; given < count; given += 1) yield Buffer.alloc(65_536, "x");
+      }
+
+      const whole = await runIn({ stdin: chunks(500) }, ["wc", "-c"]);
+      const unread = await runIn({ stdin: chunks(100_000) }, ["echo", "done"]);
+
+      expect(whole.stdout).toBe(`${500 * 65_536}\n`);
+      expect(unread).toMatchObject({ stdout: "done\n", exit: { exitCode: 0 } });
+      expect(given).toBeLessThan(1000);
+    });
+
+    test("a bridge leads to this machine by its own address, the machine's network to its loopback", async () => {
+      const answer = {
+        open: (socket: { end: (text: string) => void }) => socket.end("hello"),
+        data: () => {},
+      };
+      const shown = Bun.spawnSync(["ip", "-4", "-o", "address", "show", "docker0"]).stdout;
+      const gateway = /inet ([\d.]+)/.exec(shown.toString())?.[1] ?? "";
+      const onBridge = Bun.listen({ hostname: gateway, port: 0, socket: answer });
+      const onLoopback = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: answer });
+      const call = (host: string, port: number) =>
+        `nc -w 2 ${host} ${port} </dev/null || echo none`;
+      const both = `${call(gateway, onBridge.port)}; echo; ${call("127.0.0.1", onLoopback.port)}`;
+
+      const bridge = await lab.run(["sh", "-c", both], { network: "bridge" });
+      const host = await lab.run(["sh", "-c", both], { network: "host" });
+
+      for (const listener of [onBridge, onLoopback]) listener.stop(true);
+      expect(bridge.stdout).toBe("hello\nnone\n");
+      expect(host.stdout).toBe("hello\nhello");
+    });
+  });

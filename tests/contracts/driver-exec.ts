@@ -1,0 +1,113 @@
+import { expect, test } from "bun:test";
+import type { ExecLaunch } from "../../engine/task-host/drivers/task-driver.ts";
+import { type DriverLab, firstOutput, type StartedTask, typed } from "./driver-lab.ts";
+
+/** A program that runs beside a task: in its place, with no more rights, and no longer than it. */
+export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox: boolean }): void {
+  const runsOn = ["sh", "-c", "echo mine >place; echo up; sleep 1000"];
+
+  test("runs a program beside a task, in its place", async () => {
+    const started = await lab.start(runsOn, { env: { COLOUR: "green" } });
+    await firstOutput(started);
+
+    const ran = await lab.open(
+      started,
+      ["sh", "-c", 'cat place; cat; echo "$COLOUR" >&2; exit 7'],
+      {
+        input: "typed\n",
+      },
+    );
+
+    expect(ran).toEqual({ code: 7, stdout: "mine\ntyped\n", stderr: "green\n" });
+    await stop(lab, started);
+  });
+
+  test("a program beside a task has the same rights", async () => {
+    const started = await lab.start(["sh", "-c", `said=$(${RIGHTS}); echo "$said"; sleep 1000`]);
+    await firstOutput(started);
+    const ran = await lab.open(started, ["sh", "-c", RIGHTS]);
+    await stop(lab, started);
+
+    expect(ran.stdout).toContain("CapEff");
+    if (isSandbox) expect(ran.stdout).toContain("NoNewPrivs:\t1");
+    // Of those that have no way up the kernel's list of all rights says nothing.
+    const said = Buffer.concat(started.output.stdout).toString();
+    expect(withoutBounds(ran.stdout)).toBe(withoutBounds(said));
+  });
+
+  test("a terminal is one for the program, and has the size of the caller's", async () => {
+    const started = await lab.start(runsOn);
+
+    // Docker gives a terminal its size when the program runs already.
+    const size = "until stty size 2>/dev/null | grep -v '^0'; do sleep 0.01; done";
+    const ran = await lab.open(started, ["sh", "-c", `test -t 0 && test -t 1 && ${size}; exit 3`], {
+      terminal: { columns: 91, rows: 31 },
+    });
+
+    expect(ran).toMatchObject({ code: 3, stdout: "31 91\r\n" });
+    await stop(lab, started);
+  });
+
+  test("a shell on a terminal has its own exit code", async () => {
+    const started = await lab.start(runsOn);
+
+    const shell = ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"];
+    const ran = await lab.open(started, shell, {
+      terminal: { columns: 80, rows: 24 },
+      input: "exit 4\n",
+    });
+
+    expect(ran).toMatchObject({ code: 4 });
+    await stop(lab, started);
+  });
+
+  test("ends a program that is told to end, and no other", async () => {
+    const started = await lab.start(runsOn);
+    const { task } = started;
+    await firstOutput(started);
+    const opened = await task.open(silent(["sleep", "1000"]));
+    if (!opened.ok) throw new Error(opened.error);
+
+    await opened.value.kill();
+
+    expect(await opened.value.exited).toBe(137);
+    expect(await lab.open(started, ["cat", "place"])).toMatchObject({ code: 0, stdout: "mine\n" });
+    await stop(lab, started);
+  });
+
+  test("a program ends with its task", async () => {
+    const started = await lab.start(runsOn);
+    const opened = await started.task.open(silent(["sleep", "1000"]));
+    if (!opened.ok) throw new Error(opened.error);
+
+    await stop(lab, started);
+
+    expect(await opened.value.exited).not.toBe(0);
+  });
+
+  if (!isSandbox) return;
+  test("a program beside a task sees its processes, and none of the machine's", async () => {
+    const started = await lab.start(["sh", "-c", "echo up; exec sleep 4711"]);
+    await firstOutput(started);
+    const ran = await lab.open(started, ["sh", "-c", "cat /proc/[0-9]*/cmdline | tr '\\0' ' '"]);
+    await stop(lab, started);
+
+    expect(ran.stdout).toContain("sleep 4711");
+    expect(ran.stdout).not.toContain("bun");
+  });
+}
+
+const RIGHTS = "grep -E '^(Cap|NoNewPrivs|Seccomp:)' /proc/self/status; id -u; id -g";
+const withoutBounds = (text: string): string => text.replace(/CapBnd.*\n/, "");
+
+const silent = (command: readonly string[]): ExecLaunch => ({
+  command,
+  terminal: null,
+  stdin: typed(""),
+  onOutput: () => undefined,
+});
+
+async function stop(lab: DriverLab, started: StartedTask): Promise<void> {
+  await started.task.kill();
+  await lab.end(started);
+}

@@ -1,0 +1,191 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { makeArtifactDirectories } from "../../engine/task-host/artifacts/artifact-directories.ts";
+import { collectArtifacts } from "../../engine/task-host/artifacts/collect-artifacts.ts";
+import { readArtifacts } from "../../engine/task-host/artifacts/read-artifacts.ts";
+import type { DriverLab } from "./driver-lab.ts";
+
+const sh = (script: string): readonly string[] => ["sh", "-c", script];
+
+/** What a job says about its command means the same in every driver. */
+export function obeysTheCommand(lab: DriverLab): void {
+  test("puts the entrypoint before the command, and an empty one is none", async () => {
+    const named = await lab.run(["b"], { entrypoint: ["echo", "a"] });
+    const none = await lab.run(["echo", "b"], { entrypoint: [""] });
+
+    expect([named.stdout, none.stdout]).toEqual(["a b\n", "b\n"]);
+  });
+
+  test("starts in the workdir, which it makes where the job may write", async () => {
+    const workdir = `/tmp/nl-workdir-${process.pid}/deep`;
+
+    const { stdout } = await lab.run(sh("pwd; rmdir $PWD $(dirname $PWD)"), { workdir });
+
+    expect(stdout).toBe(`${workdir}\n`);
+  });
+
+  test("an input that is larger than any buffer arrives whole, and then ends", async () => {
+    const chunk = new Uint8Array(1_000_000).fill(65);
+    async function* input() {
+      for (let count = 0; count < 5; count++) yield chunk;
+    }
+
+    const { stdout } = await lab.run(sh("cat | wc -c; cat /dev/stdin"), {}, { stdin: input() });
+
+    expect(stdout.trim()).toBe("5000000");
+  });
+
+  test("a task that does not read its input ends all the same", async () => {
+    let isFinished = false;
+    async function* input() {
+      try {
+        for (;;) yield new Uint8Array(1_000_000);
+      } finally {
+        isFinished = true;
+      }
+    }
+
+    const { exit } = await lab.run(["true"], {}, { stdin: input() });
+
+    expect(exit.exitCode).toBe(0);
+    while (!isFinished) await Bun.sleep(1);
+  });
+
+  test("without an input there is an empty one", async () => {
+    expect((await lab.run(sh("cat; echo end"))).stdout).toBe("end\n");
+  });
+}
+
+/** What a program expects of any machine that it runs on. */
+export function givesAPlace(lab: DriverLab): void {
+  let directory = "";
+  beforeAll(() => {
+    directory = mkdtempSync(join(tmpdir(), "nl-place-"));
+    chmodSync(directory, 0o755);
+  });
+  afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+  test("localhost and the user have a name", async () => {
+    const { stdout } = await lab.run(sh('cat /etc/hosts; id -un; ls -d "$HOME"'));
+
+    expect(stdout).toMatch(/^127\.0\.0\.1\s+localhost/m);
+    expect(stdout).toMatch(/^::1\s+localhost/m);
+    expect(stdout).toEndWith("\nnobody\n/tmp\n");
+  });
+
+  test("runs programs from /tmp, which has the room that was asked for", async () => {
+    const tool = "printf '#!/bin/sh\\necho ran\\n' >/tmp/tool; chmod +x /tmp/tool; /tmp/tool";
+    const size = "df -k /tmp | tail -1 | awk '{print $2}'";
+    const fill = "head -c 90000000 /dev/zero >/tmp/a && wc -c </tmp/a";
+    const resources = { cpuMillis: 1000, memoryBytes: 32 * 1024 * 1024, pids: 32 };
+
+    const { stdout } = await lab.run(sh(`${tool}; ${size}; ${fill}`), {
+      resources,
+      tmpBytes: 100 * 1024 * 1024,
+    });
+
+    expect(stdout).toBe("ran\n102400\n90000000\n");
+  });
+
+  test("has shared memory", async () => {
+    expect((await lab.run(sh("echo x >/dev/shm/x && cat /dev/shm/x"))).stdout).toBe("x\n");
+  });
+
+  test("finds directories and files where they were mounted, to read or to write", async () => {
+    const [shared, file] = [join(directory, "shared"), join(directory, "file")];
+    mkdirSync(shared);
+    chmodSync(shared, 0o777);
+    writeFileSync(file, "content\n");
+    chmodSync(file, 0o644);
+    const mounts = [
+      { source: shared, target: "/data/deep", readOnly: false },
+      { source: shared, target: "/fixed", readOnly: true },
+      { source: file, target: "/run/secrets/a b", readOnly: true },
+    ];
+    const write = "echo new >/data/deep/x; echo no >/fixed/y 2>/dev/null || echo refused";
+
+    const { stdout } = await lab.run(
+      sh(`${write}; cat '/run/secrets/a b' /fixed/x`),
+      {},
+      { mounts },
+    );
+
+    expect(stdout).toBe("refused\ncontent\nnew\n");
+    expect(readFileSync(join(shared, "x"), "utf8")).toBe("new\n");
+  });
+}
+
+/** What a job leaves in its directory and in /tmp comes out, whichever driver ran it. */
+export function givesArtifacts(lab: DriverLab): void {
+  test("what the job leaves is kept, and never what a link leads to", async () => {
+    const artifacts = ["out/*", "/tmp/report"];
+    const started = lab.launch(sh(LEAVE), { artifacts, workdir: "/work" });
+    const { directory, spec } = started;
+    const mounts = makeArtifactDirectories(spec, directory);
+    const target = join(directory, "output");
+    mkdirSync(target);
+
+    const { stderr } = await lab.run(sh(LEAVE), { artifacts, workdir: "/work" }, { mounts });
+    const said = await collectArtifacts(spec, { directory, target });
+
+    const found = await Array.fromAsync(readArtifacts(target, { path: "", list: false }));
+    expect({ stderr, said }).toEqual({ stderr: "", said: "" });
+    expect(found.map(({ path, data }) => [path, Buffer.from(data).toString()])).toEqual([
+      ["/tmp/report", "r\n"],
+      ["out/a", "a\n"],
+    ]);
+  });
+}
+
+const LEAVE =
+  "umask 077; mkdir out; echo a >out/a; ln -s /etc/passwd out/link; echo r >/tmp/report";
+
+/** What Docker leaves to the image, or does in its own way. */
+export function namesEverything(lab: DriverLab): void {
+  test("the job's own host has an address, and any user a name", async () => {
+    const ids = { uid: 4321, gid: 4322 };
+
+    const { stdout } = await lab.run(
+      sh("id -u; id -g; id -un; grep -cw `hostname` /etc/hosts"),
+      {},
+      ids,
+    );
+
+    expect(stdout).toBe("4321\n4322\njob\n1\n");
+  });
+
+  test.if(process.getuid?.() === 0)(
+    "a job does not start if its ids did not take effect",
+    async () => {
+      // To the kernel this id means "leave unchanged".
+      for (const ids of [{ uid: 2 ** 32 - 1 }, { gid: 2 ** 32 - 1 }]) {
+        const ran = await lab.run(["id"], {}, ids).catch(String);
+
+        expect(ran).toContain("not-started");
+      }
+    },
+  );
+
+  test("a job's own /etc/passwd does not make it root", async () => {
+    const source = join(lab.directory, "passwd");
+    writeFileSync(source, "65534:x:0:0::/:/bin/sh\n");
+    const mounts = [{ source, target: "/etc/passwd", readOnly: true }];
+
+    const ran = await lab.run(["id", "-u"], {}, { mounts }).then(({ stdout }) => stdout, String);
+
+    expect(ran).toMatch(/^65534\n$|did not become user/);
+  });
+
+  test("a workdir that the job may not make is named", async () => {
+    const launch = lab.launch(["true"], { workdir: "/nowhere/to/be" });
+    const gate = { mayStart: () => true, signal: new AbortController().signal };
+
+    const started = await lab.driver.start(launch, gate);
+
+    await lab.driver.remove(launch.attemptId);
+    expect(started).toMatchObject({ ok: false, error: { kind: "not-started" } });
+    expect(started.ok ? "" : started.error.detail).toContain("/nowhere/to/be");
+  });
+}

@@ -1,0 +1,64 @@
+import type { JobId } from "../../../../engine/model/ids.ts";
+import type { Job, JobState } from "../../../../engine/state/cluster-state.ts";
+import { sizeOf } from "../../../../engine/state/flows/arrays.ts";
+import { isElement } from "../../../../engine/state/flows/job-relations.ts";
+import { isJobFinished } from "../../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
+import { type Checker, must } from "../../checker.ts";
+
+const NAME = "arrays keep their limit";
+
+type Elements = {
+  readonly size: number;
+  readonly limit: number;
+  readonly live: Map<number, JobId>;
+  readonly ended: Map<number, JobState>;
+};
+
+/**
+ * An array has no more elements under way than it may. It is over after the last of them, and every
+ * index has come to an end once by then, unless somebody has cancelled it.
+ */
+export function arraysKeepTheirLimit(): Checker {
+  const arrays = new Map<JobId, Elements>();
+  const onSubmitted = (id: JobId, { spec }: Job): void => {
+    const { array } = specOf(spec);
+    if (array === null) return;
+    const limit = array.maxParallel || Number.POSITIVE_INFINITY;
+    arrays.set(id, { size: sizeOf(array), limit, live: new Map(), ended: new Map() });
+  };
+  const onElement = (id: JobId, state: JobState, { links }: Job): void => {
+    const array = links === null || links.array === "" ? undefined : arrays.get(links.array);
+    if (links === null || array === undefined) return;
+    const { index } = links;
+    const { live, ended, limit } = array;
+    must(!ended.has(index), NAME, () => `${id}: index ${index} comes again`);
+    if (isJobFinished({ state })) {
+      ended.set(index, state);
+      live.delete(index);
+      return;
+    }
+    live.set(index, id);
+    must(live.size <= limit, NAME, () => `${id} is one more than the ${limit} of its array`);
+  };
+  const onEnd = ({ id, reason }: Job, state: JobState, { size, live, ended }: Elements): void => {
+    must(live.size === 0, NAME, () => `${id} is over before its index ${[...live.keys()]}`);
+    if (state === "cancelled" || reason === "dependency") return;
+    must(ended.size === size, NAME, () => `${id} is over after ${ended.size} of ${size}`);
+    const isWhole = [...ended.values()].every((end) => end === "completed");
+    must(isWhole === (state === "completed"), NAME, () => `${id} is ${state}: ${[...ended]}`);
+  };
+  return {
+    name: NAME,
+    onJobState: (jobId, state, job) => {
+      if (job === undefined) return;
+      if (isElement(job)) {
+        onElement(jobId, state, job);
+        return;
+      }
+      const known = arrays.get(jobId);
+      if (known === undefined) onSubmitted(jobId, job);
+      else if (isJobFinished({ state })) onEnd(job, state, known);
+    },
+  };
+}

@@ -1,0 +1,44 @@
+import type { AttemptId, JobId } from "../../../../engine/model/ids.ts";
+import type { AttemptState } from "../../../../engine/state/cluster-state.ts";
+import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
+import { type Checker, must } from "../../checker.ts";
+
+const NAME = "tasks end first";
+
+const FINISHED: ReadonlySet<AttemptState> = new Set(["exited", "declined", "lost"]);
+
+/**
+ * The log records an attempt as finished only when its task is not running and never will be (S19), and a
+ * declined attempt never ran. Dependent jobs, reruns, cancellation and removal all rely on this.
+ */
+export function tasksEndFirst(): Checker {
+  const started = new Set<AttemptId>();
+  const running = new Set<AttemptId>();
+  const finished = new Map<AttemptId, AttemptState>();
+  const once = new Map<JobId, AttemptId | null>();
+  return {
+    name: NAME,
+    onJobState: (jobId, _, job) => {
+      if (job !== undefined && specOf(job.spec).once && !once.has(jobId)) once.set(jobId, null);
+    },
+    onAttemptState: (attemptId, state) => {
+      if (!FINISHED.has(state)) return;
+      must(!running.has(attemptId), NAME, () => `${attemptId} is ${state} while its task runs`);
+      const isDenied = state === "declined" && started.has(attemptId);
+      must(!isDenied, NAME, () => `${attemptId} is declined although its task ran`);
+      finished.set(attemptId, state);
+    },
+    onTaskStarted: ({ attemptId, jobId }) => {
+      const state = finished.get(attemptId);
+      must(state === undefined, NAME, () => `${attemptId} starts although it is ${state}`);
+      const first = once.get(jobId);
+      must(!first, NAME, () => `${attemptId} of a once job starts although ${first} ran`);
+      if (first === null) once.set(jobId, attemptId);
+      started.add(attemptId);
+      running.add(attemptId);
+    },
+    onTaskEnded: ({ attemptId }) => {
+      running.delete(attemptId);
+    },
+  };
+}

@@ -1,0 +1,85 @@
+import type { Index } from "../../../../engine/model/ids.ts";
+import type { Message } from "../../../../engine/raft/types.ts";
+import { type Checker, type Member, must } from "../../checker.ts";
+import type { CommittedLog } from "./committed-log.ts";
+
+const NAME = "damaged nodes hold back";
+
+/** What one node has said with the log that it had. */
+type Said = {
+  /** The chain of its log at each index that it acknowledged. */
+  readonly acked: Map<Index, number | null>;
+  /** The life in which it first answered in a leader's session as one whose log is whole. */
+  readonly sessions: Map<string, number>;
+};
+
+type Suspicion = {
+  readonly member: Member;
+  readonly life: number;
+  readonly at: number;
+  readonly what: string;
+};
+
+/**
+ * Who starts with less than it had made durable gives no vote, confirms no read, and tells every
+ * leader that counts on the log of before. It is whole again once it holds all that is committed of
+ * what it ever acknowledged. A turn may repair it before it
+ * answers, which shows in its status at its end: so an answer is judged after that.
+ */
+export function damagedHoldBack(committed: CommittedLog, now: () => number): Checker {
+  const all = new Map<Member, Said>();
+  let suspicion: Suspicion | null = null;
+  const saidBy = (member: Member): Said => {
+    const said = all.get(member) ?? { acked: new Map(), sessions: new Map() };
+    all.set(member, said);
+    return said;
+  };
+  const judge = (): void => {
+    if (suspicion === null || suspicion.at === now()) return;
+    const { member, life, what } = suspicion;
+    suspicion = null;
+    must(member.life !== life || !isDamaged(member), NAME, () => `${member.nodeId} ${what}`);
+  };
+  return {
+    name: NAME,
+    onSend: (member, message) => {
+      judge();
+      const what = promiseOfWhole(member, message, saidBy(member));
+      if (what === null || !isDamaged(member)) return;
+      suspicion ??= { member, life: member.life, at: now(), what };
+    },
+    onStatus: (member, { damaged }, before) => {
+      judge();
+      if (!damaged && before?.damaged === true) mustHoldAcked(member, saidBy(member), committed);
+    },
+  };
+}
+
+const isDamaged = ({ status }: Member): boolean => status?.damaged === true;
+
+/** What only a node may say whose log is whole; null = anybody may. Remembers what was said. */
+function promiseOfWhole(member: Member, message: Message, said: Said): string | null {
+  const { to } = message;
+  if (message.kind === "vote-reply") return message.granted ? `votes for n${to}` : null;
+  if (message.kind !== "append-reply" && message.kind !== "heartbeat-reply") return null;
+  if (message.lost) return null;
+  const key = `${to} ${message.term} ${message.session}`;
+  const life = said.sessions.get(key) ?? member.life;
+  said.sessions.set(key, life);
+  if (life !== member.life) return `does not tell n${to} what it has lost`;
+  if (message.kind === "heartbeat-reply") {
+    return message.readSeq > 0 ? `confirms reads of n${to}` : null;
+  }
+  const { index, reject } = message;
+  if (!reject) said.acked.set(index, member.disk.durable.chainAt(index));
+  return null;
+}
+
+function mustHoldAcked({ nodeId, disk }: Member, { acked }: Said, committed: CommittedLog): void {
+  for (const [index, chain] of acked) {
+    if (chain === null || committed.chainAt(index) !== chain) continue;
+    must(disk.durable.holds(index, chain), NAME, () => {
+      return `${nodeId} takes itself for whole without index ${index}`;
+    });
+  }
+}
