@@ -70,7 +70,7 @@ export const SPEC_ARGS = {
   "output-keep": {
     type: "string",
     valueHint: "SIZE",
-    description: "Output to keep from both the start and the end (default 32Mi each)",
+    description: "Output to keep from the start, and again from the end (default 32Mi)",
   },
   label: {
     type: "string",
