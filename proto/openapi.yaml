@@ -1157,7 +1157,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/uploads/{id}":
     post:
-      summary: "A folder for jobs, as a tar; {id} is its SHA-256 in hex, and what a spec calls `upload`"
+      summary: "A directory for jobs, as a tar; {id} is its SHA-256 in hex, and what a spec calls `upload`"
       parameters:
         - name: id
           in: path
@@ -1224,7 +1224,7 @@ paths:
                       properties:
                         path:
                           type: string
-                          description: "relative to the folder where the job started, or absolute"
+                          description: "relative to the directory where the job started, or absolute"
                         sizeBytes:
                           type: number
                         executable:

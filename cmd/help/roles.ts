@@ -1,5 +1,5 @@
+import { type Access, OPERATIONS } from "../../engine/model/operations.ts";
 import type { Role } from "../../engine/security/identity.ts";
-import { type Access, TABLE } from "../../engine/security/roles.ts";
 import { markdownTable } from "./markdown-table.ts";
 
 const ROLES: readonly Role[] = ["viewer", "submitter", "operator", "admin"];
@@ -124,7 +124,7 @@ export const LOCAL_COMMANDS: readonly string[] = [
 /** The reference part of `nl help roles`. */
 export function roleTable(): string {
   const rows = Object.entries(COMMAND_OPERATIONS).map(([name, needed]) => {
-    const grants = TABLE.find(({ operation }) => operation === needed)?.grants ?? {};
+    const grants = OPERATIONS[needed]?.roles ?? {};
     return [`\`nl ${name}\``, ...ROLES.map((role) => CELLS[grants[role] ?? "none"])];
   });
   return `${markdownTable([["Command", ...ROLES], ...rows])}

@@ -9,8 +9,6 @@ const role = z.enum(["", ...ROLES]);
 /** Who may come in, and by what. */
 export const ACCESS_ROUTES: readonly Route[] = [
   translated(AccessService.listUsers, {
-    verb: "get",
-    path: "/v1/users",
     summary: "Users whose role the cluster keeps",
     request: () => ({}),
     answer: z.looseObject({
@@ -19,8 +17,6 @@ export const ACCESS_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(AccessService.setUser, {
-    verb: "post",
-    path: "/v1/users/{id}",
     summary: "Give a role, disable or enable",
     body: z.strictObject({
       role: role.default("").describe("empty: as it was"),
@@ -31,16 +27,12 @@ export const ACCESS_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(AccessService.removeUser, {
-    verb: "delete",
-    path: "/v1/users/{id}",
     summary: "What they show decides again",
     request: ({ id }) => ({ name: id }),
     answer: done,
     show: (response) => response,
   }),
   translated(AccessService.logIn, {
-    verb: "post",
-    path: "/v1/login",
     summary: "A certificate for an issuer's token",
     body: z.strictObject({ requestPem: z.string().describe("PKCS #10") }),
     request: ({ body }) => body,
@@ -56,8 +48,6 @@ export const ACCESS_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(AccessService.listCredentials, {
-    verb: "get",
-    path: "/v1/credentials",
     summary: "Tokens and certificates in use",
     request: () => ({}),
     answer: z.looseObject({
@@ -68,8 +58,6 @@ export const ACCESS_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(AccessService.revokeCredential, {
-    verb: "post",
-    path: "/v1/credentials/revoke",
     summary: "It opens nothing any more",
     body: z.strictObject({ id: z.string().describe("token/ID or certificate/SERIAL") }),
     request: ({ body }) => body,

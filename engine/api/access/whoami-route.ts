@@ -2,16 +2,14 @@ import { z } from "zod";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { ROLES } from "../../security/identity.ts";
 import { problemResponse } from "../http/problem.ts";
-import { callApi, json, NOTHING, type Route } from "../http/route.ts";
+import { callApi, json, NOTHING, type Route, routeOf } from "../http/route.ts";
 
 const role = z.enum(ROLES);
 
 export const whoamiRoute: Route = {
-  verb: "get",
-  path: "/v1/whoami",
+  ...routeOf(AccessService.whoAmI),
   query: NOTHING,
   body: {},
-  serves: [AccessService.whoAmI.path],
   summary: "Who the caller is, and which node was asked",
   answer: {
     "application/json": z.looseObject({

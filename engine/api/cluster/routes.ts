@@ -23,8 +23,6 @@ const deadline = duration.default(DRAIN_MILLIS).describe("running work may finis
 /** Nodes, and the Raft group behind them. */
 export const CLUSTER_ROUTES: readonly Route[] = [
   translated(NodesService.listNodes, {
-    verb: "get",
-    path: "/v1/nodes",
     summary: "The nodes and what they have room for",
     query: z.strictObject({ stale: flag.default(false) }),
     request: ({ query }) => query,
@@ -32,8 +30,6 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(QueueService.listQueue, {
-    verb: "get",
-    path: "/v1/queue",
     summary: "What waits, in the order in which it starts",
     query: z.strictObject({
       limit: count(LOG_LIMIT_MAX).default(QUEUE_LIMIT),
@@ -44,16 +40,12 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(QueueService.explainJob, {
-    verb: "get",
-    path: "/v1/jobs/{id}/explain",
     summary: "Why a job waits, node by node",
     request: ({ id }) => ({ jobId: id }),
     answer: z.looseObject({ id: z.string(), state: z.string(), waitingFor: z.string() }),
     show: (response) => response,
   }),
   translated(NodesService.drainNode, {
-    verb: "post",
-    path: "/v1/nodes/{id}/drain",
     summary: "Take a node out of work",
     body: z.strictObject({ deadline, message: z.string().default("") }),
     request: ({ id, body }) => ({
@@ -65,40 +57,30 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(NodesService.undrainNode, {
-    verb: "post",
-    path: "/v1/nodes/{id}/undrain",
     summary: "Let a node take work again",
     request: ({ id }) => ({ nodeId: id }),
     answer: done,
     show: (response) => response,
   }),
   translated(ClusterService.getStatus, {
-    verb: "get",
-    path: "/v1/status",
     summary: "The cluster as the asked node sees it",
     request: () => ({}),
     answer: status,
     show: (response) => response,
   }),
   translated(ClusterService.listMembers, {
-    verb: "get",
-    path: "/v1/members",
     summary: "Who is in the cluster, with which vote",
     request: () => ({}),
     answer: z.looseObject({ members: z.array(member), tolerates: z.number() }),
     show: (response) => response,
   }),
   translated(ClusterService.promoteMember, {
-    verb: "post",
-    path: "/v1/members/{id}/promote",
     summary: "Let a learner vote",
     request: ({ id }) => ({ nodeId: id }),
     answer: done,
     show: (response) => response,
   }),
   translated(ClusterService.removeMember, {
-    verb: "post",
-    path: "/v1/members/{id}/leave",
     summary: "Drain a node and let it go",
     body: z.strictObject({ deadline }),
     request: ({ id, body }) => ({ nodeId: id, deadlineMillis: body.deadline }),
@@ -106,8 +88,6 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(ClusterService.createJoinToken, {
-    verb: "post",
-    path: "/v1/join-tokens",
     summary: "Make a token that lets a node join",
     body: z.strictObject({
       expires: duration.default(DRAIN_MILLIS),
@@ -119,16 +99,12 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(ClusterService.revokeJoinToken, {
-    verb: "delete",
-    path: "/v1/join-tokens/{id}",
     summary: "Nobody joins with it any more",
     request: ({ id }) => ({ tokenId: id }),
     answer: done,
     show: (response) => response,
   }),
   translated(ClusterService.transferLeader, {
-    verb: "post",
-    path: "/v1/transfer-leader",
     summary: "Hand leadership to another node",
     body: z.strictObject({ to: z.string().default("").describe("empty: the most caught-up") }),
     request: ({ body }) => body,
@@ -136,8 +112,6 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(ClusterService.listLog, {
-    verb: "get",
-    path: "/v1/log",
     summary: "Entries of the Raft log, the last ones or from",
     query: z.strictObject({
       from: count(Number.MAX_SAFE_INTEGER).default(0),

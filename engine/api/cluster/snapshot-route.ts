@@ -5,16 +5,14 @@ import type { NlError } from "../../model/error-code.ts";
 import { encodeSnapshotHead } from "../../model/wire/snapshot-head.ts";
 import { begin } from "../http/begin.ts";
 import { problemResponse } from "../http/problem.ts";
-import { NOTHING, type Route } from "../http/route.ts";
+import { NOTHING, type Route, routeOf } from "../http/route.ts";
 import { streamOf } from "../http/stream-of.ts";
 
 export const snapshotRoute: Route = {
-  verb: "get",
-  path: "/v1/snapshot",
+  ...routeOf(ClusterService.saveSnapshot),
   query: NOTHING,
   body: {},
   summary: "Everything the cluster knows, as the file that nl snapshot restore takes",
-  serves: [ClusterService.saveSnapshot.path],
   answer: { "application/octet-stream": z.string().describe("nl snapshot inspect checks it") },
   async handle(call) {
     const chunks = await begin(call, call.deps.api.saveSnapshot(call.caller));

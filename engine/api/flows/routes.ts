@@ -16,6 +16,7 @@ import {
   json,
   NOTHING,
   type Route,
+  routeOf,
   translated,
 } from "../http/route.ts";
 import { templatesFor, typedDocument } from "../templates/typed-document.ts";
@@ -44,10 +45,8 @@ const infoRecord = ({ principal, submittedAt, ...flow }: FlowInfo) => ({
 
 export const FLOW_ROUTES: readonly Route[] = [
   {
-    verb: "post",
-    path: "/v1/flows",
+    ...routeOf(FlowsService.submitFlow),
     summary: "Submit jobs that wait for one another",
-    serves: [FlowsService.submitFlow.path],
     header: IDEMPOTENCY_KEY,
     query: NOTHING,
     body: { "application/json": flowDocument },
@@ -55,8 +54,6 @@ export const FLOW_ROUTES: readonly Route[] = [
     handle: submit,
   },
   translated(FlowsService.listFlows, {
-    verb: "get",
-    path: "/v1/flows",
     summary: "Flows, newest first",
     query: z.strictObject({ name: z.string().default("").describe("* stands for any text") }),
     request: ({ query }) => ({ name: query.name, stale: false }),
@@ -64,8 +61,6 @@ export const FLOW_ROUTES: readonly Route[] = [
     show: ({ flows, index }) => ({ flows: flows.map(infoRecord), index }),
   }),
   translated(FlowsService.getFlow, {
-    verb: "get",
-    path: "/v1/flows/{id}",
     summary: "A flow, by id or name, with its jobs",
     request: ({ id }) => ({ flow: id, stale: false }),
     answer: z.looseObject({
@@ -82,18 +77,14 @@ export const FLOW_ROUTES: readonly Route[] = [
     }),
   }),
   {
-    verb: "post",
-    path: "/v1/flows/{id}/cancel",
+    ...routeOf(FlowsService.getFlow, "/cancel"),
     summary: "Cancel what is not over of a flow",
-    serves: [FlowsService.getFlow.path, JobsService.cancelJob.path],
     query: NOTHING,
     body: {},
     answer: { "application/json": made.describe("the jobs that were not over") },
     handle: cancel,
   },
   translated(FlowsService.rerunFlow, {
-    verb: "post",
-    path: "/v1/flows/{id}/rerun",
     summary: "Run a flow again",
     header: IDEMPOTENCY_KEY,
     body: z.strictObject({

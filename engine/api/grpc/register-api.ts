@@ -5,31 +5,20 @@ import {
   type Server,
   type ServerUnaryCall,
   type UntypedHandleCall,
-  type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
-import { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
 import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
-import { HostsService } from "../../../proto/gen/nl/v1/hosts.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
-import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
-import { QueueService } from "../../../proto/gen/nl/v1/queue.ts";
-import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
-import { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
-import { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
-import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
-import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { WatchService } from "../../../proto/gen/nl/v1/watch.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { asBuffer } from "../../lib/as-buffer.ts";
+import { assert } from "../../lib/assert.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { OPERATIONS_BY_PATH, type Operation } from "../../model/operations.ts";
 import type { Api } from "../pipeline/api.ts";
 import type { Caller } from "../pipeline/caller.ts";
-import { METHODS } from "../pipeline/methods.ts";
 import { callerOf, type IdentifyingNode } from "./grpc-caller.ts";
 import { internalError, statusOf } from "./status.ts";
 import {
@@ -53,7 +42,7 @@ type Service = Readonly<Record<string, Rpc>>;
  * refused by the operations themselves, so that a bad request is an answer with a reason.
  */
 export function registerApi(server: Server, options: GrpcApiOptions): void {
-  const streams: Readonly<Record<string, UntypedHandleCall>> = {
+  const ownHandlers: Readonly<Record<string, UntypedHandleCall>> = {
     [JobsService.submitStream.path]: handleSubmitStream(options),
     [JobsService.readOutput.path]: handleOutput(options, "readOutput"),
     [WorkerService.readLocalOutput.path]: handleOutput(options, "readLocalOutput"),
@@ -65,38 +54,23 @@ export function registerApi(server: Server, options: GrpcApiOptions): void {
       options.api.forwarded(caller, call.request),
     ),
   };
-  const services: readonly Service[] = [
-    CallsService,
-    JobsService,
-    FlowsService,
-    SharesService,
-    NodesService,
-    ProgramsService,
-    QueueService,
-    ClusterService,
-    AccessService,
-    SchedulesService,
-    SecretsService,
-    TemplatesService,
-    UpkeepService,
-    WorkerService,
-    HostsService,
-    WatchService,
-    ForwardService,
-  ];
-  for (const service of services) {
-    const implementation: UntypedServiceImplementation = {};
-    for (const [name, rpc] of Object.entries(service)) {
-      implementation[name] = streams[rpc.path] ?? handleMethod(options, rpc.path);
-    }
-    server.addService(inBytes(service), implementation);
+  for (const [path, { runsOn, stream }] of OPERATIONS_BY_PATH) {
+    if (runsOn === "task-host") continue;
+    const rpc = { path, requestStream: stream === "bidi", responseStream: stream !== undefined };
+    const handler = ownHandlers[path] ?? handleMethod(options, path, runsOn);
+    assert(stream === undefined || path in ownHandlers, `${path} has no stream handler`);
+    server.addService(inBytes({ [path]: rpc }), { [path]: handler });
   }
 }
 
 /** Tells a client whose call took a hop where the leader is. */
 const LEADER_TRAILER = "nl-leader";
 
-function handleMethod(options: GrpcApiOptions, path: string): handleUnaryCall<Buffer, Uint8Array> {
+function handleMethod(
+  options: GrpcApiOptions,
+  path: string,
+  runsOn: Operation["runsOn"],
+): handleUnaryCall<Buffer, Uint8Array> {
   const { api } = options;
   if (path === JobsService.waitJob.path || path === CallsService.waitAny.path) {
     return handleUnary(options, (call, caller) => {
@@ -105,7 +79,7 @@ function handleMethod(options: GrpcApiOptions, path: string): handleUnaryCall<Bu
       return api.call(path, { ...caller, signal: gone.signal }, call.request);
     });
   }
-  const hint = METHODS.get(path)?.place === "leader" ? () => leaderHint(api) : undefined;
+  const hint = runsOn === "leader" ? () => leaderHint(api) : undefined;
   return handleUnary(options, (call, caller) => api.call(path, caller, call.request), hint);
 }
 

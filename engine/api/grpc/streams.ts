@@ -10,10 +10,10 @@ import { WatchRequest } from "../../../proto/gen/nl/v1/watch.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { withDataBytes } from "../../lib/with-data-bytes.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { DEFAULT_REQUEST_BYTES } from "../../model/operations.ts";
 import { readStreamRequest } from "../jobs/submit/submission.ts";
 import type { SubmitPipe } from "../jobs/submit/submit-stream.ts";
 import type { Caller } from "../pipeline/caller.ts";
-import { CALL_BYTES_MAX } from "../pipeline/method.ts";
 import type { WatchSession } from "../watch/watch-hub.ts";
 import { callerOf } from "./grpc-caller.ts";
 import type { GrpcApiOptions } from "./register-api.ts";
@@ -156,7 +156,7 @@ export const handleSubmitStream =
 
 function connect(options: GrpcApiOptions, call: Both, pipe: SubmitPipe): void {
   call.on("data", (bytes: Buffer) => {
-    const request = decode({ decode: readStreamRequest }, bytes, CALL_BYTES_MAX);
+    const request = decode({ decode: readStreamRequest }, bytes, DEFAULT_REQUEST_BYTES);
     if (request.ok) {
       guard(options, call, () => pipe.receive(request.value));
     } else {

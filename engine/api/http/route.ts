@@ -1,8 +1,10 @@
 import { z } from "zod";
 import { asBuffer } from "../../lib/as-buffer.ts";
+import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
+import { OPERATIONS_BY_PATH } from "../../model/operations.ts";
 import { versioned } from "../../records/versioned.ts";
 import { chosenId } from "./chosen-id.ts";
 import { DEADLINE_MILLIS, type WebCaller } from "./identify.ts";
@@ -72,6 +74,24 @@ export async function callApi<Req, Res>(
   return answer.ok ? ok(rpc.responseDeserialize(asBuffer(answer.value))) : answer;
 }
 
+/**
+ * The verb and path that the table of operations declares for `rpc`. If its row lists several routes,
+ * `suffix` selects one by the end of its path.
+ */
+export function routeOf(
+  rpc: { readonly path: string },
+  suffix = "",
+): Pick<Route, "verb" | "path" | "serves"> {
+  const route = OPERATIONS_BY_PATH.get(rpc.path)?.rest.find((one) => one.endsWith(suffix));
+  assert(route !== undefined, `${rpc.path} has no such route in engine/model/operations.ts`);
+  const [verb = "", path = ""] = route.split(" ");
+  const others = [...OPERATIONS_BY_PATH]
+    .filter(([other, { rest }]) => other !== rpc.path && rest.includes(route))
+    .map(([other]) => other);
+  // The type of `rest` allows only these verbs.
+  return { verb: verb.toLowerCase() as Route["verb"], path, serves: [rpc.path, ...others] };
+}
+
 export const NOTHING = z.strictObject({});
 
 const SMALL_BODY_BYTES = 16 * 1024;
@@ -84,7 +104,9 @@ export function translated<
   Body extends z.ZodObject = typeof NOTHING,
 >(
   rpc: Rpc<Req, Res>,
-  row: Pick<Route, "verb" | "path" | "summary" | "header"> & {
+  row: Pick<Route, "summary" | "header"> & {
+    /** See `routeOf`. */
+    readonly suffix?: string;
     readonly query?: Query;
     readonly body?: Body;
     readonly request: (asked: {
@@ -98,7 +120,8 @@ export function translated<
     readonly show: (response: Res) => object;
   },
 ): Route {
-  const { verb, path, summary, header, answer, show } = row;
+  const { verb, path, serves } = routeOf(rpc, row.suffix);
+  const { summary, header, answer, show } = row;
   const query = row.query ?? NOTHING;
   const handle = async (call: Call): Promise<Response> => {
     const { id, request } = call;
@@ -120,7 +143,7 @@ export function translated<
     query,
     handle,
     ...(header === undefined ? {} : { header }),
-    serves: [rpc.path],
+    serves,
     body: row.body === undefined ? {} : { "application/json": row.body },
     answer: { "application/json": answer },
   };

@@ -10,7 +10,7 @@ import type { NlError } from "../../model/error-code.ts";
 import { EMPTY_EXEC_REQUEST } from "../../model/wire/empty-exec-request.ts";
 import { readDocument, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { type Call, callApi, json, NOTHING, type Route } from "../http/route.ts";
+import { type Call, callApi, json, NOTHING, type Route, routeOf } from "../http/route.ts";
 
 const BODY_BYTES_MAX = 1024 * 1024;
 /** Of both streams: whoever needs more has the program write a file. */
@@ -23,11 +23,9 @@ const body = z.strictObject({
 });
 
 export const execRoute: Route = {
-  verb: "post",
-  path: "/v1/jobs/{id}/exec",
+  ...routeOf(ProgramsService.exchange),
   query: NOTHING,
   summary: "Run a program in the place of a running job, to its end",
-  serves: [ProgramsService.exchange.path],
   body: { "application/json": body },
   answer: {
     "application/json": z.looseObject({

@@ -18,9 +18,6 @@ import { readView } from "../pipeline/read.ts";
 import { resolveJob } from "./resolve-job.ts";
 import { taskError } from "./task-error.ts";
 
-/** What one call may type, and what is said about it. */
-export const EXEC_BYTES_MAX = 1024 * 1024 + 64 * 1024;
-
 const rpc = ProgramsService.exchange;
 
 /**

@@ -1,16 +1,14 @@
 import { z } from "zod";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { problemResponse } from "../http/problem.ts";
-import { type Call, callApi, json, NOTHING, type Route } from "../http/route.ts";
+import { type Call, callApi, json, NOTHING, type Route, routeOf } from "../http/route.ts";
 
 const CHUNK_BYTES_MAX = 1024 * 1024;
 
 export const inputRoute: Route = {
-  verb: "post",
-  path: "/v1/jobs/{id}/input",
+  ...routeOf(JobsService.writeInput),
   query: NOTHING,
   summary: "What an interactive job reads, from its first byte on: to send the same again is safe",
-  serves: [JobsService.writeInput.path],
   body: { "application/octet-stream": z.string().describe("the bytes; the input ends with them") },
   answer: {
     "application/json": z.looseObject({

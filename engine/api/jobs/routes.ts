@@ -28,8 +28,6 @@ const showHeld = ({ jobId: id, ...rest }: HoldJobResponse) => ({ id, ...rest });
 export const JOB_ROUTES: readonly Route[] = [
   submitRoute,
   translated(JobsService.listJobs, {
-    verb: "get",
-    path: "/v1/jobs",
     summary: "Jobs, newest first, page by page",
     query: z.strictObject({
       state: z
@@ -72,8 +70,6 @@ export const JOB_ROUTES: readonly Route[] = [
     show: (response) => ({ ...response, jobs: response.jobs.map(jobRecord) }),
   }),
   translated(JobsService.getJob, {
-    verb: "get",
-    path: "/v1/jobs/{id}",
     summary: "Everything known about a job",
     query: z.strictObject({ stale }),
     request: ({ id, query }) => ({ jobId: id, stale: query.stale }),
@@ -81,24 +77,18 @@ export const JOB_ROUTES: readonly Route[] = [
     show: showJob,
   }),
   translated(JobsService.waitJob, {
-    verb: "get",
-    path: "/v1/jobs/{id}/wait",
     summary: "Answers when the job is over, or after 30 s with the job as it is: ask again",
     request: ({ id }) => ({ jobId: id, stale: false }),
     answer: whole,
     show: showJob,
   }),
   translated(JobsService.cancelJob, {
-    verb: "post",
-    path: "/v1/jobs/{id}/cancel",
     summary: "Cancel a job",
     request: ({ id }) => ({ jobId: id }),
     answer: z.looseObject({ id: z.string(), state: z.enum(JOB_STATES) }),
     show: ({ jobId: id, state, index }) => ({ id, state, index }),
   }),
   translated(JobsService.signalJob, {
-    verb: "post",
-    path: "/v1/jobs/{id}/signal",
     summary: "Send a signal to a job that runs",
     body: z.strictObject({ signal: z.string().default("TERM").describe(TASK_SIGNALS.join(", ")) }),
     request: ({ id, body }) => ({ jobId: id, signal: body.signal }),
@@ -106,32 +96,24 @@ export const JOB_ROUTES: readonly Route[] = [
     show: ({ jobId: id, signal }) => ({ id, signal }),
   }),
   translated(JobsService.removeJob, {
-    verb: "delete",
-    path: "/v1/jobs/{id}",
     summary: "Remove a job that is over, with its output",
     request: ({ id }) => ({ jobId: id }),
     answer: z.looseObject({ id: z.string() }),
     show: ({ jobId: id, index }) => ({ id, index }),
   }),
   translated(JobsService.holdJob, {
-    verb: "post",
-    path: "/v1/jobs/{id}/hold",
     summary: "Keep a job that waits from starting",
     request: ({ id }) => ({ jobId: id }),
     answer: held,
     show: showHeld,
   }),
   translated(JobsService.releaseJob, {
-    verb: "post",
-    path: "/v1/jobs/{id}/release",
     summary: "Let a held job start",
     request: ({ id }) => ({ jobId: id }),
     answer: held,
     show: showHeld,
   }),
   translated(JobsService.rerunJob, {
-    verb: "post",
-    path: "/v1/jobs/{id}/rerun",
     summary: "Run a job again, under a new id",
     header: IDEMPOTENCY_KEY,
     body: z.strictObject({
@@ -148,8 +130,6 @@ export const JOB_ROUTES: readonly Route[] = [
     show: ({ jobId: id, ...rest }) => ({ id, ...rest }),
   }),
   translated(JobsService.dropDeadLetters, {
-    verb: "delete",
-    path: "/v1/dead-letters/{id}",
     summary: "A failed job has been seen to",
     request: ({ id }) => ({ jobIds: [id] }),
     answer: done,

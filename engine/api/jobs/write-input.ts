@@ -15,8 +15,6 @@ import { readView } from "../pipeline/read.ts";
 import { isOver } from "./get-job.ts";
 import { resolveJob } from "./resolve-job.ts";
 
-/** A chunk of 1 MiB, and what is said about it. */
-export const INPUT_BYTES_MAX = 1024 * 1024 + 1024;
 /** A job that has not started is waited for so long; then the client asks again. */
 const START_MILLIS = 2_000;
 

@@ -5,24 +5,18 @@ import { type Route, translated } from "../http/route.ts";
 /** What keeps nodes going for years without a restart. */
 export const MAINTENANCE_ROUTES: readonly Route[] = [
   translated(UpkeepService.renewNode, {
-    verb: "post",
-    path: "/v1/nodes/{id}/renew",
     summary: "Give a node a new certificate",
     request: ({ id }) => ({ nodeId: id }),
     answer: z.looseObject({ nodeId: z.string(), serial: z.string(), expiresAt: z.number() }),
     show: (response) => response,
   }),
   translated(UpkeepService.reloadSettings, {
-    verb: "post",
-    path: "/v1/nodes/{id}/reload",
     summary: "Let a node read its settings",
     request: ({ id }) => ({ nodeId: id }),
     answer: z.looseObject({ changed: z.array(z.string()), waiting: z.array(z.string()) }),
     show: (response) => response,
   }),
   translated(UpkeepService.rotateAuthority, {
-    verb: "post",
-    path: "/v1/authority",
     summary: "Trust a new authority, or drop the old",
     body: z.strictObject({ finish: z.boolean().describe("true: the old one is dropped") }),
     request: ({ body }) => body,

@@ -4,7 +4,7 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { begin } from "../http/begin.ts";
 import { count, invalid, queryOf, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { type Call, json, type Route } from "../http/route.ts";
+import { type Call, json, type Route, routeOf } from "../http/route.ts";
 import { streamOf } from "../http/stream-of.ts";
 import { downloadHeaders } from "./download-headers.ts";
 
@@ -20,22 +20,18 @@ const artifact = z.looseObject({
 
 export const ARTIFACT_ROUTES: readonly Route[] = [
   {
-    verb: "get",
-    path: "/v1/jobs/{id}/artifacts",
+    ...routeOf(JobsService.readArtifacts),
     query: QUERY,
     body: {},
     summary: "The files that a job has left",
-    serves: [JobsService.readArtifacts.path],
     answer: { "application/json": z.looseObject({ artifacts: z.array(artifact) }) },
     handle: list,
   },
   {
-    verb: "get",
-    path: "/v1/jobs/{id}/artifacts/{path}",
+    ...routeOf(JobsService.readArtifacts, "/{path}"),
     query: QUERY,
     body: {},
     summary: "One of the files that a job has left",
-    serves: [JobsService.readArtifacts.path],
     answer: { "application/octet-stream": z.string().describe("the file as the job wrote it") },
     handle: file,
   },

@@ -4,7 +4,7 @@ import { asBuffer } from "../../lib/as-buffer.ts";
 import { begin } from "../http/begin.ts";
 import { count, flag, invalid, queryOf, validate } from "../http/input.ts";
 import { problemOf, problemResponse } from "../http/problem.ts";
-import { type Call, LAST_EVENT_ID, type Route } from "../http/route.ts";
+import { type Call, LAST_EVENT_ID, type Route, routeOf } from "../http/route.ts";
 import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
 import { streamOf } from "../http/stream-of.ts";
 import { withBeats } from "../http/with-beats.ts";
@@ -24,13 +24,11 @@ const QUERY = z.strictObject({
 type Query = z.output<typeof QUERY>;
 
 export const outputRoute: Route = {
-  verb: "get",
-  path: "/v1/jobs/{id}/output",
+  ...routeOf(JobsService.readOutput),
   query: QUERY,
   body: {},
   header: LAST_EVENT_ID,
   summary: "What a job wrote: as events with Accept: text/event-stream, else the bytes themselves",
-  serves: [JobsService.readOutput.path],
   answer: {
     "application/octet-stream": z.string().describe("the bytes as the job wrote them"),
     [EVENTS_TYPE]: z

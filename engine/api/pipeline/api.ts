@@ -16,6 +16,7 @@ import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
 import { saveSnapshot } from "../cluster/save-snapshot.ts";
 import { JobChanges } from "../jobs/job-changes.ts";
+import { submitJobsMethod } from "../jobs/methods.ts";
 import { type SubmitChannel, SubmitPipe } from "../jobs/submit/submit-stream.ts";
 import { OutputReplicator } from "../output/output-replicator.ts";
 import { readLocalOutput } from "../output/output-source.ts";
@@ -38,7 +39,7 @@ import { KeyedQueue } from "./keyed-queue.ts";
 import { Leadership } from "./leadership.ts";
 import { LongLivedCalls } from "./long-lived-calls.ts";
 import type { Method } from "./method.ts";
-import { METHODS, submitJobsMethod } from "./methods.ts";
+import { METHODS } from "./methods.ts";
 import { CallRates } from "./rate-limits.ts";
 
 /** Streams of a kind on one node; watchers are counted by the hub. */
@@ -222,7 +223,7 @@ function answered(
   method: Method,
   { caller, request }: { readonly caller: Caller; readonly request: Buffer },
 ): Promise<Result<Uint8Array, NlError>> {
-  if (method.place === "leader") return callAtLeader(context, method, { caller, request });
+  if (method.runsOn === "leader") return callAtLeader(context, method, { caller, request });
   if (!method.waits) return method.run(context, caller, request);
   return lasting.answer(asking, method.path, (current) => method.run(context, current, request));
 }

@@ -13,7 +13,7 @@ const answered = Buffer.from("answered");
 const method: Method = {
   path: ClusterService.getDigest.path,
   limitBytes: 100,
-  place: "leader",
+  runsOn: "leader",
   waits: false,
   run: () => Promise.resolve(ok(answered)),
 };

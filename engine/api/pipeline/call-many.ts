@@ -6,7 +6,7 @@ import { waitForQueueSpace } from "../jobs/submit/submit-job.ts";
 import { noteRejection } from "./admit-caller.ts";
 import { type Caller, rejectMethod } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
-import { BATCH_BYTES_MAX, type Method, method } from "./method.ts";
+import { type Method, method } from "./method.ts";
 
 const CALLS_MAX = 1_024;
 /** Half of what may wait for the log: calls of others find room beside them. */
@@ -14,23 +14,19 @@ const AT_ONCE = 128;
 
 /** Many calls of one of these methods in one: each is judged and answered on its own. */
 export const callMany = (methods: ReadonlyMap<string, Method>): Method =>
-  method(
-    CallsService.many,
-    { place: "leader", limitBytes: BATCH_BYTES_MAX },
-    async (context, caller, { method: path, requests }) => {
-      const one = methods.get(path);
-      if (one?.place !== "leader") return err(notForMany());
-      const rejection = rejectMethod(caller, path);
-      if (rejection !== null) return err(rejection);
-      if (requests.length > CALLS_MAX) return err(tooMany(requests.length));
-      const answers: ManyAnswer[] = [];
-      for (let at = 0; at < requests.length; at += AT_ONCE) {
-        const some = requests.slice(at, at + AT_ONCE);
-        answers.push(...(await Promise.all(some.map((bytes) => ask(context, caller, one, bytes)))));
-      }
-      return ok({ answers });
-    },
-  );
+  method(CallsService.many, async (context, caller, { method: path, requests }) => {
+    const one = methods.get(path);
+    if (one?.runsOn !== "leader") return err(notForMany());
+    const rejection = rejectMethod(caller, path);
+    if (rejection !== null) return err(rejection);
+    if (requests.length > CALLS_MAX) return err(tooMany(requests.length));
+    const answers: ManyAnswer[] = [];
+    for (let at = 0; at < requests.length; at += AT_ONCE) {
+      const some = requests.slice(at, at + AT_ONCE);
+      answers.push(...(await Promise.all(some.map((bytes) => ask(context, caller, one, bytes)))));
+    }
+    return ok({ answers });
+  });
 
 async function ask(
   context: ApiContext,

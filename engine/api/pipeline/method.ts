@@ -1,64 +1,50 @@
+import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import {
+  DEFAULT_REQUEST_BYTES,
+  OPERATIONS_BY_PATH,
+  type Operation,
+} from "../../model/operations.ts";
 import type { Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 
-/** Largest request of an ordinary call. */
-export const CALL_BYTES_MAX = 256 * 1024;
-/** With the frame of a hop around it, still within the server's own limit of 4 MiB. */
-export const BATCH_BYTES_MAX = 4 * 1024 * 1024 - 4 * 1024;
-
-/** One call with one answer. */
-export type Operation<Req, Res> = (
+type Handler<Req, Res> = (
   context: ApiContext,
   caller: Caller,
   request: Req,
 ) => Promise<Result<Res, NlError>>;
 
-/** The generated half of a method: its name and its codec, as the server needs them. */
+/** The parts of a generated method definition that the server needs. */
 type Rpc<Req, Res> = {
   readonly path: string;
   readonly requestDeserialize: (bytes: Buffer) => Req;
   readonly responseSerialize: (response: Res) => Buffer;
 };
 
-/** A method as every translation of the API serves it: bytes in, bytes out. */
+/** A unary operation with its handler, in the form that every transport calls: bytes in, bytes out. */
 export type Method = {
   readonly path: string;
-  /** Checked before anything is decoded. */
+  readonly runsOn: Operation["runsOn"];
+  /** Checked before the request is decoded. */
   readonly limitBytes: number;
-  /** `leader`: answered by the leader, one hop away at most. `here`: by any node. */
-  readonly place: "leader" | "here";
-  /** It may wait for long: when its caller may not make it any more, it ends. */
   readonly waits: boolean;
-  readonly run: (
-    context: ApiContext,
-    caller: Caller,
-    request: Buffer,
-  ) => Promise<Result<Uint8Array, NlError>>;
+  readonly run: Handler<Buffer, Uint8Array>;
 };
 
-type Traits = {
-  readonly limitBytes?: number;
-  readonly place: "leader" | "here";
-  readonly waits?: boolean;
-};
-
-/** Joins a generated method with the operation that answers it. */
-export function method<Req, Res>(
-  rpc: Rpc<Req, Res>,
-  traits: Traits,
-  operation: Operation<Req, Res>,
-): Method {
+/** Binds a handler to the RPC's row in the table of operations. */
+export function method<Req, Res>(rpc: Rpc<Req, Res>, handler: Handler<Req, Res>): Method {
+  const operation = OPERATIONS_BY_PATH.get(rpc.path);
+  assert(operation !== undefined, `${rpc.path} has no row in engine/model/operations.ts`);
   return {
     path: rpc.path,
-    limitBytes: traits.limitBytes ?? CALL_BYTES_MAX,
-    place: traits.place,
-    waits: traits.waits ?? false,
+    runsOn: operation.runsOn,
+    limitBytes: operation.limitBytes ?? DEFAULT_REQUEST_BYTES,
+    waits: operation.waits ?? false,
     run: async (context, caller, request) => {
       const decoded = decode(rpc, request);
       if (!decoded.ok) return decoded;
-      const answer = await operation(context, caller, decoded.value);
+      const answer = await handler(context, caller, decoded.value);
       return answer.ok ? ok(rpc.responseSerialize(answer.value)) : answer;
     },
   };
@@ -68,7 +54,7 @@ function decode<Req, Res>(rpc: Rpc<Req, Res>, bytes: Buffer): Result<Req, NlErro
   try {
     return ok(rpc.requestDeserialize(bytes));
   } catch (error) {
-    // The bytes come from outside: that they do not decode is the caller's doing, not a bug.
+    // The bytes are external input, so a decoding failure is the caller's error, not a bug.
     return err(
       nlError(
         "invalid_argument",

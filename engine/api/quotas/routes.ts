@@ -26,8 +26,6 @@ const HOUR_MILLIS = 3_600_000;
 
 export const QUOTA_ROUTES: readonly Route[] = [
   translated(SharesService.listUsage, {
-    verb: "get",
-    path: "/v1/usage",
     summary: "What jobs have had, by day",
     query: z.strictObject({
       since: since.optional().describe("from the day of this time on"),
@@ -45,16 +43,12 @@ export const QUOTA_ROUTES: readonly Route[] = [
     }),
   }),
   translated(SharesService.listQuotas, {
-    verb: "get",
-    path: "/v1/quotas",
     summary: "What users may have at a time",
     request: () => ({}),
     answer: z.looseObject({ quotas: z.array(quota) }),
     show: (response) => response,
   }),
   translated(SharesService.setQuota, {
-    verb: "post",
-    path: "/v1/quotas/{id}",
     summary: "Limit a user, or * for everybody",
     body: z.strictObject({ running: limit, jobs: limit, share: limit }),
     request: ({ id, body }) => ({ user: id, ...body }),

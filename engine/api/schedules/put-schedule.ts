@@ -36,9 +36,6 @@ import { rejectOverLimit } from "../quotas/record-limits.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { whenOf, withDefaults } from "./schedule-message.ts";
 
-/** A log entry holds 512 KiB. */
-export const SCHEDULE_BYTES_MAX = 480 * 1024;
-
 type PutSchedule = Extract<ScheduleCommand, { kind: "put-schedule" }>;
 
 /** Runs at the leader, which chooses the first instant. What is there already costs no entry. */

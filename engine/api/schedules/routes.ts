@@ -13,6 +13,7 @@ import {
   IDEMPOTENCY_KEY,
   json,
   type Route,
+  routeOf,
   translated,
 } from "../http/route.ts";
 import { templatesFor, typedDocument } from "../templates/typed-document.ts";
@@ -43,16 +44,12 @@ const put = z.looseObject({
 
 export const SCHEDULE_ROUTES: readonly Route[] = [
   translated(SchedulesService.listSchedules, {
-    verb: "get",
-    path: "/v1/schedules",
     summary: "Schedules, and when they come next",
     request: () => ({}),
     answer: z.looseObject({ schedules: z.array(schedule), index: z.number() }),
     show: ({ schedules, index }) => ({ schedules: schedules.map(scheduleRecord), index }),
   }),
   translated(SchedulesService.getSchedule, {
-    verb: "get",
-    path: "/v1/schedules/{id}",
     summary: "One, with its history and next times",
     query: z.strictObject({ next: count(NEXT_MAX).default(0) }),
     request: ({ id, query }) => ({ name: id, nextCount: query.next, after: 0 }),
@@ -63,10 +60,8 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
     }),
   }),
   {
-    verb: "post",
-    path: "/v1/schedules/{id}",
+    ...routeOf(SchedulesService.putSchedule),
     summary: "Create or change a schedule",
-    serves: [SchedulesService.putSchedule.path],
     query: putQuery,
     body: {
       "application/yaml": z.string().describe("as it stands in a file under its name"),
@@ -76,8 +71,6 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
     handle: putSchedule,
   },
   translated(SchedulesService.removeSchedule, {
-    verb: "delete",
-    path: "/v1/schedules/{id}",
     summary: "Remove it; its jobs go on",
     request: ({ id }) => ({ name: id }),
     answer: done,
@@ -85,8 +78,7 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
   }),
   ...([true, false] as const).map((paused) =>
     translated(SchedulesService.pauseSchedule, {
-      verb: "post",
-      path: `/v1/schedules/{id}/${paused ? "pause" : "resume"}`,
+      suffix: paused ? "/pause" : "/resume",
       summary: paused ? "Start nothing until it is resumed" : "Go on",
       request: ({ id }) => ({ name: id, paused }),
       answer: done,
@@ -94,8 +86,6 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
     }),
   ),
   translated(SchedulesService.runSchedule, {
-    verb: "post",
-    path: "/v1/schedules/{id}/run",
     summary: "Start its jobs now",
     header: IDEMPOTENCY_KEY,
     request: ({ id, newId }) => ({ name: id, jobId: newId }),

@@ -4,7 +4,7 @@ import { SECRET_BYTES_MAX } from "../../model/job-spec.ts";
 import { queryOf, readBytes, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import { done } from "../http/records-schema.ts";
-import { type Call, callApi, json, type Route, translated } from "../http/route.ts";
+import { type Call, callApi, json, type Route, routeOf, translated } from "../http/route.ts";
 
 const users = z
   .string()
@@ -23,26 +23,20 @@ const secret = z.looseObject({
 /** Values come in as a body, byte by byte what they are, and never go out. */
 export const SECRET_ROUTES: readonly Route[] = [
   translated(SecretsService.listSecrets, {
-    verb: "get",
-    path: "/v1/secrets",
     summary: "The secrets you may use, without values",
     request: () => ({}),
     answer: z.looseObject({ secrets: z.array(secret), index: z.number() }),
     show: (response) => response,
   }),
   {
-    verb: "post",
-    path: "/v1/secrets/{id}",
+    ...routeOf(SecretsService.setSecret),
     summary: "Keep a value for jobs",
-    serves: [SecretsService.setSecret.path],
     query: setQuery,
     body: { "application/octet-stream": z.string().describe("the value, as it is") },
     answer: { "application/json": done.extend({ existed: z.boolean() }) },
     handle: set,
   },
   translated(SecretsService.removeSecret, {
-    verb: "delete",
-    path: "/v1/secrets/{id}",
     summary: "Forget a secret",
     request: ({ id }) => ({ name: id }),
     answer: done,

@@ -1,5 +1,4 @@
 import { z } from "zod";
-import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { type Template, TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import { fromFailure } from "../../model/error-code.ts";
 import { chosenId } from "../http/chosen-id.ts";
@@ -13,6 +12,7 @@ import {
   json,
   NOTHING,
   type Route,
+  routeOf,
   translated,
 } from "../http/route.ts";
 import { submitAll } from "../jobs/submit/read-submission.ts";
@@ -40,26 +40,20 @@ const DOCUMENT_BYTES_MAX = 256 * 1024;
 
 export const TEMPLATE_ROUTES: readonly Route[] = [
   translated(TemplatesService.listTemplates, {
-    verb: "get",
-    path: "/v1/templates",
     summary: "Job files with parameters",
     request: () => ({}),
     answer: z.looseObject({ templates: z.array(template), index: z.number() }),
     show: ({ templates, index }) => ({ templates: templates.map(withoutDefinition), index }),
   }),
   translated(TemplatesService.getTemplate, {
-    verb: "get",
-    path: "/v1/templates/{id}",
     summary: "One template, NAME or NAME@VERSION",
     request: ({ id }) => ({ name: id }),
     answer: template.extend({ definition: z.looseObject({}) }),
     show: (found) => ({ ...found, definition: JSON.parse(found.definition) as unknown }),
   }),
   {
-    verb: "post",
-    path: "/v1/templates/{id}",
+    ...routeOf(TemplatesService.putTemplate),
     summary: "Keep a template, as YAML or JSON",
-    serves: [TemplatesService.putTemplate.path],
     query: NOTHING,
     body: {
       "application/json": z.looseObject({ parameters: z.array(parameter.partial()).optional() }),
@@ -71,18 +65,14 @@ export const TEMPLATE_ROUTES: readonly Route[] = [
     handle: put,
   },
   translated(TemplatesService.removeTemplate, {
-    verb: "delete",
-    path: "/v1/templates/{id}",
     summary: "Forget a template",
     request: ({ id }) => ({ name: id }),
     answer: done,
     show: (response) => response,
   }),
   {
-    verb: "post",
-    path: "/v1/templates/{id}/jobs",
+    ...routeOf(TemplatesService.renderTemplate),
     summary: "Submit a job by a template",
-    serves: [TemplatesService.renderTemplate.path, JobsService.submitNewer.path],
     header: IDEMPOTENCY_KEY,
     query: z.looseObject({}).describe("its parameters, by their names"),
     body: {

@@ -2,17 +2,15 @@ import { z } from "zod";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { nlError } from "../../model/error-code.ts";
 import { problemResponse } from "../http/problem.ts";
-import { type Call, callApi, json, NOTHING, type Route } from "../http/route.ts";
+import { type Call, callApi, json, NOTHING, type Route, routeOf } from "../http/route.ts";
 
 const CHUNK_BYTES_MAX = 1024 * 1024;
 
 export const uploadRoute: Route = {
-  verb: "post",
-  path: "/v1/uploads/{id}",
+  ...routeOf(JobsService.putUpload),
   query: NOTHING,
   summary:
     "A directory for jobs, as a tar; {id} is its SHA-256 in hex, and what a spec calls `upload`",
-  serves: [JobsService.putUpload.path],
   body: { "application/x-tar": z.string().describe("the tar, with its length beforehand") },
   answer: {
     "application/json": z.looseObject({

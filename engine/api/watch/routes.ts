@@ -5,7 +5,7 @@ import type { NlError } from "../../model/error-code.ts";
 import { jobDetail, jobRecord } from "../../records/job-record.ts";
 import { count, flag, queryOf, validate } from "../http/input.ts";
 import { problemOf, problemResponse } from "../http/problem.ts";
-import { type Call, LAST_EVENT_ID, type Route } from "../http/route.ts";
+import { type Call, LAST_EVENT_ID, type Route, routeOf } from "../http/route.ts";
 import { EVENT_HEADERS, EVENTS_TYPE, resumePoint, sentEvent } from "../http/sent-event.ts";
 import type { SharedFrame } from "./frames.ts";
 import type { WatchSink } from "./subscriber.ts";
@@ -26,13 +26,11 @@ const QUERY = z.strictObject({
 });
 
 export const watchRoute: Route = {
-  verb: "get",
-  path: "/v1/watch",
+  ...routeOf(WatchService.watch),
   query: QUERY,
   body: {},
   header: LAST_EVENT_ID,
   summary: "What is there, then every change, as events; it resumes on any node",
-  serves: [WatchService.watch.path],
   answer: {
     [EVENTS_TYPE]: z
       .string()

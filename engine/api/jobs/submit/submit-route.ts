@@ -4,7 +4,7 @@ import { fromFailure, nlError } from "../../../model/error-code.ts";
 import { jobDocument } from "../../http/documents-schema.ts";
 import { flag, invalid, queryOf, readText, validate } from "../../http/input.ts";
 import { problemResponse } from "../../http/problem.ts";
-import { type Call, IDEMPOTENCY_KEY, json, type Route } from "../../http/route.ts";
+import { type Call, IDEMPOTENCY_KEY, json, type Route, routeOf } from "../../http/route.ts";
 import { readSubmission, submitAll } from "./read-submission.ts";
 import { isLines, submitLines } from "./submit-lines.ts";
 
@@ -15,17 +15,10 @@ const QUERY = z.strictObject({
 });
 
 export const submitRoute: Route = {
-  verb: "post",
-  path: "/v1/jobs",
+  ...routeOf(JobsService.submitJob),
   query: QUERY,
   header: IDEMPOTENCY_KEY,
   summary: "Submit a job, as a YAML or JSON document; many as JSON lines",
-  serves: [
-    JobsService.submitJob.path,
-    JobsService.submitJobs.path,
-    JobsService.submitNewer.path,
-    JobsService.submitStream.path,
-  ],
   body: {
     "application/json": jobDocument.extend({
       id: z.string().optional().describe("of your own choice: the same again makes no second job"),

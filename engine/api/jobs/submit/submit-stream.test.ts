@@ -9,9 +9,9 @@ import { nodeInfo } from "../../../state/testing/test-cluster.ts";
 import { createApi } from "../../pipeline/api.ts";
 import type { Caller } from "../../pipeline/caller.ts";
 import { overloaded } from "../../pipeline/errors.ts";
-import { submitJobsMethod } from "../../pipeline/methods.ts";
 import { FakeNode } from "../../testing/fake-node.ts";
 import { specOf, value } from "../../testing/live-cluster.ts";
+import { submitJobsMethod } from "../methods.ts";
 import { SubmitPipe } from "./submit-stream.ts";
 
 const spec = encodeSpec(specOf("hold"));
