@@ -64,7 +64,7 @@ import type { ClusterEvent } from "../../proto/gen/nl/v1/watch.ts";
 import type { Result } from "../lib/result.ts";
 import type { NlError } from "../model/error-code.ts";
 import type { JobId } from "../model/ids.ts";
-import type { SubmittedSpec } from "../model/job-spec.ts";
+import type { SubmittedSpec } from "../model/job-fields/spec-defaults.ts";
 import type { ScheduleCalls } from "./calls/schedules.ts";
 import type { TemplateCalls } from "./calls/templates.ts";
 

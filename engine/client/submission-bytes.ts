@@ -3,7 +3,7 @@ import { JobsService, SubmitJobRequest } from "../../proto/gen/nl/v1/jobs.ts";
 import { asBuffer } from "../lib/as-buffer.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
-import { levelOfSpec, withDefaults } from "../model/job-spec.ts";
+import { levelOfSpec, withDefaults } from "../model/job-fields/spec-defaults.ts";
 import { specToMessage } from "../model/wire/spec-message.ts";
 import type { Submission } from "./client.ts";
 

@@ -72,7 +72,12 @@ export type JobSpec = {
 };
 
 export const PLACEMENTS = [
-  ...(["least-loaded", "round-robin", "random", "capacity-aware", "binpack", "spread"] as const),
+  "least-loaded",
+  "round-robin",
+  "random",
+  "capacity-aware",
+  "binpack",
+  "spread",
 ] as const;
 export type Placement = (typeof PLACEMENTS)[number];
 
@@ -158,101 +163,6 @@ export type RetryPolicy = {
 
 /** Jobs that name no image run in this one, unless their node is set to another. */
 export const DEFAULT_IMAGE = "alpine:latest";
-
-export const SPEC_DEFAULTS = {
-  driver: "auto",
-  resources: { cpuMillis: 500, memoryBytes: 256 * 1024 * 1024, pids: 128 },
-  timeoutMillis: 3_600_000,
-  startTimeoutMillis: 600_000,
-  killGraceMillis: 10_000,
-  retries: { count: 0, backoffMillis: 5_000, maxBackoffMillis: 300_000, onExit: [], notOnExit: [] },
-  onLost: "rerun",
-  once: false,
-  priority: 50,
-  outputKeepBytes: 32 * 1024 * 1024,
-  entrypoint: [],
-  workdir: "",
-  user: "",
-  network: "none",
-  tmpBytes: 0,
-  pull: "missing",
-  stdin: "",
-  interactive: false,
-  held: false,
-  files: [],
-  upload: "",
-  volumes: [],
-  secrets: [],
-  artifacts: [],
-  devices: [],
-  gpus: "",
-  result: "",
-  notify: [],
-  require: [],
-  prefer: [],
-  placement: "",
-  after: [],
-  array: null,
-  concurrency: null,
-} as const satisfies Partial<JobSpec>;
-
-/** The default never shortens the backoff that was asked for. */
-export const defaultMaxBackoffMillis = (backoffMillis: number): number =>
-  Math.max(SPEC_DEFAULTS.retries.maxBackoffMillis, backoffMillis);
-
-/**
- * The feature level that brought a field; the others are as old as nl. A spec that uses one goes to
- * clusters of that level only, and is never sent to who would drop it.
- */
-const FIELD_LEVELS = {
-  entrypoint: 2,
-  workdir: 2,
-  user: 2,
-  network: 2,
-  tmpBytes: 2,
-  pull: 2,
-  stdin: 2,
-  interactive: 2,
-  held: 2,
-  files: 2,
-  upload: 2,
-  volumes: 2,
-  secrets: 2,
-  artifacts: 2,
-  devices: 2,
-  gpus: 2,
-  result: 3,
-  notify: 3,
-  require: 3,
-  prefer: 3,
-  placement: 3,
-  after: 3,
-  array: 3,
-  concurrency: 3,
-} as const satisfies Partial<Record<keyof JobSpec, number>>;
-
-const NEWER_FIELDS = Object.keys(FIELD_LEVELS) as (keyof typeof FIELD_LEVELS)[];
-
-/** What a client program passes: it may have been written before the newer fields existed. */
-export type SubmittedSpec = Omit<JobSpec, keyof typeof FIELD_LEVELS> &
-  Partial<Pick<JobSpec, keyof typeof FIELD_LEVELS>>;
-
-export function withDefaults(spec: SubmittedSpec): JobSpec {
-  const missing = NEWER_FIELDS.filter((field) => spec[field] === undefined);
-  const defaults = Object.fromEntries(missing.map((field) => [field, SPEC_DEFAULTS[field]]));
-  return (missing.length === 0 ? spec : { ...spec, ...defaults }) as JobSpec;
-}
-
-/** The lowest feature level of a cluster that understands all of a spec. */
-export function levelOfSpec(spec: Pick<JobSpec, keyof typeof FIELD_LEVELS>): number {
-  let level = 1;
-  for (const field of NEWER_FIELDS) {
-    const value = spec[field];
-    const isDefault = Array.isArray(value) ? value.length === 0 : value === SPEC_DEFAULTS[field];
-    if (!isDefault) level = Math.max(level, FIELD_LEVELS[field]);
-  }
-  return level;
-}
 
 /** The names of all that it may use. */
 export const secretsOf = ({ secrets, notify }: Pick<JobSpec, "secrets" | "notify">) => [

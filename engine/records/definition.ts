@@ -1,144 +1,98 @@
 import type { JobSpec } from "../../proto/gen/nl/v1/spec.ts";
-import { defaultMaxBackoffMillis, SPEC_DEFAULTS } from "../model/job-spec.ts";
+import {
+  defaultAmong,
+  type Field,
+  type Fields,
+  isNumeric,
+  type Values,
+} from "../model/job-fields/field.ts";
+import type { CustomKey } from "../model/job-fields/field-list.ts";
+import { formatNumber } from "../model/job-fields/format-value.ts";
+import { JOB_FIELDS } from "../model/job-fields/job-fields.ts";
 import { REDACTED } from "../model/redacted.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
-
 /**
- * A spec as a job file has it, for `nl submit -f` and `nl apply` to take back. What has its default
- * is left out. What only its owner may see reads `(hidden)`, which no submission takes.
+ * A spec as a job file, which `nl submit -f` and `nl apply` accept. Default values are omitted. Values
+ * that only the owner may see read `(hidden)`, which submission rejects.
  */
-export function definitionOf(spec: JobSpec): Fields {
-  return said({
-    name: spec.name,
-    ...commandOf(spec.command),
-    image: spec.image,
-    driver: spec.driver === SPEC_DEFAULTS.driver ? "" : spec.driver,
-    env: spec.env,
-    resources: resourcesOf(spec),
-    timeout: duration(spec.timeoutMillis, SPEC_DEFAULTS.timeoutMillis),
-    start_timeout: duration(spec.startTimeoutMillis, SPEC_DEFAULTS.startTimeoutMillis),
-    kill_grace: duration(spec.killGraceMillis, SPEC_DEFAULTS.killGraceMillis),
-    retries: retriesOf(spec),
-    on_lost: spec.onLost === SPEC_DEFAULTS.onLost ? "" : spec.onLost,
-    // A job whose input was streamed starts once for that alone.
-    once: spec.once && !spec.interactive,
-    ...(spec.priority === SPEC_DEFAULTS.priority ? {} : { priority: spec.priority }),
-    labels: spec.labels,
-    output_keep: size(spec.outputKeepBytes, SPEC_DEFAULTS.outputKeepBytes),
-    ...placeOf(spec),
-    ...othersOf(spec),
-  });
+export function definitionOf(spec: JobSpec): Values {
+  // Streamed input implies `once`, so the user did not set it.
+  return printFields(JOB_FIELDS, spec.interactive ? { ...spec, once: false } : { ...spec });
 }
 
-/** A priority of 0 says something; an empty text, list or mapping does not. */
-function said(fields: Fields): Fields {
-  const kept = Object.entries(fields).filter(([name, value]) => {
-    if (value === undefined || value === "" || value === false) return false;
-    if (name === "entrypoint") return Array.isArray(value) && value.length > 0;
-    return typeof value !== "object" || value === null || Object.keys(value).length > 0;
-  });
-  return Object.fromEntries(kept);
+function printFields(fields: Fields, message: Values): Values {
+  const printed: Record<string, unknown> = {};
+  for (const [key, field] of Object.entries(fields)) {
+    if (field.name === undefined) continue;
+    const value = printField(key, field, message);
+    if (isEmpty(value)) continue;
+    printed[key === "command" && typeof value === "string" ? "run" : field.name] = value;
+  }
+  return printed;
 }
 
-const commandOf = (command: readonly string[]): Fields => {
-  const [shell, flags, line] = command;
-  const isLine = command.length === 3 && shell === "sh" && flags === "-ec";
-  return isLine && line?.trim() !== "" ? { run: line } : { command };
+/** Returns undefined for a default value. */
+function printField(key: string, field: Field, message: Values): unknown {
+  const value = message[key];
+  if (field.type === "group") {
+    const members = field.isFlatOnWire ? message : (value as Values | undefined);
+    return members && printFields(field.fields, members);
+  }
+  if (value === undefined) return undefined;
+  if (field.type === "custom") return CUSTOM_PRINTERS[key as CustomKey](value as never);
+  if (!isNumeric(field)) return value === field.default ? undefined : value;
+  const isDefault =
+    value === defaultAmong(field, message) || (value === 0 && field.level !== undefined);
+  return isDefault ? undefined : formatNumber(field.type, value as number);
+}
+
+/** The number 0 is a value; empty text, lists and mappings are not. */
+const isEmpty = (value: unknown): boolean =>
+  typeof value === "object" && value !== null
+    ? Object.keys(value).length === 0
+    : value === undefined || value === "";
+
+const withoutEmpty = (values: Values): Values =>
+  Object.fromEntries(Object.entries(values).filter(([, value]) => !isEmpty(value)));
+
+/** How job files write the fields of type `custom`. */
+const CUSTOM_PRINTERS: {
+  readonly [Key in CustomKey]: (value: NonNullable<JobSpec[Key]>) => unknown;
+} = {
+  command: (command) => {
+    const [shell, flags, script] = command;
+    const isScript = command.length === 3 && shell === "sh" && flags === "-ec";
+    return isScript && script?.trim() !== "" ? script : command;
+  },
+  stdin: contentOf,
+  files: (files) =>
+    Object.fromEntries(
+      files.map(({ path, content, executable }) => {
+        const given = contentOf(content);
+        if (!executable) return [path, given];
+        return [path, { ...(typeof given === "string" ? { text: given } : given), executable }];
+      }),
+    ),
+  volumes: (volumes) =>
+    volumes.map(({ source, target, readOnly }) => `${source}:${target}${readOnly ? ":ro" : ""}`),
+  secrets: (secrets) =>
+    secrets.map(({ name, variable }) => (variable === "" ? name : `${name}:${variable}`)),
+  notify: (notify) =>
+    notify.map(({ to, when, secret }) =>
+      when === "failure" && secret === "" ? to : withoutEmpty({ to, when, secret }),
+    ),
+  after: (after) => after.map(({ job, when }) => (when === "success" ? job : { job, when })),
+  array: ({ count, items, maxParallel, only }) =>
+    withoutEmpty({
+      count: items.length === 0 ? count : undefined,
+      items,
+      max_parallel: maxParallel === 0 ? undefined : maxParallel,
+      only,
+    }),
+  concurrency: (concurrency) => (concurrency.overlap === "queue" ? concurrency.key : concurrency),
 };
 
-function resourcesOf({ cpuMillis, memoryBytes, pids }: JobSpec): Fields {
-  const { resources } = SPEC_DEFAULTS;
-  return said({
-    ...(cpuMillis === resources.cpuMillis ? {} : { cpu: cpuMillis / 1_000 }),
-    memory: size(memoryBytes, resources.memoryBytes),
-    ...(pids === resources.pids ? {} : { pids }),
-  });
-}
-
-function retriesOf({ retries }: JobSpec): Fields {
-  if (retries === undefined) return {};
-  const { count, backoffMillis, maxBackoffMillis, onExit, notOnExit } = retries;
-  return said({
-    ...(count === 0 ? {} : { count }),
-    backoff: duration(backoffMillis, SPEC_DEFAULTS.retries.backoffMillis),
-    max_backoff: duration(maxBackoffMillis, defaultMaxBackoffMillis(backoffMillis)),
-    on_exit: onExit,
-    not_on_exit: notOnExit,
-  });
-}
-
-const placeOf = (spec: JobSpec): Fields => ({
-  entrypoint: spec.entrypoint,
-  workdir: spec.workdir,
-  user: spec.user,
-  network: spec.network,
-  tmp: size(spec.tmpBytes, 0),
-  pull: spec.pull,
-  stdin: contentOf(spec.stdin),
-  files: Object.fromEntries(
-    spec.files.map(({ path, content, executable }) => {
-      const given = contentOf(content);
-      if (!executable) return [path, given];
-      return [path, { ...(typeof given === "string" ? { text: given } : given), executable }];
-    }),
-  ),
-  upload: spec.upload,
-  volumes: spec.volumes.map(({ source, target, readOnly }) =>
-    [source, target, ...(readOnly ? ["ro"] : [])].join(":"),
-  ),
-  secrets: spec.secrets.map(({ name, variable }) =>
-    variable === "" ? name : `${name}:${variable}`,
-  ),
-  artifacts: spec.artifacts,
-  result: spec.result,
-  devices: spec.devices,
-  gpus: spec.gpus,
-  require: spec.require,
-  prefer: spec.prefer,
-  placement: spec.placement,
-});
-
-const othersOf = ({ notify, after, array, concurrency }: JobSpec): Fields => ({
-  notify: notify.map(({ to, when, secret }) =>
-    when === "failure" && secret === "" ? to : said({ to, when, secret }),
-  ),
-  after: after.map(({ job, when }) => (when === "success" ? job : { job, when })),
-  array:
-    array === undefined
-      ? undefined
-      : said({
-          ...(array.items.length === 0 ? { count: array.count } : {}),
-          items: array.items,
-          ...(array.maxParallel === 0 ? {} : { max_parallel: array.maxParallel }),
-          only: array.only,
-        }),
-  concurrency:
-    concurrency === undefined || concurrency.overlap !== "queue" ? concurrency : concurrency.key,
-});
-
-const UNITS = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000 } as const;
-
-/** Exactly, in the largest unit; undefined: it has its default. */
-function duration(millis: number, normal: number): string | undefined {
-  if (millis === normal) return undefined;
-  for (const [unit, length] of Object.entries(UNITS)) {
-    if (millis > 0 && millis % length === 0) return `${millis / length}${unit}`;
-  }
-  return `${millis}ms`;
-}
-
-const SIZES = { Gi: 1_024 ** 3, Mi: 1_024 ** 2, Ki: 1_024 } as const;
-
-function size(bytes: number, normal: number): string | number | undefined {
-  if (bytes === normal) return undefined;
-  for (const [unit, length] of Object.entries(SIZES)) {
-    if (bytes > 0 && bytes % length === 0) return `${bytes / length}${unit}`;
-  }
-  return bytes;
-}
-
-/** Text where it is text. */
+/** Prints valid UTF-8 as text and anything else as base64. */
 function contentOf(base64: string): string | { readonly base64: string } {
   if (base64 === "" || base64 === REDACTED) return base64;
   const bytes = Buffer.from(base64, "base64");

@@ -2,7 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AttemptId } from "../../engine/model/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../engine/model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../engine/model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../engine/model/job-spec.ts";
 import {
   EMPTY_SANDBOX,
   type ExecLaunch,

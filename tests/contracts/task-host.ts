@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import type { Result } from "../../engine/lib/result.ts";
 import { type AttemptId, attemptId, type JobId } from "../../engine/model/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../engine/model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../engine/model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../engine/model/job-spec.ts";
 import type {
   Lease,
   StopReason,

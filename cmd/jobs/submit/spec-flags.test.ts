@@ -39,7 +39,7 @@ describe("specFlags", () => {
 
   test("what the help calls the default is the default", () => {
     const defaults = Object.entries(SPEC_ARGS).flatMap(([flag, { description }]) => {
-      const [, value] = /\(default ([^)]+)\)/.exec(description) ?? [];
+      const [, value] = /\(default ([^)]+)\)/.exec(description ?? "") ?? [];
       return value === undefined ? [] : [[flag, value] as const];
     });
     const job = plainSpec(["true"]);

@@ -1,6 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import type { JobId } from "../../model/ids.ts";
-import { SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { elementId } from "../../state/flows/element-id.ts";
 import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { job, TestCluster } from "../../state/testing/test-cluster.ts";

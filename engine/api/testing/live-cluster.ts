@@ -11,7 +11,8 @@ import {
   type PeerId,
   type UnixMillis,
 } from "../../model/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import {
   type CompatSettings,
   defaultNodeConfig,

@@ -1,6 +1,6 @@
 import { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { type SubmittedSpec, withDefaults } from "../../model/job-spec.ts";
+import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { Client } from "../client.ts";
 import { ONE_OF_MANY, READ, type UnaryCalls, WRITE } from "../unary-calls.ts";

@@ -1,5 +1,6 @@
 import type { JobId } from "../../model/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 
 /** What the tests of the client submit. */
 export const jobId = "aaaaaaaaaaaa" as JobId;

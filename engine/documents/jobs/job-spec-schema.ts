@@ -1,125 +1,31 @@
-import { z } from "zod";
+import type { z } from "zod";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import {
-  DRIVERS,
-  defaultMaxBackoffMillis,
-  type JobSpec,
-  NETWORKS,
-  ON_LOST,
-  PLACEMENTS,
-  PULLS,
-  SPEC_DEFAULTS,
-  type SpecFile,
-} from "../../model/job-spec.ts";
+  defaultAmong,
+  type Field,
+  type Fields,
+  isNumeric,
+  type Values,
+} from "../../model/job-fields/field.ts";
+import type { CustomKey } from "../../model/job-fields/field-list.ts";
+import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import type { Written } from "../document-error.ts";
-import { parseDuration } from "../durations.ts";
-import { parseCpu, parseSize } from "../sizes.ts";
+import { CUSTOM_SYNTAX } from "./custom-syntax.ts";
+import { FIELD_DESCRIPTIONS } from "./field-descriptions.ts";
+import { jobFileSchema } from "./job-file-schema.ts";
+import { NUMBER_PARSERS } from "./number-parsers.ts";
 import { nameOfProgram } from "./plain-spec.ts";
-import { parseRelations } from "./relation-syntax.ts";
-import { parseSecret, parseVolume, toBase64 } from "./sandbox-syntax.ts";
 import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 import { validateSpec } from "./spec-rules.ts";
 
 /**
- * The shape of a job spec as people write it in YAML and JSON. Importing zod costs 58 ms: load this
- * module only when there is a document to read. What the values may be stands in `spec-rules.ts`,
- * which the server asks as well.
+ * Parses job files. Importing zod costs 58 ms, so load this module only when there is a document to
+ * read. The values are validated in `spec-rules.ts`, which the server runs as well.
  */
 
-/** A value with units: `parse` says what it means, or in one sentence why it means nothing. */
-const parsed = (parse: (value: unknown) => Result<number, string>) =>
-  z.unknown().transform((value, context) => {
-    const result = parse(value);
-    if (result.ok) return result.value;
-    context.addIssue({ code: "custom", message: result.error });
-    return z.NEVER;
-  });
-
-const duration = (millis: number) => parsed(parseDuration).default(millis);
-const texts = z.record(z.string(), z.string()).default({});
-const exitCodes = z.array(z.number()).default([]);
-const defaults = SPEC_DEFAULTS;
-
-const resources = z.strictObject({
-  cpu: parsed(parseCpu).default(defaults.resources.cpuMillis),
-  memory: parsed(parseSize).default(defaults.resources.memoryBytes),
-  pids: z.number().default(defaults.resources.pids),
-});
-
-const retries = z.strictObject({
-  count: z.number().default(defaults.retries.count),
-  backoff: duration(defaults.retries.backoffMillis),
-  max_backoff: parsed(parseDuration).optional(),
-  on_exit: exitCodes,
-  not_on_exit: exitCodes,
-});
-
-const words = z.array(z.string()).default([]);
-
-/** `[gpu=a100]`, or `{gpu: a100}`. */
-const nodeLabels = z
-  .union([z.array(z.string()), z.record(z.string(), z.string())])
-  .transform((labels) =>
-    Array.isArray(labels)
-      ? labels
-      : Object.entries(labels).map(([key, value]) => (value === "" ? key : `${key}=${value}`)),
-  )
-  .default([]);
-
-const file = z.union([
-  z.string(),
-  z.strictObject({
-    text: z.string().optional(),
-    base64: z.string().optional(),
-    executable: z.boolean().default(false),
-  }),
-]);
-
-const jobSpecDocument = z.strictObject({
-  name: z.string().optional(),
-  command: z.array(z.string()).optional(),
-  run: z.string().optional(),
-  image: z.string().default(""),
-  driver: z.enum(DRIVERS).default(defaults.driver),
-  env: texts,
-  resources: resources.prefault({}),
-  timeout: duration(defaults.timeoutMillis),
-  start_timeout: duration(defaults.startTimeoutMillis),
-  kill_grace: duration(defaults.killGraceMillis),
-  retries: z
-    .preprocess((value) => (typeof value === "number" ? { count: value } : value), retries)
-    .prefault({}),
-  on_lost: z.enum(ON_LOST).default(defaults.onLost),
-  once: z.boolean().default(defaults.once),
-  priority: z.number().default(defaults.priority),
-  labels: texts,
-  output_keep: parsed(parseSize).default(defaults.outputKeepBytes),
-  entrypoint: words,
-  workdir: z.string().default(defaults.workdir),
-  user: z.string().default(defaults.user),
-  network: z.enum(NETWORKS).default(defaults.network),
-  tmp: parsed(parseSize).default(defaults.tmpBytes),
-  pull: z.enum(PULLS).default(defaults.pull),
-  stdin: z.union([z.string(), z.strictObject({ base64: z.string() })]).default(""),
-  files: z.record(z.string(), file).default({}),
-  upload: z.string().default(""),
-  volumes: words,
-  secrets: words,
-  artifacts: words,
-  devices: words,
-  gpus: z.string().default(""),
-  result: z.string().default(""),
-  notify: z.unknown().optional(),
-  require: nodeLabels,
-  prefer: nodeLabels,
-  placement: z.enum(["", ...PLACEMENTS]).default(""),
-  after: z.unknown().optional(),
-  array: z.unknown().optional(),
-  concurrency: z.unknown().optional(),
-});
-
-export type JobSpecDocument = z.infer<typeof jobSpecDocument>;
+const jobSpecDocument = jobFileSchema("parse");
 
 /**
  * Reads one job spec; the error names the first field that is wrong. With `written` it repeats a
@@ -133,14 +39,11 @@ export function parseJobSpec(
   if (oddity !== null) return err(oddity);
   const result = jobSpecDocument.safeParse(input, { reportInput: true });
   if (!result.success) return err(firstIssue(result.error.issues, written));
-  const command = commandOf(result.data);
-  if (!command.ok) return command;
-  const place = placeOf(result.data);
-  if (!place.ok) return place;
-  const relations = parseRelations(result.data, written);
-  if (!relations.ok) return relations;
-  const more = { ...place.value, ...relations.value };
-  return validateSpec(specFrom(result.data, command.value, more));
+  const fields = readFields(JOB_FIELDS, "", { document: result.data, written });
+  if (!fields.ok) return fields;
+  const spec = fields.value as JobSpec;
+  const { name, run } = result.data as { readonly name?: string; readonly run?: string };
+  return validateSpec({ ...spec, name: name ?? nameOfProgram(run ?? spec.command[0] ?? "") });
 }
 
 /** Paths at which the schema wants no text, of those where one stands. */
@@ -184,96 +87,48 @@ function rejectValue(value: unknown, path: readonly string[]): SpecError | null 
 const isMapping = (value: unknown): value is object =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-function commandOf(document: JobSpecDocument): Result<readonly string[], SpecError> {
-  const { command, run } = document;
-  if (command !== undefined && run !== undefined) {
-    return err(specError("run", "stands beside command", "keep one of command and run"));
-  }
-  if (command !== undefined) return { ok: true, value: command };
-  if (run === undefined) return err(specError("command", "is missing", "run: echo hello"));
-  return run.trim() === ""
-    ? err(specError("run", "is empty", "run: echo hello"))
-    : { ok: true, value: ["sh", "-ec", run] };
-}
+/** `document` has passed the schema. */
+type Source = { readonly document: Values; readonly written: Written };
 
-type SandboxFiles = Pick<JobSpec, "volumes" | "secrets" | "files">;
-type More = SandboxFiles & Pick<JobSpec, "notify" | "after" | "array" | "concurrency">;
-
-/** What is written in a short form of its own. */
-function placeOf(document: JobSpecDocument): Result<SandboxFiles, SpecError> {
-  const volumes = all(document.volumes, parseVolume);
-  if (!volumes.ok) return volumes;
-  const secrets = all(document.secrets, parseSecret);
-  if (!secrets.ok) return secrets;
-  const files: SpecFile[] = [];
-  for (const [path, given] of Object.entries(document.files)) {
-    const written = typeof given === "string" ? { text: given, executable: false } : given;
-    const { text, executable } = written;
-    const base64 = "base64" in written ? written.base64 : undefined;
-    if ((text === undefined) === (base64 === undefined)) {
-      return err(specError(`files.${path}`, "needs one of text and base64"));
-    }
-    files.push({ path, content: base64 ?? toBase64(text ?? ""), executable });
-  }
-  return ok({ volumes: volumes.value, secrets: secrets.value, files });
-}
-
-function all<T>(
-  texts: readonly string[],
-  parse: (text: string) => Result<T, SpecError>,
-): Result<readonly T[], SpecError> {
-  const values: T[] = [];
-  for (const text of texts) {
-    const value = parse(text);
+function readFields(fields: Fields, prefix: string, source: Source): Result<Values, SpecError> {
+  const values: Record<string, unknown> = {};
+  for (const [key, field] of Object.entries(fields)) {
+    const input = field.name === undefined ? undefined : source.document[field.name];
+    const path = `${prefix}${field.name}`;
+    const value = readField({ key, field, path, siblings: values }, input, source);
     if (!value.ok) return value;
-    values.push(value.value);
+    values[key] = value.value;
   }
   return ok(values);
 }
 
-function specFrom(document: JobSpecDocument, command: readonly string[], more: More): JobSpec {
-  const { resources: wanted, retries: again } = document;
-  return {
-    name: document.name ?? nameOfProgram(document.run ?? command[0] ?? ""),
-    command,
-    image: document.image,
-    driver: document.driver,
-    env: document.env,
-    resources: { cpuMillis: wanted.cpu, memoryBytes: wanted.memory, pids: wanted.pids },
-    timeoutMillis: document.timeout,
-    startTimeoutMillis: document.start_timeout,
-    killGraceMillis: document.kill_grace,
-    retries: {
-      count: again.count,
-      backoffMillis: again.backoff,
-      maxBackoffMillis: again.max_backoff ?? defaultMaxBackoffMillis(again.backoff),
-      onExit: again.on_exit,
-      notOnExit: again.not_on_exit,
-    },
-    onLost: document.on_lost,
-    once: document.once,
-    priority: document.priority,
-    labels: document.labels,
-    outputKeepBytes: document.output_keep,
-    ...more,
-    entrypoint: document.entrypoint,
-    workdir: document.workdir,
-    user: document.user,
-    network: document.network,
-    tmpBytes: document.tmp,
-    pull: document.pull,
-    stdin: typeof document.stdin === "string" ? toBase64(document.stdin) : document.stdin.base64,
-    interactive: false,
-    held: false,
-    upload: document.upload,
-    artifacts: document.artifacts,
-    result: document.result,
-    devices: document.devices,
-    gpus: document.gpus,
-    require: document.require,
-    prefer: document.prefer,
-    placement: document.placement,
-  };
+type Target = {
+  readonly key: string;
+  readonly field: Field;
+  readonly path: string;
+  /** The fields of the same group that have been read. */
+  readonly siblings: Values;
+};
+
+function readField(
+  { key, field, path, siblings }: Target,
+  input: unknown,
+  source: Source,
+): Result<unknown, SpecError> {
+  if (field.type === "custom") return CUSTOM_SYNTAX[key as CustomKey].parse(input, source);
+  if (field.type === "group") {
+    return readFields(field.fields, `${path}.`, { ...source, document: (input ?? {}) as Values });
+  }
+  if (!isNumeric(field)) return ok(plainValue(field, input));
+  if (input === undefined) return ok(defaultAmong(field, siblings));
+  const number = NUMBER_PARSERS[field.type](input);
+  return number.ok ? number : err(specError(path, number.error));
+}
+
+function plainValue(field: Field, input: unknown): unknown {
+  if (input === undefined) return field.default ?? (field.type === "mapping" ? {} : "");
+  if (field.type !== "list" || !isMapping(input)) return input;
+  return Object.entries(input).map(([key, value]) => (value === "" ? key : `${key}=${value}`));
 }
 
 type Issue = z.core.$ZodIssue;
@@ -297,11 +152,12 @@ export function firstIssue(issues: readonly Issue[], written: Written): SpecErro
   }
 }
 
-const KEYS: Readonly<Record<string, readonly string[]>> = {
-  "": Object.keys(jobSpecDocument.shape),
-  resources: Object.keys(resources.shape),
-  retries: Object.keys(retries.shape),
-};
+/** The names that may appear in the group `parent`, or at the top level if it is empty. */
+const namesIn = (parent: string): readonly string[] =>
+  Object.keys(FIELD_DESCRIPTIONS)
+    .map((path) => path.split("."))
+    .filter((parts) => parts.slice(0, -1).join(".") === parent)
+    .map((parts) => parts.at(-1) ?? "");
 
 /** Words of other tools for what has another name or place here. */
 const ELSEWHERE: Readonly<Record<string, string>> = {
@@ -330,7 +186,7 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
 function unknownKey(path: readonly string[], key: string): SpecError {
   const parent = path.join(".");
   const field = [...path, key].join(".");
-  const known = KEYS[parent] ?? [];
+  const known = namesIn(parent);
   if (field === "interactive") {
     const hint = "nl run -i does, and curl with /v1/jobs?interactive; or stdin: TEXT";
     return specError(field, "needs somebody who sends the input", hint);

@@ -1,4 +1,5 @@
-import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 
 /** The spec of a job of which nothing is said but its command. */
 export const plainSpec = (command: readonly string[]): JobSpec => ({

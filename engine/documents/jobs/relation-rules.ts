@@ -1,5 +1,6 @@
 import { ARRAY_COUNT_MAX, DEPENDENCIES_MAX, type JobSpec } from "../../model/job-spec.ts";
 import { TO_COMMAND } from "../../model/notification-settings.ts";
+import { isWithin } from "./field-rules.ts";
 import { isSecretName } from "./sandbox-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
@@ -14,8 +15,10 @@ const JOB = /^[A-Za-z0-9_][A-Za-z0-9_. -]{0,127}$/;
 type Rule = (spec: JobSpec) => SpecError | null;
 
 export const RELATION_RULES: readonly Rule[] = [
-  ...[checkNotify, checkAfter],
-  ...[checkArray, checkConcurrency],
+  checkNotify,
+  checkAfter,
+  checkArray,
+  checkConcurrency,
 ];
 
 function checkNotify({ notify }: JobSpec): SpecError | null {
@@ -53,7 +56,7 @@ function checkArray({ array, interactive }: JobSpec): SpecError | null {
   if (array === null) return null;
   const { count, items, only, maxParallel } = array;
   if (interactive) return specError("array", "has no standard input to share", "leave out -i");
-  if (!isFrom(1, count, ARRAY_COUNT_MAX)) {
+  if (!isWithin(count, 1, ARRAY_COUNT_MAX)) {
     return specError("array.count", `must be from 1 to ${ARRAY_COUNT_MAX}`, "array: 200");
   }
   if (items.length > 0 && items.length !== count) {
@@ -64,7 +67,7 @@ function checkArray({ array, interactive }: JobSpec): SpecError | null {
     return specError("array.max_parallel", `must be from 0 to ${ARRAY_COUNT_MAX}`, "0 is no limit");
   }
   const isWrong = only.some(
-    (index, i) => !isFrom(0, index, count - 1) || index <= (only[i - 1] ?? -1),
+    (index, i) => !isWithin(index, 0, count - 1) || index <= (only[i - 1] ?? -1),
   );
   return isWrong
     ? specError("array.only", `must have indexes below ${count}, in their order`, "only: [3, 7]")
@@ -82,6 +85,3 @@ function checkConcurrency({ concurrency }: JobSpec): SpecError | null {
         "concurrency: deploy",
       );
 }
-
-const isFrom = (low: number, value: number, high: number): boolean =>
-  Number.isSafeInteger(value) && value >= low && value <= high;

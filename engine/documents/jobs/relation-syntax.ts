@@ -4,7 +4,6 @@ import {
   type ArraySpec,
   type Concurrency,
   type Dependency,
-  type JobSpec,
   type Notify,
   OVERLAPS,
   WHENS,
@@ -14,37 +13,8 @@ import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 
 /** What a document says about other jobs: each field has a short form and a long one. */
 
-type Relations = Pick<JobSpec, "notify" | "after" | "array" | "concurrency">;
-
-export type RelationsDocument = {
-  readonly notify?: unknown;
-  readonly after?: unknown;
-  readonly array?: unknown;
-  readonly concurrency?: unknown;
-};
-
-export function parseRelations(
-  document: RelationsDocument,
-  written: Written,
-): Result<Relations, SpecError> {
-  const notify = parseNotify(document.notify ?? []);
-  if (!notify.ok) return notify;
-  const after = parseAfter(document.after ?? []);
-  if (!after.ok) return after;
-  const array = parseArray(document.array, written);
-  if (!array.ok) return array;
-  const concurrency = parseConcurrency(document.concurrency);
-  if (!concurrency.ok) return concurrency;
-  return ok({
-    notify: notify.value,
-    after: after.value,
-    array: array.value,
-    concurrency: concurrency.value,
-  });
-}
-
 /** `command`, `https://hooks.example.com/x`, `[{to: …, when: "any", secret: NAME}]`. */
-function parseNotify(input: unknown): Result<readonly Notify[], SpecError> {
+export function parseNotify(input: unknown): Result<readonly Notify[], SpecError> {
   const items: readonly unknown[] = Array.isArray(input) ? input : [input];
   const notify: Notify[] = [];
   for (const item of items) {
@@ -63,7 +33,7 @@ function parseNotify(input: unknown): Result<readonly Notify[], SpecError> {
 }
 
 /** `build`, `[build, {job: test, when: "any"}]`. */
-function parseAfter(input: unknown): Result<readonly Dependency[], SpecError> {
+export function parseAfter(input: unknown): Result<readonly Dependency[], SpecError> {
   const items: readonly unknown[] = Array.isArray(input) ? input : [input];
   const dependencies: Dependency[] = [];
   for (const [i, item] of items.entries()) {
@@ -89,7 +59,7 @@ function parseDependency(field: string, item: unknown): Result<Dependency, SpecE
 }
 
 /** `200`, `{count: 200, max_parallel: 20}`, `{items: [a, b]}`. */
-function parseArray(input: unknown, written: Written): Result<ArraySpec | null, SpecError> {
+export function parseArray(input: unknown, written: Written): Result<ArraySpec | null, SpecError> {
   if (input === undefined) return ok(null);
   const given = typeof input === "number" ? { count: input } : input;
   const read = fieldsOf("array", given, ["count", "items", "max_parallel", "only"]);
@@ -123,7 +93,7 @@ function parseItems(items: unknown, written: Written): Result<readonly string[],
 }
 
 /** `deploy`, `{key: deploy, overlap: replace}`. */
-function parseConcurrency(input: unknown): Result<Concurrency | null, SpecError> {
+export function parseConcurrency(input: unknown): Result<Concurrency | null, SpecError> {
   if (input === undefined) return ok(null);
   const given = typeof input === "string" ? { key: input } : input;
   const read = fieldsOf("concurrency", given, ["key", "overlap"]);

@@ -1,6 +1,7 @@
 import { artifactPath, artifactPattern } from "../../model/artifact-paths.ts";
 import { type JobSpec, SPEC_FILES_BYTES_MAX, type Volume } from "../../model/job-spec.ts";
 import { hasIdOutOfRange, USER_ID_MAX } from "../../model/user-ids.ts";
+import { tooMany } from "./field-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
 /** What a spec may say about the place that its job finds: directories, files, user, network. */
@@ -8,13 +9,10 @@ import { type SpecError, specError } from "./spec-error.ts";
 const FILES_MAX = 64;
 const LIST_MAX = 64;
 const PATH_LENGTH_MAX = 1_024;
-const GIB = 1024 ** 3;
-const MIB = 1024 ** 2;
 
 const USER = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}(?::[A-Za-z0-9_][A-Za-z0-9_.-]{0,31})?$/;
 const SECRET = /^[a-z0-9](?:[a-z0-9_.-]{0,61}[a-z0-9])?$/;
 const VARIABLE = /^[A-Za-z_][A-Za-z0-9_]{0,127}$/;
-const UPLOAD = /^[0-9a-f]{64}$/;
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 export const isSecretName = (text: string): boolean => SECRET.test(text);
@@ -24,10 +22,8 @@ type Rule = (spec: JobSpec) => SpecError | null;
 export const SANDBOX_RULES: readonly Rule[] = [
   checkWorkdir,
   checkUser,
-  checkTmp,
   checkStdin,
   checkFiles,
-  checkUpload,
   checkVolumes,
   checkSecrets,
   checkArtifacts,
@@ -41,7 +37,7 @@ export const SANDBOX_RULES: readonly Rule[] = [
 const NODE_LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9_./-]{0,61}[A-Za-z0-9])?(?:=[!-~]{1,255})?$/;
 
 export function nodeLabelError(field: string, labels: readonly string[]): SpecError | null {
-  if (labels.length > LIST_MAX) return specError(field, `are over ${LIST_MAX}`);
+  if (labels.length > LIST_MAX) return tooMany(field, LIST_MAX);
   const wrong = labels.find((label) => !NODE_LABEL.test(label));
   return wrong === undefined
     ? null
@@ -71,11 +67,6 @@ function checkUser({ user }: JobSpec): SpecError | null {
     : specError("user", "is not a user", "user: 1000, 1000:1000, or a name of the image");
 }
 
-function checkTmp({ tmpBytes }: JobSpec): SpecError | null {
-  const isFine = tmpBytes === 0 || (tmpBytes >= MIB && tmpBytes <= 1_024 * GIB);
-  return isFine ? null : specError("tmp", "must be from 1Mi to 1Ti", "tmp: 1Gi");
-}
-
 function checkStdin({ stdin, interactive, retries }: JobSpec): SpecError | null {
   if (!BASE64.test(stdin)) return specError("stdin", "is not base64");
   if (interactive && stdin !== "") {
@@ -91,7 +82,7 @@ function checkStdin({ stdin, interactive, retries }: JobSpec): SpecError | null 
 }
 
 function checkFiles({ files, stdin }: JobSpec): SpecError | null {
-  if (files.length > FILES_MAX) return specError("files", `are over ${FILES_MAX}`, "--upload DIR");
+  if (files.length > FILES_MAX) return tooMany("files", FILES_MAX, "--upload DIR");
   let bytes = (stdin.length * 3) / 4;
   const seen = new Set<string>();
   for (const { path, content } of files) {
@@ -107,18 +98,8 @@ function checkFiles({ files, stdin }: JobSpec): SpecError | null {
     : null;
 }
 
-function checkUpload({ upload }: JobSpec): SpecError | null {
-  return upload === "" || UPLOAD.test(upload)
-    ? null
-    : specError(
-        "upload",
-        "must be the hash of an uploaded directory here",
-        "send its tar to /v1/uploads/HASH (nl help rest-api)",
-      );
-}
-
 function checkVolumes({ volumes, upload }: JobSpec): SpecError | null {
-  if (volumes.length > LIST_MAX) return specError("volumes", `are over ${LIST_MAX}`);
+  if (volumes.length > LIST_MAX) return tooMany("volumes", LIST_MAX);
   const seen = new Set(upload === "" ? [] : ["/work"]);
   for (const volume of volumes) {
     const fault = volumeError(volume);
@@ -140,7 +121,7 @@ function volumeError({ source, target }: Volume): string | null {
 }
 
 function checkSecrets({ secrets, env }: JobSpec): SpecError | null {
-  if (secrets.length > LIST_MAX) return specError("secrets", `are over ${LIST_MAX}`);
+  if (secrets.length > LIST_MAX) return tooMany("secrets", LIST_MAX);
   for (const { name, variable } of secrets) {
     if (!isSecretName(name)) {
       return specError("secrets", `"${name}" is not the name of a secret`, "a-z 0-9 _ . -");
@@ -165,7 +146,6 @@ function checkResult({ result, workdir }: JobSpec): SpecError | null {
 }
 
 function checkArtifacts({ artifacts, workdir }: JobSpec): SpecError | null {
-  if (artifacts.length > LIST_MAX) return specError("artifacts", `are over ${LIST_MAX}`);
   for (const glob of artifacts) {
     const fault = faultOf(glob);
     if (fault !== null)
@@ -181,13 +161,10 @@ function checkArtifacts({ artifacts, workdir }: JobSpec): SpecError | null {
 const faultOf = (path: string): string | null =>
   path === "" ? "is empty" : pathError(path.startsWith("/") ? path : `/${path}`);
 
-function checkDevices({ devices, gpus }: JobSpec): SpecError | null {
-  if (devices.length > LIST_MAX) return specError("devices", `are over ${LIST_MAX}`);
+function checkDevices({ devices }: JobSpec): SpecError | null {
   for (const device of devices) {
     const fault = device.startsWith("/dev/") ? pathError(device) : "is not below /dev";
     if (fault !== null) return specError("devices", `${device} ${fault}`, "devices: [/dev/fuse]");
   }
-  return gpus === "" || gpus === "all" || /^[1-9]\d?$/.test(gpus)
-    ? null
-    : specError("gpus", "must be a number or all", "gpus: all");
+  return null;
 }

@@ -2,6 +2,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { COMMAND_BYTES_MAX, type JobSpec, SPEC_BYTES_MAX } from "../../model/job-spec.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { isVariableName } from "../../model/variable-name.ts";
+import { checkFields, tooMany } from "./field-rules.ts";
 import { imageError } from "./image-reference.ts";
 import { checkRedacted } from "./redacted-rule.ts";
 import { RELATION_RULES } from "./relation-rules.ts";
@@ -12,9 +13,6 @@ const NAME_LENGTH_MAX = 128;
 const ENV_COUNT_MAX = 1_024;
 const LABEL_COUNT_MAX = 64;
 const LABEL_LENGTH_MAX = 255;
-const EXIT_CODES_MAX = 255;
-const MIB = 1024 * 1024;
-const HOUR_MILLIS = 3_600_000;
 
 /**
  * What nl says to the job, but for the parameters of its template. All others concern the job alone:
@@ -49,22 +47,13 @@ const RULES: readonly Rule[] = [
   checkDriver,
   checkEnv,
   checkLabels,
-  checkResources,
-  checkTimes,
-  checkRetries,
+  checkFields,
+  checkExitCodes,
   checkOnce,
-  ({ priority }) => range("priority", priority, { min: 0, max: 100 }),
-  checkOutputKeep,
   ...SANDBOX_RULES,
   ...RELATION_RULES,
   checkTotal,
 ];
-
-function checkOutputKeep({ outputKeepBytes }: JobSpec): SpecError | null {
-  return isWithin(outputKeepBytes, { min: 1_024, max: 1024 * MIB })
-    ? null
-    : specError("output_keep", "must be from 1Ki to 1Gi", "output_keep: 1Mi");
-}
 
 function checkName({ name }: JobSpec): SpecError | null {
   if (name.length > NAME_LENGTH_MAX) {
@@ -106,7 +95,7 @@ function checkDriver({ image, driver }: JobSpec): SpecError | null {
 
 function checkEnv({ env }: JobSpec): SpecError | null {
   const keys = Object.keys(env);
-  if (keys.length > ENV_COUNT_MAX) return specError("env", `has over ${ENV_COUNT_MAX} variables`);
+  if (keys.length > ENV_COUNT_MAX) return tooMany("env", ENV_COUNT_MAX);
   for (const key of keys) {
     const field = `env.${key}`;
     if (!isVariableName(key)) {
@@ -121,7 +110,7 @@ function checkEnv({ env }: JobSpec): SpecError | null {
 function checkLabels(spec: JobSpec): SpecError | null {
   const { labels } = withoutRestriction(spec);
   const keys = Object.keys(labels);
-  if (keys.length > LABEL_COUNT_MAX) return specError("labels", `are over ${LABEL_COUNT_MAX}`);
+  if (keys.length > LABEL_COUNT_MAX) return tooMany("labels", LABEL_COUNT_MAX);
   for (const key of keys) {
     const field = `labels.${key}`;
     if (!LABEL_KEY.test(key)) {
@@ -138,42 +127,7 @@ function checkLabels(spec: JobSpec): SpecError | null {
   return null;
 }
 
-function checkResources({ resources }: JobSpec): SpecError | null {
-  const { cpuMillis, memoryBytes, pids } = resources;
-  if (!isWithin(cpuMillis, { min: 1, max: 1_024_000 })) {
-    // So many cores are thousandths that lack their unit.
-    const meant = cpuMillis > 1_024_000 && cpuMillis % 1_000 === 0 ? cpuMillis / 1_000 : 500;
-    return specError("resources.cpu", "must be from 1m to 1024 cores", `cpu: ${meant}m`);
-  }
-  if (!isWithin(memoryBytes, { min: 6 * MIB, max: 16 * MIB * MIB })) {
-    // As a rule so few bytes are mebibytes that lack their unit.
-    const meant = memoryBytes >= 6 && memoryBytes < MIB ? memoryBytes : 256;
-    return specError("resources.memory", "must be from 6Mi to 16Ti", `memory: ${meant}Mi`);
-  }
-  return range("resources.pids", pids, { min: 1, max: 32_768 });
-}
-
-function checkTimes(spec: JobSpec): SpecError | null {
-  return (
-    duration("timeout", spec.timeoutMillis, { min: 100, max: 30 * 24 * HOUR_MILLIS }) ??
-    duration("start_timeout", spec.startTimeoutMillis, { min: 100, max: 24 * HOUR_MILLIS }) ??
-    duration("kill_grace", spec.killGraceMillis, { min: 0, max: HOUR_MILLIS / 6 })
-  );
-}
-
-function checkRetries({ retries }: JobSpec): SpecError | null {
-  const day = 24 * HOUR_MILLIS;
-  return (
-    range("retries.count", retries.count, { min: 0, max: 1_000 }) ??
-    duration("retries.backoff", retries.backoffMillis, { min: 0, max: day }) ??
-    duration("retries.max_backoff", retries.maxBackoffMillis, { min: 0, max: day }) ??
-    exitCodes("retries.on_exit", retries.onExit) ??
-    exitCodes("retries.not_on_exit", retries.notOnExit) ??
-    overlap(retries.onExit, retries.notOnExit)
-  );
-}
-
-function overlap(onExit: readonly number[], notOnExit: readonly number[]): SpecError | null {
+function checkExitCodes({ retries: { onExit, notOnExit } }: JobSpec): SpecError | null {
   const both = onExit.find((code) => notOnExit.includes(code));
   return both === undefined
     ? null
@@ -203,33 +157,6 @@ function checkTotal(spec: JobSpec): SpecError | null {
   return bytes + 256 > SPEC_BYTES_MAX
     ? specError("", `the spec is larger than ${SPEC_BYTES_MAX / 1024} KiB`, "use a file")
     : null;
-}
-
-type Range = { readonly min: number; readonly max: number };
-
-const isWithin = (value: number, { min, max }: Range): boolean =>
-  Number.isSafeInteger(value) && value >= min && value <= max;
-
-const range = (field: string, value: number, bounds: Range): SpecError | null =>
-  isWithin(value, bounds)
-    ? null
-    : specError(field, `must be a whole number from ${bounds.min} to ${bounds.max}`);
-
-function duration(field: string, millis: number, bounds: Range): SpecError | null {
-  return isWithin(millis, bounds)
-    ? null
-    : specError(field, `must be from ${spoken(bounds.min)} to ${spoken(bounds.max)}`);
-}
-
-function exitCodes(field: string, codes: readonly number[]): SpecError | null {
-  if (codes.length > EXIT_CODES_MAX) return specError(field, `has over ${EXIT_CODES_MAX} codes`);
-  const isFine = codes.every((code) => isWithin(code, { min: 1, max: 255 }));
-  return isFine ? null : specError(field, "must be exit codes from 1 to 255");
-}
-
-function spoken(millis: number): string {
-  if (millis >= HOUR_MILLIS) return `${millis / HOUR_MILLIS}h`;
-  return millis >= 60_000 ? `${millis / 60_000}m` : `${millis}ms`;
 }
 
 const UNPASSABLE = "contains a NUL byte or broken characters, which no program can be given";

@@ -9,7 +9,8 @@ import {
   type PeerId,
   type UnixMillis,
 } from "../../model/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
 import { apply, type Change } from "../apply.ts";
 import type { Attempt, NodeRecord } from "../cluster-state.ts";

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { err } from "../../lib/result.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import { restricted } from "../../model/restricted.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
 import { DriverLadder, type DriverPolicy } from "./driver-ladder.ts";

@@ -12,7 +12,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AttemptId } from "../../model/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import { NO_PERMISSIONS, type Permissions } from "../../model/permissions.ts";
 import { prepareSandbox } from "./prepare-sandbox.ts";
 import { sealedPaths } from "./sealed.ts";

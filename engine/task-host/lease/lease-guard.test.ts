@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { Task } from "../tasks/task.ts";
 import { bootMillis } from "./boot-clock.ts";
 import { LeaseFile } from "./lease-file.ts";

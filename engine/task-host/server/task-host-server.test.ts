@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { credentials, type ServiceError } from "@grpc/grpc-js";
 import { TaskHostClient as WireClient } from "../../../proto/gen/nl/v1/task_host.ts";
 import type { AttemptId } from "../../model/ids.ts";
-import { SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { DriverLadder } from "../drivers/driver-ladder.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import { LeaseFile } from "../lease/lease-file.ts";

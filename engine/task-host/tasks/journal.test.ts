@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { flipped } from "../../../tests/support/harm.ts";
 import { seeded } from "../../../tests/support/seeded.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
-import { SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import { beganNow, Journal } from "./journal.ts";

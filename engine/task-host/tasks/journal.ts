@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { assert, unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
-import { SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { bootId, bootMillis } from "../lease/boot-clock.ts";
 import type { Ending } from "./task-end.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { endingOf, outcomeOf } from "./task-end.ts";
 
 const spec = { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} };

@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import { DriverLadder } from "../drivers/driver-ladder.ts";
 import {
   EMPTY_SANDBOX,

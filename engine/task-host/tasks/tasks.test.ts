@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { err, ok } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
-import { SPEC_DEFAULTS } from "../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { DriverLadder } from "../drivers/driver-ladder.ts";
 import type { RunningTask, TaskDriver, TaskExit } from "../drivers/task-driver.ts";

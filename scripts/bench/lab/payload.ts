@@ -1,6 +1,7 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { BASE32, JOB_ID_LENGTH, type JobId, mintJobId } from "../../../engine/model/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS } from "../../../engine/model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../../engine/model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { Result } from "../../../engine/lib/result.ts";
 import { mintJobId, type NodeId, type PeerId, type UnixMillis } from "../../../engine/model/ids.ts";
-import { SPEC_DEFAULTS } from "../../../engine/model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../../engine/model/job-fields/spec-defaults.ts";
 import { bunClock, bunRandom, bunTimers } from "../../../engine/node/bun-platform.ts";
 import { newNodes } from "../../../engine/node/create-cluster.ts";
 import type { LogValue } from "../../../engine/platform/logger.ts";

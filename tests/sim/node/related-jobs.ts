@@ -1,6 +1,7 @@
 import { assert } from "../../../engine/lib/assert.ts";
 import { type JobId, mintJobId } from "../../../engine/model/ids.ts";
-import { type JobSpec, SPEC_DEFAULTS, WHENS } from "../../../engine/model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../../engine/model/job-fields/spec-defaults.ts";
+import { type JobSpec, WHENS } from "../../../engine/model/job-spec.ts";
 import type { CommandBody } from "../../../engine/state/command.ts";
 import { bindFlow } from "../../../engine/state/flows/bind-flow.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";

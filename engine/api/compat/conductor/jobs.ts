@@ -20,7 +20,8 @@ import {
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { fromFailure, type NlError, nlError } from "../../../model/error-code.ts";
 import { type JobId, mintJobId } from "../../../model/ids.ts";
-import { type JobSpec, levelOfSpec } from "../../../model/job-spec.ts";
+import { levelOfSpec } from "../../../model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../../model/job-spec.ts";
 import { VERSION_LABEL } from "../../../model/template-labels.ts";
 import { specToMessage } from "../../../model/wire/spec-message.ts";
 import { unknownJob } from "../../pipeline/errors.ts";

@@ -5,12 +5,14 @@ import { asBuffer } from "../../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { type NlError, nlError } from "../../../model/error-code.ts";
 import {
-  ARRAY_COUNT_MAX,
   defaultMaxBackoffMillis,
-  type JobSpec,
   levelOfSpec,
-  SPEC_BYTES_MAX,
   SPEC_DEFAULTS,
+} from "../../../model/job-fields/spec-defaults.ts";
+import {
+  ARRAY_COUNT_MAX,
+  type JobSpec,
+  SPEC_BYTES_MAX,
   secretsOf,
 } from "../../../model/job-spec.ts";
 import { decodeSpec, encodeSpec } from "../../../state/jobs/spec-codec.ts";

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { type RetryPolicy, SPEC_DEFAULTS } from "../../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
+import type { RetryPolicy } from "../../../model/job-spec.ts";
 import type { AttemptEnd } from "../../../model/run-facts.ts";
 import { ACCESS_LEVEL } from "../../feature-level.ts";
 import { TestCluster } from "../../testing/test-cluster.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import type { AttemptId } from "../../../model/ids.ts";
-import { SPEC_DEFAULTS } from "../../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
 import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
 import { dockerCapabilities } from "./capabilities.ts";
 import { containerName, containerOptions } from "./container.ts";

@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import type Dockerode from "dockerode";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
-import { SPEC_DEFAULTS } from "../../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
 import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
 import { type DaemonCapabilities, dockerCapabilities, podmanCapabilities } from "./capabilities.ts";
 import { containerOptions } from "./container.ts";

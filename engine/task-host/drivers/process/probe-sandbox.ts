@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { AttemptId } from "../../../model/ids.ts";
-import { SPEC_DEFAULTS } from "../../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
 import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
 import { launchProcess } from "./launch-process.ts";
 import type { Sandbox } from "./sandbox.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ok } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
-import { SPEC_DEFAULTS } from "../../../model/job-spec.ts";
+import { SPEC_DEFAULTS } from "../../../model/job-fields/spec-defaults.ts";
 import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
 import { ProcessDriver } from "./process-driver.ts";
 import { readProcess } from "./process-table.ts";

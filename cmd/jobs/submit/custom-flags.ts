@@ -1,0 +1,134 @@
+import { readFileSync, statSync } from "node:fs";
+import { basename, resolve } from "node:path";
+import { parseEnvFile } from "../../../engine/documents/jobs/env-file.ts";
+import { parseSecret, parseVolume } from "../../../engine/documents/jobs/sandbox-syntax.ts";
+import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
+import type { Result } from "../../../engine/lib/result.ts";
+import { nlError } from "../../../engine/model/error-code.ts";
+import {
+  ARRAY_COUNT_MAX,
+  type Dependency,
+  SPEC_FILES_BYTES_MAX,
+  type SpecFile,
+  WHENS,
+} from "../../../engine/model/job-spec.ts";
+import { describeSystemError } from "../../cli/fs-failure.ts";
+import { textOf } from "../../cli/input/decode-text.ts";
+import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { NlFailure } from "../../cli/nl-failure.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+import type { World } from "../../cli/world.ts";
+import { oneOf, pairs, rejection, type SpecChange } from "./spec-values.ts";
+
+/**
+ * Parses the `customFlags` of the table of job fields and reads the files that they name. `--upload` is
+ * not among them: it needs the cluster, so `cmd/uploads` handles it.
+ */
+export const customFlags = (invocation: Invocation, own: World["env"]): readonly SpecChange[] => [
+  envFlags(invocation, own),
+  sandboxFlags(invocation),
+  relationFlags(invocation),
+];
+
+function envFlags(invocation: Invocation, own: World["env"]): SpecChange {
+  const files = invocation.list("env-file").map((file) => readEnvFile(file, own));
+  const given = invocation.list("env").map((one) => withOwnValue(one, own));
+  const variables = { ...Object.assign({}, ...files), ...pairs("env", given) };
+  return (spec) => ({ ...spec, env: { ...spec.env, ...variables } });
+}
+
+function sandboxFlags(invocation: Invocation): SpecChange {
+  const volumes = invocation.list("volume").map((one) => orThrow(parseVolume(fromHere(one))));
+  const secrets = invocation.list("secret").map((one) => orThrow(parseSecret(one)));
+  const files = invocation.list("copy").map(readCopied);
+  const stdin = invocation.text("stdin");
+  const input = stdin === null ? null : readSmall(stdin).toString("base64");
+  const entrypoint = invocation.text("entrypoint");
+  return (spec) => ({
+    ...spec,
+    entrypoint: entrypoint === null ? spec.entrypoint : [entrypoint],
+    volumes: [...spec.volumes, ...volumes],
+    secrets: [...spec.secrets, ...secrets],
+    stdin: input ?? spec.stdin,
+    files: [...spec.files, ...files],
+  });
+}
+
+function relationFlags(invocation: Invocation): SpecChange {
+  const after = invocation.list("after").map(dependencyOf);
+  const count = invocation.integer("array", 1, ARRAY_COUNT_MAX);
+  const maxParallel = invocation.integer("max-parallel", 0, ARRAY_COUNT_MAX);
+  const key = invocation.text("concurrency");
+  return (spec) => {
+    const array =
+      count === null ? spec.array : { maxParallel: 0, items: [], only: [], ...spec.array, count };
+    if (array === null && maxParallel !== null) {
+      throw new UsageError("--max-parallel says something of an array only", "--array 200");
+    }
+    return {
+      ...spec,
+      after: [...spec.after, ...after],
+      array: array === null || maxParallel === null ? array : { ...array, maxParallel },
+      concurrency: key === null ? spec.concurrency : { overlap: "queue", ...spec.concurrency, key },
+    };
+  };
+}
+
+function dependencyOf(text: string): Dependency {
+  const colon = text.lastIndexOf(":");
+  if (colon < 0) return { job: text, when: "success" };
+  return { job: text.slice(0, colon), when: oneOf("after", text.slice(colon + 1), WHENS) };
+}
+
+/** As in Docker, a name without a value copies the variable from the local environment. */
+function withOwnValue(text: string, own: World["env"]): string {
+  if (text.includes("=")) return text;
+  const value = inheritedValue(text, own);
+  if (value !== undefined) return `${text}=${value}`;
+  throw new UsageError(`the variable ${text} is not set here`, `--env ${text}=VALUE`);
+}
+
+/** As in Docker, `.:/data` is relative to the current directory. */
+const fromHere = (volume: string): string =>
+  volume.replace(/^\.[^:]*/, (directory) => resolve(directory));
+
+function orThrow<T>(read: Result<T, SpecError>): T {
+  if (read.ok) return read.value;
+  throw rejection(read.error);
+}
+
+/** `FILE:PATH`; a path that ends with / is a directory, as for `cp`. */
+function readCopied(pair: string): SpecFile {
+  const colon = pair.lastIndexOf(":");
+  const [source, target] = [pair.slice(0, colon), pair.slice(colon + 1)];
+  if (colon <= 0 || target === "") {
+    throw new UsageError(`"${pair}" is not FILE:PATH`, "--copy config.json:/work/config.json");
+  }
+  const content = readSmall(source).toString("base64");
+  const path = target.endsWith("/") ? `${target}${basename(source)}` : target;
+  return { path, content, executable: (statSync(source).mode & 0o100) !== 0 };
+}
+
+function readEnvFile(file: string, own: World["env"]): Readonly<Record<string, string>> {
+  const parsedFile = parseEnvFile(textOf(readSmall(file)), (name) => inheritedValue(name, own));
+  if (parsedFile.ok) return parsedFile.value;
+  throw new NlFailure(nlError("invalid_argument", `${file}: ${parsedFile.error}`, "NAME=VALUE"));
+}
+
+function readSmall(file: string): Buffer {
+  try {
+    const size = statSync(file).size;
+    if (size <= SPEC_FILES_BYTES_MAX) return readFileSync(file);
+  } catch (cause) {
+    throw new NlFailure(
+      nlError(
+        "invalid_argument",
+        `cannot read ${file}: ${describeSystemError(cause)}`,
+        "check the path",
+      ),
+    );
+  }
+  const sentence = `${file} is larger than the ${SPEC_FILES_BYTES_MAX / 1024} KiB that a job carries`;
+  throw new NlFailure(nlError("too_large", sentence, "--upload DIR takes a whole directory"));
+}

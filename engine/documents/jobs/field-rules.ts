@@ -1,0 +1,71 @@
+import {
+  type Format,
+  isNumeric,
+  type ListField,
+  type NumberField,
+} from "../../model/job-fields/field.ts";
+import { ALL_FIELDS, type FieldEntry, valueIn } from "../../model/job-fields/field-list.ts";
+import { formatNumber } from "../../model/job-fields/format-value.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { type SpecError, specError } from "./spec-error.ts";
+
+const EXIT_CODE_MAX = 255;
+const TIB = 1_024 ** 4;
+
+/** Checks the ranges, lengths and formats that the table of job fields declares. */
+export function checkFields(spec: JobSpec): SpecError | null {
+  for (const entry of ALL_FIELDS) {
+    const error = checkField(entry, valueIn(spec, entry));
+    if (error !== null) return error;
+  }
+  return null;
+}
+
+function checkField({ field, path }: FieldEntry, value: unknown): SpecError | null {
+  if (value === field.default) return null;
+  if (isNumeric(field)) return checkRange(path, field, value as number);
+  if (field.type === "text") return checkFormat(path, field.format, value as string);
+  if (field.type === "list") return checkList(path, field, value as readonly string[]);
+  return field.type === "exit-codes" ? checkExitCodes(path, value as readonly number[]) : null;
+}
+
+function checkRange(path: string, field: NumberField, value: number): SpecError | null {
+  return isWithin(value, field.min, field.max)
+    ? null
+    : specError(path, `must be ${describeRange(field)}`, field.hint?.(value));
+}
+
+function describeRange({ type, min, max }: NumberField): string {
+  if (type === "number") return `a whole number from ${min} to ${max}`;
+  if (type === "cpu") return `from ${min}m to ${formatNumber(type, max)} cores`;
+  const upper = type === "size" && max % TIB === 0 ? `${max / TIB}Ti` : formatNumber(type, max);
+  return `from ${formatNumber(type, min)} to ${upper}`;
+}
+
+const checkFormat = (path: string, format: Format | undefined, text: string): SpecError | null =>
+  format === undefined || format.pattern.test(text)
+    ? null
+    : specError(path, format.message, format.hint);
+
+function checkList(path: string, field: ListField, items: readonly string[]): SpecError | null {
+  if (field.maxItems !== undefined && items.length > field.maxItems)
+    return tooMany(path, field.maxItems);
+  for (const item of items) {
+    const error = checkFormat(path, field.format, item);
+    if (error !== null) return error;
+  }
+  return null;
+}
+
+function checkExitCodes(path: string, codes: readonly number[]): SpecError | null {
+  if (codes.length > EXIT_CODE_MAX) return tooMany(path, EXIT_CODE_MAX);
+  return codes.every((code) => isWithin(code, 1, EXIT_CODE_MAX))
+    ? null
+    : specError(path, `must be exit codes from 1 to ${EXIT_CODE_MAX}`);
+}
+
+export const tooMany = (path: string, max: number, hint = ""): SpecError =>
+  specError(path, `has more than ${max} entries`, hint);
+
+export const isWithin = (value: number, min: number, max: number): boolean =>
+  Number.isSafeInteger(value) && value >= min && value <= max;

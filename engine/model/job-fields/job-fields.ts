@@ -1,0 +1,513 @@
+// biome-ignore-all lint/style/noExcessiveLinesPerFile: a table is easier to read in one file.
+import { DRIVERS, type JobSpec, NETWORKS, ON_LOST, PLACEMENTS, PULLS } from "../job-spec.ts";
+import type { FieldTable } from "./field.ts";
+
+const SECOND = 1_000;
+const MINUTE = 60 * SECOND;
+const HOUR = 60 * MINUTE;
+const DAY = 24 * HOUR;
+const KIB = 1_024;
+const MIB = KIB ** 2;
+const GIB = KIB ** 3;
+const TIB = KIB ** 4;
+
+const NODE_LABELS = {
+  type: "list",
+  default: [],
+  maxItems: 64,
+  acceptsMapping: true,
+} as const;
+
+/**
+ * Every field of a job, in the order in which the manual and `definition` list them. Defaults, feature
+ * levels, the job file schema, range checks, flags, the manual, JSON records, OpenAPI and the conversion
+ * to and from protobuf all follow from this table. Rules that involve several fields or need code are in
+ * `engine/documents/jobs/spec-rules.ts`.
+ */
+export const JOB_FIELDS = {
+  name: {
+    type: "text",
+    name: "name",
+    description: "Job name; does not have to be unique",
+    flag: { name: "name", value: "NAME" },
+  },
+  command: { type: "custom", name: "command", description: "Program and arguments, as a list" },
+  image: {
+    type: "text",
+    name: "image",
+    description:
+      "Container image; without one, the node's default image or a process sandbox is used",
+    flag: {
+      name: "image",
+      value: "IMAGE",
+      description: "Container image (default: the node's default image)",
+    },
+  },
+  driver: {
+    type: "choice",
+    name: "driver",
+    choices: DRIVERS,
+    default: "auto",
+    description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)",
+    flag: { name: "driver", description: "Task driver" },
+  },
+  env: {
+    type: "mapping",
+    name: "env",
+    description: "Environment variables; names that start with NL_ are reserved",
+    customFlags: [
+      {
+        name: "env",
+        alias: "e",
+        description: "Set an environment variable; KEY alone copies your value",
+      },
+      {
+        name: "env-file",
+        value: "FILE",
+        description: "Read environment variables from a file of KEY=VALUE lines",
+      },
+    ],
+  },
+  resources: {
+    type: "group",
+    name: "resources",
+    description: "Resources that are reserved for the job and enforced as limits",
+    isFlatOnWire: true,
+    fields: {
+      cpuMillis: {
+        type: "cpu",
+        name: "cpu",
+        default: 500,
+        min: 1,
+        max: 1_024_000,
+        // A huge number of cores is usually millicores without the unit.
+        hint: (millis) =>
+          `cpu: ${millis > 1_024_000 && millis % 1_000 === 0 ? millis / 1_000 : 500}m`,
+        description: "CPU cores; the smallest enforced limit is 10m",
+        flag: { name: "cpu", description: "CPU cores to reserve, also the limit" },
+      },
+      memoryBytes: {
+        type: "size",
+        name: "memory",
+        default: 256 * MIB,
+        min: 6 * MIB,
+        max: 16 * TIB,
+        // A tiny number of bytes is usually mebibytes without the unit.
+        hint: (bytes) => `memory: ${bytes >= 6 && bytes < MIB ? bytes : 256}Mi`,
+        description: "Memory to reserve, also the limit",
+        flag: { name: "memory", alias: "m" },
+      },
+      pids: {
+        type: "number",
+        name: "pids",
+        default: 128,
+        min: 1,
+        max: 32_768,
+        description: "Maximum number of processes",
+        flag: { name: "pids" },
+      },
+    },
+  },
+  timeoutMillis: {
+    type: "duration",
+    name: "timeout",
+    default: HOUR,
+    min: 100,
+    max: 30 * DAY,
+    description: "Maximum run time of each attempt",
+    flag: { name: "timeout" },
+  },
+  startTimeoutMillis: {
+    type: "duration",
+    name: "start_timeout",
+    default: 10 * MINUTE,
+    min: 100,
+    max: DAY,
+    description: "Maximum time to start an attempt, including the image pull",
+  },
+  killGraceMillis: {
+    type: "duration",
+    name: "kill_grace",
+    default: 10 * SECOND,
+    min: 0,
+    max: 10 * MINUTE,
+    description:
+      "Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster",
+    flag: { name: "grace", description: "Grace period between SIGTERM and SIGKILL" },
+  },
+  retries: {
+    type: "group",
+    name: "retries",
+    description: "Retry policy; a number sets `count`",
+    shorthand: "count",
+    fields: {
+      count: {
+        type: "number",
+        name: "count",
+        default: 0,
+        min: 0,
+        max: 1_000,
+        description: "Number of retries if the program fails",
+        flag: { name: "retries" },
+      },
+      backoffMillis: {
+        type: "duration",
+        name: "backoff",
+        default: 5 * SECOND,
+        min: 0,
+        max: DAY,
+        description: "Delay before the first retry, doubled after each failure",
+      },
+      maxBackoffMillis: {
+        type: "duration",
+        name: "max_backoff",
+        default: 5 * MINUTE,
+        defaultAtLeast: "backoffMillis",
+        min: 0,
+        max: DAY,
+        description: "Maximum delay; if not set, at least `backoff`",
+      },
+      onExit: {
+        type: "exit-codes",
+        name: "on_exit",
+        default: [],
+        description: "Retry only after these exit codes",
+      },
+      notOnExit: {
+        type: "exit-codes",
+        name: "not_on_exit",
+        default: [],
+        description: "Never retry after these exit codes",
+      },
+    },
+  },
+  onLost: {
+    type: "choice",
+    name: "on_lost",
+    choices: ON_LOST,
+    default: "rerun",
+    description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node",
+    flag: { name: "on-lost", value: "WHAT", description: "Action if the job's node is lost" },
+  },
+  once: {
+    type: "boolean",
+    name: "once",
+    default: false,
+    description: "Run at most once; never start a second attempt",
+    flag: { name: "once" },
+  },
+  priority: {
+    type: "number",
+    name: "priority",
+    default: 50,
+    min: 0,
+    max: 100,
+    description: "0 to 100; higher priorities start first",
+    flag: { name: "priority", value: "0-100", description: "Priority; higher starts first" },
+  },
+  labels: {
+    type: "mapping",
+    name: "labels",
+    description: "Key-value pairs for selecting and grouping jobs",
+    flag: { name: "label", alias: "l", description: "Set a label" },
+  },
+  outputKeepBytes: {
+    type: "size",
+    name: "output_keep",
+    default: 32 * MIB,
+    min: KIB,
+    max: GIB,
+    hint: () => "output_keep: 1Mi",
+    description: "Bytes to keep from the start and from the end of each output stream",
+    flag: { name: "output-keep" },
+  },
+  entrypoint: {
+    type: "list",
+    name: "entrypoint",
+    default: [],
+    level: 2,
+    description: 'Overrides the entrypoint of the image; `[""]` clears it',
+    customFlags: [
+      {
+        name: "entrypoint",
+        value: "PROGRAM",
+        description: 'Override the image\'s entrypoint; "" for none',
+      },
+    ],
+  },
+  workdir: {
+    type: "text",
+    name: "workdir",
+    default: "",
+    level: 2,
+    description: "Working directory; defaults to the image's, or /tmp",
+    flag: { name: "workdir", alias: "w", value: "DIR" },
+  },
+  user: {
+    type: "text",
+    name: "user",
+    default: "",
+    level: 2,
+    description:
+      "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody",
+    flag: {
+      name: "user",
+      alias: "u",
+      value: "UID[:GID]",
+      description: "User to run as (default: the image's user, or nobody)",
+    },
+  },
+  network: {
+    type: "choice",
+    name: "network",
+    choices: NETWORKS,
+    default: "none",
+    level: 2,
+    description: "`none`, `bridge` (outbound, without access to the node itself) or `host`",
+    flag: { name: "network", description: "Network mode" },
+  },
+  tmpBytes: {
+    type: "size",
+    name: "tmp",
+    default: 0,
+    min: MIB,
+    max: TIB,
+    hint: () => "tmp: 1Gi",
+    level: 2,
+    description:
+      "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`",
+    flag: { name: "tmp", description: "Size of /tmp, in addition to --memory" },
+  },
+  pull: {
+    type: "choice",
+    name: "pull",
+    choices: PULLS,
+    default: "missing",
+    level: 2,
+    description: "When to pull the image: `missing`, `always` or `never`",
+    flag: { name: "pull", value: "WHEN", description: "When to pull the image" },
+  },
+  stdin: {
+    type: "custom",
+    name: "stdin",
+    default: "",
+    level: 2,
+    description: "Text to pass on standard input",
+    customFlags: [
+      {
+        name: "stdin",
+        value: "FILE",
+        description: "File to use as standard input; stored with the job",
+      },
+    ],
+  },
+  interactive: {
+    type: "boolean",
+    default: false,
+    level: 2,
+    description: "Standard input is streamed from the submitter",
+  },
+  held: {
+    type: "boolean",
+    default: false,
+    level: 2,
+    description: "Output is held until the submitter has read it",
+  },
+  files: {
+    type: "custom",
+    name: "files",
+    default: [],
+    level: 2,
+    description:
+      "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs",
+    customFlags: [
+      {
+        name: "copy",
+        value: "FILE:PATH",
+        repeats: true,
+        description: "Copy a small local file to PATH in the job",
+      },
+    ],
+  },
+  upload: {
+    type: "text",
+    name: "upload",
+    default: "",
+    level: 2,
+    format: {
+      pattern: /^[0-9a-f]{64}$/,
+      message: "must be the hash of an uploaded directory",
+      hint: "send a tar archive to /v1/uploads/HASH (nl help rest-api)",
+    },
+    description:
+      "Directory to upload as /work, relative to the job file; in the REST API, its hash",
+    customFlags: [
+      {
+        name: "upload",
+        value: "DIR",
+        description: "Directory, .tar or .tar.gz to upload as /work; respects .gitignore",
+      },
+    ],
+  },
+  volumes: {
+    type: "custom",
+    name: "volumes",
+    default: [],
+    level: 2,
+    description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`",
+    customFlags: [
+      {
+        name: "volume",
+        alias: "v",
+        value: "SOURCE:DIR[:ro]",
+        repeats: true,
+        description: "Mount a directory or volume of the node",
+      },
+    ],
+  },
+  secrets: {
+    type: "custom",
+    name: "secrets",
+    default: [],
+    level: 2,
+    description:
+      "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable",
+    customFlags: [
+      {
+        name: "secret",
+        value: "NAME[:VARIABLE]",
+        repeats: true,
+        description: "Provide a secret as a file in /run/secrets or as a variable",
+      },
+    ],
+  },
+  artifacts: {
+    type: "list",
+    name: "artifacts",
+    default: [],
+    maxItems: 64,
+    level: 2,
+    description: "Glob patterns of files to keep when the job finishes",
+    flag: { name: "artifact", value: "GLOB", description: "Files to keep after the job finishes" },
+  },
+  result: {
+    type: "text",
+    name: "result",
+    default: "",
+    level: 3,
+    description:
+      "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)",
+  },
+  devices: {
+    type: "list",
+    name: "devices",
+    default: [],
+    maxItems: 64,
+    level: 2,
+    description: "Devices of the node to expose, such as /dev/fuse",
+    flag: {
+      name: "device",
+      value: "PATH",
+      description: "Give the job access to a device of the node",
+    },
+  },
+  gpus: {
+    type: "text",
+    name: "gpus",
+    default: "",
+    level: 2,
+    format: {
+      pattern: /^(?:all|[1-9]\d?)$/,
+      message: "must be a number or all",
+      hint: "gpus: all",
+    },
+    description: "Number of GPUs to reserve, or `all`",
+    flag: { name: "gpus", value: "N|all" },
+  },
+  require: {
+    ...NODE_LABELS,
+    name: "require",
+    level: 3,
+    description:
+      "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name",
+    flag: {
+      name: "require",
+      value: "KEY=VALUE",
+      description: "Run only on nodes with this label, or on node=NAME",
+    },
+  },
+  prefer: {
+    ...NODE_LABELS,
+    name: "prefer",
+    level: 3,
+    description: "Labels of nodes to use first if they have free capacity",
+    flag: {
+      name: "prefer",
+      value: "KEY=VALUE",
+      description: "Prefer nodes with this label if they have capacity",
+    },
+  },
+  placement: {
+    type: "choice",
+    name: "placement",
+    choices: ["", ...PLACEMENTS],
+    default: "",
+    level: 3,
+    description:
+      "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy",
+    flag: { name: "placement", value: "POLICY", description: "Placement policy" },
+  },
+  notify: {
+    type: "custom",
+    name: "notify",
+    default: [],
+    level: 3,
+    description:
+      "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)",
+  },
+  after: {
+    type: "custom",
+    name: "after",
+    default: [],
+    level: 3,
+    description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names",
+    customFlags: [
+      {
+        name: "after",
+        value: "ID[:any]",
+        repeats: true,
+        description: "Start after this job succeeds, fails (:failure) or finishes (:any)",
+      },
+    ],
+  },
+  array: {
+    type: "custom",
+    name: "array",
+    default: null,
+    level: 3,
+    description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`",
+    customFlags: [
+      {
+        name: "array",
+        value: "N",
+        description: "Run an array of N elements, each with its own NL_ARRAY_INDEX",
+      },
+      { name: "max-parallel", value: "N", description: "Maximum array elements running at once" },
+    ],
+  },
+  concurrency: {
+    type: "custom",
+    name: "concurrency",
+    default: null,
+    level: 3,
+    description:
+      "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`",
+    customFlags: [
+      {
+        name: "concurrency",
+        value: "KEY",
+        description: "Concurrency key; only one job with the same key runs at a time",
+      },
+    ],
+  },
+} as const satisfies FieldTable<JobSpec>;
