@@ -160,7 +160,7 @@ test("an unsupported line is reported and commented out; the rest is converted",
   expect(code).toBe(8);
   expect(err.split("\n")).toEqual([
     "standard input, line 3: @reboot applies to a single machine: keep this line in its crontab",
-    expect.stringMatching(/^standard input, line 4: cron: "25" is no hour/),
+    expect.stringMatching(/^standard input, line 4: cron: "25" is not a valid hour/),
     "standard input, line 5: has more than five fields before its command",
     "",
   ]);

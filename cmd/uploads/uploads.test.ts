@@ -136,7 +136,7 @@ test("what arrives under a hash that is not its own is not kept", async () => {
 
   expect(await files.put(chunk)).toMatchObject({
     ok: false,
-    error: { message: "the directory has changed while it was sent" },
+    error: { message: "the directory changed during the upload" },
   });
   expect(await files.read(chunk.hash, 0)).toBeNull();
 });

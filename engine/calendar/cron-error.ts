@@ -24,13 +24,13 @@ const FIVE = "five: minute hour day month weekday";
 export function cronError(cron: string): CronError | null {
   if (isRight(cron)) return null;
   const own = ownField(cron.trim());
-  if (own !== null) return { message: `"${cron}" says more than cron does`, suggestion: own };
+  if (own !== null) return { message: `"${cron}" is not standard cron syntax`, suggestion: own };
   if (cron.trim().startsWith("@")) {
     const meant = nearest(cron.trim().toLowerCase(), NICKNAMES);
-    return fault(`"${cron}" is none of ${NICKNAMES.join(", ")}`, meant ?? "");
+    return fault(`"${cron}" is not one of ${NICKNAMES.join(", ")}`, meant ?? "");
   }
   const daily = dailyAt(cron);
-  if (daily !== null) return fault(`"${cron}" is no cron expression`, daily);
+  if (daily !== null) return fault(`"${cron}" is not a cron expression`, daily);
   const fields = cron.trim().split(/\s+/);
   if (fields.length !== FIELDS.length) {
     const meant =
@@ -42,13 +42,13 @@ export function cronError(cron: string): CronError | null {
   }
   const wrong = FIELDS.findIndex((_, at) => !isRight(only(fields, at)));
   const field = FIELDS[wrong];
-  if (field === undefined) return fault(`"${cron}" is no cron expression`, "");
+  if (field === undefined) return fault(`"${cron}" is not a cron expression`, "");
   const written = fields[wrong] ?? "";
   const { name, first, last, names } = field;
   const words = names.length === 0 ? "" : `, or ${names[0]} to ${names.at(-1)}`;
   const meant = repaired(written, field).map((text) => fields.with(wrong, text).join(" "));
   return fault(
-    `"${written}" is no ${name} (${first} to ${last}${words})`,
+    `"${written}" is not a valid ${name} (${first} to ${last}${words})`,
     meant.find(isRight) ?? "",
   );
 }
@@ -59,9 +59,9 @@ function ownField(cron: string): string | null {
   if (zone !== undefined) return `timezone: ${zone}, and cron: "${rest}"`;
   // Minutes restart every hour, so a step longer than an hour does not work.
   const [, minutes] = /^\*\/([1-9]\d*)(?:\s+\*){4}$/.exec(cron) ?? [];
-  if (minutes !== undefined) return `every: ${minutes}m, and no cron`;
+  if (minutes !== undefined) return `every: ${minutes}m, without cron`;
   const [, pause] = /^@every\s+(\S+)$/.exec(cron) ?? [];
-  return pause === undefined ? null : `every: ${pause}, and no cron`;
+  return pause === undefined ? null : `every: ${pause}, without cron`;
 }
 
 /** Converts a time of day, such as 2:15, to a cron expression; null for other text. */

@@ -8,7 +8,7 @@ export function timezoneError(name: string): CronError | null {
   if (/^[A-Za-z]/.test(name) && isKnown(name)) return null;
   const meant = nearestZone(name);
   return {
-    message: `"${name}" is no time zone`,
+    message: `"${name}" is not a time zone`,
     suggestion: meant === null ? "for example Europe/Paris, or UTC" : `did you mean ${meant}?`,
   };
 }

@@ -274,7 +274,7 @@ class RunningExecutor implements Executor {
       returned();
       if (started.ok) return;
       const { kind, detail } = started.error;
-      logger.log("warn", "a task could not be handed over", {
+      logger.log("warn", "cannot submit a task to the task host", {
         ...this.#named(attempt.id),
         kind,
         detail,
@@ -301,7 +301,7 @@ class RunningExecutor implements Executor {
       if (declined.ok) return;
       const { kind, detail } = declined.error;
       const fields = { ...this.#named(attemptId), kind, detail };
-      logger.log("warn", "an attempt could not be declined", fields);
+      logger.log("warn", "cannot decline an attempt", fields);
       if (kind === "unavailable") return;
       const nowMillis = clock.monotonicMillis();
       this.#tasks.refuse({ attemptId, call: null, detail, nowMillis, patienceMillis });
@@ -324,7 +324,7 @@ class RunningExecutor implements Executor {
     taskHost.stopTask({ attemptId, reason, graceMillis }, (stopped) => {
       if (stopped.ok) return;
       const { kind, detail } = stopped.error;
-      logger.log("warn", "a task could not be stopped", {
+      logger.log("warn", "cannot stop a task", {
         ...this.#named(attemptId),
         kind,
         detail,
@@ -378,7 +378,7 @@ class RunningExecutor implements Executor {
         return;
       }
       const { kind, detail } = removed.error;
-      logger.log("warn", "a task could not be removed", {
+      logger.log("warn", "cannot remove a task", {
         ...this.#named(attemptId),
         kind,
         detail,

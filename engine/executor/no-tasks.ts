@@ -1,6 +1,6 @@
 import type { TaskHost } from "../platform/task-host.ts";
 
-const NONE = { kind: "unavailable", detail: "this node takes no work" } as const;
+const NONE = { kind: "unavailable", detail: "this node does not accept jobs" } as const;
 
 /** For a node that only serves: it registers and is heard of like the others, and runs nothing. */
 export const noTasks = (soon: (callback: () => void) => void): TaskHost => ({

@@ -227,7 +227,11 @@ export class RemoteExecutor {
         returned();
         if (started.ok) return;
         const { kind, detail } = started.error;
-        logger.log("warn", "a task could not be handed over", { attempt: attemptId, kind, detail });
+        logger.log("warn", "cannot submit a task to the task host", {
+          attempt: attemptId,
+          kind,
+          detail,
+        });
         // Unavailable: only the host's next list can tell whether it has the task.
         if (kind === "unavailable") return;
         const nowMillis = clock.monotonicMillis();

@@ -32,7 +32,7 @@ export function endedReport(
 
 /** An attempt that ended as its task did. */
 export function taskReport(nodeId: NodeId, attempt: Attempt, task: TaskStatus): AttemptReport {
-  assert(task.end !== null, "an exited task says how it ended");
+  assert(task.end !== null, "an exited task has an end reason");
   const { id, fence } = attempt;
   return { ...factsOf(task), attemptId: id, nodeId, fence, phase: "exited" };
 }

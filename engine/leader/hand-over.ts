@@ -47,7 +47,7 @@ export class HandOver {
       replica.transferLeader(peerId, (transferred) => {
         if (transferred.ok || this.#leadership.isOver) return;
         const outcome = transferred.error;
-        logger.log("warn", "leadership could not be handed over yet", { reason, outcome });
+        logger.log("warn", "cannot transfer leadership yet", { reason, outcome });
         this.#tryLater();
       });
     });

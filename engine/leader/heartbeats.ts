@@ -76,7 +76,7 @@ export class Heartbeats {
 
   #enqueue(waiting: Waiting): void {
     if (this.#waiting.length >= WAITING_MAX) {
-      const error = nlError("overloaded", "too many heartbeats wait", "", 1_000);
+      const error = nlError("overloaded", "too many pending heartbeats", "", 1_000);
       this.#leadership.options.timers.soon(() => waiting.done(err(error)));
       return;
     }
@@ -150,4 +150,8 @@ function heartbeatOf({ nodeId, tasks }: HostBeat, agent: WorkerBeat): Heartbeat 
 }
 
 export const noLeader = (): NlError =>
-  nlError("no_leader", "this node does not lead", "the next heartbeat or call finds the leader");
+  nlError(
+    "no_leader",
+    "this node is not the leader",
+    "the next heartbeat or call will find the leader",
+  );

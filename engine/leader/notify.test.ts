@@ -85,7 +85,7 @@ test("many ends are told in one message, once; who wants to hear of success is n
 
 test("a receiver that is away is asked again, more and more seldom, by the next leader too", () => {
   const cluster = new TellingCluster();
-  cluster.problem = "the receiver was not reached";
+  cluster.problem = "cannot connect to the webhook";
   cluster.end(1, [{ to: HOOK, when: "any", secret: "" }]);
 
   cluster.world.advance(60_000);
@@ -100,7 +100,7 @@ test("a receiver that is away is asked again, more and more seldom, by the next 
 
 test("ends whose receiver rests are not read again with each new one", () => {
   const cluster = new TellingCluster();
-  cluster.problem = "the receiver was not reached";
+  cluster.problem = "cannot connect to the webhook";
   cluster.end(1, [{ to: HOOK, when: "any", secret: "" }]);
   // The next spec is compared with the last one.
   cluster.end(9, []);

@@ -122,7 +122,7 @@ export class NotifyDuty {
     const millis = this.#pauses.get(key) ?? RETRY_MILLIS_MIN;
     this.#pauses.set(key, Math.min(millis * 2, RETRY_MILLIS_MAX));
     // The address may hold a token: the log does not name it.
-    logger.log("warn", "somebody could not be told that jobs have ended", {
+    logger.log("warn", "cannot deliver a notification about finished jobs", {
       jobs: notifications.length,
       problem,
       givenUp: late.length,

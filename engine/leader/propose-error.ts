@@ -11,13 +11,13 @@ export function proposeError(failure: ProposeFailure): NlError {
     case "transferring":
     case "dropped":
     case "stopped":
-      return nlError("no_leader", "this node does not lead any more", "ask the new leader");
+      return nlError("no_leader", "this node is no longer the leader", "retry on the new leader");
     case "overloaded":
-      return nlError("overloaded", "the log is at its limit", "try again", 100);
+      return nlError("overloaded", "the log has reached its size limit", "try again", 100);
     case "too-large":
-      return nlError("too_large", "the entry is larger than 512 KiB", "send less at once");
+      return nlError("too_large", "the entry is larger than 512 KiB", "send a smaller request");
     case "indefinite":
-      return nlError("indefinite", "the outcome is unknown", "repeat it: that is safe");
+      return nlError("indefinite", "the outcome is unknown", "it is safe to retry");
     default:
       return unreachable(failure);
   }
@@ -25,19 +25,19 @@ export function proposeError(failure: ProposeFailure): NlError {
 
 /** Why the state machine did not take a node in, and what its operator can do. */
 export function registrationError(nodeId: NodeId, rejection: Rejection): NlError {
-  const sentence = `node ${nodeId} may not register`;
+  const sentence = `node ${nodeId} cannot register`;
   switch (rejection.kind) {
     case "wrong-store":
       return nlError(
         "refused",
-        `${sentence}: the cluster knows this name with another data directory`,
-        "a wiped or copied node joins again under a new id",
+        `${sentence}: this name is registered with another data directory`,
+        "a wiped or copied node must join again with a new ID",
       );
     case "feature-level":
       return nlError(
         "refused",
         `${sentence}: the cluster runs at feature level ${rejection.featureLevel}`,
-        "bring this node to the version of the cluster",
+        "upgrade this node to the version of the cluster",
       );
     default:
       return nlError("refused", `${sentence}: ${rejection.kind}`);

@@ -28,7 +28,7 @@ export class RaiseLevel {
     const featureLevel = Math.min(FEATURE_LEVEL, ...levels);
     if (this.#isUnderWay || featureLevel <= view.featureLevel) return;
     this.#isUnderWay = true;
-    logger.log("info", "every node supports a higher feature level: raising it", { featureLevel });
+    logger.log("info", "raising the feature level: every node supports it", { featureLevel });
     this.#leadership.propose({ kind: "raise-feature-level", featureLevel }, (proposed) => {
       this.#isUnderWay = false;
       if (!proposed.ok) this.#lookLater();

@@ -38,7 +38,7 @@ export class RecomputeLostOutputs {
     const assignedBefore = (replica.time() - TIMEOUT * settings.lostMillis) as UnixMillis;
     for (const { principal, spec, ...ids } of lostWork(view, { silent, assignedBefore })) {
       const job = { ...ids, spec: encodeSpec(spec), secrets: secretsOf(spec) };
-      logger.log("info", "what a job left is on a silent node: it runs again", ids);
+      logger.log("info", "rerunning a job whose output is on an unresponsive node", ids);
       // Its former self was let in with them, and may still have them.
       const mayUse = job.secrets.length > 0 ? ({ mayUseAll: true } as const) : {};
       const body = { kind: "submit-jobs", jobs: [job], ...mayUse } as const;

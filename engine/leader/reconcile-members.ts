@@ -60,7 +60,7 @@ export class ReconcileMembers {
   #change(changes: readonly ConfOp[]): void {
     const { replica, logger } = this.#leadership.options;
     const what = changes.map(({ op, id }) => `${op} ${id}`).join(", ");
-    logger.log("info", "changing the members", { what });
+    logger.log("info", "changing the cluster membership", { what });
     this.#isUnderWay = true;
     replica.changeMembership(changes, (changed) => {
       this.#isUnderWay = false;
@@ -68,7 +68,10 @@ export class ReconcileMembers {
         this.consider();
         return;
       }
-      logger.log("warn", "the members could not be changed yet", { what, why: changed.error.kind });
+      logger.log("warn", "cannot change the cluster membership yet", {
+        what,
+        why: changed.error.kind,
+      });
       this.#lookLater();
     });
   }

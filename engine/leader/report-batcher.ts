@@ -34,7 +34,7 @@ export class ReportBatcher {
   /** Done = committed and applied here. */
   receive(reports: readonly AttemptReport[], done: Done<Index, NlError>): void {
     if (this.#waitingCount + reports.length > REPORTS_WAITING_MAX) {
-      const error = nlError("overloaded", "too many reports wait", "", 1_000);
+      const error = nlError("overloaded", "too many pending reports", "", 1_000);
       this.#leadership.options.timers.soon(() => done(err(error)));
       return;
     }

@@ -115,7 +115,7 @@ export class WatchNodes {
   #proposeLost(nodeId: NodeId): void {
     if (this.isBeingLost(nodeId)) return;
     this.#lostProposed.set(nodeId, null);
-    this.#leadership.options.logger.log("warn", "a node is silent: marking it lost", { nodeId });
+    this.#leadership.options.logger.log("warn", "marking an unresponsive node as lost", { nodeId });
     this.#leadership.propose({ kind: "mark-node", nodeId, liveness: "lost" }, (proposed) => {
       // Indefinite: it may still be applied, so the node stays unanswered until this leader has
       // applied all that it had in its log by now. The node may be alive again by then.

@@ -100,7 +100,7 @@ const HOST_NETWORK_NEED: Need = {
   isFreeToOwner: true,
   label: HOST_NETWORK,
   field: "network",
-  what: "its own network",
+  what: "the host network",
   remedy: "nl agent --allow host-network",
 };
 
@@ -108,7 +108,7 @@ const ROOT_NEED: Need = {
   ...NEED,
   label: ROOT_USER,
   field: "user",
-  what: "root as the user",
+  what: "the root user",
   remedy: "nl agent --allow root-user",
 };
 
@@ -116,7 +116,7 @@ const GPUS_NEED: Need = {
   ...NEED,
   label: GPUS,
   field: "gpus",
-  what: "its GPUs",
+  what: "GPUs",
   remedy: "nl agent --allow gpus",
 };
 

@@ -17,12 +17,13 @@ export function mayNotify(to: string, settings: NotificationSettings): Result<UR
   if (to === TO_COMMAND) {
     return settings.command === null
       ? err(
-          "this cluster has no command for notices: start its nodes with NL_NOTIFY_COMMAND=PROGRAM",
+          "this cluster has no notification command: start its nodes with " +
+            "NL_NOTIFY_COMMAND=PROGRAM",
         )
       : ok(null);
   }
   const url = URL.canParse(to) ? new URL(to) : null;
-  if (url === null || !/^https?:$/.test(url.protocol)) return err("is no http or https address");
+  if (url === null || !/^https?:$/.test(url.protocol)) return err("is not an http or https URL");
   const { hostname } = url;
   const place = `${hostname}:${url.port || (url.protocol === "http:" ? 80 : 443)}`;
   const isAllowed = settings.hosts.some((host) =>
@@ -31,6 +32,7 @@ export function mayNotify(to: string, settings: NotificationSettings): Result<UR
   return isAllowed
     ? ok(url)
     : err(
-        `this cluster sends nothing to ${hostname}: start its nodes with NL_NOTIFY_HOST=${hostname}`,
+        `this cluster does not allow webhooks to ${hostname}: start its nodes with ` +
+          `NL_NOTIFY_HOST=${hostname}`,
       );
 }

@@ -101,8 +101,8 @@ export async function createCluster(plan: NewCluster): Promise<Result<string, Nl
 const noClusterName = (name: string): NlError =>
   nlError(
     "invalid_argument",
-    `a cluster cannot be named "${name}"`,
-    "a-z, 0-9, dot and dash, at most 54 of them",
+    `invalid cluster name "${name}"`,
+    "use at most 54 characters: a-z, 0-9, dot and dash",
   );
 
 export const newStoreId = (random: Random): string => randomText(random, 24);

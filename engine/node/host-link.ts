@@ -35,7 +35,7 @@ export function linkOfHost(folder: string, servers: () => readonly LinkedNode[])
   };
   const call: CallServer = async (path, request) => {
     known ??= await connect();
-    if (known === null) return err(nlError("refused", "this node's certificate cannot be read"));
+    if (known === null) return err(nlError("refused", "cannot read this node's certificate"));
     const answer = await known.call(path, request);
     if (!answer.ok) {
       known.close();

@@ -122,8 +122,8 @@ function listensAt(directory: string, { rpcAddress, httpAddress }: NodeAddresses
 const notLookedFor = (nodeId: NodeId): NlError =>
   nlError(
     "refused",
-    `${nodeId} does not know the members yet, and they do not look for it at another address`,
-    "tell them, with a token of nl cluster join: --join TOKEN --addr MEMBER",
+    `${nodeId} does not know the members yet, and they expect it at its previous address`,
+    "announce the new address with a token from nl cluster join: --join TOKEN --addr MEMBER",
   );
 
 /** An answer that was lost on the way does no harm: the next member is asked for the same. */
@@ -151,22 +151,22 @@ async function ask(
   return joined;
 }
 
-const NO_MEMBER = nlError("invalid_argument", "no member is named", "--addr HOST:PORT");
+const NO_MEMBER = nlError("invalid_argument", "no member address specified", "--addr HOST:PORT");
 
 const NO_TOKEN = nlError(
   "invalid_argument",
-  "this is not a join token: it may have been cut while it was copied",
-  "a new one, and the whole command: nl cluster join",
+  "invalid join token: it may have been truncated when it was copied",
+  "to get a new token and the full command: nl cluster join",
 );
 const WORKER_TOKEN = nlError(
   "refused",
-  "this token is for a node that only works",
-  "join as one: --roles worker; or make a token for a server: nl cluster join",
+  "this token is for a worker node",
+  "join with --roles worker, or create a server token: nl cluster join",
 );
 const SERVER_TOKEN = nlError(
   "refused",
   "this token is for a server",
-  "a token for a node that only works: nl cluster join --worker",
+  "to create a worker token: nl cluster join --worker",
 );
 
 /** Answers after which the cluster has certainly not let this node in. */
@@ -250,4 +250,4 @@ async function makeDirectory(
 }
 
 const joinRejection = (detail: string): NlError =>
-  nlError("refused", detail, "mend that and join again with the same token");
+  nlError("refused", detail, "fix the error and join again with the same token");

@@ -92,7 +92,7 @@ export class Listeners {
     if (config.webPort === "off") return;
     const port = config.webPort === "beside" ? address.port + WEB_OFFSET : config.webPort;
     this.#loopback = listenOnLoopback(port, loadApp);
-    if (this.#loopback === null) logger.log("warn", "no port is free for web pages");
+    if (this.#loopback === null) logger.log("warn", "no free port for the dashboard");
   }
 
   #ownCertificate(): OwnCertificate {
@@ -113,7 +113,7 @@ export class Listeners {
     const port = compat.plainPort;
     this.#options.logger.log(
       "warn",
-      `clients of ${compat.clients.join(" and ")} find nobody: port ${port} is taken`,
+      `clients of ${compat.clients.join(" and ")} cannot connect: port ${port} is in use`,
     );
   }
 

@@ -50,7 +50,7 @@ test("a file that was edited beside its checksum is refused with what to do", ()
   write(nodeAddressesText(ADDRESSES).replace("7171", "7271"));
 
   expect(readNodeAddresses(directory)).toMatchObject({
-    error: { code: "refused", message: expect.stringContaining('take its "check" out') },
+    error: { code: "refused", message: expect.stringContaining('remove its "check" field') },
   });
 });
 

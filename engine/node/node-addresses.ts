@@ -54,11 +54,13 @@ export function readNodeAddresses(nodeDirectory: string): Result<NodeAddresses, 
   if (!parsed.ok) return parsed;
   const { rpcAddress, httpAddress, check } = parsed.value;
   if (typeof rpcAddress !== "string" || typeof httpAddress !== "string") {
-    return err(refused(`${path} does not name the node's addresses`));
+    return err(refused(`${path} does not contain the node's addresses`));
   }
   const addresses = { rpcAddress, httpAddress };
   if (check === undefined || check === checkOf(addresses)) return ok(addresses);
-  return err(refused(`${path} is damaged, or was changed by hand: then take its "check" out, too`));
+  return err(
+    refused(`${path} is damaged or was edited; if you edited it, also remove its "check" field`),
+  );
 }
 
 function parse(path: string): Result<Readonly<Record<string, unknown>>, NlError> {
@@ -67,7 +69,7 @@ function parse(path: string): Result<Readonly<Record<string, unknown>>, NlError>
     if (typeof parsed === "object" && parsed !== null) {
       return ok(parsed as Readonly<Record<string, unknown>>);
     }
-    return err(refused(`${path} does not name the node's addresses`));
+    return err(refused(`${path} does not contain the node's addresses`));
   } catch (cause) {
     return err(refused(`cannot read ${path}: ${String(cause)}`));
   }

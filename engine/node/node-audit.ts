@@ -69,7 +69,8 @@ export function startAudit({ directory, replica, clock, timers, logger }: Option
 
 function write(file: AuditFile, seen: SeenIndex, { index, command, outcomes }: Applied): void {
   if (index > seen.index + 1) {
-    const why = "a snapshot took their place here: another node has them";
+    const why =
+      "these entries were replaced by a snapshot on this node: see another node's audit log";
     file.add({ kind: "gap", from: seen.index + 1, to: index - 1, why });
   }
   seen.advance(index);

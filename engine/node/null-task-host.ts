@@ -8,17 +8,17 @@ import type { TaskSignaller } from "../platform/task-signaller.ts";
 /** All that reaches into the tasks of a machine, beside those that start and end them. */
 export type Reaching = OutputReader & ArtifactReader & InputWriter & TaskSignaller & TaskExec;
 
-const REFUSED = err({ kind: "refused", detail: "this node runs no jobs" } as const);
+const REFUSED = err({ kind: "refused", detail: "this node does not run jobs" } as const);
 
 /** Of a node that only serves: it has copies of output at most. */
 export const NULL_TASK_HOST: Reaching = {
   read: nothingRanHere,
   readArtifacts: nothingRanHere,
-  writeInput: async () => err("this node runs no jobs"),
+  writeInput: async () => err("this node does not run jobs"),
   signalTask: async () => REFUSED,
   exchange: async () => REFUSED,
 };
 
 function nothingRanHere(): never {
-  throw new Error("no jobs run there");
+  throw new Error("the node does not run jobs");
 }

@@ -76,7 +76,9 @@ async function loadCertificates(directory: string): Promise<Result<TlsIdentity, 
   const authority = await loadAuthority(certificates, now);
   if (authority.ok) return tls;
   const what = `${join(certificates, CA_KEY)} is not the key of this cluster's CA`;
-  return err(nlError("refused", what, "every server has the same one: copy it from another"));
+  return err(
+    nlError("refused", what, "all servers have the same key: copy it from another server"),
+  );
 }
 
 /** What lies beside a node's data, and what is wrong with it: looks only. */
@@ -92,7 +94,7 @@ export async function checkSettings(directory: string): Promise<readonly FileFin
 const finding = (file: string, error: NlError | null): FileFinding => ({
   file,
   state: error === null ? "whole" : "damaged",
-  detail: error === null ? "as it was written" : `${error.message} (${error.hint})`,
+  detail: error === null ? "intact" : `${error.message} (${error.hint})`,
 });
 
 /** The room on a node's disk; null = it keeps everything in memory. */
@@ -116,8 +118,9 @@ function names(tls: TlsIdentity, clusterId: string, nodeId: NodeId): boolean {
 const foreignData = (directory: string, owner: { clusterId: string; nodeId: NodeId }): NlError =>
   nlError(
     "refused",
-    `${directory} holds the data of ${owner.nodeId} in cluster ${owner.clusterId}, and its certificate is another node's`,
-    "nothing was changed: put the data back to where it belongs",
+    `${directory} contains the data of ${owner.nodeId} in cluster ${owner.clusterId}, but the ` +
+      "certificate of another node",
+    "nothing was changed: move the data back to its own node",
   );
 
 /** Whose directory this is: looks only, and changes nothing. */
@@ -168,20 +171,20 @@ async function bootOnce(logStore: NodeParts["logStore"]) {
   if (!boot.ok) return err(nlError("refused", boot.error.detail));
   const { snapshot } = boot.value;
   return snapshot === null
-    ? err(nlError("refused", "the node has no founding snapshot"))
+    ? err(nlError("refused", "the node has no initial snapshot"))
     : ok(snapshot);
 }
 
 function certificateRejection(error: CertificateFileError): NlError {
   const why = {
     unreadable: "cannot be read",
-    malformed: "is not a certificate nl made",
+    malformed: "is not a certificate issued by nl",
     expired: "has expired",
-    "key-mismatch": "does not belong to its key",
+    "key-mismatch": "does not match its key",
     "other-authority": "is signed by another CA",
   }[error.kind];
   const hint =
-    "ca.pem is the same on every server: copy it from another. For the node's own pair " +
-    "there is no other: nl cluster leave, then join anew";
+    "ca.pem is the same on every server: copy it from another one. The node's own certificate " +
+    "and key have no copy: run nl cluster leave, then join again";
   return nlError("refused", `${error.path} ${why}`, hint);
 }

@@ -35,4 +35,4 @@ function reseal(secret: Secret, from: SealingKey, to: SealingKey): Result<Secret
 }
 
 const rejection = (why: string): NlError =>
-  nlError("refused", why, "it is certs/ca-key.pem in the directory of each old server");
+  nlError("refused", why, "use certs/ca-key.pem from the data directory of any old server");

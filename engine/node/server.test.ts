@@ -44,7 +44,7 @@ test("an address that is not this machine's is not said to be held by another pr
   expect(started).toMatchObject({
     ok: false,
     error: {
-      message: expect.stringContaining("cannot listen on 192.0.2.1:7: this machine has no such"),
+      message: expect.stringContaining("cannot listen on 192.0.2.1:7: the address is not on"),
       hint: expect.stringContaining("--listen"),
     },
   });

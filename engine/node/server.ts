@@ -199,7 +199,7 @@ function recordKeepers({ directory, config, version, logger }: NodeParts): Recor
     version,
     onBroken: (said) =>
       "path" in said
-        ? logger.log("error", `a bug in nl; replay with: bun run replay ${said.path}`)
+        ? logger.log("error", `internal error; replay with: bun run replay ${said.path}`)
         : logger.log("error", said.reason),
   });
   if (config.record === null) return [lastInputs];
@@ -234,7 +234,7 @@ type Serving = {
 };
 
 const onBugOf = (logger: Logger) => (bug: unknown) =>
-  logger.log("error", "a call failed by a bug in nl", { bug: String(bug) });
+  logger.log("error", "a call failed with an internal error", { bug: String(bug) });
 
 type Leading = Pick<Serving, "parts" | "platform" | "replica" | "links" | "listeners" | "metrics">;
 
@@ -327,16 +327,17 @@ function damageOf(replica: Replica): readonly string[] {
   const { raft, leader } = replica.status();
   if (!raft.damaged) return [];
   const what = "the log on this node's disk is damaged";
-  if (leader !== NOBODY) return [`${what}: it does not vote until the leader has repaired it`];
+  if (leader !== NOBODY)
+    return [`${what}: the node will not vote until the leader has repaired it`];
   return [
-    `${what}: it waits for a leader to repair it. If none can come (a single node, or a majority ` +
-      "of them damaged): nl cluster recover --dir DIR",
+    `${what}: waiting for a leader to repair it. If no leader can be elected (a single node, ` +
+      "or a majority is damaged): nl cluster recover --dir DIR",
   ];
 }
 
 /** A disk that hangs is no error yet: it may come back. */
 const STALLED =
-  "the disk has not finished a write for longer than an election takes: it does not lead now";
+  "a disk write is taking longer than an election timeout: this node cannot be the leader for now";
 
 function diskWarnings({ disk }: NodeParts, replica: Replica): readonly string[] {
   const shortage = disk.shortage();
@@ -358,8 +359,8 @@ type Executing = {
 };
 
 const OUTVOTED =
-  "the state of this node is not that of the other servers: it stops. Start it again; if it stops " +
-  "again, remove it (nl cluster leave) and let a new one join (nl cluster join)";
+  "stopping: the state of this node differs from that of the other servers. Restart it; if it " +
+  "stops again, remove it (nl cluster leave) and join a new node (nl cluster join)";
 
 /** A node that only serves registers as well: by that, its address and its level are known. */
 function startExecutor(executing: Executing): Executor {
@@ -471,11 +472,13 @@ export function listenError(place: Endpoint, kind: "port-in-use" | "not-listenin
   const address = addressOfEndpoint(place);
   if (kind === "port-in-use") {
     const sentence = `cannot listen on ${address}: it is in use by another process`;
-    return nlError("refused", sentence, "end what holds it, then start again");
+    return nlError("refused", sentence, "stop that process, then start the node again");
   }
   return nlError(
     "refused",
-    `cannot listen on ${address}: this machine has no such address, or the port is not for this user`,
-    "start it with another one: --listen HOST:PORT; where others reach it there all the same, as behind NAT: --bind 0.0.0.0",
+    `cannot listen on ${address}: the address is not on this machine, or this user cannot bind ` +
+      "the port",
+    "choose another address with --listen HOST:PORT; if other nodes do reach it at this one " +
+      "(NAT), add --bind 0.0.0.0",
   );
 }

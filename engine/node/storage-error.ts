@@ -6,6 +6,8 @@ export function storageStartError({ kind, detail }: StorageError): NlError {
   if (kind === "io") return nlError("disk_failed", detail);
   if (kind === "full") return nlError("low_disk", detail);
   const isCorrupt = kind === "corrupt";
-  const hint = isCorrupt ? "what can be saved: nl cluster repair --dir DIR" : "nothing was changed";
+  const hint = isCorrupt
+    ? "to see what can be recovered: nl cluster repair --dir DIR"
+    : "nothing was changed";
   return nlError("refused", detail, hint);
 }

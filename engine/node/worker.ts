@@ -71,7 +71,7 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
     server.renew();
   });
   const onBug = (bug: unknown) =>
-    parts.logger.log("error", "a call failed by a bug in nl", { bug: String(bug) });
+    parts.logger.log("error", "a call failed with an internal error", { bug: String(bug) });
   registerApi(server.server, { api, clusterId: identity.clusterId, clock: platform.clock, onBug });
   const place = listeningEndpoint(parts.rpcAddress, config);
   const listening = await server.listen(place);

@@ -62,8 +62,8 @@ test("a message says which jobs have ended, signed by a secret", async () => {
 });
 
 test("what does not take it is told of, without its address", async () => {
-  expect(await tell(`${server.url}full`)).toBe("the receiver answered 503");
-  expect(await tell("http://127.0.0.1:1/secret-token")).toMatch(/^the receiver was not reached/);
+  expect(await tell(`${server.url}full`)).toBe("the webhook returned status 503");
+  expect(await tell("http://127.0.0.1:1/secret-token")).toMatch(/^cannot connect to the webhook/);
 });
 
 test("what cannot be signed is not sent, and says why", async () => {
@@ -78,7 +78,7 @@ test("what cannot be signed is not sent, and says why", async () => {
 test("no redirection is followed, and no other host is asked", async () => {
   const before = taken.length;
 
-  expect(await tell(`${server.url}moved`)).toBe("the receiver answered 302");
+  expect(await tell(`${server.url}moved`)).toBe("the webhook returned status 302");
   expect(await tell("http://localhost:9/")).toContain("NL_NOTIFY_HOST=localhost");
   expect(taken.slice(before).map(({ path }) => path)).toEqual(["/moved"]);
 });

@@ -42,7 +42,7 @@ export class NotificationSender implements Notifier {
       signal: AbortSignal.timeout(ANSWER_MILLIS),
     });
     await response.body?.cancel();
-    return response.ok ? null : `the receiver answered ${response.status}`;
+    return response.ok ? null : `the webhook returned status ${response.status}`;
   }
 
   async #sign({ secret }: Message, body: string): Promise<Result<Signature, string>> {
@@ -104,13 +104,13 @@ async function tellCommand(command: string, body: string): Promise<string | null
     timeout: ANSWER_MILLIS,
   });
   const code = await child.exited;
-  return code === 0 ? null : `the command for notices exited ${code}`;
+  return code === 0 ? null : `the notification command exited with code ${code}`;
 }
 
 /** Without the address, which may hold a token. */
 function waitReason(cause: unknown): string {
   const isTimeout = cause instanceof Error && cause.name === "TimeoutError";
-  if (isTimeout) return "the receiver did not answer in time";
+  if (isTimeout) return "the webhook timed out";
   const code = cause instanceof Error && "code" in cause ? `: ${String(cause.code)}` : "";
-  return `the receiver was not reached${code}`;
+  return `cannot connect to the webhook${code}`;
 }

@@ -74,7 +74,7 @@ export function examineNode(directory: string): Examination {
     const isWhole = !isRebuilt && (damage === null || damage === "no-mark");
     const state = isWhole ? "whole" : "damaged";
     const found = damage === null && isRebuilt ? ROTTEN_FILE : what(damage);
-    const detail = `${found}; good up to entry ${node.lastIndex} of term ${node.lastTerm}`;
+    const detail = `${found}; intact up to entry ${node.lastIndex} of term ${node.lastTerm}`;
     const log: FileFinding = { file: "log.sqlite", state, detail };
     const verdict = damage === null ? "starts-whole" : "starts-damaged";
     return { files: [log, marked, snapshotFinding(opened.value)], verdict, node };
@@ -131,11 +131,15 @@ function markFinding(directory: string): FileFinding {
   const { mark: path } = nodeFiles(directory);
   const file = "mark";
   if (!existsSync(path)) {
-    return { file, state: "missing", detail: "what this node promised is known from its log only" };
+    return {
+      file,
+      state: "missing",
+      detail: "this node's term and vote are known only from its log",
+    };
   }
   const mark = readMark(path);
   if (mark === null) {
-    return { file, state: "damaged", detail: "neither of its two slots is what was written" };
+    return { file, state: "damaged", detail: "both of its slots are corrupt" };
   }
   const { term, votedFor, last } = mark;
   const detail = `term ${term}, vote for ${votedFor}, log up to entry ${last.index}`;
@@ -171,7 +175,7 @@ function describe({ boot, state, conf, self, snapshot }: StoppedNode): ExaminedN
 }
 
 const ROTTEN_FILE =
-  "its entries are what was written, the file around them is not: a start makes it anew";
+  "its entries are intact, but the file structure is damaged: the next start rebuilds it";
 
 /** A description of the damage for users. */
 function what(damage: Damage | null): string {
@@ -179,22 +183,22 @@ function what(damage: Damage | null): string {
     case null:
       return "nothing is missing";
     case "no-mark":
-      return "nothing shows that something is missing, but without its mark nobody can know";
+      return "no sign of missing data, but this cannot be verified without the mark file";
     case "not-yet-repaired":
-      return "it was found damaged before, and was not repaired yet";
+      return "it was found damaged earlier and has not been repaired yet";
     case "wal-cut-short":
-      return "its write-ahead log has lost transactions that were durable";
+      return "its write-ahead log has lost durable transactions";
     case "chain-broken":
-      return "an entry is not what was written";
+      return "an entry is corrupt";
     case "mark-not-in-log":
-      return "it does not contain what the mark names";
+      return "it lacks the entry that the mark file records";
     case "vote-behind-mark":
-      return "it has forgotten a vote that the mark knows";
+      return "it lacks a vote that the mark file records";
     case "hard-state-unreadable":
-      return "its record of term and vote is not what was written";
+      return "its record of term and vote is corrupt";
     case "commit-beyond-log":
-      return "it ends before what was known to be committed";
+      return "it ends before the known commit index";
     case "snapshot-lost":
-      return "the snapshot that it begins with is not what was written";
+      return "the snapshot that it starts from is corrupt";
   }
 }

@@ -70,7 +70,7 @@ class Replaying {
     if (event.kind === "draw") return null;
     this.#collectDraws(at);
     if (event.kind === "start") return this.#start(event);
-    if (this.#raft === null) return { recorded: event, replayed: "nothing: there is no start yet" };
+    if (this.#raft === null) return { recorded: event, replayed: "nothing: no start event yet" };
     const owed = this.#owed;
     this.#owed = null;
     if (owed !== null) return compare(event, owed);
@@ -129,7 +129,7 @@ class Replaying {
 
   #draw(): number {
     const value = this.#draws.shift();
-    if (value === undefined) throw new RangeError("more numbers are drawn than were recorded");
+    if (value === undefined) throw new RangeError("more random numbers were drawn than recorded");
     return value;
   }
 }

@@ -88,7 +88,7 @@ describe("a saved snapshot", () => {
       writeFileSync(path, rotten);
       expect({ at, said: await rejectionOf() }).toEqual({
         at,
-        said: expect.stringMatching(/damaged|differs|not a snapshot|upgrade/),
+        said: expect.stringMatching(/damaged|differs|not an nl snapshot|upgrade/),
       });
     }
   });
@@ -108,13 +108,13 @@ describe("a saved snapshot", () => {
     writeFileSync(path, "");
     expect(await rejectionOf()).toEndWith("it is empty");
     writeFileSync(path, "SQLite format 3\0");
-    expect(await rejectionOf()).toContain("not a snapshot that nl saved");
+    expect(await rejectionOf()).toContain("not an nl snapshot");
   });
 
   test("of a newer format reports that nl is too old, not that the file is damaged", async () => {
     writeFileSync(path, "nl-snapshot 2 whatever comes then");
 
-    expect(await rejectionOf()).toContain("it has another format than this nl reads");
+    expect(await rejectionOf()).toContain("does not support its format");
   });
 });
 

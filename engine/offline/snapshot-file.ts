@@ -90,9 +90,9 @@ async function appear(unfinished: string, path: string): Promise<void> {
 
 type Head = { readonly snapshot: SnapshotMeta; readonly bytes: number };
 
-const NOT_OURS = "it is not a snapshot that nl saved";
-const OTHER_FORMAT = "it has another format than this nl reads: upgrade nl";
-const DAMAGED_HEAD = "it is damaged: its first line is not what was written";
+const NOT_OURS = "it is not an nl snapshot";
+const OTHER_FORMAT = "this version of nl does not support its format: upgrade nl";
+const DAMAGED_HEAD = "it is damaged: its header is corrupt";
 
 async function readHead(file: FileHandle): Promise<Result<Head, string>> {
   const start = new Uint8Array(HEAD_BYTES_MAX);
@@ -167,5 +167,5 @@ const rejection = (path: string, why: string): NlError =>
   nlError(
     "refused",
     `${path}: ${why}`,
-    "take another copy of it, or save a new one: nl snapshot save",
+    "use another copy, or save a new snapshot: nl snapshot save",
   );

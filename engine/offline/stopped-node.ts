@@ -53,7 +53,7 @@ function load(
   boot: Boot,
 ): Result<Pick<StoppedNode, "snapshot" | "state" | "conf">, StorageError> {
   const { snapshot } = boot;
-  if (boot.lastIndex === 0) return corrupt("it is empty: a leader sends it everything");
+  if (boot.lastIndex === 0) return corrupt("it is empty: a leader will send it the full state");
   if (snapshot === null) return corrupt("the log has no snapshot to start from");
   const state = readSnapshot(directory, snapshot);
   if (!state.ok) return state;
@@ -94,7 +94,7 @@ function readSnapshot(
     const decoded = decodeState(bytes);
     return decoded.ok ? decoded : later(decoded.error);
   } catch (cause) {
-    return corrupt(`${path} cannot be read: ${String(cause)}`);
+    return corrupt(`cannot read ${path}: ${String(cause)}`);
   }
 }
 

@@ -43,7 +43,7 @@ export class Expulsion {
 export function whyRemoved({ peer, detail }: Claim, { nodes }: ClusterView): string {
   const member = [...nodes.values()].find(({ peerId }) => peerId === peer);
   return (
-    `${member?.id ?? `peer ${peer}`} refuses this node (${detail}): it comes back as a new one ` +
-    "only, with a token of nl cluster join and an empty directory"
+    `${member?.id ?? `peer ${peer}`} rejects this node (${detail}): it can only rejoin as a ` +
+    "new node, with a token from nl cluster join and an empty directory"
   );
 }

@@ -211,7 +211,7 @@ describe("a membership change", () => {
     cluster.world.advance(5_000);
 
     expect(reasons).toHaveLength(1);
-    expect(reasons[0]).toContain(`${leader.nodeId} refuses this node`);
+    expect(reasons[0]).toContain(`${leader.nodeId} rejects this node`);
     expect(gone.replica.status().role).toBe("halted");
     expect(cluster.leader()).toBe(leader);
   });

@@ -94,7 +94,7 @@ function failureOf(result: ProposeResult & { readonly ok: false }): ProposeFailu
     case "conf-invalid":
     case "learner-behind":
       // Only membership changes are rejected for this reason.
-      throw new InvariantError(`a normal proposal was refused as ${result.reason}`);
+      throw new InvariantError(`a normal proposal was rejected as ${result.reason}`);
     default:
       return unreachable(result.reason);
   }

@@ -17,7 +17,7 @@ export function blockedBy(view: ClusterView, job: Job): string {
   const holder = view.jobs.get(view.keyHolder(concurrency?.key ?? "") ?? job.id);
   return holder === undefined || holder.id === job.id
     ? "waits for other jobs"
-    : `waits for ${named(holder)}, which has the key ${concurrency?.key}`;
+    : `waits for ${named(holder)}, which holds the key ${concurrency?.key}`;
 }
 
 const named = ({ id, spec }: Job): string => `${specOf(spec).name || "job"} (${id})`;

@@ -68,7 +68,7 @@ describe("quotas", () => {
       suspects: NOBODY,
       lowOnDisk: NOBODY,
     });
-    expect(why.inWords(job(10))).toBe("alice runs 3 jobs, which is the quota");
+    expect(why.inWords(job(10))).toBe("alice has reached the quota of 3 running jobs");
   });
 });
 

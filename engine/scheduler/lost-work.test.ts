@@ -37,7 +37,7 @@ test("a job whose artifacts are on an unreachable node is rerun once", () => {
   cluster.run({ kind: "submit-jobs", jobs: [{ jobId, rerunOf, spec: encodeSpec(spec) }] });
   expect(lostIn(cluster)).toEqual([]);
   expect(unavailableInput(cluster.state, cluster.job(2), new Set([node(1)]))).toBe(
-    `waits for ${jobId}, which makes again what build left on node n1`,
+    `waits for ${jobId} to recompute the output of build on node n1`,
   );
 });
 
@@ -103,7 +103,7 @@ test("a rerun's artifacts are lost only with its own node, which triggers anothe
   expect(lostNow(node(1), node(2))).toEqual([job(1)]);
   expect(lostNow(node(2))).toEqual([job(1)]);
   expect(unavailableInput(cluster.state, cluster.job(2), new Set([node(2)]))).toBe(
-    "waits for node n2, which has what build left",
+    "waits for node n2, which has the output of build",
   );
 });
 
@@ -115,15 +115,15 @@ test("a rerun that would be rejected is not proposed, and the waiting job report
     lostIn(cluster).length,
     unavailableInput(cluster.state, cluster.job(2), new Set([node(1)])),
   ];
-  const waits = "waits for node n1, which has what build left";
+  const waits = "waits for node n1, which has the output of build";
 
   limitTo(1);
   expect(found()).toEqual([
     0,
-    `${waits}: it cannot run again, as alice has jobs up to the quota, 1`,
+    `${waits}: it cannot be rerun because alice has reached the job quota of 1`,
   ]);
   limitTo(2);
-  expect(found()).toEqual([0, `${waits}: it cannot run again, as there is no secret token`]);
+  expect(found()).toEqual([0, `${waits}: it cannot be rerun because secret token does not exist`]);
   const value = { sealed: "", sealedBy: "", users: [], mayChangeAny: false };
   cluster.run({ kind: "set-secret", name: "token", ...value });
   expect(found()).toEqual([1, waits]);

@@ -15,11 +15,11 @@ export function rerunObstacle(view: ClusterView, job: Job): string | null {
   }
   const excess = rejectExcess({ state: view, principal: job.principal }, job.spec, 0);
   if (excess !== null) {
-    return `${nameOf(excess.principal)} has jobs up to the quota, ${excess.limit}`;
+    return `${nameOf(excess.principal)} has reached the job quota of ${excess.limit}`;
   }
   for (const name of secretsOf({ ...specOf(job.spec), notify: [] })) {
     const secret = view.records(SECRET).get(name);
-    if (secret === undefined) return `there is no secret ${name}`;
+    if (secret === undefined) return `secret ${name} does not exist`;
     if (!mayStillUse(view, secret, job))
       return `${nameOf(job.principal)} may not use the secret ${name}`;
   }

@@ -33,13 +33,13 @@ export function unavailableInput(
 
 function wordsFor(view: ClusterView, job: Job, nodeId: NodeId): string {
   const again = view.rerunsOf(job.id).find((one) => !isJobFinished(one));
-  const left = `what ${specOf(job.spec).name || job.id} left`;
+  const left = `the output of ${specOf(job.spec).name || job.id}`;
   if (again !== undefined) {
-    return `waits for ${again.id}, which makes again ${left} on node ${nodeId}`;
+    return `waits for ${again.id} to recompute ${left} on node ${nodeId}`;
   }
   const rejection = rerunObstacle(view, job);
   const waits = `waits for node ${nodeId}, which has ${left}`;
-  return rejection === null ? waits : `${waits}: it cannot run again, as ${rejection}`;
+  return rejection === null ? waits : `${waits}: it cannot be rerun because ${rejection}`;
 }
 
 /** The newest run of each element counts. */

@@ -41,16 +41,16 @@ describe("why a job waits", () => {
     const waiting = ask(cluster, 2, { suspects, lowOnDisk: new Set([node(7)]) });
 
     expect(waiting).toEqual({
-      words: "waits for room",
+      words: "waits for capacity",
       position: 1,
       nodes: [
         { nodeId: node(1), reason: "is full: it lacks a slot" },
         { nodeId: node(2), reason: "is draining" },
         { nodeId: node(3), reason: "is lost" },
-        { nodeId: node(4), reason: "has been silent for some seconds" },
+        { nodeId: node(4), reason: "is not responding" },
         { nodeId: node(5), reason: "is too small: it lacks 0.4 cpu" },
         { nodeId: node(6), reason: "has none of the drivers docker" },
-        { nodeId: node(7), reason: "has too little room on its disk" },
+        { nodeId: node(7), reason: "is low on disk space" },
       ],
     });
   });
@@ -118,7 +118,9 @@ describe("why a job waits", () => {
     cluster.submit(1, { ...keyed, name: "release" });
     cluster.submit(2, keyed);
 
-    expect(ask(cluster, 2)?.words).toBe(`waits for release (${job(1)}), which has the key deploy`);
+    expect(ask(cluster, 2)?.words).toBe(
+      `waits for release (${job(1)}), which holds the key deploy`,
+    );
   });
 
   test("a job that waits for capacity reports only its queue position", () => {
@@ -148,7 +150,7 @@ describe("why a job waits", () => {
     cluster.start(1, { retries });
     cluster.finish(1, 1);
 
-    expect(ask(cluster, 1)?.words).toMatch(/^its last attempt failed: it is tried again in \d+ s$/);
+    expect(ask(cluster, 1)?.words).toMatch(/^its last attempt failed: retrying in \d+ s$/);
   });
 
   test("running and unknown jobs have no reason", () => {

@@ -81,7 +81,7 @@ export const startProgress = (view: ClusterView, { id, state }: Job): string | n
 
 /** What prevents a job from starting regardless of capacity; null if nothing does. */
 function keptBy(view: ClusterView, job: Job, now: UnixMillis): string | null {
-  if (job.reason === "held") return "held until somebody releases it";
+  if (job.reason === "held") return "held until it is released";
   if (job.reason === "blocked") return blockedBy(view, job);
   const notBefore = job.run?.notBefore ?? null;
   return notBefore === null || notBefore <= now ? null : inBackoff(job, notBefore - now);
@@ -91,7 +91,7 @@ function keptByQuota(view: ClusterView, job: Job): string | null {
   for (const subject of quotaSubjectsOf(job)) {
     const limit = quotaOf(view.records(QUOTA), subject)?.running ?? 0;
     if (limit === 0 || view.owners.of(subject).running < limit) continue;
-    return `${subject.replace(/^user\//, "")} runs ${limit} jobs, which is the quota`;
+    return `${subject.replace(/^user\//, "")} has reached the quota of ${limit} running jobs`;
   }
   return null;
 }
@@ -104,12 +104,12 @@ function reasonsFor(capacities: readonly Capacity[], demand: Demand): Reasons {
   }));
   const nodes = obstacles.map(({ room: capacity, obstacle }) => ({
     nodeId: capacity.node.id,
-    reason: obstacle === null ? "has room" : reasonFor(obstacle),
+    reason: obstacle === null ? "has capacity" : reasonFor(obstacle),
   }));
   const open = obstacles.filter(({ room: capacity }) => closedTo(capacity) === null);
   const isForRoom = open.some(({ obstacle }) => obstacle === null || obstacle.kind === "full");
-  if (isForRoom) return { isForRoom, words: "waits for room", nodes };
-  const every = open.length === capacities.length ? "every node" : "every node that takes work";
+  if (isForRoom) return { isForRoom, words: "waits for capacity", nodes };
+  const every = open.length === capacities.length ? "every node" : "every node that accepts jobs";
   const missing = open.map(({ obstacle }) => obstacle);
   const labels = (): string => labelsAwaited(capacities, demand.asks.requires);
   const words = plainAwaited(open, demand) ?? wordsFor(missing, every, labels);
@@ -142,7 +142,7 @@ function wordsFor(
   every: string,
   labels: () => string,
 ): string {
-  if (obstacles.length === 0) return "no node takes work now";
+  if (obstacles.length === 0) return "no node is accepting jobs";
   if (obstacles.some((obstacle) => obstacle?.kind === "too-small")) return `too large for ${every}`;
   for (const obstacle of obstacles) {
     if (obstacle?.kind === "unlabelled") return labels();
@@ -167,15 +167,15 @@ function labelsAwaited(capacities: readonly Capacity[], labels: readonly string[
 function reasonFor(obstacle: Obstacle): string {
   switch (obstacle.kind) {
     case "unregistered":
-      return "has not reported for duty yet";
+      return "has not registered yet";
     case "not-a-worker":
-      return "runs no jobs";
+      return "does not run jobs";
     case "lost":
       return "is lost";
     case "suspect":
-      return "has been silent for some seconds";
+      return "is not responding";
     case "low-disk":
-      return "has too little room on its disk";
+      return "is low on disk space";
     case "draining":
       return "is draining";
     case "no-driver":
@@ -191,7 +191,7 @@ function reasonFor(obstacle: Obstacle): string {
     case "full":
       return `is full: it lacks ${amount(obstacle.missing)}`;
     case "reserved":
-      return "is kept free for a job ahead";
+      return "is reserved for a job ahead in the queue";
     default:
       return unreachable(obstacle);
   }
@@ -215,5 +215,5 @@ function amount(missing: Missing): string {
 function inBackoff(job: Job, remainingMillis: number): string {
   const seconds = Math.ceil(remainingMillis / 1000);
   const why = job.run?.cause === "declined" ? "its node declined it" : "its last attempt failed";
-  return `${why}: it is tried again in ${seconds} s`;
+  return `${why}: retrying in ${seconds} s`;
 }

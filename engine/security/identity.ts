@@ -76,13 +76,13 @@ export function identify(der: Uint8Array, clusterId: string): Result<Principal, 
   if (uri === undefined || others.length > 0) {
     return err({
       kind: "not-an-identity",
-      detail: "a certificate must carry exactly one URI name",
+      detail: "a certificate must have exactly one URI name",
     });
   }
   const match = SPIFFE.exec(uri);
   const [, cluster = "", kind = "", name = ""] = match ?? [];
   if (match === null || !isName(name)) {
-    return err({ kind: "not-an-identity", detail: "its URI names neither a node nor a user" });
+    return err({ kind: "not-an-identity", detail: "its URI identifies neither a node nor a user" });
   }
   if (cluster !== clusterId) return err({ kind: "other-cluster", clusterId: cluster });
   if (kind !== "user") return ok({ kind: "node", nodeId: name as NodeId });
@@ -112,7 +112,7 @@ export function parsePrincipal(text: string): Principal | null {
 function userOf(name: string, units: readonly string[]): Result<Principal, IdentityError> {
   const [role = "", ...others] = units;
   if (others.length > 0 || !isRole(role)) {
-    return err({ kind: "not-an-identity", detail: "the user's certificate names no role" });
+    return err({ kind: "not-an-identity", detail: "the user certificate has no role" });
   }
   return ok({ kind: "user", name, role });
 }

@@ -115,7 +115,7 @@ test.each([
   expect(() => renameSync(staging, link)).toThrow();
   expect(checkNewDirectory(`${link}/`)).toMatchObject({
     ok: false,
-    error: { detail: expect.stringContaining(`${link}/ is a link`) },
+    error: { detail: expect.stringContaining(`${link}/ is a symbolic link`) },
   });
 });
 

@@ -184,7 +184,7 @@ function writeNode(
   if (existsSync(files.log) || existsSync(files.mark)) {
     throw new StorageException(
       "foreign",
-      `${directory} already holds a node's data; nothing was changed: choose another directory`,
+      `${directory} already contains a node's data; nothing was changed: choose another directory`,
     );
   }
   const identity: Identity = { clusterId, nodeId, peerId, storeId };
@@ -232,21 +232,22 @@ function checkIsFree(directory: string): void {
   if (found.isSymbolicLink()) {
     throw new StorageException(
       "foreign",
-      `${directory} is a link, which no directory can take the place of; nothing was changed: ` +
-        "name the place that it leads to",
+      `${directory} is a symbolic link and cannot be replaced by a directory; nothing was ` +
+        "changed: specify the target of the link",
     );
   }
   if (found.dev !== statSync(dirname(path)).dev) {
     throw new StorageException(
       "foreign",
-      `${directory} is a mount point, which nothing can take the place of; nothing was changed: ` +
-        `name a directory in it, such as ${join(directory, "nl")}`,
+      `${directory} is a mount point and cannot be replaced; nothing was changed: specify a ` +
+        `directory inside it, such as ${join(directory, "nl")}`,
     );
   }
   if (readdirSync(directory).length === 0) return;
   throw new StorageException(
     "foreign",
-    `${directory} exists already; nothing was changed: choose another directory, or start what is there`,
+    `${directory} already exists; nothing was changed: choose another directory, or start the ` +
+      "node in it",
   );
 }
 
@@ -280,14 +281,14 @@ function readStoredIdentity(directory: string): Identity {
   if (!existsSync(path)) {
     throw new StorageException(
       "foreign",
-      `${directory} holds no data of an nl node: check the path`,
+      `${directory} is not the data directory of an nl node: check the path`,
     );
   }
   const tables = openTables(path);
   try {
     const identity = tables.get("identity");
     if (identity !== null && identity !== "unreadable") return identity;
-    throw new StorageException("corrupt", `${directory} no longer says which node it is`);
+    throw new StorageException("corrupt", `${directory} has lost its node identity`);
   } finally {
     tables.close();
   }

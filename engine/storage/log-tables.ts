@@ -87,23 +87,23 @@ function checkOwnership(db: Database, path: string): void {
   if (applicationId !== APPLICATION_ID) {
     throw new StorageException(
       "foreign",
-      `${path} is not a log of nl, or its first page is damaged; nothing was changed: choose ` +
-        "another data directory, or see what can be saved: nl cluster repair --dir DIR",
+      `${path} is not an nl log, or its first page is damaged; nothing was changed: choose ` +
+        "another data directory, or see what can be recovered: nl cluster repair --dir DIR",
     );
   }
   const version = Number(pragma(db, "user_version"));
   if (version > SCHEMA_VERSION) {
     throw new StorageException(
       "later",
-      `${path} was written by a newer nl (schema ${version}, this one knows ${SCHEMA_VERSION}); ` +
-        "nothing was changed: start it with that version of nl",
+      `${path} was written by a newer nl (schema ${version}; this version supports ` +
+        `${SCHEMA_VERSION}); nothing was changed: start the node with the newer version`,
     );
   }
   if (version >= 1) return;
   throw new StorageException(
     "corrupt",
-    `${path} does not say its schema version: keep the directory; what can be saved says: ` +
-      "nl cluster repair --dir DIR",
+    `${path} has no schema version: keep the directory; to see what can be recovered: nl ` +
+      "cluster repair --dir DIR",
   );
 }
 
@@ -254,7 +254,7 @@ export class LogTables {
     const row = statement.get();
     statement.finalize();
     if (row === null || row.busy !== 0)
-      throw new StorageException("io", "the checkpoint was refused");
+      throw new StorageException("io", "the checkpoint was blocked");
     return row.log;
   }
 

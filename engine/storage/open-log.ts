@@ -99,13 +99,14 @@ function checkPresence(directory: string): void {
   if (existsSync(files.mark)) {
     throw new StorageException(
       "corrupt",
-      `${files.log} is missing, so this node forgot what it promised: keep the directory, ` +
-        "remove the node from the cluster and join it again as a new one",
+      `${files.log} is missing, so this node has lost its votes and acknowledged entries: keep ` +
+        "the directory, remove the node from the cluster and join it again as a new node",
     );
   }
   throw new StorageException(
     "foreign",
-    `${directory} holds no data of an nl node: check the path, or join the cluster as a new node`,
+    `${directory} is not the data directory of an nl node: check the path, or join the cluster ` +
+      "as a new node",
   );
 }
 
@@ -130,7 +131,7 @@ function lockTables(directory: string): LogTables {
     if (error.kind !== "locked") throw thrown;
     throw new StorageException(
       "locked",
-      `${directory} is in use by ${holder(files.pid)}: stop that one first`,
+      `${directory} is in use by ${holder(files.pid)}: stop that process first`,
     );
   }
 }
@@ -157,15 +158,16 @@ function checkIdentity(options: {
   if (identity === null) {
     throw new StorageException(
       "corrupt",
-      `${directory} no longer says which node it is: keep it, remove the node and join a new one`,
+      `${directory} has lost its node identity: keep it, remove the node and join a new one`,
     );
   }
   const marked = mark === null ? [] : [mark.identity.storeId, mark.formerStoreId];
   if (mark !== null && !marked.includes(identity.storeId)) {
     throw new StorageException(
       "foreign",
-      `${directory} mixes two nodes (log of ${identity.nodeId}, mark of ${mark.identity.nodeId}); ` +
-        "nothing was changed: put back the files that belong together, or join as a new node",
+      `${directory} contains files of two nodes (log of ${identity.nodeId}, mark of ` +
+        `${mark.identity.nodeId}); nothing was changed: restore the matching files, or join as a ` +
+        "new node",
     );
   }
   if (expected !== null) checkOwner(directory, identity, expected);
@@ -259,8 +261,8 @@ function readSnapshot(tables: LogTables): SnapshotMeta | null {
   if (snapshot !== "unreadable" && !isForgotten) return snapshot;
   throw new StorageException(
     "corrupt",
-    "the log's record of its snapshot is unreadable: keep the directory, remove this node from " +
-      "the cluster and join it again as a new one",
+    "the snapshot record in the log is unreadable: keep the directory, remove this node from " +
+      "the cluster and join it again as a new node",
   );
 }
 

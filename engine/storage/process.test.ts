@@ -160,7 +160,10 @@ describe("the worker", () => {
       await Promise.race([failed, Bun.sleep(2_000)]);
     }
 
-    expect(await failed).toMatchObject({ kind: "io", detail: expect.stringMatching(/^tending /) });
+    expect(await failed).toMatchObject({
+      kind: "io",
+      detail: expect.stringMatching(/^maintaining /),
+    });
     expect(
       await detailOf((done) => store.write(job({ entries: [entry(3, 1)] }), done)),
     ).not.toBeNull();
@@ -176,7 +179,7 @@ describe("the worker", () => {
       detailOf((done) => store.entries(2 as Index, 3 as Index, 1, done)),
     ]);
 
-    const bug = "the thread of the log failed: entries leave no gap in the log";
+    const bug = "the log thread failed: entries leave no gap in the log";
     expect(details).toEqual([
       `${bug} (a bug: please report it)`,
       `${bug} (a bug: please report it)`,

@@ -87,6 +87,6 @@ function copyEntries(old: LogTables, tables: LogTables, { base, last }: GoodPart
   if (isSamePosition(reached.last, last)) return;
   throw new StorageException(
     "corrupt",
-    "reading the log twice gave two answers: keep the directory, and replace the disk",
+    "two reads of the log returned different data: keep the directory, and replace the disk",
   );
 }

@@ -283,12 +283,12 @@ describe("a foreign or unusable directory", () => {
     });
     setPragma("user_version = 0");
     expect(logIn(scratch.directory).boot()).toMatchObject({
-      error: { kind: "corrupt", detail: expect.stringContaining("does not say its schema") },
+      error: { kind: "corrupt", detail: expect.stringContaining("has no schema version") },
     });
     setPragma("user_version = 1");
     setPragma("application_id = 7");
     expect(logIn(scratch.directory).boot()).toMatchObject({
-      error: { kind: "foreign", detail: expect.stringContaining("not a log of nl") },
+      error: { kind: "foreign", detail: expect.stringContaining("not an nl log") },
     });
   });
 
@@ -298,7 +298,7 @@ describe("a foreign or unusable directory", () => {
     Bun.spawnSync(["cp", join(other, "mark"), join(scratch.directory, "mark")]);
 
     expect(logIn(scratch.directory).boot()).toMatchObject({
-      error: { kind: "foreign", detail: expect.stringContaining("mixes two nodes") },
+      error: { kind: "foreign", detail: expect.stringContaining("files of two nodes") },
     });
   });
 

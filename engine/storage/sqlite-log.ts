@@ -161,7 +161,7 @@ export class SqliteLog {
    * write may make it due sooner), or null when nothing is left to do.
    */
   tend(): Result<number | null, StorageError> {
-    return this.#guard(`tending ${this.#files.log}`, () => {
+    return this.#guard(`maintaining ${this.#files.log}`, () => {
       const now = this.#options.monotonicMillis();
       if (this.#uncoveredSince !== null && now - this.#uncoveredSince >= MARK_LAZY_MILLIS) {
         this.#syncMark();
@@ -397,7 +397,7 @@ function walBytesOf(jobs: readonly PersistJob[]): number {
 function rotten(index: Index): StorageException {
   return new StorageException(
     "corrupt",
-    `entry ${index} of the log is not what was written: the disk or the memory is failing; keep ` +
-      "the directory, replace what fails, then start the node again",
+    `entry ${index} of the log is corrupt: the disk or the memory is failing; keep the ` +
+      "directory, replace the faulty hardware, then start the node again",
   );
 }

@@ -68,15 +68,17 @@ function kindOfSystem(code: string): keyof typeof ADVICE {
 }
 
 function adviceOn(code: string): string | null {
-  return NO_FILES.includes(code) ? "let it open more: ulimit -n" : null;
+  return NO_FILES.includes(code) ? "raise the limit on open files: ulimit -n" : null;
 }
 
 /** Safe advice for the operator, appended to the message. */
 const ADVICE = {
-  io: "look at the disk, its quota and the kernel's log, then start the node again; nothing acked is lost",
-  full: "make room on its disk, then start the node again; nothing acked is lost",
-  corrupt: "keep the directory; what can be saved says: nl cluster repair --dir DIR",
-  foreign: "start it as a user who may read and write there",
+  io:
+    "check the disk, its quota and the kernel log, then start the node again; no acknowledged " +
+    "write is lost",
+  full: "free space on the disk, then start the node again; no acknowledged write is lost",
+  corrupt: "keep the directory; to see what can be recovered: nl cluster repair --dir DIR",
+  foreign: "start the node as a user with read and write access to the directory",
   locked: "stop the other process that uses it first",
 } as const;
 

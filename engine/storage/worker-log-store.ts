@@ -108,7 +108,7 @@ export class WorkerLogStore implements LogStore {
       this.#end(failed(event.message));
     };
     worker.addEventListener("close", () => {
-      this.#end(failed("it ended by itself"));
+      this.#end(failed("it exited unexpectedly"));
     });
     return worker;
   }
@@ -227,7 +227,7 @@ function countTogether(tasks: readonly Task[]): number {
 
 const failed = (why: string): StorageError => ({
   kind: "io",
-  detail: `the thread of the log failed: ${why}`,
+  detail: `the log thread failed: ${why}`,
 });
 
 function finish(reply: Reply, done: Done<void, StorageError>): void {

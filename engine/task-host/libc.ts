@@ -31,7 +31,7 @@ let loaded: Libc | null = null;
 export function createPipe(): { readonly readFd: number; readonly writeFd: number } {
   const ends = new Int32Array(2);
   const status = libc().pipe2(ptr(ends), O_CLOEXEC);
-  assert(status === 0, "the kernel gives a pipe: the process is out of file descriptors");
+  assert(status === 0, "pipe creation succeeds unless the process is out of file descriptors");
   return { readFd: ends[0] ?? -1, writeFd: ends[1] ?? -1 };
 }
 

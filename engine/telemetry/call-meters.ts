@@ -20,26 +20,26 @@ export class CallMeters {
     });
     this.#seconds = new Histogram({
       name: "nl_rpc_latency_seconds",
-      help: "How long calls took",
+      help: "Call latency in seconds",
       registers,
       labelNames: ["method"],
       buckets: CALL_SECONDS,
     });
     this.#auth = new Counter({
       name: "nl_auth_attempts_total",
-      help: "Who came in over HTTP",
+      help: "Authentication attempts over HTTP",
       registers,
       labelNames: ["result"],
     });
     this.#refused = new Counter({
       name: "nl_access_refusals_total",
       registers,
-      help: "Calls of somebody unknown (unauthenticated), or who may not (forbidden)",
+      help: "Calls rejected as unauthenticated or forbidden",
       labelNames: ["code"],
     });
     this.#limited = new Counter({
       name: "nl_rate_limit_hits_total",
-      help: "Calls of who asks too often",
+      help: "Calls rejected by the rate limit",
       registers,
     });
   }

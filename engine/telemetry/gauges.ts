@@ -32,19 +32,33 @@ export function nodeGauges(register: Registry, figures: () => Figures): void {
       },
     });
   };
-  gauge("nl_raft_is_leader", "1 on the node that leads", (now) => Number(now.isLeader));
+  gauge("nl_raft_is_leader", "1 if this node is the leader", (now) => Number(now.isLeader));
   gauge("nl_ready", "1 while this node serves reads and writes", (now) => Number(now.isReady));
-  gauge("nl_raft_term", "The term", ({ term }) => term);
-  gauge("nl_raft_commit_index", "The last committed entry", ({ commitIndex }) => commitIndex);
-  gauge("nl_raft_last_index", "The last entry of its log", ({ lastIndex }) => lastIndex);
-  gauge("nl_raft_snapshot_index", "The entry of its last snapshot", (now) => now.snapshotIndex);
-  gauge("nl_raft_uncommitted_bytes", "Waiting for a majority", (now) => now.uncommittedBytes);
-  gauge("nl_disk_ok", "0: too little room, or a write hangs", (now) => Number(now.isDiskWell));
+  gauge("nl_raft_term", "Current Raft term", ({ term }) => term);
+  gauge(
+    "nl_raft_commit_index",
+    "Index of the last committed entry",
+    ({ commitIndex }) => commitIndex,
+  );
+  gauge("nl_raft_last_index", "Index of the last log entry", ({ lastIndex }) => lastIndex);
+  gauge(
+    "nl_raft_snapshot_index",
+    "Index of the last entry in the latest snapshot",
+    (now) => now.snapshotIndex,
+  );
+  gauge(
+    "nl_raft_uncommitted_bytes",
+    "Bytes of entries not yet committed",
+    (now) => now.uncommittedBytes,
+  );
+  gauge("nl_disk_ok", "0 if the disk is low on space or a write is stalled", (now) =>
+    Number(now.isDiskWell),
+  );
   new Gauge({
     name: "nl_certificate_ends_seconds",
     registers: [register],
     labelNames: ["of"],
-    help: "When it is good no more, in seconds since 1970",
+    help: "Certificate expiry time in seconds since the Unix epoch",
     collect() {
       for (const [of, at] of Object.entries(figures().certificateEnds)) this.set({ of }, at / 1000);
     },
@@ -58,7 +72,9 @@ function latencyGauge(register: Registry, figures: () => Figures): void {
     name: "nl_latency_seconds",
     registers: [register],
     labelNames: ["of", "quantile"],
-    help: "Of the last one to two minutes: log_write, commit (on the leader), apply, loop_lag",
+    help:
+      "Latency over the last one to two minutes: log_write, commit (on the leader), apply, " +
+      "loop_lag",
     collect() {
       for (const [of, { count, p50Millis, p99Millis }] of Object.entries(figures().latencies)) {
         if (count === 0) continue;
@@ -73,7 +89,7 @@ function processGauges(register: Registry): void {
   const registers = [register];
   new Gauge({
     name: "nl_process_resident_bytes",
-    help: "Memory of the agent",
+    help: "Resident memory of the agent in bytes",
     registers,
     collect() {
       this.set(process.memoryUsage.rss());
@@ -81,7 +97,7 @@ function processGauges(register: Registry): void {
   });
   new Gauge({
     name: "nl_process_cpu_seconds",
-    help: "Processor time of the agent",
+    help: "CPU time of the agent in seconds",
     registers,
     collect() {
       const { user, system } = process.cpuUsage();
@@ -110,7 +126,7 @@ export function workerGauges(register: Registry, view: () => ClusterView): void 
   });
   new Gauge({
     name: "nl_worker_slots",
-    help: "Tasks at a time",
+    help: "Task slots of the nodes that run jobs",
     registers: [register],
     labelNames: ["node", "state"],
     collect() {

@@ -28,34 +28,34 @@ export class JobMeters {
   constructor(register: Registry) {
     const registers = [register];
     const named = (name: string, help: string) => ({ name, help, registers });
-    this.#submitted = new Counter(named("nl_jobs_submitted_total", "Jobs that entered the log"));
+    this.#submitted = new Counter(named("nl_jobs_submitted_total", "Jobs submitted"));
     this.#ended = new Counter({
-      ...named("nl_jobs_total", "Jobs that ended, by how; the type is their template"),
+      ...named("nl_jobs_total", "Finished jobs by outcome; type is the job's template"),
       labelNames: ["type", "state", "reason"],
     });
     this.#seconds = new Histogram({
-      ...named("nl_job_duration_seconds", "From the start of a job's last attempt to its end"),
+      ...named("nl_job_duration_seconds", "Duration of a job's last attempt"),
       labelNames: ["type", "state"],
       buckets: JOB_SECONDS,
     });
     this.#attempts = new Counter({
-      ...named("nl_attempts_total", "Attempts that were assigned, by why they began"),
+      ...named("nl_attempts_total", "Assigned attempts by cause"),
       labelNames: ["cause"],
     });
     this.#waited = new Histogram({
-      ...named("nl_scheduling_latency_seconds", "From the submission of a job to its node"),
+      ...named("nl_scheduling_latency_seconds", "Time from job submission to assignment"),
       buckets: WAIT_SECONDS,
     });
     this.#failures = new Counter({
-      ...named("nl_assignment_failures_total", "Attempts that came to nothing on their node"),
+      ...named("nl_assignment_failures_total", "Assigned attempts that their node failed to run"),
       labelNames: ["end"],
     });
     this.#recoveries = new Counter({
-      ...named("nl_recoveries_total", "Jobs that ended after a node was lost under them, by how"),
+      ...named("nl_recoveries_total", "Finished jobs that had lost a node, by outcome"),
       labelNames: ["state"],
     });
     this.#plans = new Counter({
-      ...named("nl_scheduling_attempts_total", "Looks at what waits: placed some of it, or none"),
+      ...named("nl_scheduling_attempts_total", "Scheduling passes, by whether any job was placed"),
       labelNames: ["result"],
     });
   }
@@ -115,7 +115,7 @@ export function jobGauges(register: Registry, view: () => ClusterView): void {
   const registers = [register];
   new Gauge({
     name: "nl_jobs",
-    help: "Job records by state; an array and its elements are one each",
+    help: "Job records by state; an array and each of its elements count as one",
     registers,
     labelNames: ["state"],
     collect() {
@@ -124,7 +124,7 @@ export function jobGauges(register: Registry, view: () => ClusterView): void {
   });
   new Gauge({
     name: "nl_dead_letters",
-    help: "Failed jobs that nobody has looked at yet",
+    help: "Jobs in the dead-letter queue",
     registers,
     collect() {
       this.set(view().records(DEAD_LETTER).size);

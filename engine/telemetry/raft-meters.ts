@@ -17,14 +17,14 @@ export class RaftMeters {
     const registers = [register];
     this.#applied = new Counter({
       name: "nl_raft_applies_total",
-      help: "Entries that this node applied",
+      help: "Entries applied by this node",
       registers,
       labelNames: ["command", "result"],
     });
     this.#leaders = new Counter({
       name: "nl_raft_leader_changes_total",
       registers,
-      help: "Times that another node led than before, as this one saw it",
+      help: "Leader changes seen by this node",
     });
   }
 

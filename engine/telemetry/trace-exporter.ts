@@ -76,12 +76,19 @@ export class TraceExporter {
     this.#last = answer;
     const { logger, endpoint } = this.#options;
     const collector = URL.parse(endpoint)?.host ?? "";
-    if (answer === "none") logger.log("warn", "traces are not taken: they wait", { collector });
+    if (answer === "none")
+      logger.log("warn", "the trace collector is unavailable: buffering traces", { collector });
     if (answer === "refused") {
-      logger.log("warn", "traces are refused and lost", { collector, status });
+      logger.log("warn", "the trace collector rejected traces: dropping them", {
+        collector,
+        status,
+      });
     }
     if (answer !== "taken") return;
-    logger.log("info", "traces are taken again", { collector, lost: this.#lost });
+    logger.log("info", "the trace collector is accepting traces again", {
+      collector,
+      lost: this.#lost,
+    });
     this.#lost = 0;
   }
 }

@@ -88,7 +88,10 @@ test("a collector gets every span, even after failing at first", async () => {
   const sent = bodies[0]?.resourceSpans.flatMap(({ scopeSpans }) => scopeSpans[0]?.spans ?? []);
   expect(sent).toHaveLength(5);
   expect(sent?.[0]).toMatchObject({ name: "job", startTimeUnixNano: "1000000000000" });
-  expect(said).toEqual(["traces are not taken: they wait", "traces are taken again"]);
+  expect(said).toEqual([
+    "the trace collector is unavailable: buffering traces",
+    "the trace collector is accepting traces again",
+  ]);
 });
 
 test("a collector's rejection is logged once, without the credentials in its URL", async () => {
@@ -113,7 +116,11 @@ test("a collector's rejection is logged once, without the credentials in its URL
 
   expect(found?.headers).toEqual({ Authorization: "Basic wrong", "x-odd": "100%" });
   expect(said).toEqual([
-    ["warn", "traces are refused and lost", { collector: collector.url.host, status: 401 }],
+    [
+      "warn",
+      "the trace collector rejected traces: dropping them",
+      { collector: collector.url.host, status: 401 },
+    ],
   ]);
 });
 

@@ -45,11 +45,11 @@ export class AcceptedStream {
     this.#timers = timers;
     this.#owner = owner;
     this.#cancelTimeout = timers.after(HELLO_TIMEOUT_MILLIS, () => {
-      this.#reject({ kind: "too-late", detail: "no hello in time" });
+      this.#reject({ kind: "too-late", detail: "timed out waiting for the hello" });
     });
     this.#frames = new FrameSocket(socket, {
       onFrame: (frame) => this.#onFrame(frame),
-      onTooLong: () => this.#rejectFrame("too-large", "longer than any frame may be"),
+      onTooLong: () => this.#rejectFrame("too-large", "the frame exceeds the size limit"),
       onRoom: () => {},
       onEnd: () => this.close(),
     });
@@ -127,7 +127,7 @@ export class AcceptedStream {
 
   #rejectFrame(kind: string, detail: string): void {
     this.#noteRefused(`${kind} frame: ${detail}`);
-    this.#reject({ kind, detail: "not a frame that this node can read" });
+    this.#reject({ kind, detail: "unreadable frame" });
   }
 
   #reject(refusal: Rejection): void {

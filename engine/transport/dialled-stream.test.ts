@@ -46,7 +46,7 @@ describe("a peer that goes silent", () => {
     await timers.ring(2_000);
 
     await here.until(() => kinds(here.events).includes("peer-closed"));
-    expect(here.warnings).toMatchObject([{ detail: "the peer shows no sign of life" }]);
+    expect(here.warnings).toMatchObject([{ detail: "the peer is not responding" }]);
   });
 
   test("stays connected while it acknowledges data, even if the ping is delayed", async () => {

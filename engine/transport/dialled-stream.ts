@@ -47,19 +47,20 @@ export class DialledStream {
     this.#owner = owner;
     this.#timers = timers;
     this.#cancelTimeout = timers.after(DIAL_TIMEOUT_MILLIS, () => {
-      this.#end({ kind: "failed", detail: "no answer to the handshake" });
+      this.#end({ kind: "failed", detail: "the handshake timed out" });
     });
     const socket = dialPeer(peer, RAFT_PROTOCOL, secureContext);
     this.#frames = new FrameSocket(socket, {
       onFrame: (frame) => this.#onFrame(frame),
       onTooLong: () =>
-        this.#end({ kind: "failed", detail: "the peer did not answer with a hello" }),
+        this.#end({ kind: "failed", detail: "the peer did not respond with a hello" }),
       onRoom: owner.onRoom,
       onEnd: (error) => this.#end(endOf(error)),
     });
     socket.once("secureConnect", () => {
       if (socket.alpnProtocol === RAFT_PROTOCOL) this.#frames.write(encodeHello(hello));
-      else this.#end({ kind: "failed", detail: `it does not speak ${RAFT_PROTOCOL}: upgrade it` });
+      else
+        this.#end({ kind: "failed", detail: `it does not support ${RAFT_PROTOCOL}: upgrade it` });
     });
   }
 
@@ -92,7 +93,7 @@ export class DialledStream {
       return;
     }
     if (!frame.ok || frame.value.kind !== "hello" || this.#hasHello) {
-      this.#end({ kind: "failed", detail: "the peer did not answer with a hello" });
+      this.#end({ kind: "failed", detail: "the peer did not respond with a hello" });
       return;
     }
     this.#hasHello = true;
@@ -109,7 +110,7 @@ export class DialledStream {
   #ping(): void {
     if (this.#frames.isIdle) this.#frames.write(PING);
     this.#cancelTimeout = this.#timers.after(PING_TIMEOUT_MILLIS, () => {
-      this.#end({ kind: "failed", detail: "the peer shows no sign of life" });
+      this.#end({ kind: "failed", detail: "the peer is not responding" });
     });
   }
 

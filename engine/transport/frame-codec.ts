@@ -62,19 +62,20 @@ export const encodeRejection = (refusal: Rejection): Uint8Array =>
 /** Total: every byte string gives a frame or an error. The size is checked before anything else. */
 export function decodeFrame(bytes: Uint8Array): Result<Frame, FrameError> {
   if (bytes.length > FRAME_BYTES_MAX) {
-    return reject("too-large", `${bytes.length} bytes, at most ${FRAME_BYTES_MAX} are taken`);
+    return reject("too-large", `${bytes.length} bytes exceed the limit of ${FRAME_BYTES_MAX}`);
   }
   const frame = decode(bytes);
   if (!frame.ok) return frame;
   const { kind } = frame.value;
-  if (kind === undefined) return reject("empty", "neither a hello, a batch nor a refusal");
+  if (kind === undefined) return reject("empty", "not a hello, a batch or a rejection");
   if (kind.$case === "hello") {
     const hello = decodeHello(kind.value);
     return hello.ok ? ok({ kind: "hello", hello: hello.value }) : hello;
   }
   if (kind.$case === "refusal") {
     const { kind: why, detail } = kind.value;
-    if (!TEXT.test(why) || !SENTENCE.test(detail)) return reject("malformed", "a garbled refusal");
+    if (!TEXT.test(why) || !SENTENCE.test(detail))
+      return reject("malformed", "a malformed rejection");
     return ok({ kind: "refusal", refusal: { kind: why, detail } });
   }
   if (kind.value.messages.length > FRAME_MESSAGES_MAX) {

@@ -55,7 +55,7 @@ export function checkHello(
   membership: Membership,
 ): Result<PeerAddress, HandshakeError> {
   if (principal.kind !== "node") {
-    return reject("not-a-node", "a user's certificate cannot speak Raft");
+    return reject("not-a-node", "a user certificate cannot be used for Raft");
   }
   if (hello.clusterId !== membership.clusterId) {
     return reject("wrong-cluster", `this node belongs to cluster ${membership.clusterId}`);
@@ -66,7 +66,7 @@ export function checkHello(
   }
   // Check this before revealing membership: this node may have been recovered without the sender.
   if (hello.toStoreId !== self.storeId) {
-    return reject("wrong-store", `${self.nodeId} has another data directory than you know`);
+    return reject("wrong-store", `${self.nodeId} has a different data directory than expected`);
   }
   const { from: peerId, storeId, address } = hello;
   return checkAgainstTable({ peerId, nodeId: principal.nodeId, storeId, address }, membership);
@@ -84,13 +84,13 @@ export function checkAgainstTable(
       return reject("removed", `peer ${peerId} was removed from the cluster`);
     }
     const taken = [...membership.peers.values()].some((peer) => peer.nodeId === nodeId);
-    return taken ? reject("wrong-node", `${nodeId} is another peer than ${peerId}`) : ok(claim);
+    return taken ? reject("wrong-node", `${nodeId} is not peer ${peerId}`) : ok(claim);
   }
   if (known.nodeId !== nodeId) {
     return reject("wrong-node", `peer ${peerId} is ${known.nodeId}, not ${nodeId}`);
   }
   if (known.storeId !== storeId) {
-    return reject("wrong-store", `${nodeId} shows another data directory than it joined with`);
+    return reject("wrong-store", `${nodeId} has a different data directory than when it joined`);
   }
   return ok(known);
 }

@@ -188,7 +188,7 @@ export class PeerLink {
     const isPeer = hello.from === peerId && hello.to === this.#hello.from;
     if (!isPeer || hello.storeId !== storeId || hello.clusterId !== this.#hello.clusterId) {
       stream.close();
-      this.#onDialledEnd({ kind: "failed", detail: "another cluster, peer or data directory" });
+      this.#onDialledEnd({ kind: "failed", detail: "wrong cluster, peer or data directory" });
       return;
     }
     // The process that answers a dial has outlived any process seen before the dial. A late hello
@@ -197,7 +197,10 @@ export class PeerLink {
     if (isLatest) this.#retiredLives.delete(hello.life);
     if (!this.#meet(hello.life)) {
       stream.close();
-      this.#onDialledEnd({ kind: "failed", detail: "a process that another one has replaced" });
+      this.#onDialledEnd({
+        kind: "failed",
+        detail: "the process has been replaced by a newer one",
+      });
       return;
     }
     this.#failures.clear();
@@ -319,7 +322,7 @@ export class PeerLink {
     const address = this.#place;
     if (this.#failures.get(address) === detail) return;
     this.#failures.set(address, detail);
-    this.#world.logger.log("warn", "no Raft stream to a peer; trying again", {
+    this.#world.logger.log("warn", "no Raft stream to a peer; retrying", {
       peer: this.peer.nodeId,
       address,
       detail,

@@ -115,7 +115,7 @@ export class TlsTransport implements Transport, Handshake {
     const { timers, clusterId } = this.#options;
     const principal = identifyNode(socket, clusterId);
     if (principal === null) {
-      const detail = "only a node of this cluster may speak Raft";
+      const detail = "only a node of this cluster may open a Raft stream";
       rejectStream(socket, timers, { kind: "not-a-node", detail });
       return;
     }
@@ -144,7 +144,7 @@ export class TlsTransport implements Transport, Handshake {
   admit(hello: Hello, principal: Principal): Result<PeerAddress, HandshakeError> {
     const peer = checkHello(hello, principal, this.#membership());
     if (!peer.ok || this.#links.get(hello.from)?.isRetired(hello.life) !== true) return peer;
-    return err({ kind: "stale-life", detail: "another process has taken your place" });
+    return err({ kind: "stale-life", detail: "this process has been replaced by a newer one" });
   }
 
   addressOf({ peerId, address }: PeerAddress): string {
@@ -168,7 +168,7 @@ export class TlsTransport implements Transport, Handshake {
     const link = this.#link(peer.value);
     if (link === null) return err({ kind: "not-ready", detail: "too many unknown peers" });
     if (link.accept(stream, hello)) return ok(link);
-    return err({ kind: "stale-life", detail: "another process has taken your place" });
+    return err({ kind: "stale-life", detail: "this process has been replaced by a newer one" });
   }
 
   /** Gets or creates the link to a peer; null when there are too many unknown peers. */
@@ -203,7 +203,7 @@ export class TlsTransport implements Transport, Handshake {
     if (this.#rejections.has(refusal)) return;
     if (this.#rejections.size >= REJECTIONS_MAX) this.#rejections.clear();
     this.#rejections.add(refusal);
-    this.#options.logger.log("warn", "refused on a Raft stream", { from, detail });
+    this.#options.logger.log("warn", "rejected on a Raft stream", { from, detail });
   }
 }
 

@@ -81,7 +81,7 @@ async function make(directory: string): Promise<Made> {
   const walking = await underWrites(replica, async () => (await makeOne(replica)).release());
   const stateHash = replica.view.stateHash();
   await stop(replica);
-  return { quiet, walking, said: said.get("made a snapshot") ?? {}, stateHash };
+  return { quiet, walking, said: said.get("created a snapshot") ?? {}, stateHash };
 }
 
 type Loaded = {

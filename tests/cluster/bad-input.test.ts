@@ -53,7 +53,7 @@ describe("a command line that is wrong", () => {
     {
       words: ["cluster", "init", "--dir", "nowhere", "--listen", "localhost:1", "--name", "Prod"],
       code: 2,
-      says: ['a cluster cannot be named "Prod"', "a-z, 0-9"],
+      says: ['invalid cluster name "Prod"', "a-z, 0-9"],
     },
     {
       words: ["snapshot", "restore", "file", "--dir", "nowhere", "--node", "n1=0.0.0.0:7171"],
@@ -318,5 +318,5 @@ function holdDefaultPort(): Promise<Server | null> {
 /** No stack trace, no bug report, nothing but the documented three lines in front. */
 function expectDecent({ stderr, stdout }: Outcome): void {
   expect(stderr + stdout).not.toMatch(/^\s+at .+:\d+/m);
-  expect(stderr).not.toContain("a bug in nl");
+  expect(stderr).not.toMatch(/a bug in nl|internal error/);
 }

@@ -83,7 +83,7 @@ describe("a node whose data", () => {
 
     cluster.serve(victim);
 
-    await untilItSays(/another data directory than it joined with/);
+    await untilItSays(/a different data directory than when it joined/);
   });
 });
 

@@ -118,7 +118,7 @@ describe.each(drivers)("a job in %s", (driver) => {
     const job = await run(["--driver", driver, "-v", `${lab.directory}:/x`, "--", "ls", "/x"]);
 
     expect(job.code).toBe(125);
-    expect(job.stderr).toContain(`volumes: ${lab.directory} would show the job ${cluster.root}`);
+    expect(job.stderr).toContain(`volumes: ${lab.directory} would expose ${cluster.root}`);
   });
 });
 

@@ -40,7 +40,7 @@ test("a node whose state is not that of the others stops and says so; they go on
 
   expect(await agent.exited).toBe(1);
 
-  expect(await agent.stderr.text()).toContain("error: the state of this node is not that of");
+  expect(await agent.stderr.text()).toContain("error: stopping: the state of this node differs");
   expect((await client.submitJob(newJob({ run: "true" }))).ok).toBe(true);
   expect([cluster.isUp("n1"), cluster.isUp("n2")]).toEqual([true, true]);
 });

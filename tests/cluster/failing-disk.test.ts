@@ -68,7 +68,7 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
       await faults.stop();
 
       expect(next).not.toBe(leader);
-      expect(warning).toMatch(/has not finished a write .*: it does not lead now/);
+      expect(warning).toMatch(/a disk write is taking longer .*: this node cannot be the leader/);
       expect(agents.get(leader)?.exitCode).toBeNull();
       await untilBack(leader);
     },

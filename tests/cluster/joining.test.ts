@@ -31,7 +31,7 @@ afterAll(() => lab.close());
 
 describe("a token that does not let in: one sentence, an exit code, and nothing is left", () => {
   test("no token at all", async () => {
-    expect(await refusedWith("nonsense")).toEqual([2, "this is not a join token"]);
+    expect(await refusedWith("nonsense")).toEqual([2, "invalid join token"]);
   });
 
   test("one that was revoked", async () => {

@@ -69,7 +69,7 @@ describe.skipIf(isMissing("root"))("a leader whose disk", () => {
 
       expect(next).not.toBe(small);
       expect(submitted.code).toBe(0);
-      expect(warning).toMatch(/^only \d+ MiB are free on the disk of .*: it takes no new jobs/);
+      expect(warning).toMatch(/^only \d+ MiB free on the disk of .*: the node accepts no new jobs/);
       expect(existsSync(ballast())).toBe(true);
     },
     LIMIT_MILLIS,
@@ -133,9 +133,7 @@ describe("a cluster of which every node is low on disk", () => {
       await own.close();
 
       expect(submitted.code).toBe(7);
-      expect(submitted.stderr).toMatch(
-        /^error: only \d+ MiB are free .*\nhint: .*\ncode: low_disk\n$/,
-      );
+      expect(submitted.stderr).toMatch(/^error: only \d+ MiB free .*\nhint: .*\ncode: low_disk\n$/);
       expect(jobs).toEqual([]);
       const termOf = (status: typeof before) => (status.ok ? status.value.term : 0);
       const leaderOf = (status: typeof before) => (status.ok ? status.value.leaderId : "nobody");

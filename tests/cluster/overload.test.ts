@@ -86,7 +86,7 @@ describe("a leader that cannot commit", () => {
 
     expect(open.length).toBeGreaterThan(0);
     expect(open.every(({ grpcStatus }) => grpcStatus === 4)).toBe(true);
-    expect(open.every(({ message }) => message.includes("may still happen"))).toBe(true);
+    expect(open.every(({ message }) => /may still (happen|take effect)/.test(message))).toBe(true);
     // At the latest when a commit has been waited for as long as one may take.
     expect(median(open)).toBeLessThan(COMMIT_WAIT_MILLIS + SLOW_MACHINE_MILLIS);
   });

@@ -47,7 +47,7 @@ describe("while a healthy majority runs", () => {
     const recovered = await tool("recover", "-y");
 
     expect(looked.code).toBe(0);
-    expect(looked.stdout).toMatch(/^mark +missing +what this node promised/m);
+    expect(looked.stdout).toMatch(/^mark +missing +this node's term and vote/m);
     expect(looked.stderr).toMatch(/will not vote until a leader/);
     expectRejection(
       repaired,

@@ -76,7 +76,9 @@ describe(`a schedule whose leader is killed ${KILLS} times when it is due`, () =
     expect(same.stderr).toContain("nothing to change");
     expect(dry.stdout).toMatch(/changed +schedule +tick +overlap/);
     expect(refused.code).toBe(2);
-    expect(refused.stderr).toContain('line 4: schedules.tick.cron: "25" is no hour (0 to 23)');
+    expect(refused.stderr).toContain(
+      'line 4: schedules.tick.cron: "25" is not a valid hour (0 to 23)',
+    );
     expect(refused.stderr).toContain('did you mean "0 23 * * *"?');
     expect(pruned.stdout).toMatch(/removed +schedule +tick/);
     expect(left.stdout).toBe("");

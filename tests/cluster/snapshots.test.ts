@@ -59,7 +59,7 @@ describe("a follower that was frozen while the log was cut past it", () => {
     await until("nl top shows every job", () => model.jobs.size === acked.length);
     await alike();
     expect(new Set(model.jobs.keys())).toEqual(new Set(acked));
-    expect(logTail(cluster.root, frozen, 1_000).join("\n")).toContain("took over a snapshot");
+    expect(logTail(cluster.root, frozen, 1_000).join("\n")).toContain("installed a snapshot");
     watching.stop();
   });
 

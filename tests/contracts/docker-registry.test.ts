@@ -100,9 +100,9 @@ if (!isMissing("docker", "registry"))
       const refused = await lab.run(["true"], { image }).then(String, String);
       const never = await lab.run(["true"], { image, pull: "never" }).then(String, String);
 
-      expect(refused).toContain(`no-image: the image ${image} cannot be pulled (Head "http:`);
+      expect(refused).toContain(`no-image: cannot pull image ${image} (Head "http:`);
       expect(refused).toContain(`docker login ${registry.address}`);
-      expect(never).toContain(`no-image: the image ${image} is not there`);
+      expect(never).toContain(`no-image: image ${image} not found`);
     });
 
     test("are pulled with the login of `docker login`, and say so", async () => {
@@ -138,7 +138,7 @@ if (!isMissing("docker", "registry"))
       const always = await lab.run(["true"], { image, pull: "always" }).then(String, String);
       const missing = await lab.run(["echo", "there"], { image });
       expect(stdout).toBe("hi\n");
-      expect(always).toContain("cannot be pulled");
+      expect(always).toContain("cannot pull image");
       expect(missing.stdout).toBe("there\n");
     });
   });

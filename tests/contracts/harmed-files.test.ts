@@ -292,7 +292,7 @@ function judge(directory: string): Outcome {
 function checkRejection({ kind, detail }: StorageError): Outcome {
   expect(["corrupt", "foreign", "later"]).toContain(kind);
   expect(detail).toMatch(/^[^\n]+$/);
-  expect(detail).toMatch(/keep (the directory|it)|choose another|start it with/);
+  expect(detail).toMatch(/keep (the directory|it)|choose another|start the node with/);
   expect(detail).not.toMatch(/\.ts:\d+/);
   return "refused";
 }

@@ -194,7 +194,7 @@ describe("the port that nodes join at", () => {
 
     await writeFile(paths.key, "half a ke");
     expect(await seen()).toEqual(["red", "blue", "blue"]);
-    expect(JSON.stringify(said.at(-1))).toContain("cannot be renewed");
+    expect(JSON.stringify(said.at(-1))).toContain("cannot renew");
   });
 
   test("says that the port is taken, and stops serving when it is told to", async () => {

@@ -238,7 +238,7 @@ describe("a wait", () => {
     );
 
     expect(answer.job?.state).toBe("pending");
-    expect(answer.job?.waitingFor).toBe("no node takes work now");
+    expect(answer.job?.waitingFor).toBe("no node is accepting jobs");
     expect(node.context.jobChanges.size).toBe(0);
   });
 

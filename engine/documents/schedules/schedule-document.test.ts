@@ -45,12 +45,15 @@ describe("a schedule in a file", () => {
   });
 
   test.each([
-    [{ cron: "0 25 * * *" }, 'cron: "25" is no hour (0 to 23); did you mean "0 23 * * *"?'],
+    [
+      { cron: "0 25 * * *" },
+      'cron: "25" is not a valid hour (0 to 23); did you mean "0 23 * * *"?',
+    ],
     [{ cron: "0 60 * * * *" }, "cron has five"],
     [{ cron: "0 2 * * MOM" }, 'did you mean "0 2 * * MON"?'],
     [{ cron: "CRON_TZ=Asia/Tokyo 0 2 * * *" }, 'timezone: Asia/Tokyo, and cron: "0 2 * * *"'],
-    [{ cron: "@every 5m" }, "every: 5m, and no cron"],
-    [{ cron: "*/90 * * * *" }, "every: 90m, and no cron"],
+    [{ cron: "@every 5m" }, "every: 5m, without cron"],
+    [{ cron: "*/90 * * * *" }, "every: 90m, without cron"],
     [{ cron: "@dayly" }, 'did you mean "@daily"?'],
     [{ cron: "0 0 30 2 *" }, 'cron: "0 0 30 2 *" never comes'],
     [{ cron: "@daily", timezone: "Paris" }, "did you mean Europe/Paris?"],
@@ -60,7 +63,7 @@ describe("a schedule in a file", () => {
     [{ cron: 15 }, 'cron: must be text; quote it: "15"'],
     [{ every: "5" }, "every: needs a unit"],
     [{ every: "10ms" }, "every: must be from 1s to 366d"],
-    [{ cron: "2:15" }, 'cron: "2:15" is no cron expression; did you mean "15 2 * * *"?'],
+    [{ cron: "2:15" }, 'cron: "2:15" is not a cron expression; did you mean "15 2 * * *"?'],
     [{ at: "2:15" }, 'at: "2:15" is no time; each day: cron: "15 2 * * *"'],
     [{ cron: "@daily", paused: "yes" }, "paused: must be one of true, false"],
     [{ at: "2026-02-30 10:00" }, 'at: "2026-02-30 10:00" is no time'],

@@ -211,7 +211,7 @@ const RULES: readonly Rule[] = [
   {
     field: "grpcPort",
     holds: ({ grpcPort }) => isPort(grpcPort),
-    message: ({ grpcPort }) => `grpcPort ${grpcPort} is not a port from 1 to 65535`,
+    message: ({ grpcPort }) => `grpcPort ${grpcPort} must be a port from 1 to 65535`,
   },
   {
     field: "httpPort",
@@ -222,7 +222,7 @@ const RULES: readonly Rule[] = [
   {
     field: "tickMillis",
     holds: ({ tickMillis }) => isPositive(tickMillis),
-    message: ({ tickMillis }) => `tickMillis ${tickMillis} must be a positive whole number`,
+    message: ({ tickMillis }) => `tickMillis ${tickMillis} must be a positive integer`,
   },
   {
     field: "electionTicksMin",
@@ -249,8 +249,8 @@ const RULES: readonly Rule[] = [
     holds: ({ leaseMillis, leaseKillMillis, workerHeartbeatMillis }) =>
       leaseMillis > 2 * workerHeartbeatMillis && leaseKillMillis > leaseMillis,
     message: ({ leaseMillis, leaseKillMillis, workerHeartbeatMillis }) =>
-      `leaseKillMillis ${leaseKillMillis} must exceed leaseMillis ${leaseMillis}, and that ` +
-      `2 × workerHeartbeatMillis ${workerHeartbeatMillis}`,
+      `leaseKillMillis ${leaseKillMillis} must exceed leaseMillis ${leaseMillis}, which must ` +
+      `exceed 2 × workerHeartbeatMillis ${workerHeartbeatMillis}`,
   },
   {
     field: "lostMillis",
@@ -258,17 +258,17 @@ const RULES: readonly Rule[] = [
       lostMillis >= FENCING_MARGIN * leaseKillMillis && lostMillis > suspectMillis,
     message: ({ lostMillis, leaseKillMillis }) =>
       `lostMillis ${lostMillis} must be at least ${FENCING_MARGIN} × leaseKillMillis ` +
-      `${leaseKillMillis}: a lost node's tasks must be gone before they run again elsewhere`,
+      `${leaseKillMillis}: a lost node's tasks must be killed before they run again elsewhere`,
   },
   {
     field: "minFreeBytes",
     holds: ({ minFreeBytes }) => Number.isSafeInteger(minFreeBytes) && minFreeBytes >= 0,
-    message: ({ minFreeBytes }) => `minFreeBytes ${minFreeBytes} must be zero or more whole bytes`,
+    message: ({ minFreeBytes }) => `minFreeBytes ${minFreeBytes} must be a non-negative integer`,
   },
   {
     field: "slots",
     holds: ({ slots }) => isPositive(slots),
-    message: ({ slots }) => `slots ${slots} must be a positive whole number`,
+    message: ({ slots }) => `slots ${slots} must be a positive integer`,
   },
   {
     field: "snapshots",
@@ -289,37 +289,39 @@ const SAFETY: readonly Rule[] = [
     field: "drivers",
     setting: "driver",
     holds: ({ drivers }) => drivers.choice !== "plain",
-    message: () => "jobs may run in plain, which has no sandbox: driver docker, process or auto",
+    message: () => "the plain driver has no sandbox: set driver to docker, process or auto",
   },
   {
     field: "permissions",
     setting: "allow",
     holds: ({ permissions }) => !permissions.plain,
-    message: () => "plain lets jobs run without a sandbox: leave it out",
+    message: () => "plain lets jobs run without a sandbox: remove it",
   },
   {
     field: "permissions",
     setting: "allow",
     holds: ({ permissions }) => !permissions.plainAsRoot,
-    message: () => "plain-as-root lets jobs run as root without a sandbox: leave it out",
+    message: () => "plain-as-root lets jobs run as root without a sandbox: remove it",
   },
   {
     field: "permissions",
     setting: "owner",
     holds: ({ permissions }) => permissions.owner === null,
     message: () =>
-      "an owner's jobs may mount any directory: name directories with directory or volume",
+      "the owner's jobs can mount any directory: allow specific ones with directory or volume " +
+      "instead",
   },
   {
     field: "issuer",
     setting: "oidc-issuer",
     holds: ({ issuer }) => issuer === null || issuer.url.startsWith("https:"),
-    message: () => "anybody on the way to the issuer could be anybody here: name it by https",
+    message: () =>
+      "an attacker on the network path to the issuer could impersonate any user: use an https URL",
   },
   {
     field: "compat",
     setting: "compat-port",
     holds: ({ compat }) => compat === null || compat.plainPort === null,
-    message: () => "anybody on this machine gets in without TLS: leave the port out",
+    message: () => "any user of this machine can connect without TLS: remove the port",
   },
 ];

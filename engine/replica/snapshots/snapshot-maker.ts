@@ -236,7 +236,7 @@ export class SnapshotMaker {
   #fail(making: Making, error: StorageError): void {
     this.abandon();
     if (error.kind === "full") {
-      this.#log("warn", "there was no room for a snapshot", {
+      this.#log("warn", "not enough disk space for a snapshot", {
         id: making.meta.id,
         why: error.detail,
       });
@@ -255,7 +255,7 @@ export class SnapshotMaker {
     const { clock } = this.#options.platform;
     const tookMillis = Math.round(clock.monotonicMillis() - making.begunAtMillis);
     const longestSliceMillis = Math.round(making.longestMillis * 10) / 10;
-    this.#log("info", "made a snapshot", { id, index, bytes, tookMillis, longestSliceMillis });
+    this.#log("info", "created a snapshot", { id, index, bytes, tookMillis, longestSliceMillis });
   }
 
   #log(level: "info" | "warn", message: string, fields: Record<string, string | number>): void {

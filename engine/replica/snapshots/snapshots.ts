@@ -169,7 +169,7 @@ export class Snapshots {
         if (loaded.ok) {
           const tookMillis = Math.round(platform.clock.monotonicMillis() - begun);
           const { id, index, bytes } = snapshot;
-          platform.logger.log("info", "took over a snapshot", { id, index, bytes, tookMillis });
+          platform.logger.log("info", "installed a snapshot", { id, index, bytes, tookMillis });
           this.#hooks.onLoaded(loaded.value, snapshot);
           this.#isTidyDue = true;
         } else if (loaded.error.kind === "refused") {
@@ -199,7 +199,7 @@ export class Snapshots {
           retry();
           return;
         }
-        logger.log("warn", "the file of a snapshot is damaged: a new one is made", { id });
+        logger.log("warn", "a snapshot file is damaged: creating a new snapshot", { id });
         this.#holds.ask(index, (held) => {
           if (held.ok) held.value.release();
           retry();

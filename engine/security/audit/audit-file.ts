@@ -89,7 +89,8 @@ export class AuditFile {
     const records = this.#waiting.slice(0, LINES_PER_WRITE);
     const count = records.length;
     const lost = this.#lost;
-    if (lost > 0) records.push({ kind: "gap", why: "more at once than can be written", lost });
+    if (lost > 0)
+      records.push({ kind: "gap", why: "records arrived faster than they could be written", lost });
     if (this.#bytes === 0) records.unshift({ kind: "begin", after: this.#last });
     let last = this.#last;
     let text = "";
@@ -140,7 +141,7 @@ export class AuditFile {
   }
 
   #fail(cause: unknown): void {
-    if (!this.#hasFailed) this.#options.onFailed(`cannot write the audit: ${String(cause)}`);
+    if (!this.#hasFailed) this.#options.onFailed(`cannot write the audit log: ${String(cause)}`);
     this.#hasFailed = true;
   }
 }

@@ -130,7 +130,7 @@ async function readRequest(requestPem: string): Promise<Result<CryptoKey, Reques
     const request = new x509.Pkcs10CertificateRequest(requestPem);
     const publicKey = await request.publicKey.export(ALGORITHM, ["verify"]);
     if (await request.verify()) return ok(publicKey);
-    return err({ kind: "bad-request", detail: "its signature does not belong to its key" });
+    return err({ kind: "bad-request", detail: "its signature does not match its key" });
   } catch (cause) {
     return err({ kind: "bad-request", detail: `not an ECDSA P-256 request (${String(cause)})` });
   }

@@ -94,10 +94,12 @@ export class HeldCertificates implements TlsIdentity {
     const days = (until: UnixMillis): number => Math.floor((until - clock.now()) / DAY_MILLIS);
     if (days(authority) < AUTHORITY_WARNING_DAYS) {
       const when = `in ${days(authority)} days`;
-      return [`the cluster's authority ends ${when}: nl certs rotate --authority`];
+      return [`the cluster's CA expires ${when}: nl certs rotate --authority`];
     }
     if (days(node) >= NODE_WARNING_DAYS) return [];
-    return [`the node's certificate ends in ${days(node)} days: nl certs rotate --node ${nodeId}`];
+    return [
+      `the node's certificate expires in ${days(node)} days: nl certs rotate --node ${nodeId}`,
+    ];
   }
 
   /** Told of every change. */

@@ -48,7 +48,7 @@ export class OwnCertificate {
     const pair = await loadKeyedCertificate(paths);
     if (!pair.ok) {
       const { kind, path } = pair.error;
-      logger.log("warn", "the certificate for HTTPS cannot be renewed", { why: kind, path });
+      logger.log("warn", "cannot renew the HTTPS certificate", { why: kind, path });
       return last;
     }
     const { certificatePem: cert, keyPem: key } = pair.value;
@@ -57,7 +57,7 @@ export class OwnCertificate {
     const { validTo, validToDate } = new X509Certificate(cert);
     const path = paths.certificate;
     if (validToDate.getTime() > clock.now()) logger.log("info", "HTTPS", { path, until: validTo });
-    else logger.log("warn", "the certificate for HTTPS has expired", { path, at: validTo });
+    else logger.log("warn", "the HTTPS certificate has expired", { path, at: validTo });
     return createSecureContext({ cert, key, minVersion: "TLSv1.2" });
   }
 }

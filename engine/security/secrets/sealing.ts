@@ -66,7 +66,7 @@ export function unseal(
   name: string,
   { sealed, sealedBy }: Sealed,
 ): Result<Uint8Array, string> {
-  if (sealedBy !== key.id) return err(`secret ${name} was sealed with the key of another CA`);
+  if (sealedBy !== key.id) return err(`secret ${name} was encrypted with the key of another CA`);
   const bytes = Buffer.from(sealed, "base64");
   const end = bytes.length - TAG_BYTES;
   if (end < NONCE_BYTES) return err(`secret ${name} is damaged`);

@@ -17,7 +17,7 @@ export class Vault {
   async seal(name: string, value: Uint8Array): Promise<Result<Sealed, NlError>> {
     const [key] = await this.#loadKeys();
     if (key !== undefined) return ok(seal(key, name, value));
-    return err(nlError("refused", NO_KEY, "ask another server: --addr HOST:PORT"));
+    return err(nlError("refused", NO_KEY, "try another server: --addr HOST:PORT"));
   }
 
   /** The error is one sentence. */

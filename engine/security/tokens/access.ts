@@ -120,7 +120,7 @@ export class Access {
       if ("user" in verified) return ok(verified);
       why ||= verified.why;
     }
-    return err(nlError("unauthenticated", why, "make another: nl token create"));
+    return err(nlError("unauthenticated", why, "create a new one: nl token create"));
   }
 
   /** Certifies the key of a request for a user: for a client, never for a node. */
@@ -137,8 +137,8 @@ export class Access {
     const client = { user: user.name, role: user.role, lifetimeMillis, now, requestPem };
     const certified = await certifyClient(signing, client);
     if (certified.ok) return certified;
-    const why = "detail" in certified.error ? certified.error.detail : "a bad name";
-    return err(nlError("invalid_argument", `there is nothing to certify: ${why}`));
+    const why = "detail" in certified.error ? certified.error.detail : "invalid name";
+    return err(nlError("invalid_argument", `invalid certificate request: ${why}`));
   }
 
   /** Lets a browser in as that user, once, at this very node. */
@@ -152,7 +152,7 @@ export class Access {
     const own = [...this.#codes].filter(([, one]) => one.guest.user.name === guest.user.name);
     for (const [code] of own.slice(0, 1 - USER_CODES_MAX)) this.#codes.delete(code);
     if (this.#codes.size >= CODES_MAX) {
-      return err(nlError("overloaded", "too many logins wait for their browsers", "", 1_000));
+      return err(nlError("overloaded", "too many browser logins are pending", "", 1_000));
     }
     const code = randomWord(CODE_BYTES);
     const expiresAt = (now + CODE_MILLIS) as UnixMillis;
@@ -189,7 +189,7 @@ export class Access {
 }
 
 const noAuthority = ({ kind }: Pick<CertificateFileError, "kind">): NlError =>
-  nlError("refused", `this node cannot read the cluster's CA: ${kind}`, "ask another server");
+  nlError("refused", `this node cannot read the cluster's CA: ${kind}`, "try another server");
 
 const randomWord = (bytes: number): string =>
   Buffer.from(crypto.getRandomValues(new Uint8Array(bytes))).toString("base64url");

@@ -73,10 +73,11 @@ test("what the issuer has not signed for this cluster opens nothing", async () =
   const signed = "the token is not signed by its issuer";
   expect(answers.map((answer) => (answer.ok ? "let in" : answer.error.message))).toEqual([
     ...[signed, signed, signed],
-    'the token\'s "aud" is not what this cluster expects',
+    'the token\'s "aud" claim does not have the value that this cluster expects',
     "the token has expired",
-    'the token\'s "preferred_username" is "alice@example.com", which cannot name a user here',
-    'the token has no "preferred_username" that names a user',
+    'the token\'s "preferred_username" claim is "alice@example.com", ' +
+      "which is not a valid user name",
+    'the token has no "preferred_username" claim with a user name',
   ]);
   expect(await access.verify(await tokenOf(), "session")).toMatchObject({ ok: false });
 });

@@ -90,12 +90,12 @@ export class Issuer {
       const answer = await fetch(where, { signal, redirect: "error" });
       const text = await answer.text();
       if (!answer.ok || text.length > DOCUMENT_BYTES_MAX) {
-        return err(this.#silent(`${where} answers ${answer.status}`));
+        return err(this.#silent(`${where} returned status ${answer.status}`));
       }
       const keysAt = new URL(JSON.parse(text).jwks_uri);
       // Whoever can change its keys on the way is the issuer.
       if (keysAt.protocol !== "https:" && new URL(url).protocol === "https:") {
-        return err(this.#silent("it gives its keys without TLS"));
+        return err(this.#silent("it serves its keys without TLS"));
       }
       this.#keys = createRemoteJWKSet(keysAt, { timeoutDuration: TIMEOUT_MILLIS });
       return ok(this.#keys);
@@ -110,7 +110,9 @@ export class Issuer {
   ): NlError {
     if (error instanceof JWTExpired) return refused("the token has expired");
     if (error instanceof JWTClaimValidationFailed) {
-      return refused(`the token's "${error.claim}" is not what this cluster expects`);
+      return refused(
+        `the token's "${error.claim}" claim does not have the value that this cluster expects`,
+      );
     }
     const isToken = error instanceof of.JOSEError && !KEYS_AWAY.includes(error.code);
     if (isToken) return refused("the token is not signed by its issuer");
@@ -119,8 +121,8 @@ export class Issuer {
 
   #silent(why: string): NlError {
     const { url } = this.#settings;
-    const sentence = `this node cannot get the keys of ${url}: ${cleanLine(why)}`;
-    return nlError("unreachable", sentence, "try again, or use a token of the cluster's own");
+    const sentence = `this node cannot fetch the keys of ${url}: ${cleanLine(why)}`;
+    return nlError("unreachable", sentence, "try again, or use a token issued by the cluster");
   }
 }
 
@@ -133,18 +135,19 @@ const has = (claim: unknown, allowed: readonly string[]): boolean =>
 const notAdmitted = (claim: string): NlError =>
   nlError(
     "forbidden",
-    `the token's "${claim}" claim is missing, or has no value that this cluster admits`,
-    "an administrator sets the values: nl agent --oidc-require CLAIM=VALUE",
+    `the token's "${claim}" claim is missing or has no allowed value`,
+    "an administrator sets the allowed values: nl agent --oidc-require CLAIM=VALUE",
   );
 
 const refused = (why: string): NlError =>
-  nlError("unauthenticated", why, "get another one from its issuer");
+  nlError("unauthenticated", why, "get a new token from the issuer");
 
 const noName = (claim: string, value: unknown): NlError =>
   nlError(
     "unauthenticated",
     typeof value === "string"
-      ? `the token's "${claim}" is "${cleanLine(value)}", which cannot name a user here`
-      : `the token has no "${claim}" that names a user`,
-    "names are of a-z, 0-9, dots and dashes; another claim: nl agent --oidc-user CLAIM",
+      ? `the token's "${claim}" claim is "${cleanLine(value)}", which is not a valid user name`
+      : `the token has no "${claim}" claim with a user name`,
+    "user names consist of a-z, 0-9, dots and dashes; to use another claim: nl agent " +
+      "--oidc-user CLAIM",
   );

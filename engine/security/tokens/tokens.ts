@@ -92,7 +92,7 @@ export async function verifyToken(
       currentDate: new Date(now),
     });
     const user = parsePrincipal(`user/${payload.sub}:${String(payload["role"])}`);
-    if (user?.kind !== "user") return { why: "the token names nobody" };
+    if (user?.kind !== "user") return { why: "the token does not identify a user" };
     const expiresAt = ((payload.exp ?? 0) * 1_000) as UnixMillis;
     const kind = use === "api" ? "token" : "session";
     const shown = { kind, id: payload.jti ?? "", role: user.role, expiresAt } as const;
@@ -101,7 +101,7 @@ export async function verifyToken(
   } catch (error) {
     if (error instanceof errors.JWTExpired) return { why: "the token has expired" };
     if (!(error instanceof errors.JOSEError)) throw error;
-    return { why: "the token is not one of this cluster" };
+    return { why: "the token was not issued by this cluster" };
   }
 }
 

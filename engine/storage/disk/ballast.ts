@@ -52,7 +52,7 @@ function allocate(fd: number): boolean {
   if (status !== ENOSPC && status !== EDQUOT) return status === 0;
   throw new StorageException(
     "full",
-    "there is no room for the ballast that a full disk would need",
+    "not enough disk space for the ballast file, the reserve for a full disk",
   );
 }
 

@@ -43,7 +43,7 @@ test("ballast creation that fails is not retried on every poll", async () => {
   await due.promise;
   watch.stop();
 
-  expect(warnings).toEqual([expect.stringContaining("setting the ballast aside failed")]);
+  expect(warnings).toEqual([expect.stringContaining("allocating the ballast file failed")]);
 });
 
 test("polling continues, without a second ballast, while ballast creation hangs", () => {
@@ -105,6 +105,6 @@ test.skipIf(isMissing("strace"))("what a quota refuses is not taken byte by byte
 
   const made = Bun.spawnSync([...strace, process.execPath, "-e", script]);
 
-  expect(made.stderr.toString()).toContain("there is no room for the ballast");
+  expect(made.stderr.toString()).toContain("not enough disk space for the ballast");
   expect(readdirSync(directory)).toEqual([]);
 });

@@ -77,7 +77,7 @@ export class DiskWatch implements DiskSpace {
     this.#shortage = isLow ? this.#sentence(freeBytes) : null;
     if (isLow === wasLow) return;
     if (isLow) this.#logger.log("warn", this.#shortage ?? "");
-    else this.#logger.log("info", "there is room on the disk again: jobs are taken");
+    else this.#logger.log("info", "the disk has enough free space again: accepting jobs");
     onChange();
   }
 
@@ -86,15 +86,15 @@ export class DiskWatch implements DiskSpace {
       Math.floor(bytes / MIB),
     );
     return (
-      `only ${free} MiB are free on the disk of ${this.#directory}: ` +
-      `it takes no new jobs and keeps no new output until there are more than ${wanted} MiB`
+      `only ${free} MiB free on the disk of ${this.#directory}: the node accepts no new jobs ` +
+      `and stores no new output until more than ${wanted} MiB are free`
     );
   }
 
   /** Polling continues meanwhile, because a slow disk may run low before this finishes. */
   async #makeBallast(): Promise<void> {
     this.#mayMakeBallast = false;
-    const doing = "setting the ballast aside";
+    const doing = "allocating the ballast file";
     const made = await attemptAsync(doing, () => makeBallast(this.#directory));
     if (this.#isStopped) return;
     this.#mayMakeBallast = made.ok;
@@ -102,7 +102,7 @@ export class DiskWatch implements DiskSpace {
   }
 
   #releaseBallast(): void {
-    const doing = "giving the ballast back";
+    const doing = "releasing the ballast file";
     this.#say(
       doing,
       attempt(doing, () => releaseBallast(this.#directory)),
@@ -120,7 +120,7 @@ export const AMPLE_DISK: DiskSpace = { shortage: () => null, start: () => {}, st
 
 /** Releases the ballast before a log is opened on a full disk. */
 export function releaseBallastWhenFull(directory: string): void {
-  attempt("giving the ballast back", () => {
+  attempt("releasing the ballast file", () => {
     removeUnfinishedBallast(directory);
     const { bavail, bsize } = statfsSync(directory);
     if (bavail * bsize < FULL_BYTES) releaseBallast(directory);

@@ -49,8 +49,8 @@ export class UploadFiles implements UploadStore {
 
   async put(chunk: UploadChunk, uploader = THIS_NODE): Taking {
     const { hash, totalBytes, offset, data } = chunk;
-    if (!/^[0-9a-f]{64}$/.test(hash)) return invalid("an upload is named by its SHA-256");
-    if (totalBytes > UPLOAD_BYTES_MAX) return invalid("an upload has at most 1 GiB");
+    if (!/^[0-9a-f]{64}$/.test(hash)) return invalid("an upload must be identified by its SHA-256");
+    if (totalBytes > UPLOAD_BYTES_MAX) return invalid("an upload cannot exceed 1 GiB");
     if (await this.has(hash, uploader.user)) return ok({ offset: totalBytes, complete: true });
     const key = `${uploader.user} ${hash} ${totalBytes}`;
     const isFirst = offset === 0 && (data.length > 0 || totalBytes === 0);
@@ -69,7 +69,7 @@ export class UploadFiles implements UploadStore {
       return await taken;
     } catch (error) {
       this.#unfinished.delete(key);
-      return invalid(`the upload cannot be written: ${String(error)}`);
+      return invalid(`cannot write the upload: ${String(error)}`);
     }
   }
 
@@ -158,7 +158,7 @@ export class UploadFiles implements UploadStore {
     this.#unfinished.delete(key);
     return isIntact
       ? ok({ offset: totalBytes, complete: true })
-      : invalid("the directory has changed while it was sent");
+      : invalid("the directory changed during the upload");
   }
 
   /** False: it is not here. What is asked for is used. */
@@ -175,7 +175,7 @@ const exists = async (path: string): Promise<boolean> =>
   (await stat(path).catch(() => null)) !== null;
 
 const invalid = (sentence: string): Result<never, NlError> =>
-  err(nlError("invalid_argument", sentence, "try again, or send less"));
+  err(nlError("invalid_argument", sentence, "try again, or upload less"));
 
 const overLimit = ({ limitBytes }: Uploader): NlError =>
   nlError(

@@ -193,13 +193,13 @@ export class PlainReader {
 
   #byte(): number {
     const byte = this.#bytes[this.#at];
-    if (byte === undefined) throw new RangeError("ends too early");
+    if (byte === undefined) throw new RangeError("unexpected end of data");
     this.#at += 1;
     return byte;
   }
 
   #raw(length: number): Uint8Array<ArrayBuffer> {
-    if (this.#at + length > this.#bytes.length) throw new RangeError("ends too early");
+    if (this.#at + length > this.#bytes.length) throw new RangeError("unexpected end of data");
     this.#at += length;
     return new Uint8Array(this.#bytes.slice(this.#at - length, this.#at));
   }

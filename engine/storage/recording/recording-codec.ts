@@ -48,7 +48,7 @@ export class RecordingWriter {
 /** A truncated last event is dropped; a modified file is rejected. */
 export function readRecording(file: Uint8Array): Result<Recording, string> {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.byteLength);
-  if (!bytes.subarray(0, MAGIC.length).equals(MAGIC)) return err("this is not a recording of nl");
+  if (!bytes.subarray(0, MAGIC.length).equals(MAGIC)) return err("this is not an nl recording");
   const reader = new PlainReader();
   const values: unknown[] = [];
   let at = MAGIC.length;
@@ -62,7 +62,7 @@ export function readRecording(file: Uint8Array): Result<Recording, string> {
     at += HEAD_BYTES + payload.length;
   }
   const [header, ...events] = values;
-  if (header === undefined) return err("the recording ends before it begins");
+  if (header === undefined) return err("the recording has no start event");
   const { version } = header as { readonly version: string };
   return ok({ version, events: events as Kept[], tornBytes: bytes.length - at });
 }

@@ -99,7 +99,9 @@ export class MemorySnapshots implements SnapshotStore {
   ): void {
     const chunks = this.#memory.partial.get(snapshot.id) ?? new Chunks();
     if (offset !== chunks.bytes || offset + bytes.length > snapshot.bytes) {
-      const detail = `${offset} does not follow ${chunks.bytes} bytes: ask where to resume`;
+      const detail =
+        `offset ${offset} does not follow the ${chunks.bytes} bytes received: request the ` +
+        "resume offset";
       this.#answer(done, err({ kind: "corrupt", detail }));
       return;
     }
@@ -172,7 +174,7 @@ class MemoryWriter implements SnapshotWriter {
   #answer<T>(done: Done<T, StorageError>, work: () => T): void {
     this.#timers.soon(() => {
       if (this.#state === "open") done(ok(work()));
-      else done(err({ kind: "io", detail: "the snapshot was abandoned" }));
+      else done(err({ kind: "io", detail: "the snapshot was aborted" }));
     });
   }
 }

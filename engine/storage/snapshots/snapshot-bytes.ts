@@ -119,7 +119,7 @@ export function findMismatch(
     return { kind: "corrupt", detail };
   }
   if (digest.sha256() !== snapshot.sha256) {
-    return { kind: "corrupt", detail: `${what} is not what was written: its SHA-256 differs` };
+    return { kind: "corrupt", detail: `${what} is damaged: its SHA-256 does not match` };
   }
   return null;
 }

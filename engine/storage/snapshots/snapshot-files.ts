@@ -73,10 +73,7 @@ export class SnapshotFiles implements SnapshotStore {
       const { whole } = snapshotPaths(this.#directory, snapshot.id);
       const chunk = await readChunk(whole, offset, length);
       if (chunk.length === length) return chunk;
-      throw new StorageException(
-        "corrupt",
-        `snapshot ${snapshot.id} became shorter: it is damaged`,
-      );
+      throw new StorageException("corrupt", `snapshot ${snapshot.id} is damaged: it was truncated`);
     };
     this.#inOrder(`reading snapshot ${snapshot.id}`, work, done);
   }
@@ -131,7 +128,7 @@ export class SnapshotFiles implements SnapshotStore {
       this.#partials.delete(id);
       this.#verified.set(id, { bytes: snapshot.bytes, sha256: snapshot.sha256 });
     };
-    this.#inOrder(`keeping snapshot ${snapshot.id}`, work, done);
+    this.#inOrder(`saving snapshot ${snapshot.id}`, work, done);
   }
 
   keepOnly(ids: readonly string[]): void {
@@ -272,7 +269,7 @@ class FileWriter implements SnapshotWriter {
   #whileOpen<T>(work: (file: FileHandle) => Promise<T>, done: Done<T, StorageError>): void {
     assert(this.#state !== "finished", "a snapshot is finished once");
     this.#owner.inOrder(async () => {
-      if (this.#state !== "open") throw new StorageException("io", "the snapshot was abandoned");
+      if (this.#state !== "open") throw new StorageException("io", "the snapshot was aborted");
       if (this.#failure !== null) throw this.#failure;
       try {
         // The first chunk truncates any file that a crash left under this name.
@@ -292,8 +289,8 @@ async function checkFreeSpace(directory: string, id: string, bytes: number): Pro
   if (missingBytes <= 0) return;
   throw new StorageException(
     "full",
-    `there is no room for snapshot ${id}: free ${Math.ceil(missingBytes / 2 ** 20)} MiB ` +
-      `on the disk of ${directory}, and it comes again`,
+    `not enough disk space for snapshot ${id}: free ${Math.ceil(missingBytes / 2 ** 20)} MiB ` +
+      `on the disk of ${directory}, and it will be sent again`,
   );
 }
 
@@ -307,8 +304,8 @@ function checkFits(chunk: {
   if (offset === there && offset + length <= snapshot.bytes) return;
   throw new StorageException(
     "corrupt",
-    `bytes ${offset} to ${offset + length} do not follow the ${there} of ${snapshot.bytes} bytes ` +
-      `that are here of snapshot ${snapshot.id}: ask where to resume`,
+    `bytes ${offset} to ${offset + length} do not follow the ${there} of ${snapshot.bytes} ` +
+      `bytes received of snapshot ${snapshot.id}: request the resume offset`,
   );
 }
 

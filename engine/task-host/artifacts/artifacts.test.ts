@@ -55,7 +55,7 @@ test("keeps what matches by the names that the job gave, directories whole, and 
 
   const said = await collect(spec);
 
-  expect(said).toBe("artifacts: nothing matches none/*");
+  expect(said).toBe("artifacts: no files match none/*");
   expect(await kept()).toEqual({
     "/tmp/r-1/x": "/tmp/r-1/x",
     "a b.csv": "/work/a b.csv",
@@ -98,7 +98,7 @@ test("what is over the limit is left out, and said", async () => {
 
   const said = await collect(spec);
 
-  expect(said).toContain("1 left out");
+  expect(said).toContain("1 skipped");
   expect(Object.keys(await kept())).toEqual(["same", "small"]);
 });
 
@@ -107,5 +107,5 @@ test("what lies in a volume stays there", async () => {
   const spec = specOf({ volumes, artifacts: ["x"] });
 
   expect(makeArtifactDirectories(spec, directory)).toEqual([]);
-  expect(await collect(spec)).toBe("artifacts: nothing matches x");
+  expect(await collect(spec)).toBe("artifacts: no files match x");
 });

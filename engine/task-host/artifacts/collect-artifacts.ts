@@ -34,7 +34,7 @@ export async function collectArtifacts(spec: JobSpec, directories: Directories):
     }
     return missing;
   } catch (error) {
-    return `artifacts: they cannot be kept: ${String(error)}`;
+    return `artifacts: cannot save them: ${String(error)}`;
   }
 }
 
@@ -71,10 +71,10 @@ function whatIsMissing(
   unused: readonly string[],
   { leftOut, unsearched }: { readonly leftOut: number; readonly unsearched: number },
 ): string {
-  const said = unused.length === 0 ? [] : [`artifacts: nothing matches ${unused.join(", ")}`];
+  const said = unused.length === 0 ? [] : [`artifacts: no files match ${unused.join(", ")}`];
   if (unsearched > 0) said.push(`artifacts: ${unsearched} directories are unreadable or too deep`);
   const why = `over 1 GiB or ${FILES_MAX} files, or a name that is not UTF-8`;
-  if (leftOut > 0) said.push(`artifacts: ${leftOut} left out: ${why}`);
+  if (leftOut > 0) said.push(`artifacts: ${leftOut} skipped: ${why}`);
   return said.join("; ");
 }
 

@@ -26,7 +26,7 @@ export async function* readArtifacts(
 async function indexOf(directory: string): Promise<readonly ArtifactFile[]> {
   const index = join(directory, ARTIFACTS_INDEX);
   if (!existsSync(index)) {
-    if (isTrimmed(directory)) throw new Error("their room on this node was needed");
+    if (isTrimmed(directory)) throw new Error("they were deleted to free disk space on this node");
     return [];
   }
   const files: ArtifactFile[] = JSON.parse(await readFile(index, "utf8"));
@@ -41,7 +41,7 @@ async function* chunksOf(
   try {
     for (let offset = 0; offset < head.sizeBytes; ) {
       const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(CHUNK_BYTES));
-      if (bytesRead === 0) throw new Error(`${head.path} is shorter than it was`);
+      if (bytesRead === 0) throw new Error(`${head.path} is truncated`);
       yield { ...head, offset, data: buffer.subarray(0, bytesRead) };
       offset += bytesRead;
     }

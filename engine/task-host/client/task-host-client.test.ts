@@ -166,6 +166,6 @@ test("a host of an older version, which knows no signals, is named as the reason
   const told = await client.signalTask("testtesttest.1" as AttemptId, "HUP");
 
   older.forceShutdown();
-  const detail = "it was started by an older nl, which cannot do this";
+  const detail = "it was started by an older version of nl that does not support this";
   expect(told).toEqual({ ok: false, error: { kind: "refused", detail } });
 });

@@ -120,7 +120,7 @@ export class TaskHostClient
     if (settings !== undefined) written.push(writeSettings(directory, settings));
     for (const one of written) {
       if (one.ok) continue;
-      logger.log("warn", "how jobs run here, and what they may have, is not up to date", {
+      logger.log("warn", "cannot update the driver settings and permissions of the task host", {
         why: one.error,
       });
     }
@@ -162,7 +162,7 @@ export class TaskHostClient
     return new Promise((resolve) => {
       const { path, responseDeserialize } = TaskHostService.writeInput;
       const done: requestCallback<WriteInputResponse> = (error, taken) =>
-        resolve(taken === undefined ? err(error?.details ?? "no answer") : ok(taken));
+        resolve(taken === undefined ? err(error?.details ?? "no response") : ok(taken));
       const within = deadline(CALL_MILLIS);
       wire.makeUnaryRequest(
         path,
@@ -337,7 +337,7 @@ export class TaskHostClient
       this.#host = started.value;
       logger.log("info", "started the task host", { pid: started.value.pid });
     } else {
-      logger.log("error", "the task host cannot be started", { why: started.error });
+      logger.log("error", "cannot start the task host", { why: started.error });
     }
     return null;
   }
@@ -357,7 +357,7 @@ export class TaskHostClient
         else this.#onEvent({ kind: "task", task: decodeStatus(status) });
       });
       call.on("error", (error: ServiceError) => resolve(error.details || error.message));
-      call.on("end", () => resolve("the task host has ended"));
+      call.on("end", () => resolve("the task host exited"));
     });
     return ended.finally(endLooking);
   }
@@ -417,7 +417,7 @@ const deadline = (millis: number): { readonly deadline: number } => ({
 const olderHost = (error: ServiceError): ServiceError =>
   Object.assign(error, {
     code: Code.FAILED_PRECONDITION,
-    details: "it was started by an older nl, which cannot do this",
+    details: "it was started by an older version of nl that does not support this",
   });
 
 const kindOf = (code: Code): TaskHostError["kind"] =>

@@ -89,7 +89,7 @@ export class TaskHosts
       this.#own.startTask(request, done, secrets);
       return;
     }
-    const detail = `this attempt was started with the fence ${known.fence}, not ${request.fence}`;
+    const detail = `this attempt was started with fence ${known.fence}, not ${request.fence}`;
     const isSame = known.fence === request.fence;
     setImmediate(() => done(isSame ? ok(undefined) : err({ kind: "refused", detail })));
   }
@@ -141,7 +141,7 @@ export class TaskHosts
       .filter(isHostDirectory)
       .map((name) => outputDirectory(join(directory, name), attemptId));
     const folder = directories.find((path) => existsSync(path));
-    if (folder === undefined) throw new Error("this node has nothing of that attempt");
+    if (folder === undefined) throw new Error("this node has no record of that attempt");
     yield* readArtifacts(folder, wanted);
   }
 

@@ -55,9 +55,10 @@ test("a driver that limits nothing here is said, also where it is the first one"
   const [bubblewrap] = ALL.slice(1).map((one) => ({ ...one, limits: ["pids"] }));
   if (bubblewrap === undefined) throw new Error("there is one");
 
-  expect(driverFallback([bubblewrap], "process", true)).toContain("may not make control groups");
+  expect(driverFallback([bubblewrap], "process", true)).toContain("cannot create cgroups");
   expect(driverFallback([bubblewrap], "process", false)).toBe(
-    "jobs without an image run in bubblewrap (bubblewrap: memory and cpu are limited only when nl runs as root, or where systemd delegates them to its user)",
+    "jobs without an image run in bubblewrap (bubblewrap: memory and cpu are limited only " +
+      "if nl runs as root or systemd delegates cgroups to its user)",
   );
 });
 

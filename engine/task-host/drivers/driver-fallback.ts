@@ -5,8 +5,8 @@ import { allowedBy } from "./driver-ladder.ts";
 /** An ordinary user's processes may make no cgroups but where their own service manager lets them. */
 const unlimited = (isRoot: boolean): string =>
   isRoot
-    ? "memory and cpu are not limited, as nl may not make control groups here"
-    : "memory and cpu are limited only when nl runs as root, or where systemd delegates them to its user";
+    ? "memory and cpu are not limited, because nl cannot create cgroups here"
+    : "memory and cpu are limited only if nl runs as root or systemd delegates cgroups to its user";
 
 /**
  * One sentence when jobs without an image do not run in the best driver that the operator asked

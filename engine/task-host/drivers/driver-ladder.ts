@@ -78,7 +78,7 @@ export class DriverLadder {
     const { spec } = job;
     const steps = stepsFor(spec);
     if (spec.image !== "" && !steps.includes("docker")) {
-      const detail = `an image needs Docker, and the job asks for the driver ${spec.driver}`;
+      const detail = `an image requires Docker, but the job specifies the driver ${spec.driver}`;
       return err({ kind: "not-started", detail });
     }
     const until = performance.now() + DOCKER_TIMEOUT_MILLIS;
@@ -165,7 +165,7 @@ function summaryOf(failures: readonly StartFailure[]): StartFailure {
   const [only] = failures;
   if (only !== undefined && failures.length === 1) return only;
   const detail = failures.map((failure) => failure.detail).join("; ");
-  return { kind: "not-started", detail: `nothing here can run this job: ${detail}` };
+  return { kind: "not-started", detail: `no driver on this node can run this job: ${detail}` };
 }
 
 /** The steps a job may stand on, best first. A job that names an image never falls back. */

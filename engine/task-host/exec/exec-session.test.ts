@@ -88,7 +88,7 @@ test("a terminal waits for nobody, and says what it left out", async () => {
   for (let i = 0; i < 9; i++) void write("x".repeat(MIB));
 
   let [outputOffset, end] = [0, ""];
-  while (!end.endsWith("not shown]\r\n")) {
+  while (!end.endsWith("bytes dropped]\r\n")) {
     const { output } = await program.exchange(call({ outputOffset }));
     end = textOf(output);
     outputOffset += end.length;

@@ -159,7 +159,7 @@ export class ExecSession {
   /** There is room again, and the place where something is missing is said. */
   #tellLeftOut(): void {
     if (this.#leftOut === 0 || this.#heldBytes > 0) return;
-    const note = `\r\n[nl: ${this.#leftOut} bytes that came too fast are not shown]\r\n`;
+    const note = `\r\n[nl: output too fast, ${this.#leftOut} bytes dropped]\r\n`;
     this.#leftOut = 0;
     this.#hold({ stream: STREAMS.stdout, data: Buffer.from(note) });
   }

@@ -18,11 +18,11 @@ export class ExecSessions {
     const key = `${call.attemptId} ${call.programId}`;
     const known = this.#programs.get(key);
     if (known !== undefined) return ok(await known.exchange(call));
-    if (call.command.length === 0) return refused("that program is over: begin it again");
-    if (open === null) return refused("its program does not run at this moment");
+    if (call.command.length === 0) return refused("the exec session has ended: start a new one");
+    if (open === null) return refused("its process is not running");
     if (this.#programs.size >= PROGRAMS_MAX) this.#forgetOver();
     if (this.#programs.size >= PROGRAMS_MAX) {
-      return refused(`${PROGRAMS_MAX} programs run beside the jobs of this node already`);
+      return refused(`this node already has ${PROGRAMS_MAX} exec sessions`);
     }
     const program = new ExecSession(call, { onForgotten: () => this.#programs.delete(key) });
     this.#programs.set(key, program);

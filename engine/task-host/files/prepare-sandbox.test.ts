@@ -168,11 +168,11 @@ describe("the place of a task", () => {
     writeFileSync(at("run/docker.sock"), "");
 
     for (const source of ["/", machine, at("nl"), at("nl/n1/tls"), at("data/link"), at("run")]) {
-      expect(await rejection({ volumes: [volume(source)] })).toContain("by which it could rule");
+      expect(await rejection({ volumes: [volume(source)] })).toContain("let the job take over");
     }
     expect(
       await rejection({ volumes: [volume("cache")] }, { volumes: { cache: at("nl") } }),
-    ).toContain("by which it could rule");
+    ).toContain("let the job take over");
     expect(await rejection({ volumes: [volume(at("data"))] })).toBe("");
   });
 
@@ -217,7 +217,7 @@ describe("the place of a task", () => {
 
   test("is root's, on the machine's network or with its GPUs only by permission", async () => {
     for (const user of ["0", "root", "1000:0", "00"]) {
-      expect(await rejection({ user })).toContain("user: this node does not offer root");
+      expect(await rejection({ user })).toContain("user: this node does not offer the root user");
       expect((await prepared({ user }, { rootUser: true })).gid).toBe(0);
     }
     expect(await rejection({ network: "host" }, {})).toContain("nl agent --allow host-network");

@@ -127,13 +127,13 @@ function userOf(
   const { user } = spec;
   // Admission checks this, too, but an earlier version may have stored the job.
   if (hasIdOutOfRange(user)) {
-    return refused("user", `${user} is out of range`, `use ids from 0 to ${USER_ID_MAX}`);
+    return refused("user", `${user} is out of range`, `use IDs from 0 to ${USER_ID_MAX}`);
   }
   if (owner === null) return ok({ name: user, ids: ownUser(spec) ?? idsOf(user) });
   const { uid, gid } = owner;
   if (user !== "" && user !== `${uid}` && user !== `${uid}:${gid}`) {
-    const why = `a job that mounts your directories runs as you, who are ${uid}:${gid} there`;
-    return refused("user", why, "leave --user out");
+    const why = `a job that mounts your directories must run as you (${uid}:${gid} on this node)`;
+    return refused("user", why, "remove --user");
   }
   return ok({ name: `${uid}:${gid}`, ids: { uid, gid } });
 }
@@ -180,8 +180,8 @@ function sourceOf(
   if (real === null) {
     return refused(
       "volumes",
-      `${path} is not there on this node`,
-      "make the directory there first",
+      `${path} does not exist on this node`,
+      "create the directory on the node first",
     );
   }
   if (isRedirected(plainPath(path), permissions)) {
@@ -190,8 +190,8 @@ function sourceOf(
   }
   const secret = sealedWithin(real, sealed);
   if (secret === null) return ok(real);
-  const why = `${path} would show the job ${secret}, by which it could rule this machine or nl`;
-  return refused("volumes", why, "mount a directory that does not hold it");
+  const why = `${path} would expose ${secret} and let the job take over this machine or nl`;
+  return refused("volumes", why, "mount a directory that does not contain it");
 }
 
 /** A job that may write to one offered directory could put a link in the place of another inside it. */

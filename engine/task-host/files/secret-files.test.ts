@@ -66,7 +66,7 @@ describe("the secrets of a task", () => {
 
     expect(mounts).toEqual([]);
     expect(variables).toEqual({ PGPASSWORD: "hunter2" });
-    expect(rejection([asVariable], [open("db", Uint8Array.of(1, 0, 2))])).toContain("no text");
+    expect(rejection([asVariable], [open("db", Uint8Array.of(1, 0, 2))])).toContain("not text");
     expect(rejection([asVariable], [open("db", Uint8Array.of(0xff))])).toContain("as a file");
   });
 
@@ -74,7 +74,7 @@ describe("the secrets of a task", () => {
     const removed = { kind: "refused", name: "db", why: "secret db was removed" } as const;
 
     expect(rejection([asFile], [removed])).toBe("secrets: secret db was removed");
-    expect(rejection([asFile], [])).toContain("did not arrive");
+    expect(rejection([asFile], [])).toContain("was not received");
   });
 
   test("go with the task, and with a host that has left them behind", () => {

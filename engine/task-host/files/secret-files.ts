@@ -45,7 +45,7 @@ export class SecretFiles {
   give(attemptId: AttemptId, { secrets }: JobSpec): Result<GivenSecrets, StartFailure> {
     if (secrets.length === 0) return ok(NONE);
     if (!hasMemoryDirectory()) {
-      return refused(`this node has no directory in memory: mount a tmpfs at ${MEMORY_DIRECTORY}`);
+      return refused(`this node has no in-memory directory: mount a tmpfs at ${MEMORY_DIRECTORY}`);
     }
     const given = this.#waiting.get(attemptId) ?? [];
     this.#waiting.delete(attemptId);
@@ -53,13 +53,13 @@ export class SecretFiles {
     const variables: Record<string, string> = {};
     for (const { name, variable } of secrets) {
       const secret = given.find((one) => one.name === name);
-      if (secret?.kind !== "open") return refused(secret?.why ?? `secret ${name} did not arrive`);
+      if (secret?.kind !== "open") return refused(secret?.why ?? `secret ${name} was not received`);
       if (variable === "") {
         mounts.set(name, this.#write(attemptId, secret));
         continue;
       }
       const text = textOf(secret.value);
-      if (text === null) return refused(`secret ${name} is no text: take it as a file`);
+      if (text === null) return refused(`secret ${name} is not text: mount it as a file`);
       variables[variable] = text;
     }
     return ok({ mounts: [...mounts.values()], variables });
@@ -97,7 +97,7 @@ export class SecretFiles {
     const found = lstatSync(this.directory);
     const isOurs = found.isDirectory() && found.uid === process.getuid?.();
     if (!isOurs || (found.mode & 0o077) !== 0) {
-      throw new Error(`${this.directory} is not a directory of this node's own`);
+      throw new Error(`${this.directory} is not a private directory of this node`);
     }
   }
 }

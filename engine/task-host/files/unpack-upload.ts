@@ -50,8 +50,8 @@ export async function unpackUpload(unpacking: Unpacking): Promise<Result<string,
   const { hostDirectory, directory: folder, hash, user } = unpacking;
   const archive = join(dirname(hostDirectory), UPLOADS_DIRECTORY, `${hash}.tar`);
   if (!existsSync(archive)) {
-    const remedy = "nl run --upload DIR, or nl apply -f FILE, sends it again";
-    return err(`no node that answers has the directory any more: ${remedy}`);
+    const remedy = "upload it again with nl run --upload DIR or nl apply -f FILE";
+    return err(`the uploaded directory is no longer on any reachable node: ${remedy}`);
   }
   const target = join(folder, UPLOAD_DIRECTORY);
   mkdirSync(target, { recursive: true });

@@ -87,17 +87,18 @@ export class TaskHostServer {
     const { tasks, version, nodeId, drivers, onLease } = this.#options;
     return {
       hello: unary(async ({ nodeId: asked }) => {
-        if (asked !== "" && asked !== nodeId) return err(refused(`this is the host of ${nodeId}`));
+        if (asked !== "" && asked !== nodeId)
+          return err(refused(`this is the task host of ${nodeId}`));
         const found = await drivers();
         return ok({ version, pid: process.pid, drivers: found.map(encodeDriver) });
       }),
       start: unary(async (wire) => {
         const request = decodeRequest(wire);
-        if (request === null) return err(refused("there is no command to run"));
+        if (request === null) return err(refused("no command specified"));
         return answer(await tasks.start(request, decodeSecrets(wire)));
       }),
       stop: unary(async ({ attemptId: id, graceMillis, reason }) => {
-        if (!isStopReason(reason)) return err(refused(`unknown reason to stop: ${reason}`));
+        if (!isStopReason(reason)) return err(refused(`unknown stop reason: ${reason}`));
         return answer(tasks.stop({ attemptId: id as AttemptId, graceMillis, reason }));
       }),
       decline: unary(async ({ attemptId, fence, end }) => {
@@ -144,7 +145,8 @@ export class TaskHostServer {
     graceMillis,
   }: ShutdownRequest): Promise<Result<object, TaskHostError>> {
     const { tasks, onShutdown } = this.#options;
-    if (!killTasks && tasks.liveCount > 0) return err(refused(`${tasks.liveCount} tasks run`));
+    if (!killTasks && tasks.liveCount > 0)
+      return err(refused(`${tasks.liveCount} tasks are running`));
     await tasks.stopAll(graceMillis);
     setTimeout(onShutdown, GOODBYE_MILLIS);
     return ok({});
@@ -179,7 +181,7 @@ export class TaskHostServer {
     const { jobId, attempt, offset, tailBytes, follow, holds } = call.request;
     const output = this.#options.tasks.output(attemptId(jobId as JobId, attempt));
     if (output === null) {
-      const details = "this node has no output of that attempt";
+      const details = "this node has no output for that attempt";
       call.emit("error", { code: Code.NOT_FOUND, details });
       return;
     }

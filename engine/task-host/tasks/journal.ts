@@ -133,7 +133,7 @@ export class Journal {
 
   async #write(batch: readonly Waiting[]): Promise<boolean> {
     if (this.#mustRewrite || this.#addedBytes > COMPACT_BYTES) return this.#rewrite();
-    assert(this.#file !== null, "the journal is open unless it is written anew");
+    assert(this.#file !== null, "the journal is open unless it is being rewritten");
     const text = formatLine(batch.map(({ record }) => record));
     await this.#file.appendFile(text);
     await this.#file.datasync();
@@ -232,8 +232,8 @@ const checksum = (json: string): string => Bun.hash.crc32(json).toString(16).pad
 
 function damagedAt(path: string, line: number): JournalError {
   const detail =
-    `${path} is damaged at line ${line}: this machine no longer knows which attempts it has run. ` +
-    "Remove this node from the cluster and join it anew, with an empty data directory.";
+    `${path} is damaged at line ${line}: the record of which attempts ran on this machine is ` +
+    "lost. Remove this node from the cluster and join it again with an empty data directory.";
   return { kind: "damaged", detail };
 }
 

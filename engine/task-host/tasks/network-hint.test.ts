@@ -14,7 +14,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const spec = { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} };
 const failed = { end: "exited", exitCode: 2, signal: "", detail: "", peakMemoryBytes: 0 } as const;
-const HINT = "it had no network: --network bridge";
+const HINT = "the job had no network: use --network bridge";
 
 test.each([
   ["a name that does not resolve", "Temporary failure in name resolution", failed, spec, HINT],

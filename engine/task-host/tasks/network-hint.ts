@@ -20,5 +20,5 @@ export async function networkHint(
   for await (const { stream, data } of output.read(request)) {
     if (stream === "stderr") last += Buffer.from(data).toString("latin1");
   }
-  return SIGNS.test(last) ? "it had no network: --network bridge" : "";
+  return SIGNS.test(last) ? "the job had no network: use --network bridge" : "";
 }

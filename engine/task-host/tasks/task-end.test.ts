@@ -26,7 +26,7 @@ test("a task that survives a process that was killed for its memory ends well, w
   const { end, detail } = outcomeOf({ ...exit, oomKilled: true }, null, spec);
 
   expect(end).toBe("exited");
-  expect(detail).toStartWith("a process in it was killed: it needed more than the job's 256 MiB");
+  expect(detail).toStartWith("a child process was killed: it exceeded the memory limit of 256 MiB");
 });
 
 test("a task that was killed for its memory is told its limit and its peak", () => {
@@ -34,5 +34,5 @@ test("a task that was killed for its memory is told its limit and its peak", () 
 
   const { detail } = outcomeOf({ ...killed, oomKilled: true, peakMemoryBytes }, null, spec);
 
-  expect(detail).toBe("it needed more than its 256 MiB (peak 300 MiB)");
+  expect(detail).toBe("it exceeded its memory limit of 256 MiB (peak 300 MiB)");
 });

@@ -22,9 +22,9 @@ export function endingOf(reason: StopReason): Ending {
     case "shutdown":
       return { end: "drained", detail: "the node was shut down" };
     case "lease":
-      return { end: "lease-lost", detail: "the node lost its contact to the cluster" };
+      return { end: "lease-lost", detail: "the node lost contact with the cluster" };
     case "unknown":
-      return { end: "cancelled", detail: "the cluster does not know this attempt any more" };
+      return { end: "cancelled", detail: "the cluster no longer knows this attempt" };
     default:
       return unreachable(reason);
   }
@@ -43,10 +43,14 @@ export function outcomeOf(exit: TaskExit, ending: Ending | null, spec: JobSpec):
     const peak = peakMemoryBytes > 0 ? ` (peak ${mebibytes(peakMemoryBytes)})` : "";
     // A program that survives the end of one of its children has not been killed.
     if (exitCode === 0) {
-      const detail = `a process in it was killed: it needed more than the job's ${limit}${peak}`;
+      const detail = `a child process was killed: it exceeded the memory limit of ${limit}${peak}`;
       return { ...facts, end: "exited", detail };
     }
-    return { ...facts, end: "oom-killed", detail: `it needed more than its ${limit}${peak}` };
+    return {
+      ...facts,
+      end: "oom-killed",
+      detail: `it exceeded its memory limit of ${limit}${peak}`,
+    };
   }
   return { ...facts, end: signal === "" ? "exited" : "signalled", detail: "" };
 }
@@ -64,7 +68,7 @@ export const HOST_DIED: Outcome = {
   signal: "",
   peakMemoryBytes: 0,
   end: "agent-fault",
-  detail: "the task host died, and the task with it",
+  detail: "the task was terminated because the task host died",
 };
 
 const NOTHING_RAN = { exitCode: null, signal: "", peakMemoryBytes: 0 } as const;

@@ -68,17 +68,17 @@ export type TaskWorld = {
 /** The node's fault, not the job's: it runs elsewhere. */
 const FORGETFUL: StartFailure = {
   kind: "aborted",
-  detail: "the journal of this node's tasks cannot be written: is its disk full?",
+  detail: "cannot write the task journal of this node: is its disk full?",
 };
 
 const SENDER_GONE: Ending = {
   end: "agent-fault",
-  detail: "who sent its input went away before the end of it",
+  detail: "the client disconnected before the end of the input",
 };
 
 const DISK_FULL: Ending = {
   end: "output-limit",
-  detail: "the disk of its node is nearly full, and its /work or /tmp held much of it",
+  detail: "the node's disk is nearly full, and the job's /work or /tmp used much of it",
 };
 
 type Parts = {
@@ -233,7 +233,7 @@ export class Task {
 
   #mayStart(): boolean {
     if (this.#ending === null && !this.#world.leaseHolds()) {
-      const detail = "not started: the node had lost its contact to the cluster";
+      const detail = "not started: the node had lost contact with the cluster";
       this.#ending = { end: "lease-lost", detail };
     }
     return this.#ending === null;

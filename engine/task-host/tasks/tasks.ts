@@ -108,8 +108,8 @@ export class Tasks {
   ): Promise<Result<void, TaskHostError>> {
     const known = this.#entries.get(request.attemptId);
     if (known !== undefined) return sameFence(known, request);
-    if (this.#isEnding) return err(refused("the task host is about to end"));
-    if (!this.#lease.holds()) return err(refused("the lease of this node does not hold"));
+    if (this.#isEnding) return err(refused("the task host is shutting down"));
+    if (!this.#lease.holds()) return err(refused("this node has no valid lease"));
     const created = this.#tryCreate(request);
     if (!created.ok) return created;
     const task = created.value;
@@ -117,7 +117,7 @@ export class Tasks {
     const at = Date.now() as UnixMillis;
     const writing = journal.append({ kind: "intent", request, at });
     if (!(await this.#write(request.attemptId, writing))) {
-      return err(refused("the journal of this node's tasks cannot be written: is its disk full?"));
+      return err(refused("cannot write the task journal of this node: is its disk full?"));
     }
     this.#secrets.keep(request.attemptId, secrets);
     this.#tell(task.status);
@@ -137,11 +137,11 @@ export class Tasks {
       return err(refused("another task host of this node may have started the attempt"));
     }
     const ended = { end, finishedAt: Date.now() as UnixMillis } as const;
-    const detail = end === "drained" ? "not started by its node" : "its node does not know it";
+    const detail = end === "drained" ? "not started by its node" : "unknown to its node";
     const status = { attemptId, fence, phase: "exited", ...NOTHING_RAN, ...ended, detail } as const;
     this.#entries.set(attemptId, { kind: "finished", status });
     if (!(await this.#write(attemptId, journal.append({ kind: "exit", status })))) {
-      return err(refused("the journal of this node's tasks cannot be written: is its disk full?"));
+      return err(refused("cannot write the task journal of this node: is its disk full?"));
     }
     this.#tell(status);
     return ok(undefined);
@@ -152,7 +152,7 @@ export class Tasks {
     const entry = this.#entries.get(stop.attemptId);
     if (entry?.kind !== "live") return ok(undefined);
     if (stop.reason === "unknown" && !this.#lease.holds()) {
-      return err(refused("without a lease this node cannot know what the cluster knows"));
+      return err(refused("this node has no valid lease, so its view of the cluster may be stale"));
     }
     entry.task.stop(stop.reason, stop.graceMillis);
     return ok(undefined);
@@ -162,9 +162,9 @@ export class Tasks {
     const entry = this.#entries.get(attemptId);
     try {
       const isTold = entry?.kind === "live" && (await entry.task.signal(signal));
-      return isTold ? ok(undefined) : err(refused("its program does not run at this moment"));
+      return isTold ? ok(undefined) : err(refused("its process is not running"));
     } catch (error) {
-      return err(refused(`${signal} was not sent: ${String(error)}`));
+      return err(refused(`cannot send ${signal}: ${String(error)}`));
     }
   }
 
@@ -176,9 +176,9 @@ export class Tasks {
   async remove(attemptId: AttemptId): Promise<Result<void, TaskHostError>> {
     const entry = this.#entries.get(attemptId);
     if (entry === undefined) return ok(undefined);
-    if (entry.kind === "live") return err(refused("the task has not ended"));
+    if (entry.kind === "live") return err(refused("the task has not finished"));
     if (!(await this.#options.journal.append({ kind: "removed", attemptId }))) {
-      return err(refused("the journal of this node's tasks cannot be written: is its disk full?"));
+      return err(refused("cannot write the task journal of this node: is its disk full?"));
     }
     this.#entries.delete(attemptId);
     this.#options.outputRoom.forget(this.#outputOf(attemptId));
@@ -259,7 +259,7 @@ export class Tasks {
     try {
       return ok(this.#create(request));
     } catch (error) {
-      return err(refused(`the directory of the task cannot be made: ${String(error)}`));
+      return err(refused(`cannot create the task's directory: ${String(error)}`));
     }
   }
 
@@ -430,7 +430,7 @@ async function newestWrite(directory: string): Promise<number> {
 function sameFence(known: Entry, request: TaskRequest): Result<void, TaskHostError> {
   const fence = known.kind === "live" ? known.task.request.fence : known.status.fence;
   if (fence === request.fence) return ok(undefined);
-  return err(refused(`this attempt was started with the fence ${fence}, not ${request.fence}`));
+  return err(refused(`this attempt was started with fence ${fence}, not ${request.fence}`));
 }
 
 const refused = (detail: string): TaskHostError => ({ kind: "refused", detail });

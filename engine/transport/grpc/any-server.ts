@@ -42,7 +42,7 @@ export class AnyServer {
       ...servers.filter(isPreferred),
       ...servers.filter((server) => !isPreferred(server)),
     ];
-    let failure = nlError("unreachable", "no server of the cluster can be reached");
+    let failure = nlError("unreachable", "no server of the cluster is reachable");
     for (const server of inOrder) {
       const client = await this.#connected(server);
       if (client === null) continue;

@@ -10,12 +10,12 @@ export function errorOfCall(error: ServiceError, subject: string): NlError {
   if (Buffer.isBuffer(trailer)) return decode(trailer) ?? broken(subject);
   switch (error.code) {
     case status.RESOURCE_EXHAUSTED:
-      return nlError("too_large", `${subject}: the message is too large`, "send less at once");
+      return nlError("too_large", `${subject}: the message is too large`, "send a smaller request");
     case status.UNAUTHENTICATED:
     case status.PERMISSION_DENIED:
       return nlError("forbidden", `${subject}: refused`, "the nodes must share one CA");
     case status.UNIMPLEMENTED:
-      return nlError("refused", `${subject}: not known there`, "upgrade that node");
+      return nlError("refused", `${subject}: not supported by that node`, "upgrade that node");
     default:
       return broken(subject);
   }
@@ -25,8 +25,8 @@ export function errorOfCall(error: ServiceError, subject: string): NlError {
 const broken = (subject: string): NlError =>
   nlError(
     "indefinite",
-    `${subject}: the connection broke before the answer, so it may still happen`,
-    "ask by id, or repeat it with the same id: that is safe",
+    `${subject}: the connection was lost before the response, so the request may still take effect`,
+    "check by ID, or retry with the same ID, which is safe",
     100,
   );
 

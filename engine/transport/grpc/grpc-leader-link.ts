@@ -103,7 +103,7 @@ function send(client: Client, hop: Hop, done: Done<Uint8Array, NlError>): void {
 const notReached = (leader: LinkedNode): NlError =>
   nlError(
     "no_leader",
-    `node ${leader.nodeId} is said to lead but cannot be reached`,
-    "a majority of the servers must reach each other: nl status",
+    `the last known leader, node ${leader.nodeId}, is unreachable`,
+    "a majority of the servers must be able to reach each other: nl status",
     200,
   );

@@ -96,7 +96,7 @@ function lost(error: ServiceError, nodeId: string): NlError {
   if (known.code !== "indefinite") return known;
   return nlError(
     "unreachable",
-    `node ${nodeId}, which holds this output, cannot be reached`,
+    `node ${nodeId}, which stores this output, is unreachable`,
     "the output is on that node's disk: try again when it is back",
     1_000,
   );

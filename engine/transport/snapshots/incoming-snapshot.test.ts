@@ -120,5 +120,5 @@ test("a silent sender times out, and a sender that pings is answered", () => {
   world.advance(20_000);
   expect(socket.rejections).toEqual([]);
   world.advance(20_000);
-  expect(socket.rejections).toEqual(["the sender shows no sign of life"]);
+  expect(socket.rejections).toEqual(["the sender is not responding"]);
 });

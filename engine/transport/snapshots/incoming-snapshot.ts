@@ -62,11 +62,11 @@ export class IncomingSnapshot {
     this.#owner = options.owner;
     this.#timers = options.timers;
     this.#cancelTimeout = options.timers.after(START_TIMEOUT_MILLIS, () => {
-      this.#reject("no start in time");
+      this.#reject("timed out waiting for the start frame");
     });
     this.#frames = new FrameSocket(options.socket, {
       onFrame: (frame) => this.#onFrame(frame),
-      onTooLong: () => this.#reject("longer than any frame may be"),
+      onTooLong: () => this.#reject("the frame exceeds the size limit"),
       onRoom: () => {},
       onEnd: () => this.#end(),
     });
@@ -87,13 +87,13 @@ export class IncomingSnapshot {
     if (!frame.ok) this.#reject(frame.error);
     else if (frame.value.kind === "chunk") this.#onChunk(frame.value);
     else if (this.#message === null) this.#onStart(frame.value.hello, frame.value.message);
-    else this.#reject("a second start");
+    else this.#reject("a second start frame");
   }
 
   #awaitSign(): void {
     this.#cancelTimeout();
     this.#cancelTimeout = this.#timers.after(SILENT_MILLIS_MAX, () => {
-      this.close("the sender shows no sign of life");
+      this.close("the sender is not responding");
     });
   }
 
@@ -121,7 +121,7 @@ export class IncomingSnapshot {
     const end = chunk.offset + chunk.data.length;
     const isNext = chunk.offset === this.#expected && end <= (this.#message?.snapshot.bytes ?? 0);
     if (!isNext || end - this.#kept > WINDOW_BYTES + chunk.data.length) {
-      this.#reject("a chunk that is not due");
+      this.#reject("an unexpected chunk");
       return;
     }
     this.#expected = end;

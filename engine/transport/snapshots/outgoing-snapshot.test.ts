@@ -66,6 +66,6 @@ test("a receiver is pinged, and abandoned when it does not answer", async () => 
   await unanswered.promise;
   await timers.ring(10_000);
 
-  expect(await ended.promise).toBe("the receiver shows no sign of life");
+  expect(await ended.promise).toBe("the receiver is not responding");
   expect(pings).toBe(2);
 });

@@ -49,7 +49,7 @@ export class OutgoingSnapshot {
     const socket = dialPeer(peer, SNAPSHOT_PROTOCOL, secureContext);
     this.#frames = new FrameSocket(socket, {
       onFrame: (frame) => this.#onFrame(frame),
-      onTooLong: () => this.#end("the receiver's answer is malformed"),
+      onTooLong: () => this.#end("the receiver's response is malformed"),
       onRoom: () => {},
       onEnd: (error) => this.#end(error?.message ?? "the receiver closed the connection"),
     });
@@ -57,7 +57,7 @@ export class OutgoingSnapshot {
       this.#hasStarted = true;
       const isSpoken = socket.alpnProtocol === SNAPSHOT_PROTOCOL;
       if (isSpoken) this.#frames.write(encodeStart(hello, message));
-      else this.#end(`it does not speak ${SNAPSHOT_PROTOCOL}: upgrade it`);
+      else this.#end(`it does not support ${SNAPSHOT_PROTOCOL}: upgrade it`);
     });
     this.#awaitSign();
   }
@@ -77,7 +77,7 @@ export class OutgoingSnapshot {
     const ack = decodeAck(bytes);
     const { snapshot } = this.#options.message;
     if (ack === null || ack.offset > snapshot.bytes) {
-      this.#end("the receiver's answer is malformed");
+      this.#end("the receiver's response is malformed");
       return;
     }
     if (ack.refusal !== "") this.#end(ack.refusal);
@@ -93,7 +93,7 @@ export class OutgoingSnapshot {
     const there = ack.hello;
     const isPeer = there?.from === peer.peerId && there.storeId === peer.storeId;
     if (!isPeer || there.clusterId !== hello.clusterId) {
-      this.#end("another cluster, peer or data directory");
+      this.#end("wrong cluster, peer or data directory");
       return;
     }
     this.#next = ack.offset;
@@ -137,7 +137,7 @@ export class OutgoingSnapshot {
     this.#cancelTimeout = timers.after(PING_MILLIS, () => {
       if (this.#hasStarted) this.#frames.write(PING);
       this.#cancelTimeout = timers.after(PING_TIMEOUT_MILLIS, () => {
-        this.#end("the receiver shows no sign of life");
+        this.#end("the receiver is not responding");
       });
     });
   }

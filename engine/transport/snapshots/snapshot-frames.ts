@@ -50,7 +50,8 @@ export function decodeSnapshotFrame(bytes: Uint8Array): Result<SnapshotFrame, st
   const kind = decoded(() => wire.SnapshotFrame.decode(bytes))?.kind;
   if (kind?.$case === "chunk") {
     const { offset, data } = kind.value;
-    if (data.length === 0 || data.length > CHUNK_BYTES_MAX) return err("an empty or large chunk");
+    if (data.length === 0 || data.length > CHUNK_BYTES_MAX)
+      return err("an empty or oversized chunk");
     return ok({ kind: "chunk", offset, data });
   }
   if (kind?.$case !== "start") return err("neither a start nor a chunk");
@@ -59,7 +60,7 @@ export function decodeSnapshotFrame(bytes: Uint8Array): Result<SnapshotFrame, st
   if (hello?.ok !== true) return err("an incomplete hello");
   if (message?.kind !== "snapshot") return err("an incomplete offer");
   const { from, to } = hello.value;
-  if (message.from !== from || message.to !== to) return err("the offer of another peer");
+  if (message.from !== from || message.to !== to) return err("an offer from another peer");
   return ok({ kind: "start", hello: hello.value, message });
 }
 

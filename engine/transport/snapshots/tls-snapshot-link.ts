@@ -121,7 +121,7 @@ export class TlsSnapshotLink implements SnapshotLink {
     for (const { transfer } of this.#sending.values()) transfer.close();
     this.#sending.clear();
     const incoming = [...this.#receiving.values()].map(({ transfer }) => transfer);
-    for (const transfer of [...incoming, ...this.#unheard]) transfer.close("this node stops");
+    for (const transfer of [...incoming, ...this.#unheard]) transfer.close("this node is stopping");
   }
 
   /** Takes a connection that negotiated `SNAPSHOT_PROTOCOL` from the node's server. */
@@ -145,7 +145,7 @@ export class TlsSnapshotLink implements SnapshotLink {
         },
         onArrived: (message) => this.#events?.onArrived(message),
         onDiskFailed: (error) => this.#events?.onDiskFailed(error),
-        onRefused: (detail) => this.#note("refused a snapshot", caller, detail),
+        onRefused: (detail) => this.#note("rejected a snapshot", caller, detail),
         onEnd: () => {
           this.#unheard.delete(transfer);
           if (from !== null && this.#receiving.get(from)?.transfer === transfer) {
@@ -164,7 +164,7 @@ export class TlsSnapshotLink implements SnapshotLink {
     if (!peer.ok) return peer;
     const previous = this.#receiving.get(hello.from);
     if (previous === undefined && this.#receiving.size >= INCOMING_MAX) {
-      return err({ kind: "not-ready", detail: "too many snapshots come in" });
+      return err({ kind: "not-ready", detail: "too many incoming snapshots" });
     }
     previous?.transfer.close("a newer transfer has replaced it");
     this.#unheard.delete(transfer);

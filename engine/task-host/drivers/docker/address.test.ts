@@ -38,7 +38,7 @@ test("follows the context that `docker context use` has chosen, as docker does",
 
   expect(stopped.ok ? "" : stopped.error).toContain("the Docker context desktop");
   expect(running).toEqual({ ok: true, value: { socketPath } });
-  expect(other.ok ? "" : other.error).toContain("the Docker context gone cannot be read");
+  expect(other.ok ? "" : other.error).toContain("cannot read the Docker context gone");
 });
 
 test("says which stale variable leads to no daemon", () => {

@@ -40,7 +40,7 @@ export function dockerAddress(env: Environment): Result<DockerAddress, string> {
     source: `DOCKER_HOST=${text}`,
     isTls: (env["DOCKER_TLS_VERIFY"] ?? "") !== "",
     certificates: env["DOCKER_CERT_PATH"] || dockerDirectory(env),
-    remedy: "unset the DOCKER_ variables, or set them to a daemon that runs",
+    remedy: "unset the DOCKER_ variables, or point them to a running daemon",
   });
 }
 
@@ -54,7 +54,7 @@ function addressOfContext(env: Environment): Result<DockerAddress, string> {
   const certificates = join(directory, "tls", key, "docker");
   const remedy = "start it, or run `docker context use default`";
   const text = hostOfContext(join(directory, "meta", key, "meta.json"));
-  if (text === null) return err(`the Docker context ${name} cannot be read: ${remedy}`);
+  if (text === null) return err(`cannot read the Docker context ${name}: ${remedy}`);
   const source = `the Docker context ${name} (${text})`;
   return parsed({ text, source, isTls: existsSync(certificates), certificates, remedy });
 }
@@ -75,14 +75,14 @@ function parsed(named: Named): Result<DockerAddress, string> {
     case "unix:": {
       const socketPath = decodeURIComponent(url.pathname);
       if (existsSync(socketPath)) return ok({ socketPath });
-      return err(`${source}: no Docker daemon is there: ${remedy}`);
+      return err(`${source}: no Docker daemon found: ${remedy}`);
     }
     case "tcp:":
     case "http:":
     case "https:":
       return remote(url, named);
     default:
-      return err(`${source} is not understood: use unix:///path or tcp://host:port`);
+      return err(`${source} is not a valid address: use unix:///path or tcp://host:port`);
   }
 }
 
@@ -109,7 +109,7 @@ function remote(url: URL, named: Named): Result<DockerAddress, string> {
   } catch (error) {
     const { message } = error as Error;
     return err(
-      `${named.source} wants TLS, and a file for it is missing (${message}): ${named.remedy}`,
+      `${named.source} requires TLS, but a TLS file is missing (${message}): ${named.remedy}`,
     );
   }
 }

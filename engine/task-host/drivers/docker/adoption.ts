@@ -33,7 +33,7 @@ export async function adoptContainer(adoption: Adoption): Promise<RunningTask | 
 /** What it makes of a part of its input is nobody's result. */
 async function endedByCut(task: RunningTask): Promise<RunningTask> {
   await task.kill();
-  const lostDetail = "its input was cut when the task host ended";
+  const lostDetail = "its input was interrupted when the task host exited";
   return { ...task, exited: task.exited.then((exit) => ({ ...exit, lostDetail })) };
 }
 

@@ -25,6 +25,6 @@ export function readDockerConfig(env: Environment): Result<DockerConfig, string>
     return ok(JSON.parse(readFileSync(path, "utf8")));
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    return code === "ENOENT" ? ok({}) : err(`${path} cannot be read: ${message}`);
+    return code === "ENOENT" ? ok({}) : err(`cannot read ${path}: ${message}`);
   }
 }

@@ -156,7 +156,7 @@ test.each([
     signal: AbortSignal.timeout(50_000),
   });
 
-  const detail = "/etc/passwd of the image cannot be read: mend the image";
+  const detail = "cannot read /etc/passwd in the image: fix the image";
   expect(started).toEqual({ ok: false, error: { kind: "not-started", detail } });
 });
 
@@ -377,7 +377,7 @@ describe("a container that ended while its daemon was away has no result of its 
 
     const adopted = await new DockerDriver({ hostKey: "test", directory }).adopt(withInput, before);
 
-    expect((await adopted?.exited)?.lostDetail).toContain("its input was cut");
+    expect((await adopted?.exited)?.lostDetail).toContain("its input was interrupted");
   });
 
   test("when the machine went down with both", async () => {

@@ -23,19 +23,20 @@ export function startFailure(error: unknown, image: string): StartFailure {
   // It answered a moment ago, before the start was begun: the node's fault, so the job runs again.
   if (status === null) return { kind: "aborted", detail: noAnswer(error) };
   if (status === 404) return { kind: "no-image", detail: missingImage(image) };
-  return { kind: "not-started", detail: `Docker refused: ${textOf(error)}` };
+  return { kind: "not-started", detail: `Docker rejected the request: ${textOf(error)}` };
 }
 
 /** The daemon was not reached: who may not speak to it needs another cure than who finds none. */
 export function noAnswer(error: unknown): string {
   const { code } = error as DockerError;
   return code === "EACCES" || code === "EPERM"
-    ? "you may not use the Docker socket: sudo usermod -aG docker $USER, then log in again and restart nl"
-    : `Docker does not answer (${textOf(error)}): is its service running?`;
+    ? "permission denied on the Docker socket: run sudo usermod -aG docker $USER, then log in " +
+        "again and restart nl"
+    : `Docker is not responding (${textOf(error)}): is its service running?`;
 }
 
 export const missingImage = (image: string): string =>
-  `the image ${image} is not there: run \`docker pull ${image}\` on that node`;
+  `image ${image} not found: run \`docker pull ${image}\` on that node`;
 
 /** Before what the daemon says, where it answers with a stream. */
 const DOCKERODES_WORDS = /^\(HTTP code \d+\) [a-z ]+ - /;

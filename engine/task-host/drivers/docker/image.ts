@@ -83,5 +83,5 @@ function sourceOf(image: string): { readonly fromImage: string; readonly tag?: s
 }
 
 const notPulled = (image: string, fault: string): string =>
-  `the image ${image} cannot be pulled (${fault.trim()}): check its name, and when it is private ` +
-  `run \`docker login ${registryOf(image)}\` on that node, as the user of nl`;
+  `cannot pull image ${image} (${fault.trim()}): check its name; if it is private, run ` +
+  `\`docker login ${registryOf(image)}\` on that node as the user that runs nl`;

@@ -43,7 +43,7 @@ async function askHelper(
 ): Promise<Result<Login | undefined, string>> {
   const program = `docker-credential-${name}`;
   if (Bun.which(program, { PATH: env["PATH"] ?? "" }) === null) {
-    return err(`${program}, which keeps the logins, is not in the PATH of nl`);
+    return err(`the credential helper ${program} is not in the PATH of nl`);
   }
   const asked = Bun.spawn([program, "get"], {
     env,

@@ -37,7 +37,7 @@ export async function probeDaemon(
     if (fault === null) return ok(capabilities);
     rejection ||= fault;
   }
-  return err(`it starts no container of ours: ${rejection}`);
+  return err(`cannot start a test container: ${rejection}`);
 }
 
 /** A rootless daemon often may not limit the cpu; one on another machine does not see our files. */
@@ -93,7 +93,8 @@ async function tryCapabilities(trial: Trial): Promise<string | null> {
   try {
     const container = await createContainer(docker, options, signal);
     const weaknesses = unenforcedLimits(await container.inspect({ abortSignal: signal }), options);
-    if (weaknesses.length > 0) return `it does not isolate as asked: ${weaknesses.join(", ")}`;
+    if (weaknesses.length > 0)
+      return `it does not enforce the requested isolation: ${weaknesses.join(", ")}`;
     await container.start({ abortSignal: signal });
     return null;
   } catch (error) {

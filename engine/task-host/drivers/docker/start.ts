@@ -84,7 +84,7 @@ async function createChecked(
   );
   if (weaknesses.length === 0) return ok(container);
   await discardQuietly(container);
-  return refused(`Docker does not isolate as asked: ${weaknesses.join(", ")}`);
+  return refused(`Docker does not enforce the requested isolation: ${weaknesses.join(", ")}`);
 }
 
 const refused = (detail: string): Result<never, StartFailure> =>

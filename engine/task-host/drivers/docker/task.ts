@@ -118,8 +118,8 @@ const lost = (lostDetail: string): TaskExit => ({
   lostDetail,
 });
 
-const VANISHED = lost("its container was removed from outside");
-const TAKEN_ALONG = lost("its container ended while the Docker daemon was stopped");
+const VANISHED = lost("its container was removed by another program");
+const TAKEN_ALONG = lost("its container exited while the Docker daemon was stopped");
 
 async function end(container: Dockerode.Container, name: "SIGTERM" | "SIGKILL"): Promise<boolean> {
   try {

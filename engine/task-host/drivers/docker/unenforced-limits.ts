@@ -9,15 +9,15 @@ export function unenforcedLimits(
   const binds = (container.Mounts ?? []).filter(({ Type: type }) => type === "bind");
   const security: readonly string[] = host.SecurityOpt ?? [];
   const expectations: readonly (readonly [string, boolean])[] = [
-    ["the user is another one", config.User === user],
-    ["the network is another one", host.NetworkMode === wanted.NetworkMode],
-    ["the root is writable", host.ReadonlyRootfs === true],
-    ["it is privileged", host.Privileged !== true],
-    ["capabilities are left", dropsAll(host.CapDrop ?? [], host.CapAdd ?? [])],
+    ["the user differs", config.User === user],
+    ["the network differs", host.NetworkMode === wanted.NetworkMode],
+    ["the root filesystem is writable", host.ReadonlyRootfs === true],
+    ["the container is privileged", host.Privileged !== true],
+    ["capabilities are not dropped", dropsAll(host.CapDrop ?? [], host.CapAdd ?? [])],
     ["new privileges are allowed", security.includes("no-new-privileges")],
     ["system calls are not filtered", security.some(isFilter)],
-    ["other directories are mounted", binds.length === sizeOf(wanted.Mounts)],
-    ["other devices are passed in", sizeOf(host.Devices) === sizeOf(wanted.Devices)],
+    ["the mounts differ", binds.length === sizeOf(wanted.Mounts)],
+    ["the devices differ", sizeOf(host.Devices) === sizeOf(wanted.Devices)],
     ["memory is not limited", wanted.Memory === undefined || (host.Memory ?? 0) > 0],
     ["processes are not limited", wanted.PidsLimit === undefined || (host.PidsLimit ?? 0) > 0],
   ];

@@ -27,8 +27,8 @@ test.each([
 test.each([
   ["app:wheel", "is root"],
   ["app:+0", "is root"],
-  ["wide", "an id above"],
-  ["app:wide", "an id above"],
+  ["wide", "an ID above"],
+  ["app:wide", "an ID above"],
   ["app:none", "has no group"],
 ])("%s is rejected", (user, why) => {
   expect(chosen(user)).toContain(why);

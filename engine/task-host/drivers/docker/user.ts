@@ -42,9 +42,7 @@ export class ImageUsers {
     const passwd = await readText(container, PASSWD);
     const group = passwd === null ? null : await readText(container, GROUP);
     if (passwd === null || group === null) {
-      return refused(
-        `${passwd === null ? PASSWD : GROUP} of the image cannot be read: mend the image`,
-      );
+      return refused(`cannot read ${passwd === null ? PASSWD : GROUP} in the image: fix the image`);
     }
     const [oldest] = this.#known.keys();
     if (this.#known.size >= IMAGES_MAX && oldest !== undefined) this.#known.delete(oldest);
@@ -64,13 +62,14 @@ export function allowedUser(
 ): Result<string, StartFailure> {
   const [name = "", group = ""] = user.split(":");
   const uid = isRoot(name) ? 0 : idIn(accounts.passwd, name);
-  if (uid === null) return refused(`the image has no user ${name}: --user takes a number, too`);
+  if (uid === null)
+    return refused(`the image has no user ${name}: --user also accepts a numeric ID`);
   if (uid === 0 && launch.uid !== 0) return isRootThere(`user ${name}`, "1000");
   if (!isUserId(uid)) return outOfRange(name);
   if (launch.mayBeRoot) return ok(user);
   if (group === "") return withoutGroupZero(name, accounts, launch.gid);
   const gid = isRoot(group) ? 0 : idIn(accounts.group, group);
-  if (gid === null) return refused(`the image has no group ${group}: --user takes UID:GID, too`);
+  if (gid === null) return refused(`the image has no group ${group}: --user also accepts UID:GID`);
   if (gid === 0) return isRootThere(`group ${group}`, `${name}:1000`);
   return isUserId(gid) ? ok(user) : outOfRange(group);
 }
@@ -94,10 +93,14 @@ function withoutGroupZero(
 }
 
 const isRootThere = (who: string, other: string): Result<never, StartFailure> =>
-  refused(`the ${who} is root, which this node does not allow: --user ${other} is another one`);
+  refused(
+    `the ${who} is root, which this node does not allow: choose another, such as --user ${other}`,
+  );
 
 const outOfRange = (name: string): Result<never, StartFailure> =>
-  refused(`the image gives ${name} an id above ${USER_ID_MAX}: --user 1000:1000 is another one`);
+  refused(
+    `${name} has an ID above ${USER_ID_MAX} in the image: choose another, such as --user 1000:1000`,
+  );
 
 const refused = (detail: string): Result<never, StartFailure> =>
   err({ kind: "not-started", detail });

@@ -18,7 +18,7 @@ export async function execInTask(
   { sandbox, launch, cgroup, mainPid }: ExecTarget,
   { command, terminal, ...streams }: ExecLaunch,
 ): Promise<Result<RunningExec, string>> {
-  if (mainPid === null) return err("the job's program has just ended");
+  if (mainPid === null) return err("the job's process has just exited");
   const spec = { ...launch.spec, command, entrypoint: [] };
   const env = terminal === null ? launch.env : { TERM: "xterm", ...launch.env };
   const joined = { pid: mainPid, hasTerminal: terminal !== null };

@@ -74,7 +74,7 @@ export async function launchProcess(start: Start): Promise<Result<LaunchedProces
   await start.cgroup?.remove();
   if (start.signal.aborted) return ABORTED;
   const complaint = spawned.value.complaint();
-  const detail = `the ${start.sandbox.name} sandbox could not be entered: ${complaint}`;
+  const detail = `cannot enter the ${start.sandbox.name} sandbox: ${complaint}`;
   return err({ kind: "not-started", detail });
 }
 
@@ -142,7 +142,7 @@ function spawn(entry: SandboxEntry, start: Start): Result<Spawned, StartFailure>
     for (const { readFd } of [stdout, stderr, status]) closeSync(readFd);
     input.feed(Promise.resolve());
     // Too many processes, too little memory: the machine's fault, whatever the job is.
-    return err({ kind: "aborted", detail: `the task's process: ${String(error)}` });
+    return err({ kind: "aborted", detail: `cannot start the task's process: ${String(error)}` });
   } finally {
     for (const fd of given) closeSync(fd);
   }
@@ -178,7 +178,7 @@ function spawnOn(
       },
     });
     const { terminal } = child;
-    if (terminal === undefined) throw new Error("the program got no terminal");
+    if (terminal === undefined) throw new Error("cannot allocate a terminal for the command");
     void ended.then(() => terminal.close());
     const reader = { ended, isHeld: () => false, bytes: () => bytes, cancel: end };
     const mainPid = releasing(early, readStatus(status.readFd));
@@ -187,7 +187,7 @@ function spawnOn(
     return ok({
       child,
       mainPid,
-      complaint: () => early.text() || `it ended with code ${child.exitCode}`,
+      complaint: () => early.text() || `it exited with code ${child.exitCode}`,
       outputEnded: () => drained([reader], OF_TERMINAL),
       resize: ({ columns, rows }) => {
         if (!terminal.closed) terminal.resize(columns, rows);
@@ -195,7 +195,7 @@ function spawnOn(
     });
   } catch (error) {
     closeSync(status.readFd);
-    return err({ kind: "aborted", detail: `the task's process: ${String(error)}` });
+    return err({ kind: "aborted", detail: `cannot start the task's process: ${String(error)}` });
   } finally {
     for (const fd of given) closeSync(fd);
   }
@@ -261,7 +261,7 @@ function watch(
     child,
     mainPid: releasing(early, readStatus(statusFd)),
     complaint: () =>
-      early.text() || lastOf(entry.logFile) || `it ended with code ${child.exitCode}`,
+      early.text() || lastOf(entry.logFile) || `it exited with code ${child.exitCode}`,
     outputEnded: () => drained([stdout, stderr]),
   };
 }

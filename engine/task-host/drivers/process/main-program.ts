@@ -24,7 +24,7 @@ export function mainProgram(launch: TaskLaunch, home: string, before: string): r
 
 const GO = `
 cd "$1" 2>/dev/null || { mkdir -p "$1" && cd "$1"; } 2>/dev/null || {
-  echo "the job's workdir $1 is not there, and it may not make it" >&2; exit 1; }
+  echo "the job's workdir $1 does not exist and cannot be created" >&2; exit 1; }
 shift
 . /proc/self/fd/${ENVIRONMENT_FD}; exec ${ENVIRONMENT_FD}<&-
 `;

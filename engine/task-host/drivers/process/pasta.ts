@@ -85,7 +85,7 @@ export function pastaError({ spec }: TaskLaunch): string | null {
 
 const PACKAGES = { pasta: "passt", ip: "iproute2" };
 const DEVICE = "/dev/net/tun";
-const CLOSED = `--network bridge needs ${DEVICE}, which nl may not open on this machine: use --driver docker`;
+const CLOSED = `--network bridge needs ${DEVICE}, which nl cannot open: use --driver docker`;
 
 function mayOpen(path: string): boolean {
   try {

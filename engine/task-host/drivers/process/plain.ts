@@ -36,7 +36,7 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
     programs: ["setpriv"],
     enter(launch) {
       const fault = plainError(launch);
-      if (fault !== null) return err(`${fault}: --driver process, or docker`);
+      if (fault !== null) return err(`${fault}: use --driver process or docker`);
       const isNobody = isGivenUp();
       const home = homeOf(launch);
       mkdirSync(home, { recursive: !isNobody, mode: 0o700 });
@@ -51,12 +51,13 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
 /** What needs a sandbox, in words that go before the way out. */
 function plainError({ spec, mounts, uid }: TaskLaunch): string | null {
   if (mounts.length > 0)
-    return "a job without a sandbox finds no mounted directories, files or secrets";
-  if (spec.network === "bridge") return "a job without a sandbox has the network of its machine";
-  if (spec.tmpBytes > 0) return "a job without a sandbox has no /tmp of its own";
-  if (spec.devices.length > 0 || spec.gpus !== "") return "devices are given to containers only";
-  if (isRoot() && uid === 0) return "a job without a sandbox does not run as root";
-  if (isImageUser(spec.user)) return "a job without a sandbox takes its user as a number";
+    return "a job without a sandbox cannot mount directories, files or secrets";
+  if (spec.network === "bridge") return "a job without a sandbox always uses the host network";
+  if (spec.tmpBytes > 0) return "a job without a sandbox has no private /tmp";
+  if (spec.devices.length > 0 || spec.gpus !== "")
+    return "devices are available only in containers";
+  if (isRoot() && uid === 0) return "a job without a sandbox cannot run as root";
+  if (isImageUser(spec.user)) return "a job without a sandbox needs a numeric user ID";
   return !isRoot() && spec.user !== "" ? "a job without a sandbox runs as nl's own user" : null;
 }
 

@@ -15,7 +15,7 @@ export async function probeSandbox(sandbox: Sandbox, hostDirectory: string): Pro
     return await enterOnce(sandbox, mkdtempSync(join(hostDirectory, "probe-")));
   } catch (error) {
     // A full disk, for example: that passes, and the next look finds it better.
-    return `the sandbox could not be tried out: ${String(error)}`;
+    return `cannot test the sandbox: ${String(error)}`;
   }
 }
 
@@ -24,10 +24,10 @@ async function enterOnce(sandbox: Sandbox, directory: string): Promise<string> {
   try {
     const launch = probeLaunch(directory);
     const started = await launchProcess({ sandbox, launch, cgroup: null, signal });
-    if (signal.aborted) return `the sandbox could not be entered within ${PROBE_MILLIS / 1000} s`;
+    if (signal.aborted) return `the sandbox did not start within ${PROBE_MILLIS / 1000} s`;
     if (!started.ok) return `${started.error.detail}${adviceFor(started.error.detail)}`;
     const exit = await started.value.exited;
-    return exit.exitCode === 0 ? "" : `\`true\` ended with code ${exit.exitCode} in it`;
+    return exit.exitCode === 0 ? "" : `\`true\` exited with code ${exit.exitCode} in the sandbox`;
   } finally {
     await sandbox.remove?.(basename(directory) as AttemptId);
     rmSync(directory, { recursive: true, force: true });
@@ -52,7 +52,7 @@ function probeLaunch(directory: string): TaskLaunch {
 function adviceFor(detail: string): string {
   const isForbidden = detail.includes("Operation not permitted") || detail.includes("uid_map");
   return isForbidden
-    ? " (are unprivileged user namespaces switched off? see sysctl kernel.unprivileged_userns_clone" +
+    ? " (are unprivileged user namespaces disabled? see sysctl kernel.unprivileged_userns_clone" +
         " and kernel.apparmor_restrict_unprivileged_userns)"
     : "";
 }

@@ -104,14 +104,14 @@ export class ProcessDriver implements TaskDriver {
     try {
       return ok(this.#cgroups?.create(attemptId, { ...resources, memoryBytes }) ?? null);
     } catch (error) {
-      const detail = `the kernel refused the limits of this job: ${String(error)}`;
+      const detail = `the kernel rejected the limits of this job: ${String(error)}`;
       return err({ kind: "not-started", detail });
     }
   }
 
   #describe(limits: readonly string[]): string {
     const missing = ["memory", "cpu", "pids"].filter((limit) => !limits.includes(limit));
-    const unlimited = missing.length > 0 ? `not limited here: ${missing.join(", ")}` : "";
+    const unlimited = missing.length > 0 ? `limits not enforced: ${missing.join(", ")}` : "";
     return [this.#sandbox.caveat, unlimited].filter(Boolean).join("; ");
   }
 }

@@ -25,7 +25,7 @@ const HOME = "/tmp";
 export function unshareSandbox(): Sandbox {
   return {
     name: "unshare",
-    caveat: "no filter on system calls, unlike bubblewrap",
+    caveat: "no system call filter, unlike bubblewrap",
     isNamespace: true,
     ownLimits: isRoot() ? [] : ["pids"],
     programs: ["unshare", "setpriv", "mount", "chroot"],

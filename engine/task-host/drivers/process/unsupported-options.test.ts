@@ -40,12 +40,12 @@ test.each([
 
 test.skipIf(process.getuid?.() !== 0)("root mounts nothing in a directory of a job's", () => {
   expect(unsupportedOption(launch({}, "/data/in", "/data"))).toContain(
-    "/data/in lies in another directory",
+    "/data/in is inside another mounted directory",
   );
 });
 
 test.each([
-  ["folders", launch({}, "/data")],
+  ["directories", launch({}, "/data")],
   ["network", launch({ network: "bridge" })],
   ["/tmp", launch({ tmpBytes: 1024 ** 2 })],
 ])("without a sandbox %s cannot be had, and is refused", (name, asked) => {
@@ -84,5 +84,5 @@ test("root's sandbox takes no file that selects libraries for the programs that 
   );
   getuid.mockRestore();
 
-  for (const fault of faults) expect(fault).toContain("is the machine's own");
+  for (const fault of faults) expect(fault).toContain("is a system directory");
 });

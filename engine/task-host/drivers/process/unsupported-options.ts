@@ -15,12 +15,13 @@ const LOADED_BY_ROOT = /^\/etc\/(?:nsswitch\.conf|ld-musl.*|alternatives(?:\/.*)
  * that is not obeyed is refused: a job that runs elsewhere than it thinks does harm.
  */
 export function unsupportedOption({ spec, uid, mounts }: TaskLaunch): string | null {
-  if (spec.devices.length > 0) return "devices are given to containers only: --driver docker";
-  if (spec.gpus !== "") return "GPUs are given to containers only: --driver docker";
+  if (spec.devices.length > 0)
+    return "devices are available only in containers: use --driver docker";
+  if (spec.gpus !== "") return "GPUs are available only in containers: use --driver docker";
   if (isImageUser(spec.user))
-    return `user: the name ${spec.user} is an image's to know: --user UID`;
+    return `user: the name ${spec.user} can only be resolved in an image: use --user UID`;
   if (uid === 0 && isRoot()) {
-    return "no process of this machine runs as root for a job: --driver docker, or another --user";
+    return "a job cannot run as root in a process sandbox: use --driver docker or another --user";
   }
   return mountError(mounts);
 }
@@ -34,12 +35,16 @@ function mountError(mounts: readonly Mount[]): string | null {
     (target) => SYSTEM.test(target) || (isRoot() && LOADED_BY_ROOT.test(target)),
   );
   if (system !== undefined) {
-    return `${system} is the machine's own in a process sandbox: mount it elsewhere, or --driver docker`;
+    return (
+      `${system} is a system directory in a process sandbox: mount it elsewhere, or use ` +
+      "--driver docker"
+    );
   }
   const nested = targets.find((target) => mayBeRedirected(target, mounts));
   return nested === undefined
     ? null
-    : `${nested} lies in another directory that is mounted, where a symbolic link could redirect it: mount it elsewhere, or --driver docker`;
+    : `${nested} is inside another mounted directory, where a symbolic link could redirect it: ` +
+        "mount it elsewhere, or use --driver docker";
 }
 
 const SYSTEM_MOUNTS = SYSTEM_FILES.map((path) => ({ source: path, target: path, readOnly: true }));
