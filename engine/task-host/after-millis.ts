@@ -1,7 +1,7 @@
-/** `setTimeout` fires at once when it is asked for more than this. */
+/** `setTimeout` fires immediately if its delay exceeds this. */
 const TIMEOUT_MILLIS_MAX = 2 ** 31 - 1;
 
-/** Calls back once, on the monotonic clock, however far away. Returns the cancellation. */
+/** A timeout of any length, on the monotonic clock. Returns a function that cancels it. */
 export function afterMillis(millis: number, callback: () => void): () => void {
   let timer: Timer;
   const wait = (left: number): void => {

@@ -35,17 +35,17 @@ export function createPipe(): { readonly readFd: number; readonly writeFd: numbe
   return { readFd: ends[0] ?? -1, writeFd: ends[1] ?? -1 };
 }
 
-/** Room for so much in a pipe. Where the user's pipes have too much already, it stays as it is. */
+/** Enlarges a pipe's buffer. Does nothing if the user's pipe buffer limit is reached. */
 export function widenPipe(fd: number, bytes: number): void {
   libc().fcntl(fd, F_SETPIPE_SZ, bytes);
 }
 
-/** False: another process holds it. The lock ends with the file descriptor, also after kill -9. */
+/** Returns false if another process holds the lock. Closing the file or dying releases it. */
 export function tryLock(fd: number): boolean {
   return libc().flock(fd, LOCK_EX_NB) === 0;
 }
 
-/** The user namespace that made this one, as an open file; null: it is not for this process to see. */
+/** The parent user namespace as an open file, or null if this process cannot see it. */
 export function parentNamespace(fd: number): number | null {
   const parent = libc().ioctl(fd, NS_GET_PARENT);
   return parent < 0 ? null : parent;
@@ -61,7 +61,7 @@ function open(): Libc {
     try {
       return dlopen(name, SYMBOLS).symbols;
     } catch {
-      // Another C library: the next name.
+      // Not this C library. Try the next name.
     }
   }
   throw new Error(

@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 const SOCKET_NAME = "task-host.sock";
 
-/** The kernel takes 107 bytes; some of nl's directories are longer. */
+/** The kernel limits socket paths to 107 bytes, and some of nl's directories are longer. */
 const PATH_BYTES_MAX = 107;
 
 export type SocketAddress = {

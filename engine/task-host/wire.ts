@@ -21,8 +21,8 @@ import type {
 } from "../platform/task-host.ts";
 
 /**
- * Both ends of this wire are the same program, started one after the other, so a word that is not
- * known comes from another version: it is passed on where it is only shown, refused where it acts.
+ * Both ends are nl, so an unknown enum value comes from another version. It is passed on where it
+ * is only displayed, and rejected where it affects behaviour.
  */
 
 export function encodeRequest(
@@ -46,7 +46,7 @@ export const decodeSecrets = ({ secrets }: StartTaskRequest): readonly TaskSecre
     refusal === "" ? { kind: "open", name, value } : { kind: "refused", name, why: refusal },
   );
 
-/** Null: there is no spec in it, nothing to run, or a word that this version does not know. */
+/** Returns null if the request has no spec, no command, or an unknown enum value. */
 export function decodeRequest(wire: StartTaskRequest): TaskRequest | null {
   if (wire.spec === undefined || wire.spec.command.length === 0) return null;
   const { fence, clusterId, principal, missing } = wire;

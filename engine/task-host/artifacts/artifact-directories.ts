@@ -7,8 +7,8 @@ import type { Mount } from "../drivers/task-driver.ts";
 import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
 
 /**
- * Directories of this machine in which the task leaves its artifacts. `directory` is the task's. What is a
- * volume stays there: it outlives the job anyway.
+ * The host directories in which a task leaves its artifacts. `directory` is the task's directory.
+ * Volumes are excluded, because they outlive the job anyway.
  */
 export function artifactDirectories(spec: JobSpec, directory: string): readonly Mount[] {
   const taken = new Set(spec.volumes.map(({ target }) => plainPath(target)));
@@ -21,7 +21,7 @@ export function artifactDirectories(spec: JobSpec, directory: string): readonly 
   });
 }
 
-/** For whichever user the task has, as in /tmp; nobody else comes through the directories above. */
+/** Writable by any user, like /tmp. The parent directories keep other users out. */
 export function makeArtifactDirectories(spec: JobSpec, directory: string): readonly Mount[] {
   const own = artifactDirectories(spec, directory).filter(
     ({ target }) => target !== WORK_DIRECTORY || spec.upload === "",

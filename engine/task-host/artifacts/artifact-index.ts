@@ -1,4 +1,4 @@
-/** Beside the output of a task: which files of it are artifacts, and what they were called. */
+/** The index next to a task's output: which files are artifacts, and their original names. */
 export const ARTIFACTS_INDEX = "artifacts.json";
 
 export type ArtifactFile = {

@@ -10,26 +10,26 @@ import { ARTIFACTS_INDEX, type ArtifactFile } from "./artifact-index.ts";
 
 const BYTES_MAX = 1024 ** 3;
 const FILES_MAX = 10_000;
-/** Of all that lies in the directories, so that no task can keep its host busy. */
+/** Limit on the entries scanned, so that a task cannot keep its host busy. */
 const LOOKED_AT_MAX = 1_000_000;
 
 type Directories = {
-  /** Of the task. */
+  /** The task's directory. */
   readonly directory: string;
-  /** Of its output, whose room bounds the artifacts as well. */
+  /** The task's output directory. Artifacts count towards the output quota. */
   readonly target: string;
 };
 
 /**
- * Moves the artifacts of a task to its output, once nothing of the task runs. Answers with a
- * sentence about what is missing, or nothing: the job's result stays what it is.
+ * Moves a task's artifacts to its output directory after all its processes have exited. Returns a
+ * message about missing artifacts, if any. The job's result is not affected.
  */
 export async function collectArtifacts(spec: JobSpec, directories: Directories): Promise<string> {
   if (spec.artifacts.length === 0) return "";
   try {
     const missing = await collect(spec, directories);
     for (const { source } of artifactDirectories(spec, directories.directory)) {
-      // What else the task left there is of no use to anybody; the rest goes with the task.
+      // The other files here are not needed. What remains is removed with the task.
       await JobDirectory.remove(source).catch(() => undefined);
     }
     return missing;
@@ -78,7 +78,7 @@ function whatIsMissing(
   return said.join("; ");
 }
 
-/** A directory that matches comes with all that is in it. */
+/** A matching directory includes all its contents. */
 function matcherOf(glob: string, { workdir }: JobSpec) {
   const pattern = artifactPattern(glob, workdir);
   const [whole, below] = [new Bun.Glob(pattern), new Bun.Glob(`${pattern}/**`)];
@@ -87,7 +87,9 @@ function matcherOf(glob: string, { workdir }: JobSpec) {
 
 type Found = { readonly entry: FoundEntry; readonly path: string };
 
-/** `path` is as the task sees it. Links are skipped: one might lead to what the task could not read. */
+/**
+ * `path` is as the task sees it. Links are skipped: they could expose files hidden from the task.
+ */
 async function* entriesIn(spec: JobSpec, folder: string): AsyncGenerator<Found> {
   for (const { source, target } of artifactDirectories(spec, folder)) {
     using directory = JobDirectory.open(source);
@@ -97,7 +99,7 @@ async function* entriesIn(spec: JobSpec, folder: string): AsyncGenerator<Found> 
   }
 }
 
-/** Short below the directory where the job started. */
+/** Paths below the job's working directory are made relative. */
 function nameOf(path: string, { workdir }: JobSpec): string {
   const start = `${plainPath(workdir || WORK_DIRECTORY)}/`;
   return path.startsWith(start) ? path.slice(start.length) : path;

@@ -11,7 +11,9 @@ import { ARTIFACTS_INDEX, type ArtifactFile } from "./artifact-index.ts";
 
 const CHUNK_BYTES = 64 * 1024;
 
-/** Out of the directory of an output, by name. Throws when it had some that are gone. */
+/**
+ * Reads the artifacts in an output directory, ordered by name. Throws if they have been deleted.
+ */
 export async function* readArtifacts(
   directory: string,
   { path, list }: Omit<ArtifactRequest, "attemptId">,

@@ -5,21 +5,22 @@ import { UPLOAD_DIRECTORY } from "../files/unpack-upload.ts";
 import { artifactDirectories } from "./artifact-directories.ts";
 
 const POLL_MILLIS = 1_000;
-/** As much as /tmp has where it lies in memory: who holds no more is not the cause. */
+/** The size of an in-memory /tmp. A task that uses no more is not the cause of a full disk. */
 const HELD_BYTES_MAX = 64 * 1024 * 1024;
 
 type Watched = {
   readonly spec: JobSpec;
-  /** Of the task. */
+  /** The task's directory. */
   readonly directory: string;
   readonly hasRoom: () => boolean;
-  /** Told once that this task has to give its room back. */
+  /** Called once, when this task has to release its disk space. */
   readonly onFull: () => void;
 };
 
 /**
- * Directories of a task that lie on the disk of its node have no limit of their own, but that disk holds
- * the node's log as well: when it is low, who fills it ends. Returns the cancellation.
+ * A task's directories on the node's disk have no size limit, but that disk also holds the Raft
+ * log. When it is low on space, the tasks that fill it are terminated. Returns a function that
+ * stops watching.
  */
 export function watchDisk({ spec, directory, hasRoom: hasCapacity, onFull }: Watched): () => void {
   const own = new Set(artifactDirectories(spec, directory).map(({ source }) => source));

@@ -9,22 +9,22 @@ import type { TaskSignaller } from "../../platform/task-signaller.ts";
 import { afterMillis } from "../after-millis.ts";
 import type { TaskHostClient } from "./task-host-client.ts";
 
-/** A removal waits this long for a host that has to be started for it. */
+/** How long a removal waits for a host that has to be started for it. */
 const WAKE_MILLIS = 5_000;
 
 type Options = {
-  /** To the host of this directory; one of this version is started when there is none. */
+  /** Connects to the host of this directory, starting one of this version if none is running. */
   readonly connect: () => TaskHostClient;
   readonly onTask: (status: TaskStatus) => void;
-  /** Without work, and without anybody who reads, its process is ended after this. */
+  /** The host process is shut down after this long without tasks or readers. */
   readonly restMillis: number;
 };
 
 type Life = { readonly client: TaskHostClient; readonly listed: Promise<void> };
 
 /**
- * The host of another version: it gets no new tasks, and ends with its last one. What it knew stays
- * known here; for output that is read or removed later a host is started again in its directory.
+ * The task host of another version. It gets no new tasks and exits after its last one. Its task
+ * statuses stay cached here; to read or remove output later, a host is restarted in its directory.
  */
 export class RetiringHost {
   readonly #options: Options;
@@ -41,12 +41,12 @@ export class RetiringHost {
     return this.#tasks;
   }
 
-  /** Resolves when each attempt that it knows is known here, too. */
+  /** Resolves when all attempts of that host are known here. */
   start(): Promise<void> {
     return this.#wake().listed;
   }
 
-  /** Its tasks go on. */
+  /** Disconnects. The host's tasks keep running. */
   stop(): void {
     this.#cancelRest();
     this.#life?.client.stop();
@@ -123,7 +123,7 @@ export class RetiringHost {
     return this.#life;
   }
 
-  /** An end is told once, however often its host is started again. */
+  /** Each task's end is reported once, however often its host is restarted. */
   #take(status: TaskStatus): void {
     if (this.#tasks.get(status.attemptId)?.phase === "exited") return;
     this.#tasks.set(status.attemptId, status);

@@ -5,12 +5,12 @@ import { taskHostEnvironment } from "../../model/node/runtime-environment.ts";
 import { isRoot } from "../drivers/process/sandbox.ts";
 import { inUserScope } from "../drivers/process/user-scope.ts";
 
-/** What a host has to say fits; a log that grew beyond this starts anew with the next host. */
+/** Enough for normal logging. A larger log is truncated when the next host starts. */
 const LOG_BYTES_MAX = 1024 * 1024;
 
 /**
- * Starts a host in a session of its own, so that nothing that ends its agent ends it. Whether it
- * serves the directory is decided by its lock, so one too many does no harm.
+ * Starts a task host in its own session, so that signals to the agent do not reach it. A lock
+ * decides which host serves the directory, so starting one too many is harmless.
  */
 export function spawnTaskHost(
   directory: string,

@@ -47,35 +47,35 @@ import { decodeChunk, decodeDriver, decodeStatus, encodeCall, encodeRequest } fr
 import { spawnTaskHost } from "./spawn-task-host.ts";
 
 export type TaskHostClientOptions = {
-  /** The host's directory; made by the host when it is not there. */
+  /** The host's directory. The host creates it if necessary. */
   readonly directory: string;
-  /** Starts a host that serves `directory`, as argv. */
+  /** The argv that starts a host of this version for `directory`. */
   readonly command: readonly string[];
   readonly permissions: Permissions;
-  /** Absent: those that the host was started with. */
+  /** If absent, the host keeps the settings that it was started with. */
   readonly settings?: HostSettings;
   readonly logger: Logger;
-  /** Between two looks at what the host can run. */
+  /** Interval between checks of the host's drivers. */
   readonly driversMillis?: number;
 };
 
 /** Docker is often started after nl, and jobs that name an image wait for it. */
 const DRIVERS_MILLIS = 15_000;
 
-/** The answer waits for a look at every driver, and a Docker daemon may hang. */
+/** The response waits for a probe of every driver, and a Docker daemon may hang. */
 const HELLO_MILLIS = 15_000;
 const CALL_MILLIS = 10_000;
 const REDIAL_BASE_MILLIS = 20;
 const REDIAL_MILLIS_MAX = 1000;
-/** Before another one is started after a host that has ended at once. */
+/** Delay before starting another host after one that exited immediately. */
 const SPAWN_PAUSE_MILLIS = 3000;
 
-/** A reader waits this long for a host that is away. */
+/** How long a reader waits for a disconnected host. */
 const READ_TIMEOUT_MILLIS = 5000;
 
 const CHANNEL: ChannelOptions = {
   ...WIDE_WINDOW,
-  // Each attempt is a fresh one: our own backoff decides.
+  // Do not share subchannels between attempts to connect, so that our own backoff applies.
   "grpc.use_local_subchannel_pool": 1,
   "grpc.max_receive_message_length": 1024 * 1024,
 };
@@ -92,8 +92,8 @@ type HostCursor = Omit<Parameters<OutputReader["read"]>[0], "offset" | "tailByte
 type Connection = { readonly wire: WireClient; readonly address: SocketAddress };
 
 /**
- * The agent's end of the wire to its task host. Starts a host when there is none, reconnects for
- * ever, and tells every task anew after each connection.
+ * The agent's connection to its task host. Starts a host if none is running, reconnects
+ * indefinitely, and reports the status of every task again after each connection.
  */
 export class TaskHostClient
   implements TaskHost, OutputReader, InputWriter, TaskSignaller, TaskExec
@@ -198,15 +198,15 @@ export class TaskHostClient
     );
   }
 
-  /** Sent once: the next answered heartbeat brings the next one. */
+  /** Not retried: the next acknowledged heartbeat renews the lease again. */
   renewLease(lease: Lease): void {
-    // The wire carries whole milliseconds; earlier is the safe side.
+    // The protocol carries whole milliseconds. Rounding down is safe.
     const sentAtBootMillis = Math.floor(lease.sentAtBootMillis);
     const whole = { ...lease, sentAtBootMillis, servers: [...lease.servers] };
     this.#connection?.wire.renewLease(whole, NO_METADATA, deadline(CALL_MILLIS), () => undefined);
   }
 
-  /** Ends the host; with `killTasks` its tasks first, otherwise refused while tasks run. */
+  /** Shuts the host down. Rejected while tasks are running, unless `killTasks` is set. */
   shutdown(
     request: { readonly killTasks: boolean; readonly graceMillis: number },
     done: Done<void, TaskHostError>,
@@ -221,7 +221,7 @@ export class TaskHostClient
     this.#disconnect();
   }
 
-  /** Throws when the host stays away or does not know the attempt; goes on after a short absence. */
+  /** Resumes after a short disconnection. Throws after a long one, or if the attempt is unknown. */
   async *read(request: Parameters<OutputReader["read"]>[0]): AsyncGenerator<OutputChunk> {
     const { signal, ...cursor } = request;
     while (!signal.aborted) {
@@ -230,12 +230,12 @@ export class TaskHostClient
       const failure = yield* this.#readOnce(wire, cursor, signal);
       if (failure === null || signal.aborted) return;
       if (failure.code !== Code.UNAVAILABLE) throw new Error(failure.details);
-      // The connection ended under the call: the watch notices as well, and connects anew.
+      // The connection closed during the call. The watch also notices that and reconnects.
       if (this.#connection?.wire === wire) await Bun.sleep(REDIAL_BASE_MILLIS);
     }
   }
 
-  /** Moves the cursor; null after the last chunk, else why the stream ended. */
+  /** Advances the cursor. Returns null after the last chunk, or else why the stream ended. */
   async *#readOnce(
     wire: WireClient,
     cursor: HostCursor,
@@ -262,7 +262,7 @@ export class TaskHostClient
     }
   }
 
-  /** The wire, now or within moments: an agent that has just started finds its host soon. */
+  /** Waits briefly for the connection, because the agent may have only just started. */
   #connected(signal: AbortSignal): Promise<WireClient | null> {
     const known = this.#connection?.wire;
     if (known !== undefined) return Promise.resolve(known);
@@ -297,7 +297,7 @@ export class TaskHostClient
     }
   }
 
-  /** Null: nobody answered; a host was started if there was none. */
+  /** Returns null if no host responded, after starting one if none was running. */
   async #connect(): Promise<TaskHostHelloResponse | null> {
     const connection = this.#dial();
     if (connection === null) return this.#spawn();
@@ -319,12 +319,12 @@ export class TaskHostClient
       const wire = new WireClient(address.target, credentials.createInsecure(), CHANNEL);
       return { wire, address };
     } catch {
-      // The directory is not there yet: its host makes it.
+      // The directory does not exist yet. The host creates it.
       return null;
     }
   }
 
-  /** Not while one lives: on a slow machine it needs many seconds until it listens. */
+  /** Does nothing while the previous host is alive: on a slow machine it takes long to listen. */
   #spawn(): null {
     const now = performance.now();
     const isStarting = this.#host !== null && !hasEnded(this.#host);
@@ -349,7 +349,7 @@ export class TaskHostClient
     this.#onEvent({ kind: "connected", drivers: drivers.map(decodeDriver) });
     const endLooking = this.#watchDrivers(wire, drivers);
     const call = wire.watchTasks({});
-    // A channel that is closed lets its calls go on.
+    // Closing a channel does not cancel its calls.
     this.#stopped.signal.addEventListener("abort", () => call.cancel(), { once: true });
     const ended = new Promise<string>((resolve) => {
       call.on("data", (status: WireStatus) => {
@@ -363,8 +363,9 @@ export class TaskHostClient
   }
 
   /**
-   * Tells what has changed since `known`, when two looks agree: where the only Docker is said to have
-   * gone, every job that waits for it fails, and it may just be started anew. Returns the cancellation.
+   * Reports driver changes since `known` once two checks agree. If the only Docker daemon is
+   * reported as gone, every job that waits for it fails, although it may only be restarting.
+   * Returns a function that stops watching.
    */
   #watchDrivers(wire: WireClient, known: TaskHostHelloResponse["drivers"]): () => void {
     let told = JSON.stringify(known);
@@ -413,7 +414,7 @@ const deadline = (millis: number): { readonly deadline: number } => ({
   deadline: Date.now() + millis,
 });
 
-/** Its tasks go on under it to their end, whatever this agent knows. */
+/** The older host runs its tasks to completion, regardless of this agent. */
 const olderHost = (error: ServiceError): ServiceError =>
   Object.assign(error, {
     code: Code.FAILED_PRECONDITION,

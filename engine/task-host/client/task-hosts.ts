@@ -38,25 +38,25 @@ import { RetiringHost } from "./retiring-host.ts";
 import { TaskHostClient } from "./task-host-client.ts";
 
 export type TaskHostsOptions = {
-  /** The node's: the hosts of each version have a directory in it. */
+  /** The node's directory, which contains one directory for each host version. */
   readonly directory: string;
-  /** Starts a host of this version that serves `directory`, as argv. */
+  /** The argv that starts a host of this version for `directory`. */
   readonly command: (directory: string) => readonly string[];
   readonly permissions: Permissions;
   readonly settings?: HostSettings;
   readonly logger: Logger;
-  /** After its last task, and without a reader, the host of another version is ended. */
+  /** Idle time after which the host of another version is shut down. */
   readonly restMillis?: number;
 };
 
 const REST_MILLIS = 5_000;
 
-/** A reader waits this long until it is known which host has the attempt. */
+/** How long a reader waits to learn which host has the attempt. */
 const READ_TIMEOUT_MILLIS = 5_000;
 
 /**
- * The hosts of all versions that have run here, as one: new tasks go to the host of this version,
- * once every attempt that another one knows is known. So none begins a second time.
+ * Presents the task hosts of all versions on this node as one. New tasks go to the host of this
+ * version, but only after the attempts of all other hosts are known, so none starts twice.
  */
 export class TaskHosts
   implements TaskHost, OutputReader, ArtifactReader, InputWriter, TaskSignaller, TaskExec
@@ -98,7 +98,7 @@ export class TaskHosts
     (this.#holderOf(stop.attemptId) ?? this.#own).stopTask(stop, done);
   }
 
-  /** What an ending host has begun is known here, and is left alone. */
+  /** An attempt that a retiring host has started is known here and is not declined. */
   decline(declined: Declined, done: Done<void, TaskHostError>): void {
     if (this.#holderOf(declined.attemptId) === undefined) this.#own.decline(declined, done);
     else setImmediate(() => done(ok(undefined)));
@@ -134,7 +134,7 @@ export class TaskHosts
     yield* (this.#holderOf(request.attemptId) ?? this.#own).read(request);
   }
 
-  /** Straight from the disk: what has ended changes no more. */
+  /** Reads directly from disk, because the files of a finished task no longer change. */
   async *readArtifacts({ attemptId, ...wanted }: ArtifactRequest): AsyncGenerator<ArtifactChunk> {
     const { directory } = this.#options;
     const directories = readdirSync(directory)
@@ -174,13 +174,13 @@ export class TaskHosts
     for (const { tasks } of this.#ending) for (const task of tasks.values()) this.#tell(task);
   }
 
-  /** What is told before the first connection is told again with it. */
+  /** Statuses reported before the first connection are reported again when it is made. */
   #tell(task: TaskStatus): void {
     if (this.#isConnected) this.#onEvent({ kind: "task", task });
   }
 }
 
-/** Of other versions: a host serves it, or has left attempts in it. */
+/** Directories of other versions that have a running host or remaining attempts. */
 async function directoriesInUse(directory: string): Promise<readonly string[]> {
   if (!existsSync(directory)) return [];
   const names = readdirSync(directory).filter(
@@ -196,6 +196,6 @@ async function isInUse(directory: string): Promise<boolean> {
   if (!lock.ok) return true;
   const journal = await Journal.open(join(directory, "tasks.journal"));
   lock.value.release();
-  // A damaged one is its host's to explain, and until then nothing starts here.
+  // The host reports a damaged journal. Until then nothing starts on this node.
   return !journal.ok || journal.value.tasks.size > 0;
 }

@@ -2,15 +2,15 @@ import type { DriverChoice } from "../../model/job-spec.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
 import { allowedBy } from "./driver-ladder.ts";
 
-/** An ordinary user's processes may make no cgroups but where their own service manager lets them. */
+/** An ordinary user can create cgroups only where their service manager delegates them. */
 const unlimited = (isRoot: boolean): string =>
   isRoot
     ? "memory and cpu are not limited, because nl cannot create cgroups here"
     : "memory and cpu are limited only if nl runs as root or systemd delegates cgroups to its user";
 
 /**
- * One sentence when jobs without an image do not run in the best driver that the operator asked
- * for, with the reason. Empty: they do.
+ * A warning, with the reason, if jobs without an image do not run in the best driver that the
+ * operator selected. Empty otherwise.
  */
 export function driverFallback(
   drivers: readonly DriverStatus[],
@@ -36,6 +36,6 @@ export function driverFallback(
   return why === "" ? "" : `jobs without an image run in ${chosen} (${why})`;
 }
 
-/** Docker that has something to say works, but lacks the image for jobs that name none. */
+/** A usable Docker driver with a detail works, but lacks the default image. */
 const runsUnnamed = ({ name, usable, detail }: DriverStatus): boolean =>
   usable && (name !== "docker" || detail === "");

@@ -10,15 +10,17 @@ type DriverName = DriverStatus["name"];
 
 /** What the operator allows on this node. */
 export type DriverPolicy = {
-  /** `auto` allows all; another choice allows only that. */
+  /** `auto` allows all drivers; any other choice allows only that one. */
   readonly choice: DriverChoice;
   readonly plainFor: PlainAccess;
 };
 
-/** What does not work may be installed while the host lives. A daemon that hangs takes seconds to ask. */
+/**
+ * A missing driver may be installed while the host runs, but probing a hung daemon takes seconds.
+ */
 const PROBE_VALID_MILLIS = 10_000;
 
-/** How long a job waits for a Docker daemon that has worked: an upgrade starts it anew. */
+/** How long a job waits for a Docker daemon that used to work, as during an upgrade. */
 const DOCKER_TIMEOUT_MILLIS = 30_000;
 const DOCKER_POLL_MILLIS = 200;
 
@@ -27,8 +29,8 @@ type Chooser = Pick<TaskRequest, "spec" | "principal">;
 type Known = { readonly probe: Promise<DriverProbe>; readonly at: number };
 
 /**
- * Chooses how a job runs here: Docker for a named image, and without one the first step of
- * Docker, bubblewrap, unshare, plain that works and is allowed.
+ * Chooses the driver for a job: Docker if it specifies an image, otherwise the first of Docker,
+ * bubblewrap, unshare and plain that works and is allowed.
  */
 export class DriverLadder {
   readonly #drivers: ReadonlyMap<DriverName, TaskDriver>;
@@ -49,17 +51,19 @@ export class DriverLadder {
     return [...this.#drivers.values()];
   }
 
-  /** Those that this node's configuration allows. */
+  /** The drivers that this node's configuration allows. */
   allowed(): readonly TaskDriver[] {
     return this.all().filter(({ name }) => this.#rejection(name) === null);
   }
 
-  /** It has worked for a host before this one: after a boot it may only not be there yet. */
+  /** Docker worked for a previous host. After a reboot it may just not have started yet. */
   expectDocker(): void {
     this.#hasDockerWorked = true;
   }
 
-  /** What this node can do, best step first; what is not allowed is told as unusable. */
+  /**
+   * The status of each driver, best first. A driver that is not allowed is reported as unusable.
+   */
   async statuses(): Promise<readonly DriverStatus[]> {
     const statuses = this.all().map(async ({ name }) => {
       const rejection = this.#rejection(name);
@@ -70,9 +74,9 @@ export class DriverLadder {
   }
 
   /**
-   * `signal` ends the waiting for a Docker daemon that may come back. Without that, each job that
-   * comes while it is away fails and leaves its place to the next one at once: a restart of seconds
-   * would cost the whole queue.
+   * Waits for a Docker daemon that may come back, until `signal` aborts. Otherwise each job would
+   * fail immediately and free its slot for the next, and a short restart would fail the whole
+   * queue.
    */
   async choose(job: Chooser, signal: AbortSignal): Promise<Result<TaskDriver, StartFailure>> {
     const { spec } = job;
@@ -92,7 +96,7 @@ export class DriverLadder {
     }
   }
 
-  /** The first step that works; else what each of them lacks. */
+  /** Returns the first driver that works, or else why each one does not. */
   async #firstOf(
     steps: readonly DriverName[],
     job: Chooser,
@@ -120,7 +124,7 @@ export class DriverLadder {
     return err({ kind: "no-image", detail: status.detail });
   }
 
-  /** Null: the operator allows it. */
+  /** Returns null if the operator allows the driver. */
   #rejection(name: DriverName): string | null {
     const { choice, plainFor } = this.#policy;
     if (!allowedBy(choice).includes(name)) {
@@ -139,7 +143,7 @@ export class DriverLadder {
     return `this node runs jobs without a sandbox only for ${who} with the admin role: use --driver process or docker`;
   }
 
-  /** It has worked and is allowed, but was not there when a job asked. */
+  /** Whether Docker is allowed and used to work, but was unavailable for the last job. */
   #isDockerAway(failures: readonly StartFailure[]): boolean {
     const isMissed = failures.some(({ kind }) => kind === "no-docker");
     return isMissed && this.#hasDockerWorked && this.#rejection("docker") === null;
@@ -150,7 +154,7 @@ export class DriverLadder {
     const now = performance.now();
     if (known !== undefined) {
       const last = await known.probe;
-      // A sandbox that works goes on working, but a daemon may be gone the next moment.
+      // A working sandbox keeps working, but a daemon can stop at any time.
       const isValid = last.status.usable ? name !== "docker" : now - known.at < PROBE_VALID_MILLIS;
       if (isValid) return last;
     }
@@ -168,12 +172,12 @@ function summaryOf(failures: readonly StartFailure[]): StartFailure {
   return { kind: "not-started", detail: `no driver on this node can run this job: ${detail}` };
 }
 
-/** The steps a job may stand on, best first. A job that names an image never falls back. */
+/** The drivers that a job can use, best first. A job with an image never falls back. */
 function stepsFor(spec: JobSpec): readonly DriverName[] {
   return spec.image === "" ? allowedBy(spec.driver) : allowedBy(spec.driver).slice(0, 1);
 }
 
-/** The drivers that a choice stands for, best first. */
+/** The drivers that a choice allows, best first. */
 export function allowedBy(choice: DriverChoice): readonly DriverName[] {
   switch (choice) {
     case "auto":

@@ -1,9 +1,9 @@
-/** What a sandbox that could not be entered said about it, at most. */
+/** Maximum length of the error output kept from a sandbox that failed to start. */
 const COMPLAINT_BYTES_MAX = 2000;
 
 /**
- * The sandbox and the command write to the same pipe, and what it says may be read before the
- * news that the command runs: so it is held until that is known.
+ * The sandbox and the command write to the same pipe, and output may be read before the command is
+ * known to be running. It is buffered until then.
  */
 export class EarlyOutput {
   readonly #output: (bytes: Uint8Array) => void | Promise<void>;
@@ -18,7 +18,7 @@ export class EarlyOutput {
     this.#held.push(bytes);
   }
 
-  /** It is little: the next chunk waits for whoever takes it. */
+  /** The buffer is small, so backpressure applies only from the next chunk on. */
   release(): void {
     for (const bytes of this.#held ?? []) void this.#output(bytes);
     this.#held = null;

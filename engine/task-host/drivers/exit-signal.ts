@@ -1,14 +1,14 @@
 import { constants } from "node:os";
 
 /**
- * A sandbox, like a shell, tells of a signal by the code 128 + its number. Only signals that end
- * programs are read that way: other codes above 128 are the program's own.
+ * A sandbox, like a shell, reports a signal as exit code 128 + its number. Only signals that
+ * terminate programs are decoded; other codes above 128 are the program's own.
  */
 export function signalOf(exitCode: number): string {
   return DEADLY.find((name) => exitCode === 128 + signalNumber(name)) ?? "";
 }
 
-/** 0 = no such signal. */
+/** Returns 0 for an unknown signal. */
 export const signalNumber = (name: string): number =>
   constants.signals[name as NodeJS.Signals] ?? 0;
 

@@ -1,13 +1,13 @@
-/** A task that floods its output is slowed down to this, so that its neighbours are not. */
+/** A task that floods its output is throttled to this rate, so that it does not slow others. */
 const BYTES_PER_WINDOW_MAX = 12 * 1024 * 1024;
 const WINDOW_MILLIS = 100;
 
-/** Measures one stream of output; about 120 MB a second pass. */
+/** Limits one output stream to about 120 MB per second. */
 export class OutputThrottle {
   #windowStart = performance.now();
   #windowBytes = 0;
 
-  /** Counts what came; returns for how many milliseconds nothing more should be read. */
+  /** Counts the bytes read, and returns how many milliseconds to pause reading. */
   pauseAfter(byteCount: number): number {
     const elapsed = performance.now() - this.#windowStart;
     if (elapsed >= WINDOW_MILLIS) {
@@ -16,7 +16,7 @@ export class OutputThrottle {
     }
     this.#windowBytes += byteCount;
     if (this.#windowBytes <= BYTES_PER_WINDOW_MAX) return 0;
-    // Every chunk is a buffer of its own, and the collector does not see how large it is.
+    // Each chunk is a separate buffer whose size the garbage collector does not see.
     Bun.gc(true);
     return Math.max(1, WINDOW_MILLIS - (performance.now() - this.#windowStart));
   }

@@ -1,4 +1,4 @@
-/** Lets at most `count` chunks of work run at a time; the others wait in order. */
+/** A FIFO semaphore: at most `count` operations run concurrently. */
 export class Slots {
   #free: number;
   readonly #waiting = new Set<() => void>();
@@ -7,7 +7,7 @@ export class Slots {
     this.#free = count;
   }
 
-  /** Null: `signal` aborted while the work had not begun. */
+  /** Returns null if `signal` aborted before the operation started. */
   async run<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T | null> {
     if (signal.aborted) return null;
     if (this.#free > 0) this.#free -= 1;
@@ -19,7 +19,7 @@ export class Slots {
     }
   }
 
-  /** False: given up, and out of the queue. */
+  /** Returns false if the wait was aborted. */
   #turn(signal: AbortSignal): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const begin = (): void => {
@@ -35,7 +35,7 @@ export class Slots {
     return promise;
   }
 
-  /** Directly to the next one: nobody who comes later can take the slot in between. */
+  /** Hands the slot directly to the next waiter, so that a later caller cannot take it. */
   #passOn(): void {
     const [next] = this.#waiting;
     if (next === undefined) {

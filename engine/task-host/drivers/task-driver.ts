@@ -6,12 +6,12 @@ import type { DriverStatus } from "../../platform/task-host.ts";
 
 export type OutputStream = "stdout" | "stderr";
 
-/** A file or directory of this machine that the task finds at `target`. */
+/** A host file or directory that the task sees at `target`. */
 export type Mount = {
   readonly source: string;
   readonly target: string;
   readonly readOnly: boolean;
-  /** Other users' jobs may change what is in it at any time. */
+  /** Whether jobs of other users can change its contents at any time. */
   readonly isShared?: true;
 };
 
@@ -27,20 +27,22 @@ export type TaskLaunch = {
   readonly fence: number;
   readonly clusterId: string;
   readonly spec: JobSpec;
-  /** A directory of the task's own, mode 0700, there until the task is removed. */
+  /** The task's private directory, mode 0700. It exists until the task is removed. */
   readonly directory: string;
-  /** The spec's environment and the NL_ variables; PATH and HOME are the driver's to add. */
+  /** The spec's environment and the NL_ variables. The driver adds PATH and HOME. */
   readonly env: Readonly<Record<string, string>>;
   /**
-   * Takes the bytes before it returns; they may be reused afterwards. No more may be read from the
-   * task until a promise that it returns has resolved.
+   * Consumes the bytes before it returns, so the buffer can be reused. If it returns a promise,
+   * the driver must not read more output until that resolves.
    */
   readonly onOutput: (stream: OutputStream, bytes: Uint8Array) => void | Promise<void>;
-  /** Volumes, files and secrets of the spec, allowed and prepared: every driver mounts them alike. */
+  /**
+   * The spec's volumes, files and secrets, authorized and prepared. All drivers mount them alike.
+   */
   readonly mounts: readonly Mount[];
-  /** What the task reads from its standard input, as fast as it reads it; null = an empty one. */
+  /** The task's standard input, consumed as fast as the task reads it. Null for empty input. */
   readonly stdin: AsyncIterable<Uint8Array> | null;
-  /** The user of this machine that the task runs as where nl is root; 0 only where it may be root. */
+  /** The host user that the task runs as if nl is root. It is 0 only if root is allowed. */
   readonly uid: number;
   readonly gid: number;
   /** The node allows user and group 0. */
@@ -52,11 +54,11 @@ export type TaskExit = {
   readonly exitCode: number | null;
   /** `SIGKILL`, …; empty = not ended by a signal. */
   readonly signal: string;
-  /** The kernel killed something in the task for its memory limit, or the whole task. */
+  /** The kernel killed the task, or one of its processes, for exceeding the memory limit. */
   readonly oomKilled: boolean;
   /** 0 = not measured. */
   readonly peakMemoryBytes: number;
-  /** Set when nobody can say how the task ended; code and signal then mean nothing. */
+  /** Set if the task's outcome is unknown. The exit code and signal are then meaningless. */
   readonly lostDetail: string;
 };
 
@@ -66,29 +68,26 @@ export type StartFailure = {
   readonly detail: string;
 };
 
-/** A task that runs, or ran a moment ago. */
+/** A task that is running or has just exited. */
 export interface RunningTask {
   /** The main process as the host sees it; 0 for a container. */
   readonly pid: number;
-  /** Resolves once, after the last byte of output was handed over and nothing of the task runs. */
+  /** Resolves after all output has been delivered and all processes of the task have exited. */
   readonly exited: Promise<TaskExit>;
   /** True when the totals are a lower bound: the task was adopted. */
   readonly outputAtLeast: boolean;
-  /**
-   * Asks the task to end (TERM). False: it had already ended, so how it ended is its own doing.
-   * May be repeated.
-   */
+  /** Sends TERM. Returns false if the task had already exited by itself. Idempotent. */
   terminate(): Promise<boolean>;
-  /** Ends every process of the task, those that left its session included. False as above. */
+  /** Kills every process of the task, even those that left its session. Returns false as above. */
   kill(): Promise<boolean>;
   /**
-   * Tells the task's program; STOP and CONT are for every process of it. False as above. Throws when
-   * it cannot be sent.
+   * Signals the main process; STOP and CONT go to every process. Returns false as above. Throws if
+   * the signal cannot be sent.
    */
   signal(signal: TaskSignal): Promise<boolean>;
   /**
-   * Runs a program beside that of the task: in its place, as its user, within its limits. It ends with
-   * the task at the latest. An error is one sentence.
+   * Runs a command inside the task's sandbox, as its user and within its limits. The command does
+   * not outlive the task. An error is one sentence.
    */
   open(program: ExecLaunch): Promise<Result<RunningExec, string>>;
 }
@@ -97,79 +96,80 @@ export type TerminalSize = { readonly columns: number; readonly rows: number };
 
 export type ExecLaunch = Pick<TaskLaunch, "onOutput"> & {
   readonly command: readonly string[];
-  /** Null: it has none. All that a terminal shows is stdout. */
+  /** Null for no terminal. All terminal output is reported as stdout. */
   readonly terminal: TerminalSize | null;
   readonly stdin: AsyncIterable<Uint8Array>;
 };
 
 export type RunningExec = {
-  /** Its exit code, as a shell tells it; resolves after the last byte of output. */
+  /** The exit code, as a shell reports it. Resolves after the last byte of output. */
   readonly exited: Promise<number>;
   resize(size: TerminalSize): Promise<void>;
   kill(): Promise<void>;
 };
 
-/** What the predecessor had already done for a task. */
+/** What the previous host had already done for a task. */
 export type BeforeAdoption = {
-  /** Bytes of output that were handed over, per stream. */
+  /** Bytes of output delivered, per stream. */
   readonly delivered: Readonly<Record<OutputStream, number>>;
-  /** When the last of them were; 0 = there were none. */
+  /** When output was last delivered; 0 if never. */
   readonly lastOutputAt: number;
-  /** The machine was started anew since: what has ended by now may have gone down with it. */
+  /** The machine has rebooted since, so an exited task may have been killed by the reboot. */
   readonly isOfAnotherBoot: boolean;
 };
 
 export type StartGate = {
   readonly mayStart: () => boolean;
   readonly signal: AbortSignal;
-  /** Told what a long start is about: "pulling python:3.12 42 %". */
+  /** Reports the progress of a slow start, such as "pulling python:3.12 42 %". */
   readonly onProgress?: (detail: string) => void;
 };
 
 export type DriverProbe = {
   readonly status: DriverStatus;
-  /** The driver can run a job that names no image. */
+  /** Whether the driver can run a job that specifies no image. */
   readonly runsUnnamed: boolean;
 };
 
 /**
- * One way to run tasks on this machine. The host calls `start` at most once for an attempt id, and
- * the id names the task, so that Docker would refuse a second one by itself. Drivers pass
+ * One way to run tasks on this machine. The host calls `start` at most once per attempt ID. The ID
+ * also names the task, so Docker itself would reject a second start. Every driver must pass
  * `tests/contracts/task-driver.ts`.
  */
 export interface TaskDriver {
   readonly name: DriverStatus["name"];
-  /** Its tasks go on when the host dies: the next one has to know that they may be there. */
+  /**
+   * Whether its tasks keep running when the host dies, so that the next host must look for them.
+   */
   readonly outlivesHost: boolean;
 
-  /** Tries it out. Never throws; an unusable driver says why, and what would make it usable. */
+  /** Tests the driver. Never throws: an unusable driver reports the cause and the remedy. */
   probe(): Promise<DriverProbe>;
 
   /**
-   * Starts the task. Until `mayStart` has answered true, immediately before the task comes to
-   * life, nothing runs; when it answers false, or `signal` aborts first, the result is `aborted`
-   * and nothing of the task is left.
+   * Starts the task. Nothing runs until `mayStart`, called immediately before the task starts, has
+   * returned true. If it returns false or `signal` aborts first, the result is `aborted` and
+   * nothing is left behind.
    */
   start(launch: TaskLaunch, gate: StartGate): Promise<Result<RunningTask, StartFailure>>;
 
   /**
-   * Finds a task that this host's predecessor had started; null = it is gone. A task that cannot
-   * outlive its host is ended here, whatever is left of it. Throws when it cannot be found out:
-   * try again later.
+   * Finds a task that the previous host started, or returns null if it is gone. Kills whatever is
+   * left of a task that cannot outlive its host. Throws if the state is unknown; retry later.
    */
   adopt(launch: TaskLaunch, before: BeforeAdoption): Promise<RunningTask | null>;
 
-  /** Removes what a finished task left on the machine. May be repeated. */
+  /** Removes what a finished task left on the machine. Idempotent. */
   remove(attemptId: AttemptId): Promise<void>;
 
   /**
-   * Removes everything of this host that is not known: left by a crash between two steps. Asked at
-   * the last moment, because tasks may start meanwhile.
+   * Removes this host's resources that belong to no known task, as after a crash between two
+   * steps. Checks each one at the last moment, because tasks may start meanwhile.
    */
   sweep(isKnown: (attemptId: AttemptId) => boolean): Promise<void>;
 }
 
-/** Nobody's: the user of tasks that ask for no other. */
+/** The ID of `nobody`, the default user of tasks. */
 export const NOBODY_ID = 65534;
 
 export const EMPTY_SANDBOX: Pick<TaskLaunch, "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot"> = {

@@ -1,4 +1,4 @@
-/** For calls that cannot be given up by themselves: their late answer is not awaited. */
+/** Stops waiting for a call that cannot be aborted itself. A late result is ignored. */
 export function unlessAborted<T>(signal: AbortSignal, answer: Promise<T>): Promise<T> {
   const { promise: aborted, reject } = Promise.withResolvers<never>();
   const giveUp = (): void => reject(signal.reason);

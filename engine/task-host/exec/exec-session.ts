@@ -9,27 +9,27 @@ import type {
 import { Changes } from "../tasks/changes.ts";
 import { TaskInput } from "../tasks/task-input.ts";
 
-/** Held for a caller that reads slowly; then the program waits. */
+/** Output buffered for a slow client. Beyond this the command blocks. */
 const HELD_BYTES_MAX = 1024 * 1024;
-/** A terminal waits for nobody: what it shows beyond this is left out. */
+/** A terminal has no backpressure, so output beyond this is dropped. */
 const SHOWN_BYTES_MAX = 8 * HELD_BYTES_MAX;
 const ANSWER_BYTES_MAX = 256 * 1024;
-/** A caller that gets no answer for long takes the node for dead. */
+/** A client that gets no response for too long considers the node dead. */
 const WAIT_MILLIS_MAX = 2_000;
-/** A caller that lives asks every few seconds. */
+/** A live client polls every few seconds. */
 const SILENCE_MILLIS = 30_000;
 
 const STREAMS: Readonly<Record<OutputStream, number>> = { stdout: 1, stderr: 2 };
 
 type Chunk = { readonly stream: number; readonly data: Uint8Array };
 
-/** One program beside that of a task, between its caller and the driver that runs it. */
+/** One exec session: relays input and output between the client and the driver. */
 export class ExecSession {
   readonly #input = new TaskInput();
   readonly #changes = new Changes();
   readonly #onForgotten: () => void;
   readonly #silenceMillis: number;
-  /** Written, and not known to have arrived. */
+  /** Output that the client has not acknowledged. */
   #chunks: Chunk[] = [];
   #heldFrom = 0;
   #heldBytes = 0;
@@ -39,7 +39,7 @@ export class ExecSession {
   #exitCode: number | null = null;
   #isTold = false;
   #isClosed = false;
-  /** One for all that wait: a terminal writes on, and each chunk of it would wait by itself. */
+  /** Shared by all waiters: a terminal keeps writing, and each chunk would add a promise. */
   #room: Promise<void> | null = null;
   #cancelSilence: () => void = () => undefined;
 
@@ -53,7 +53,7 @@ export class ExecSession {
     this.#heard();
   }
 
-  /** It has ended, and its caller was told how. */
+  /** Whether the command has exited and the client has received its exit code. */
   get isOver(): boolean {
     return this.#isTold;
   }
@@ -103,12 +103,12 @@ export class ExecSession {
     };
   }
 
-  /** Who began it has gone, or it never ran. */
+  /** Called when the client has disconnected or the command never ran. */
   close(): void {
     this.#isClosed = true;
     this.#cancelSilence();
     this.#input.close();
-    // It is asked again by nobody; and what nobody catches would end the host, with all its tasks.
+    // The kill is not retried, and an unhandled rejection would crash the host and its tasks.
     void this.#running?.kill().catch(() => undefined);
     this.#chunks = [];
     this.#heldBytes = 0;
@@ -116,7 +116,7 @@ export class ExecSession {
   }
 
   #take(stream: number, bytes: Uint8Array): Promise<void> | undefined {
-    // Its last words: nobody would ever make room for them.
+    // Drop output after the close, because no client would ever consume it.
     if (this.#isClosed) return;
     if (this.#size !== null && this.#heldBytes >= SHOWN_BYTES_MAX) {
       this.#leftOut += bytes.length;
@@ -156,7 +156,7 @@ export class ExecSession {
     this.#changes.tell();
   }
 
-  /** There is room again, and the place where something is missing is said. */
+  /** Marks where output was dropped, once the buffer has space again. */
   #tellLeftOut(): void {
     if (this.#leftOut === 0 || this.#heldBytes > 0) return;
     const note = `\r\n[nl: output too fast, ${this.#leftOut} bytes dropped]\r\n`;

@@ -4,16 +4,16 @@ import type { TaskHostError } from "../../platform/task-host.ts";
 import type { ExecLaunch, RunningExec } from "../drivers/task-driver.ts";
 import { ExecSession } from "./exec-session.ts";
 
-/** On one machine. Each may hold some megabytes of output. */
+/** Limit per machine. Each session may buffer several megabytes of output. */
 const PROGRAMS_MAX = 64;
 
 type Open = (program: ExecLaunch) => Promise<Result<RunningExec, string>>;
 
-/** The programs that people run beside those of tasks. Nothing of them is kept. */
+/** The exec sessions of this host. Nothing about them is persisted. */
 export class ExecSessions {
   readonly #programs = new Map<string, ExecSession>();
 
-  /** `open` runs one in the place of the task; null: that one does not run. */
+  /** `open` starts a command in the task's sandbox. It is null if the task is not running. */
   async exchange(call: ExecCall, open: Open | null): Promise<Result<ExecUpdate, TaskHostError>> {
     const key = `${call.attemptId} ${call.programId}`;
     const known = this.#programs.get(key);
@@ -36,7 +36,7 @@ export class ExecSessions {
     return ok(await program.exchange(call));
   }
 
-  /** Each stays for a while after its end: its last call may come again. */
+  /** A finished session is kept for a while, because its last call may be retried. */
   #forgetOver(): void {
     for (const [key, program] of this.#programs) {
       if (!program.isOver) continue;

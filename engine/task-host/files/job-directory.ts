@@ -20,7 +20,7 @@ import {
 import { chmod, copyFile, lstat, readdir, rename, rmdir, unlink } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
 
-/** The fault is in a path or an archive that the job supplied: another try would fail, too. */
+/** A path or an archive that the job supplied is invalid, so a retry would also fail. */
 export class JobPathError extends Error {}
 
 export type Ids = { readonly uid: number; readonly gid: number };
@@ -36,7 +36,7 @@ export type FoundEntry =
       readonly kind: "file";
       readonly path: Buffer;
       readonly stats: Stats;
-      /** Valid until the walk goes on. False: it is not a regular file any more. */
+      /** Valid until the walk continues. Returns false if it is no longer a regular file. */
       readonly moveTo: (target: string) => Promise<boolean>;
     }
   | { readonly kind: "unreadable" | "too-deep"; readonly path: Buffer };
@@ -51,7 +51,7 @@ const OPEN_ENTRY = O_PATH | O_NOFOLLOW | O_CLOEXEC;
 
 /** Each level of a walk holds a file descriptor. */
 const DEPTH_MAX = 256;
-/** Entries handled before other work of the host gets its turn. */
+/** Entries processed before yielding to the event loop. */
 const BATCH = 128;
 
 /**
@@ -72,11 +72,11 @@ export class JobDirectory {
     return new JobDirectory(path);
   }
 
-  /** Removes `path` with all that a job has left in it. A path that does not exist is no error. */
+  /** Removes `path` and everything that a job left in it. A missing path is not an error. */
   static async remove(path: string): Promise<void> {
     if (await unlinkUnlessDirectory(path)) return;
     using root = new JobDirectory(path);
-    // Each pass lifts what lies too deep up to the root.
+    // Each pass moves directories that are nested too deeply up to the root.
     while (await root.#empty(root, 0));
     await rmdir(path).catch(ignoreMissing);
   }
@@ -92,7 +92,7 @@ export class JobDirectory {
     chmodSync(made.#self(), mode);
   }
 
-  /** Replaces what has this name, and returns the open file. Set-id and sticky bits are dropped. */
+  /** Replaces any entry with this name and returns the open file. Drops set-id and sticky bits. */
   createFile(path: Path, creation: Creation, mode: number): number {
     return this.#replace(path, creation, (entry) => {
       const fd = openSync(entry, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600);
@@ -172,9 +172,9 @@ export class JobDirectory {
     else yield* child.#walk([...above, name], budget);
   }
 
-  /** True: something was moved up to `root` instead of being removed. */
+  /** Returns true if something was moved up to `root` instead of being removed. */
   async #empty(root: JobDirectory, depth: number): Promise<boolean> {
-    // Builds leave read-only directories. If it belongs to another user, the removal says so.
+    // Builds leave read-only directories. If another user owns it, the removal reports the error.
     await chmod(this.#self(), 0o700).catch(() => undefined);
     const names = await this.#list();
     let hasLifted = false;
@@ -229,7 +229,7 @@ export class JobDirectory {
   #child(name: string, creation: Creation | null): JobDirectory {
     const entry = this.#entry(name);
     const found = lstatSync(entry, { throwIfNoEntry: false });
-    // Only for the message: it is `O_NOFOLLOW` that holds against a running job.
+    // This check only improves the message. `O_NOFOLLOW` is what protects against a running job.
     if (found !== undefined && !found.isDirectory()) {
       const kind = found.isSymbolicLink() ? "a symbolic link" : "not a directory";
       throw new JobPathError(`${bytesOf(name)} is ${kind}`);
@@ -256,14 +256,14 @@ export class JobDirectory {
   }
 }
 
-/** Whether a part of `path` is a symbolic link. `root` is the node's choice, and may itself be one. */
+/** Whether a part of `path` is a symbolic link. `root` is configured by the node and may be one. */
 export function hasLinkBelow(root: string, path: string): boolean {
   if (statSync(root, { throwIfNoEntry: false })?.isDirectory() !== true) return false;
   using directory = JobDirectory.open(`${root}/.`);
   return directory.hasLinkOn(path);
 }
 
-/** The reason in words if the path or the archive is at fault; null if the node is, as with a full disk. */
+/** The message if the path or archive is invalid; null for a node failure, such as a full disk. */
 export function pathError(error: unknown): string | null {
   if (error instanceof JobPathError) return error.message;
   return PATH_FAULTS[codeOf(error)] ?? null;
@@ -289,7 +289,7 @@ function namesOf(path: Path): readonly string[] {
 
 const bytesOf = (names: string): Buffer => Buffer.from(names, "latin1");
 
-/** `target` is in a directory of the host, so what arrives there cannot be swapped any more. */
+/** `target` is in a directory of the host, so the job cannot swap the file after the move. */
 async function moveFile(entry: Buffer, target: string): Promise<boolean> {
   const fd = orNull(() => openSync(entry, OPEN_ENTRY));
   if (fd === null) return false;
@@ -297,8 +297,8 @@ async function moveFile(entry: Buffer, target: string): Promise<boolean> {
     const stats = fstatSync(fd);
     if (!stats.isFile()) return false;
     const copy = () => copyFile(`/proc/self/fd/${fd}`, target);
-    // A file with other names is copied, so that they keep their mode. Nothing can be renamed out of a
-    // directory that a container made as another user.
+    // A file with other hard links is copied, so that they keep their mode. Renaming fails if a
+    // container created the directory as another user.
     await (stats.nlink > 1 ? copy() : rename(entry, target).catch(copy));
   } finally {
     closeSync(fd);
@@ -307,12 +307,12 @@ async function moveFile(entry: Buffer, target: string): Promise<boolean> {
     await JobDirectory.remove(target);
     return false;
   }
-  // Where nl is not root the file may belong to another user, and must be readable as it is.
+  // If nl is not root, another user may own the file, which must then be readable as it is.
   await chmod(target, 0o600).catch(() => undefined);
   return true;
 }
 
-/** False: it is a directory, and still there. */
+/** Returns false, without removing it, if the entry is a directory. */
 async function unlinkUnlessDirectory(entry: Path): Promise<boolean> {
   if (lstatSync(entry, { throwIfNoEntry: false })?.isDirectory()) return false;
   await unlink(entry).catch(ignoreMissing);

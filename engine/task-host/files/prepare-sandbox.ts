@@ -27,7 +27,7 @@ import type { GivenSecrets, SecretFiles } from "./secret-files.ts";
 import { unpackUpload } from "./unpack-upload.ts";
 import { writeFiles } from "./write-files.ts";
 
-/** What a driver is told of the place that the task finds. */
+/** The part of a task launch that describes the sandbox. */
 export type PreparedSandbox = Pick<
   TaskLaunch,
   "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot"
@@ -36,25 +36,25 @@ export type PreparedSandbox = Pick<
 
 type Preparing = {
   readonly request: TaskRequest;
-  /** Of the host. */
+  /** The task host's directory. */
   readonly hostDirectory: string;
-  /** Of the task. */
+  /** The task's directory. */
   readonly directory: string;
   readonly permissions: Permissions;
-  /** What is never mounted. */
+  /** Paths that are never mounted. */
   readonly sealed: readonly string[];
   readonly secrets: SecretFiles;
-  /** False: the disk is low. */
+  /** Returns false if the disk is low on space. */
   readonly hasRoom: () => boolean;
-  /** Gives up what takes long. */
+  /** Aborts slow steps. */
   readonly signal: AbortSignal;
 };
 
 type User = { readonly uid: number; readonly gid: number };
 
 /**
- * Makes the place that a spec describes: checks what it wants of this machine, and writes its files.
- * Throws when the disk refuses them.
+ * Prepares the sandbox that a spec describes: checks its requirements against this machine and
+ * writes its files. Throws on a disk error.
  */
 export async function prepareSandbox(
   preparing: Preparing,
@@ -62,7 +62,7 @@ export async function prepareSandbox(
   const { request, permissions } = preparing;
   const { spec, principal, missing = "" } = request;
   if (missing !== "") return err({ kind: "not-started", detail: missing });
-  // The leader has looked as well, but this node may have been set anew since.
+  // The leader has also checked this, but the node may have been reconfigured since.
   const privileged = privilegedPrincipal(spec, principal);
   const lack = firstLack(needsOf(spec), labelsOfNode(permissions), privileged);
   if (lack !== null) {
@@ -94,13 +94,13 @@ export async function prepareSandbox(
   });
 }
 
-/** This very program, for a script that needs no image. */
+/** The nl executable itself, as the runtime of a script that needs no image. */
 const runtimeOf = ({ entrypoint, command }: JobSpec): readonly Mount[] =>
   [...entrypoint, ...command].some((word) => word.includes(RUNTIME_PATH))
     ? [{ source: process.execPath, target: RUNTIME_PATH, readOnly: true }]
     : [];
 
-/** What is mounted below another mount comes after it. */
+/** Orders a nested mount after the mount that contains it. */
 const byDepth = (left: Mount, right: Mount): number => depthOf(left) - depthOf(right);
 const depthOf = ({ target }: Mount): number => plainPath(target).split("/").length;
 
@@ -114,12 +114,12 @@ function ownerOf({ request, permissions }: Preparing): Owner | null {
   return areShared ? null : permissions.owner;
 }
 
-/** The node offers it to every job. */
+/** Whether the node offers the volume to every job. */
 const isShared = (volume: Volume, { folders: directories }: Permissions): boolean =>
   !isDirectory(volume) ||
   directories.some(({ path }) => plainPath(path) === plainPath(volume.source));
 
-/** A job that sees the owner's files runs as the owner: it can do there what they can, and no more. */
+/** A job that mounts the owner's files runs as the owner, with exactly the owner's access. */
 function userOf(
   spec: JobSpec,
   owner: Owner | null,
@@ -139,8 +139,8 @@ function userOf(
 }
 
 /**
- * Unless it is root, nl cannot give a directory to somebody else: a job that is to write into one runs as
- * the user of nl. Null: it needs nobody in particular.
+ * A non-root nl cannot chown a directory, so a job that must write to one runs as nl's user.
+ * Returns null if the job needs no particular user.
  */
 function ownUser({ user, upload, artifacts }: JobSpec): User | null {
   const uid = process.getuid?.() ?? 0;
@@ -148,7 +148,7 @@ function ownUser({ user, upload, artifacts }: JobSpec): User | null {
   return uid !== 0 && user === "" && writes ? { uid, gid: process.getgid?.() ?? uid } : null;
 }
 
-/** A name is the image's to know; 0 is given only to who may be root. */
+/** Only the image can resolve a name. ID 0 is used only if root is allowed. */
 function idsOf(user: string): User {
   const [uid = "", gid = uid] = user.split(":");
   const id = (text: string): number => {
@@ -170,7 +170,7 @@ function mountsOf(preparing: Preparing): Result<readonly Mount[], StartFailure> 
   return ok(mounts);
 }
 
-/** Where a volume really is. */
+/** The real path of a volume. */
 function sourceOf(
   volume: Volume,
   { permissions, sealed }: Preparing,
@@ -194,7 +194,7 @@ function sourceOf(
   return refused("volumes", why, "mount a directory that does not contain it");
 }
 
-/** A job that may write to one offered directory could put a link in the place of another inside it. */
+/** A job with write access to one allowed directory could replace a nested one with a link. */
 function isRedirected(path: string, { folders: directories, volumes }: Permissions): boolean {
   const writable = directories
     .filter(({ readOnly }) => !readOnly)
@@ -223,6 +223,6 @@ async function uploadOf(
   return ok([{ source: source.value, target: WORK_DIRECTORY, readOnly: false }]);
 }
 
-/** In the words of the spec, like a field that the schema refuses. */
+/** The error names the spec field, like a schema validation error. */
 const refused = (field: string, why: string, remedy: string): Result<never, StartFailure> =>
   err({ kind: "not-started", detail: `${field}: ${why}: ${remedy}` });

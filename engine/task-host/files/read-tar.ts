@@ -3,7 +3,7 @@ import { JobPathError } from "./job-directory.ts";
 export type TarMember = {
   readonly kind: "file" | "directory" | "symlink" | "hard-link" | "special";
   readonly name: Buffer;
-  /** Of a link. */
+  /** The target of a link. */
   readonly target: Buffer;
   readonly mode: number;
   readonly modifiedSeconds: number;
@@ -14,7 +14,7 @@ export type TarMember = {
 
 const BLOCK_BYTES = 512;
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
-/** Of a pax header or a GNU long name, which are held in memory. */
+/** Size limit of a pax header or a GNU long name, which are held in memory. */
 const METADATA_BYTES_MAX = 1024 * 1024;
 
 const KINDS: Readonly<Record<string, TarMember["kind"]>> = {
@@ -30,8 +30,9 @@ const KINDS: Readonly<Record<string, TarMember["kind"]>> = {
 type Overrides = Map<string, string>;
 
 /**
- * The members of a ustar, pax or GNU archive. Reading goes on after an end-of-archive marker, because
- * the inputs from earlier jobs are appended to an upload. Throws `JobPathError` if it is malformed.
+ * Reads the members of a ustar, pax or GNU archive. Continues after an end-of-archive marker,
+ * because inputs from earlier jobs are appended to an upload. Throws `JobPathError` if the archive
+ * is malformed.
  */
 export async function* readTar(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<TarMember> {
   const input = new Input(chunks[Symbol.asyncIterator]());

@@ -1,13 +1,13 @@
 import { realpathSync, type Stats, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-/** Who can talk to one of these is root, or has every container of the machine. */
+/** Access to one of these gives root access, or control of every container on the machine. */
 const DAEMON_SOCKETS = [
   ...["/run/docker.sock", "/var/run/docker.sock", "/run/containerd/containerd.sock"],
   "/run/podman/podman.sock",
 ];
 
-/** `sealed`: directories of nl itself. */
+/** `sealed` lists nl's own directories. */
 export function sealedPaths(
   sealed: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
@@ -19,9 +19,9 @@ export function sealedPaths(
 }
 
 /**
- * The sealed path that a mount of `source` would show, or null. Compared by what the paths are, not by
- * their names: a link, a parent directory or another mount of the same directory is no way around. `source`
- * is a real path.
+ * The sealed path that a mount of `source` would expose, or null. Compares file identities, not
+ * names, so a link, a parent directory or another mount of the same directory cannot bypass the
+ * check. `source` must be a real path.
  */
 export function sealedWithin(source: string, sealed: readonly string[]): string | null {
   const above = new Set(chainOf(source));
@@ -35,7 +35,7 @@ function isShown(path: string, self: string, above: ReadonlySet<string>): boolea
   return target !== undefined && (chain.includes(self) || above.has(target));
 }
 
-/** What a path is, and each directory above it; empty when it is not there. */
+/** The identities of a path and its ancestors. Empty if the path does not exist. */
 function chainOf(path: string): readonly string[] {
   const chain: string[] = [];
   try {

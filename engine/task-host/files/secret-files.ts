@@ -26,11 +26,11 @@ export type GivenSecrets = {
 
 const NONE: GivenSecrets = { mounts: [], variables: {} };
 
-/** The secrets of this host's tasks: in memory until they end, and nowhere else. */
+/** The secrets of this host's tasks. They are stored only in memory, until the task ends. */
 export class SecretFiles {
-  /** Of this host alone; everybody may make directories beside it. */
+  /** Private to this host. Any user can create directories in its parent. */
   readonly directory: string;
-  /** Of tasks that have not started yet. */
+  /** The secrets of tasks that have not started yet. */
   readonly #waiting = new Map<AttemptId, readonly TaskSecret[]>();
 
   constructor(hostDirectory: string) {
@@ -41,7 +41,7 @@ export class SecretFiles {
     if (secrets.length > 0) this.#waiting.set(attemptId, secrets);
   }
 
-  /** What the task gets of them, as its spec asks. Throws when there is no room for the files. */
+  /** Provides a task's secrets as its spec requests. Throws if there is no space for the files. */
   give(attemptId: AttemptId, { secrets }: JobSpec): Result<GivenSecrets, StartFailure> {
     if (secrets.length === 0) return ok(NONE);
     if (!hasMemoryDirectory()) {
@@ -65,7 +65,7 @@ export class SecretFiles {
     return ok({ mounts: [...mounts.values()], variables });
   }
 
-  /** The task has ended, or never begins. */
+  /** Called when the task has finished or will never start. */
   remove(attemptId: AttemptId): void {
     this.#waiting.delete(attemptId);
     if (!existsSync(this.directory)) return;
@@ -73,7 +73,7 @@ export class SecretFiles {
     if (readdirSync(this.directory).length === 0) rmdirSync(this.directory);
   }
 
-  /** What a host before this one has left of tasks that do not run. */
+  /** Removes the secrets that a previous host left for tasks that are not running. */
   sweep(isLive: (attemptId: AttemptId) => boolean): void {
     if (!existsSync(this.directory)) return;
     for (const name of readdirSync(this.directory)) {
@@ -81,7 +81,7 @@ export class SecretFiles {
     }
   }
 
-  /** Whoever the task runs as may read it; nobody else comes through the directories above. */
+  /** The file is readable by any task user. The parent directories keep other users out. */
   #write(attemptId: AttemptId, { name, value }: Extract<TaskSecret, { kind: "open" }>): Mount {
     this.#makeDirectory();
     const directory = join(this.directory, attemptId);
@@ -102,7 +102,7 @@ export class SecretFiles {
   }
 }
 
-/** As `$(cat FILE)` gives it. Null: no variable can hold it. */
+/** The value as `$(cat FILE)` returns it, or null if a variable cannot hold it. */
 function textOf(value: Uint8Array): string | null {
   if (value.includes(0)) return null;
   try {
@@ -114,6 +114,6 @@ function textOf(value: Uint8Array): string | null {
   }
 }
 
-/** In the words of the spec, like a field that the schema refuses. */
+/** The error names the spec field, like a schema validation error. */
 const refused = (why: string): Result<never, StartFailure> =>
   err({ kind: "not-started", detail: `secrets: ${why}` });

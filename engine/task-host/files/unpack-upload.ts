@@ -19,7 +19,7 @@ import { UPLOADS_DIRECTORY } from "../../model/node/host-directories.ts";
 import { type Creation, type Ids, JobDirectory, JobPathError, pathError } from "./job-directory.ts";
 import { readTar, type TarMember } from "./read-tar.ts";
 
-/** In the directory of the task. */
+/** Relative to the task's directory. */
 export const UPLOAD_DIRECTORY = "upload";
 
 /** An upload has at most 1 GiB, but a compressed one can expand a thousandfold. */
@@ -31,20 +31,20 @@ const CHUNK_BYTES = 128 * 1024;
 const NAME_SHOWN_MAX = 200;
 
 type Unpacking = {
-  /** Of the host. */
+  /** The task host's directory. */
   readonly hostDirectory: string;
-  /** Of the task. */
+  /** The task's directory. */
   readonly directory: string;
   readonly hash: string;
   readonly user: Ids;
-  /** False: the disk is low. */
+  /** Returns false if the disk is low on space. */
   readonly hasRoom: () => boolean;
   readonly signal: AbortSignal;
 };
 
 /**
- * Unpacks a tar or tar.gz upload for one attempt, and returns where. The error is one sentence about a
- * fault that another try would have, too. Throws if the node is at fault.
+ * Unpacks a tar or tar.gz upload for one attempt and returns its path. An error result means that
+ * a retry would also fail. Throws on a node failure.
  */
 export async function unpackUpload(unpacking: Unpacking): Promise<Result<string, string>> {
   const { hostDirectory, directory: folder, hash, user } = unpacking;
@@ -55,7 +55,7 @@ export async function unpackUpload(unpacking: Unpacking): Promise<Result<string,
   }
   const target = join(folder, UPLOAD_DIRECTORY);
   mkdirSync(target, { recursive: true });
-  // A name that only the image knows is another user there, who reads it at least.
+  // A user name that only the image can resolve maps to another uid, which needs read access.
   chmodSync(target, 0o755);
   if (process.getuid?.() === 0) chownSync(target, user.uid, user.gid);
   using directory = JobDirectory.open(target);

@@ -7,18 +7,19 @@ import { enclosingMount, type Mount } from "../drivers/task-driver.ts";
 import { type Creation, type Ids, JobDirectory, pathError } from "./job-directory.ts";
 
 type Writing = {
-  /** Of the task. */
+  /** The task's directory. */
   readonly directory: string;
   readonly user: Ids;
   readonly upload: readonly Mount[];
-  /** Writable for any user, as the task's may be one that only its image knows. */
+  /** Writable by any user, because only the image may know the task's user. */
   readonly artifacts: readonly Mount[];
   readonly volumes: readonly Mount[];
 };
 
 /**
- * Writes the small files of a spec, and returns those that must be mounted. A file that belongs into a
- * directory of the task is written there; the others are kept under a number. The error is one sentence.
+ * Writes the inline files of a spec and returns those that must be mounted. A file that belongs in
+ * a directory of the task is written there; the others get numbered names. An error is one
+ * sentence.
  */
 export function writeFiles(
   files: readonly SpecFile[],

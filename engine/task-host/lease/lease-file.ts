@@ -3,8 +3,8 @@ import type { Lease } from "../../platform/task-host.ts";
 import { bootId } from "./boot-clock.ts";
 
 /**
- * The newest lease, for a host that follows a crash: containers outlive their host, and so must
- * the date on which they have to end. Not synced: after a power cut there are no containers.
+ * Stores the latest lease for the next host after a crash: containers outlive their host, so their
+ * deadline must too. Not synced, because no container survives a power failure.
  */
 export class LeaseFile {
   readonly #path: string;
@@ -14,7 +14,7 @@ export class LeaseFile {
     this.#path = path;
   }
 
-  /** Null: there is none, or it is of another boot of this machine. */
+  /** Returns null if there is no lease from the current boot. */
   read(): Lease | null {
     try {
       const stored: unknown = JSON.parse(readFileSync(this.#path, "utf8"));
@@ -30,7 +30,7 @@ export class LeaseFile {
       writeFileSync(`${this.#path}.new`, JSON.stringify(stored), { mode: 0o600 });
       renameSync(`${this.#path}.new`, this.#path);
     } catch {
-      // A full disk: a host that follows then counts from an older lease, which is the safe side.
+      // The disk is full. The next host then uses an older lease, which is safe.
     }
   }
 }

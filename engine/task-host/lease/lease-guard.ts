@@ -6,7 +6,7 @@ import type { LeaseFile } from "./lease-file.ts";
 import { LeaseWatch } from "./lease-watch.ts";
 import { PauseWatch } from "./pause-watch.ts";
 
-/** A timer does not run while the machine sleeps: so the clock that does is looked at this often. */
+/** Timers do not run during suspend, so the boot clock is polled at least this often. */
 const POLL_MILLIS_MAX = 1000;
 
 type Options = {
@@ -17,8 +17,8 @@ type Options = {
 };
 
 /**
- * Ends the tasks that the cluster may run again elsewhere, when this node has lost its lease:
- * TERM first, KILL at the end. Asks nobody, so it works without nl.
+ * When this node loses its lease, terminates the tasks that the cluster may rerun elsewhere: first
+ * TERM, then KILL. It makes no calls, so it works without the agent.
  */
 export class LeaseGuard {
   readonly #options: Options;
@@ -37,9 +37,8 @@ export class LeaseGuard {
   }
 
   renew(lease: Lease): void {
-    // A machine that slept hears of its new lease before it has looked at the old one: what that
-    // one
-    // held may run elsewhere by now.
+    // After a suspend, the new lease can arrive before the old one is checked. Tasks under the old
+    // lease may be running elsewhere by now.
     this.enforce();
     this.#watch.renew(lease);
     const { lease: newest } = this.#watch;
@@ -47,7 +46,7 @@ export class LeaseGuard {
     this.enforce();
   }
 
-  /** Does what is due now, and looks again when the next thing may be. */
+  /** Takes the actions that are due and schedules the next check. */
   enforce(): void {
     this.#cancelLook();
     const now = this.#look();

@@ -3,13 +3,13 @@ import type { HostLink, HostOrders } from "../../platform/host-link.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import type { Declined, Lease, TaskStatus, TaskStop } from "../../platform/task-host.ts";
 
-/** Beats in the time that a lease holds. */
+/** Heartbeats per lease period. */
 const BEATS = 6;
-/** An agent that is connected and silent may only be slow: it has this part of the lease. */
+/** The fraction of the lease granted to a connected but silent agent, which may only be slow. */
 const TIMEOUT = 2 / 3;
-/** Of the time between two beats, after one that was not granted. */
+/** The fraction of the heartbeat interval to wait after a failed renewal. */
 const FAILED = 1 / 5;
-/** Ends that are told in one beat, newest first; the next one tells the next ones. */
+/** Finished tasks reported per heartbeat, newest first. The rest follow in later ones. */
 const ENDS_TOLD_MAX = 200;
 
 export type LeaseProxyOptions = {
@@ -21,20 +21,22 @@ export type LeaseProxyOptions = {
     decline(declined: Declined): unknown;
     renew(lease: Lease): void;
   };
-  /** Of the host before this one. */
+  /** The lease of the previous host. */
   readonly lease: Lease | null;
-  /** One is connected; it may be frozen. */
+  /** Whether an agent is connected. It may be frozen. */
   readonly hasAgent: () => boolean;
-  /** False: another host of this node could not, and would lose its tasks to the next node. */
+  /**
+   * False if another host of this node cannot proxy its lease, so its tasks must be rescheduled.
+   */
   readonly mayStandIn: () => boolean;
   readonly bootMillis: () => number;
   readonly after: (millis: number, callback: () => void) => () => void;
 };
 
 /**
- * Speaks for the agent while that one is away: renews the lease through any server, by the same rule
- * as a heartbeat, tells what the tasks do, and does what the leader says that the agent would do.
- * It never starts anything.
+ * Acts for the agent while it is down: renews the lease through any server by the same rule as a
+ * heartbeat, reports task statuses, and carries out the leader's instructions. It never starts a
+ * task.
  */
 export class LeaseProxy {
   readonly #options: LeaseProxyOptions;
@@ -51,7 +53,7 @@ export class LeaseProxy {
     if (this.#lease !== null) this.#lookIn(1);
   }
 
-  /** Those that the agent has named last. */
+  /** The servers that the agent last reported. */
   get servers(): readonly LinkedNode[] {
     return this.#lease?.servers ?? [];
   }
@@ -89,7 +91,7 @@ export class LeaseProxy {
 
   #beat(lease: Lease): void {
     const { nodeId, link, bootMillis } = this.#options;
-    // The lease runs from here, however long the call and its answer take.
+    // The lease counts from the send time, however long the call takes.
     const sentAtBootMillis = Math.floor(bootMillis());
     link.holdTasks({ nodeId, tasks: this.#told(), agent: null }, (answer) => {
       if (this.#isStopped) return;

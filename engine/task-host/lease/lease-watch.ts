@@ -1,24 +1,25 @@
 import type { Lease } from "../../platform/task-host.ts";
 
 /**
- * How far the lease has run out. `none`: it holds. `term`: tasks that the cluster may run again
- * must end. `kill`: they must be gone.
+ * The stage of lease expiry. `none`: the lease is valid. `term`: tasks that the cluster may rerun
+ * must be terminated. `kill`: they must be dead.
  */
 export type LeaseState =
   | { readonly kind: "holds"; readonly untilBootMillis: number }
   | { readonly kind: "term"; readonly untilBootMillis: number }
   | { readonly kind: "kill" };
 
-/** The leader is asked several times within this part of a lease. */
+/** The fraction of a lease within which the leader is contacted several times. */
 const ASKING_SHARE = 3;
 
 /**
- * The right of this machine to run what the cluster may run elsewhere. Counts from the send time
- * of the newest answered heartbeat, on the clock that counts suspend; without one it does not hold.
+ * This machine's right to run tasks that the cluster could otherwise run elsewhere. It counts from
+ * the send time of the latest acknowledged heartbeat, on a clock that includes suspend. Without
+ * such a heartbeat the lease is invalid.
  */
 export class LeaseWatch {
   #lease: Lease | null;
-  /** Before this moment the machine may have been paused, for nobody knows how long. */
+  /** Before this time the machine may have been paused for an unknown duration. */
   #doubtedAt = Number.NEGATIVE_INFINITY;
 
   constructor(lease: Lease | null = null) {
@@ -29,13 +30,13 @@ export class LeaseWatch {
     return this.#lease;
   }
 
-  /** Answers may arrive late and in any order: only a newer heartbeat extends the lease. */
+  /** Responses may arrive late and out of order. Only a newer heartbeat extends the lease. */
   renew(lease: Lease): void {
     const known = this.#lease;
     if (known === null || lease.sentAtBootMillis > known.sentAtBootMillis) this.#lease = lease;
   }
 
-  /** Only the leader knows how long that was: what was sent before does not count until it is asked. */
+  /** Only the leader knows the length of a pause. Earlier heartbeats no longer count. */
   doubt(bootMillis: number): void {
     this.#doubtedAt = bootMillis;
   }
@@ -53,7 +54,7 @@ export class LeaseWatch {
     return { kind: "kill" };
   }
 
-  /** Whether something may start. What runs has a little longer, until the leader has answered. */
+  /** Whether a task may start. Running tasks get a little longer for the leader to respond. */
   holdsAt(bootMillis: number): boolean {
     if (this.#lease === null || this.#isDoubted(this.#lease)) return false;
     return this.stateAt(bootMillis).kind === "holds";

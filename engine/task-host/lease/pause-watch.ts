@@ -1,18 +1,19 @@
 import { readFileSync } from "node:fs";
 
-/** The hardware clock tells whole seconds. */
+/** The hardware clock has a resolution of one second. */
 const PAUSE_MILLIS = 3_000;
 
-/** Clocks that may go on while the machine does not; null where there is none. */
+/** Clocks that may keep running while the machine is paused. Each returns null if unavailable. */
 const OUTSIDE: readonly (() => number | null)[] = [hardwareMillis, () => Date.now()];
 
 /**
- * A virtual machine that is paused does not notice: its clock since boot stands still. Its hardware
- * clock is the hypervisor's, and goes on; where there is none, many set the wall clock afterwards.
+ * Detects that a virtual machine was paused, which stops its boot clock. The hardware clock
+ * belongs to the hypervisor and keeps running. Without one, many systems set the wall clock
+ * afterwards.
  */
 export class PauseWatch {
   readonly #clocks: typeof OUTSIDE;
-  /** How far each was ahead of the clock since boot at the last look. */
+  /** Each clock's offset from the boot clock at the last check. */
   #ahead: readonly (number | null)[] = [];
 
   constructor(clocks = OUTSIDE) {
@@ -20,8 +21,7 @@ export class PauseWatch {
   }
 
   /**
-   * Whether the machine may have been paused since the last look. No proof: somebody may have set a
-   * clock.
+   * Whether the machine may have been paused since the last check. Setting a clock looks the same.
    */
   look(bootMillis: number): boolean {
     const before = this.#ahead;
@@ -40,6 +40,6 @@ function hardwareMillis(): number | null {
   try {
     return Number(readFileSync("/sys/class/rtc/rtc0/since_epoch", "latin1")) * 1000;
   } catch {
-    return null; // Some machines have none.
+    return null; // Some machines have no hardware clock.
   }
 }

@@ -13,14 +13,14 @@ import { assert } from "../../lib/assert.ts";
 import { crc32c } from "../../lib/crc32c.ts";
 import type { OutputStream } from "../drivers/task-driver.ts";
 
-/** A chunk of output as it lies in a file: a checked header, then the bytes. */
+/** A chunk of output as stored in a file: a checksummed header, then the bytes. */
 export type Frame = {
   readonly stream: OutputStream;
-  /** Position of the first byte in the attempt's one sequence. */
+  /** Offset of the first byte in the attempt's combined output. */
   readonly offset: number;
   /** Position of the first byte within its own stream. */
   readonly streamOffset: number;
-  /** The bytes before it were lost, because the disk did not take them. */
+  /** The preceding bytes were lost because of a disk error. */
   readonly followsLoss: boolean;
   /** Unix milliseconds; 0 = not kept. */
   readonly writtenAt: number;
@@ -32,8 +32,8 @@ const CHECK_AT = 16;
 const HEADER_BYTES = CHECK_AT + 4;
 
 /**
- * An append-only file of frames that can be emptied and filled again. `fill` counts the fillings
- * over all files of a stream, so it orders them: what has a higher fill was written later.
+ * An append-only file of frames that can be emptied and reused. `fill` is a generation number
+ * across all files of a stream: a file with a higher `fill` was written later.
  */
 export class FrameFile {
   fill: number;
@@ -41,12 +41,12 @@ export class FrameFile {
   size = 0;
   /** Bytes of output in it. */
   dataBytes = 0;
-  /** Position behind its last byte, in the attempt's one sequence. */
+  /** Offset after its last byte in the attempt's combined output. */
   end = 0;
   readonly #path: string;
   readonly #header = Buffer.alloc(HEADER_BYTES);
   readonly #mark = Buffer.alloc(HEADER_BYTES);
-  /** What the last mark in the file says. */
+  /** The time in the file's last mark. */
   #markedAt = 0;
   #fd: number | null = null;
 
@@ -55,7 +55,7 @@ export class FrameFile {
     this.fill = fill;
   }
 
-  /** False: the disk did not take it, and the file is as it was. */
+  /** Returns false if the write failed. The file is then unchanged. */
   append(frame: Frame): boolean {
     assert(frame.data.length <= FRAME_BYTES_MAX, "a frame fits its length field");
     const header = this.#header;
@@ -76,7 +76,7 @@ export class FrameFile {
     return true;
   }
 
-  /** Forgets its content and takes the place `fill` in the order. */
+  /** Discards the content and sets the generation to `fill`. */
   refill(fill: number): void {
     this.fill = fill;
     this.size = 0;
@@ -90,9 +90,9 @@ export class FrameFile {
   }
 
   /**
-   * The frame at a file position, and where the next one begins; null at the end, and where what
-   * is there is not what was written: nothing behind it can be told apart. `writtenAt` is that of
-   * the frame before, which holds until a mark says otherwise.
+   * Reads the frame at a file position, and the position of the next one. Returns null at the end
+   * and at corrupt data, after which frame boundaries are unknown. `writtenAt` is the time of the
+   * previous frame, which applies until the next mark.
    */
   frameAt(position: number, writtenAt = 0): Found | null {
     const found = this.#chunkAt(position, writtenAt);
@@ -111,7 +111,7 @@ export class FrameFile {
     return { frame, next: position + HEADER_BYTES + length };
   }
 
-  /** Looks at what a previous process wrote, to read it: returns the first frame. */
+  /** Opens a file of a previous process for reading. Returns the first frame. */
   find(): Frame | null {
     try {
       this.size = fstatSync(this.#open()).size;
@@ -121,7 +121,9 @@ export class FrameFile {
     return this.frameAt(0)?.frame ?? null;
   }
 
-  /** Takes it over to go on writing: a torn last frame is cut off. Returns the last whole one. */
+  /**
+   * Reopens the file for writing and truncates a torn last frame. Returns the last complete frame.
+   */
   recover(): Frame | null {
     let last: Frame | null = null;
     let position = 0;
@@ -136,7 +138,7 @@ export class FrameFile {
     return last;
   }
 
-  /** Forgets its content, and gives its room on the disk back. */
+  /** Discards the content and frees its disk space. */
   remove(): void {
     this.close();
     this.size = 0;
@@ -148,7 +150,7 @@ export class FrameFile {
     this.#fd = null;
   }
 
-  /** Only where the time is another one than that of the frame before. */
+  /** A mark is written only if the time differs from that of the previous frame. */
   #markOf(frame: Frame): readonly Uint8Array[] {
     if (frame.writtenAt === this.#markedAt) return [];
     const place = { streamOffset: frame.writtenAt, followsLoss: false };
@@ -167,7 +169,7 @@ export class FrameFile {
     try {
       return readSync(this.#open(), bytes, 0, length, position) === length ? bytes : null;
     } catch {
-      // Thrown on, it would end the task host, and with it every task.
+      // Rethrowing would crash the task host and every task.
       return null;
     }
   }
@@ -176,12 +178,12 @@ export class FrameFile {
 type Found = { readonly frame: Frame; readonly next: number };
 
 /**
- * A frame without data is a mark: in place of a stream offset it has the time at which what follows
- * was written. A version that knows no marks passes over it.
+ * A frame without data is a mark. Its stream offset field holds the time at which the following
+ * frames were written. Versions without marks skip it.
  */
 const NO_DATA = new Uint8Array(0);
 
-/** Beside the stream in the first byte. */
+/** A flag in the first byte, next to the stream. */
 const FOLLOWS_LOSS = 0x10;
 
 /** stream: 1 byte, length: 3, offset: 6, stream offset: 6, CRC-32C of all else: 4; little-endian. */

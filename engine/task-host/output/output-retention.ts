@@ -3,18 +3,18 @@ import { join } from "node:path";
 import type { HostSettings } from "../server/host-settings.ts";
 import { trimOutput } from "./trim-output.ts";
 
-/** A disk does not fill much in this time, and a task may write thousands of times. */
+/** A disk fills little in this time, while a task may write thousands of times. */
 const POLL_MILLIS = 1_000;
 /**
- * Of the finished outputs of a node, artifacts included; those of running tasks have limits of
- * their own. Copies from other nodes have 2 GiB more.
+ * Limit on a node's finished output, including artifacts. Running tasks have their own limits, and
+ * copies from other nodes have another 2 GiB.
  */
 export const OUTPUTS_BYTES_MAX = 8 * 1024 * 1024 * 1024;
-/** What is left of an output at first when its room is needed: of each stream so much at both ends. */
+/** Bytes kept at the head and at the tail of each stream when an output is first trimmed. */
 const ENDS_BYTES = 64 * 1024;
-/** So little is no help to a disk that others have filled: it goes only by the quota. */
+/** Deleting this little does not help a disk that others have filled. Only the quota evicts it. */
 const LITTLE_BYTES = 16 * 1024;
-/** In one look, so that running tasks do not wait long. */
+/** Limit per pass, so that running tasks are not blocked for long. */
 const TRIMMED_MAX = 10;
 const MEASURED_AT_ONCE = 100;
 
@@ -25,8 +25,8 @@ type Options = {
 };
 
 /**
- * The room for output on this machine. What finished tasks have left gives way, oldest first, when
- * it is more than the quota or the disk is low: first to its two ends, then wholly.
+ * Manages the disk space for output. When finished output exceeds the quota or the disk is low,
+ * the oldest is first trimmed to its head and tail, then deleted.
  */
 export class OutputRetention {
   readonly #options: Options;
@@ -44,7 +44,7 @@ export class OutputRetention {
     this.#quotaBytes = options.quotaBytes ?? OUTPUTS_BYTES_MAX;
   }
 
-  /** Says whether new output is kept. */
+  /** Whether new output is stored. */
   readonly hasRoom = (): boolean => {
     const now = performance.now();
     if (now - this.#lookedAt < POLL_MILLIS) return this.#hasRoom;
@@ -54,7 +54,7 @@ export class OutputRetention {
     return this.#hasRoom;
   };
 
-  /** Takes over what a host before this one kept, oldest first. There may be very many. */
+  /** Takes over the outputs of a previous host, oldest first. There may be very many. */
   async recover(directories: readonly string[]): Promise<void> {
     for (const directory of directories) this.#whole.set(directory, 0);
     for (const [i, directory] of directories.entries()) {
@@ -66,7 +66,7 @@ export class OutputRetention {
     }
   }
 
-  /** The output in that directory is complete. */
+  /** Registers a directory whose output is complete. */
   add(directory: string): void {
     const bytes = sizeOf(directory);
     this.#whole.set(directory, bytes);
@@ -74,7 +74,7 @@ export class OutputRetention {
     this.#makeRoom();
   }
 
-  /** It is removed with its task. */
+  /** Called when the output is removed with its task. */
   forget(directory: string): void {
     for (const sizes of [this.#whole, this.#ends, this.#little]) {
       this.#bytes -= sizes.get(directory) ?? 0;
@@ -97,7 +97,7 @@ export class OutputRetention {
   }
 
   #trim(directory: string, keepBytes: number): void {
-    // Four ends are hardly less than a small output.
+    // Trimming a small output to two heads and two tails saves almost nothing.
     const isSmall = (this.#whole.get(directory) ?? 0) <= 4 * keepBytes;
     this.forget(directory);
     if (keepBytes === 0 || !isSmall) leaveEnds(directory, keepBytes);
@@ -112,7 +112,7 @@ export class OutputRetention {
       const { bavail, bsize } = statfsSync(this.#options.directory);
       return bavail * bsize < this.#options.settings.minFreeBytes;
     } catch {
-      // A disk that cannot be asked shows at the write what it can do.
+      // If the free space is unknown, let the write succeed or fail.
       return false;
     }
   }
@@ -122,17 +122,17 @@ function leaveEnds(directory: string, keepBytes: number): void {
   try {
     trimOutput(directory, keepBytes);
   } catch {
-    // Not even its ends can be written.
+    // Not even the head and tail can be written.
     remove(directory);
   }
 }
 
-/** A disk that can only be read refuses this, too. Thrown on, it would end the host and its tasks. */
+/** Ignores errors, as on a read-only disk, which would otherwise crash the host and its tasks. */
 function remove(directory: string): void {
   try {
     rmSync(directory, { recursive: true, force: true });
   } catch {
-    // It goes with its task.
+    // The output is removed later, with its task.
   }
 }
 
@@ -141,7 +141,7 @@ function sizeOf(directory: string): number {
     const names = readdirSync(directory);
     return names.reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
   } catch {
-    // It never had any.
+    // The task wrote no output.
     return 0;
   }
 }

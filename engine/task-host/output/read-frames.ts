@@ -2,10 +2,10 @@ import type { OutputChunk, SkipCause, WrittenAt } from "../../platform/output-re
 import type { Frame } from "./frame-file.ts";
 import { endOf, type StreamFiles } from "./stream-files.ts";
 
-/** What travels at once: more of it costs less, and holds up others for longer. */
+/** Larger chunks have less overhead, but block other work for longer. */
 const CHUNK_BYTES_MAX = 256 * 1024;
 
-/** Reads both streams of a task as the one sequence in which they were written. */
+/** Reads both streams of a task, merged in the order in which they were written. */
 export class FrameReader {
   readonly #cursors: readonly StreamCursor[];
   readonly #usualCause: SkipCause;
@@ -17,7 +17,7 @@ export class FrameReader {
     this.#position = from;
   }
 
-  /** The position up to which everything kept was returned. */
+  /** The offset up to which all stored output has been returned. */
   get position(): number {
     return this.#position;
   }
@@ -50,7 +50,7 @@ export class FrameReader {
 
 type Chunk = { readonly parts: Uint8Array[]; readonly written: WrittenAt[] };
 
-/** Many small writes of one stream travel as one chunk. Returns the position after them. */
+/** Merges many small writes of one stream into one chunk. Returns the offset after them. */
 function gather(cursor: StreamCursor, { parts, written }: Chunk, from: number): number {
   let position = from;
   let bytes = parts[0]?.length ?? 0;
@@ -89,11 +89,11 @@ function earliest(cursors: readonly StreamCursor[], from: number): StreamCursor 
 }
 
 /**
- * A reader's place in the files of one stream. The tail files are emptied and refilled while it
- * reads: then it goes on with the oldest one that is left.
+ * A reader's position in the files of one stream. If a tail file is reused during the read, the
+ * cursor continues with the oldest remaining one.
  */
 class StreamCursor {
-  /** Something in a file was not what had been written. */
+  /** Whether a file contained corrupt data. */
   isDamaged = false;
   readonly #stream: StreamFiles;
   #fill = 0;
@@ -105,7 +105,7 @@ class StreamCursor {
     this.#stream = stream;
   }
 
-  /** The next frame that ends after `from`, without moving on to the one behind it. */
+  /** Returns the next frame that ends after `from`, without advancing. */
   peek(from: number): Frame | null {
     for (;;) {
       this.#peeked ??= this.#find();

@@ -1,12 +1,12 @@
 import { afterMillis } from "../after-millis.ts";
 
-/** So far may the reader be behind before the task has to wait for it. */
+/** How far the reader can lag before the task is blocked. */
 const UNREAD_BYTES_MAX = 64 * 1024 * 1024;
-/** A task that waited goes on when so much less is unread: to stop a container takes a while. */
+/** A blocked task resumes only at this lower level, because pausing a container takes a while. */
 const GOES_ON_AT = 3 / 4;
-/** On the way to the reader, in buffers of every connection between: lost when one of them breaks. */
+/** Output in transit to the reader, in connection buffers. It is lost if a connection breaks. */
 const ON_THE_WAY_BYTES = 8 * 1024 * 1024;
-/** The task waits this long for a reader that has not come yet, or has lost its connection. */
+/** How long the task waits for a reader that has not connected yet or has disconnected. */
 const TIMEOUT_MILLIS = 30_000;
 
 const LIMITS = {
@@ -15,14 +15,16 @@ const LIMITS = {
   patienceMillis: TIMEOUT_MILLIS,
 };
 
-/** A reader's place in the output that is kept for it. */
+/** A reader's position in the output that is retained for it. */
 export type HeldPosition = {
   /** Everything before `position` was sent. */
   moveTo(position: number): void;
   leave(): void;
 };
 
-/** Keeps a task's output for the one reader that is to have all of it, and the task back for it. */
+/**
+ * Retains a task's output for the one reader that needs all of it, blocking the task if necessary.
+ */
 export class ReaderHold {
   readonly #limits: typeof LIMITS;
   #readTo = 0;
@@ -36,11 +38,11 @@ export class ReaderHold {
     this.#limits = limits;
   }
 
-  /** Nothing from there on may be let go. */
+  /** Output from this offset on must not be discarded. */
   readonly unreadFrom = (): number =>
     this.#isReleased ? Number.POSITIVE_INFINITY : this.#readTo - this.#limits.onTheWayBytes;
 
-  /** After a write: a promise when the task has to wait. */
+  /** Called after a write. Returns a promise if the task has to wait. */
   room(totalBytes: number): void | Promise<void> {
     this.#writtenTo = totalBytes;
     if (this.#isReleased) return;
@@ -49,7 +51,7 @@ export class ReaderHold {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** The reader that comes last is the one: who lost a connection reads on through another. */
+  /** The latest reader wins, because a client that lost its connection resumes on a new one. */
   enter(position: number): HeldPosition {
     const place: HeldPosition = {
       moveTo: (next) => {
@@ -68,7 +70,7 @@ export class ReaderHold {
     return place;
   }
 
-  /** From now on nobody is waited for. */
+  /** Stops waiting for any reader. */
   release(): void {
     this.#isReleased = true;
     this.#cancelRelease?.();
@@ -85,7 +87,7 @@ export class ReaderHold {
     if (this.#writtenTo - position <= this.#limits.unreadBytes * GOES_ON_AT) this.#wake();
   }
 
-  /** Those for whom there is no room yet are told so by their next write. */
+  /** Writers for which there is still no space block again on their next write. */
   #wake(): void {
     const waiting = this.#waiting;
     this.#waiting = [];

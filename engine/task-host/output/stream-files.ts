@@ -3,23 +3,23 @@ import { join } from "node:path";
 import type { OutputStream } from "../drivers/task-driver.ts";
 import { FRAME_BYTES_MAX, type Frame, FrameFile } from "./frame-file.ts";
 
-/** While a reader is behind, a file of the end grows up to this before another one is begun. */
+/** While a reader lags, a tail file grows to this size before the next one is started. */
 const UNREAD_FILE_BYTES = 8 * 1024 * 1024;
 
 /** What both streams of a task share. */
 export type OutputDisk = {
   readonly keepBytes: number;
   readonly hasRoom: () => boolean;
-  /** From this position on nothing is let go, because a reader still needs it. */
+  /** Output from this offset on is not discarded, because a reader still needs it. */
   readonly unreadFrom: () => number;
-  /** The disk has refused what was written last. */
+  /** Whether the last write failed. */
   lost: boolean;
 };
 
 /**
- * The kept output of one stream: the first `keepBytes` in one file, and at least the last
- * `keepBytes` in others that are filled by turns. Costs at most three times `keepBytes` of disk and
- * what a reader still needs, and no memory, however much the task writes.
+ * The stored output of one stream: the first `keepBytes` in a head file, and at least the last
+ * `keepBytes` in rotating tail files. However much the task writes, it uses no memory and at most
+ * three times `keepBytes` of disk, plus what a reader still needs.
  */
 export class StreamFiles {
   readonly stream: OutputStream;
@@ -40,7 +40,9 @@ export class StreamFiles {
     this.#head = new FrameFile(join(directory, `${stream}.head`), 0);
   }
 
-  /** `offset`: position of the first byte in the attempt's one sequence. `writtenAt`: Unix milliseconds. */
+  /**
+   * `offset` is the position in the attempt's combined output. `writtenAt` is in Unix milliseconds.
+   */
   write(offset: number, bytes: Uint8Array, writtenAt: number): void {
     const disk = this.#disk;
     if (disk.hasRoom()) this.#keep(offset, bytes, writtenAt);
@@ -48,7 +50,7 @@ export class StreamFiles {
     this.totalBytes += bytes.length;
   }
 
-  /** Writes a chunk of another output of this stream, from its place there. */
+  /** Copies a chunk from another output of this stream, keeping its position. */
   copy(frame: Frame): void {
     this.#disk.lost = frame.followsLoss;
     this.totalBytes = frame.streamOffset;
@@ -73,7 +75,7 @@ export class StreamFiles {
     return [this.#head, ...this.#tails];
   }
 
-  /** Finds what a previous process wrote, to read it. */
+  /** Opens the files of a previous process for reading. */
   find(): void {
     this.#head.find();
     const prefix = `${this.stream}.tail-`;
@@ -89,7 +91,7 @@ export class StreamFiles {
     for (const file of this.#tails) file.fill = ++this.#lastFill;
   }
 
-  /** Takes it over, to go on writing. Returns the end of the one sequence, as far as known. */
+  /** Reopens the files for writing. Returns the known end of the combined output. */
   recover(): number {
     this.find();
     let last: Frame | null = null;
@@ -121,7 +123,7 @@ export class StreamFiles {
     return { file, room: keepBytes };
   }
 
-  /** Takes out the files that neither the limit nor a reader needs, and gives one of them back. */
+  /** Drops the files that neither the limit nor a reader needs, and returns one for reuse. */
   #letGo(): FrameFile | null {
     let free: FrameFile | null = null;
     for (;;) {

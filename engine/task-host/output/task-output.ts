@@ -10,29 +10,29 @@ export type ReadRequest = {
   readonly offset: number;
   readonly tailBytes: number;
   readonly follow: boolean;
-  /** This is the reader that a held task waits for. */
+  /** Whether this is the reader that a held task waits for. */
   readonly holds: boolean;
   readonly signal: AbortSignal;
 };
 
 export type OutputOptions = {
-  /** So many first and so many last bytes of each stream are kept. */
+  /** Bytes kept at the head and at the tail of each stream. */
   readonly keepBytes: number;
-  /** What is written while the disk has no room is counted only. */
+  /** While this returns false, output is counted but not stored. */
   readonly hasRoom?: () => boolean;
-  /** The task waits for one reader, which loses nothing. */
+  /** Block the task for one reader, so that the reader loses no output. */
   readonly hold?: ReaderHold | null;
   /** Unix milliseconds. */
   readonly now?: () => number;
 };
 
-/** The output of one attempt on this machine's disk: written once, read by any number at a time. */
+/** The output of one attempt on this machine's disk, with one writer and any number of readers. */
 export class TaskOutput {
   readonly #streams: { readonly stdout: StreamFiles; readonly stderr: StreamFiles };
   readonly directory: string;
   readonly #hold: ReaderHold | null;
   readonly #now: () => number;
-  /** Why more is missing than a full disk explains. */
+  /** The cause of gaps that a full disk does not explain. */
   #usualCause: SkipCause = "limit";
   #totalBytes = 0;
   #isComplete = false;
@@ -58,7 +58,7 @@ export class TaskOutput {
     return { stdout: stdout.totalBytes, stderr: stderr.totalBytes };
   }
 
-  /** Takes over what a host before this one wrote, to go on writing. */
+  /** Reopens the output of a previous host for writing. */
   recover(): void {
     const { stdout, stderr } = this.#streams;
     this.#totalBytes = Math.max(stdout.recover(), stderr.recover());
@@ -66,7 +66,7 @@ export class TaskOutput {
     stderr.close();
   }
 
-  /** Finds the output of a task that has ended, after it wrote `totalBytes`. */
+  /** Opens the output of a finished task that wrote `totalBytes`. */
   find(totalBytes: number): void {
     if (isTrimmed(this.directory)) this.#usualCause = "quota";
     this.#streams.stdout.find();
@@ -75,7 +75,7 @@ export class TaskOutput {
     this.complete();
   }
 
-  /** A promise that comes back resolves when the task may write more. */
+  /** If a promise is returned, the task may write more once it resolves. */
   write(stream: OutputStream, bytes: Uint8Array): void | Promise<void> {
     if (bytes.length === 0) return;
     this.#streams[stream].write(this.#totalBytes, bytes, this.#now());
@@ -84,7 +84,7 @@ export class TaskOutput {
     return this.#hold?.room(this.#totalBytes);
   }
 
-  /** Nothing more will be written: those who follow are told so. */
+  /** Ends the output and notifies its followers. */
   complete(): void {
     this.#isComplete = true;
     this.#hold?.release();
@@ -93,8 +93,8 @@ export class TaskOutput {
   }
 
   /**
-   * What is kept, from `offset` on, in the order it was written. With `follow` until the task has
-   * ended, else until what there is now. Ends with a `complete` chunk, or silently on abort.
+   * Reads the stored output from `offset` on, in the order written. With `follow` it continues
+   * until the task finishes. Ends with a `complete` chunk, or silently on abort.
    */
   async *read(request: ReadRequest): AsyncGenerator<OutputChunk> {
     this.#readers += 1;
@@ -150,7 +150,7 @@ function finalChunk(frames: FrameReader, totalBytes: number): OutputChunk {
   const { position } = frames;
   const skippedBytes = Math.max(0, totalBytes - position);
   const offset = Math.max(position, totalBytes);
-  // The last bytes are kept, whatever the limit is, unless the disk refuses them.
+  // The last bytes are always kept, unless writing them fails.
   const skippedCause = skippedBytes === 0 ? "" : frames.causeOfGap(true);
   const place = { offset, skippedBytes, skippedCause } as const;
   return { ...place, stream: "none", data: new Uint8Array(0), complete: true };

@@ -4,15 +4,15 @@ import type { OutputStream } from "../drivers/task-driver.ts";
 import { FRAME_BYTES_MAX } from "./frame-file.ts";
 import { type OutputDisk, StreamFiles } from "./stream-files.ts";
 
-/** Beside the files of an output that is not all there any more. */
+/** A marker file in the directory of a trimmed output. */
 const MARK = "trimmed";
 
-/** The room was needed: what is missing in this output was there once. */
+/** Whether parts of this output were deleted to free disk space. */
 export const isTrimmed = (directory: string): boolean => existsSync(join(directory, MARK));
 
 /**
- * Leaves the first and the last `keepBytes` of each stream of a finished output, which is replaced
- * as a whole: who reads it meanwhile goes on with the files that were there. 0 = nothing is left.
+ * Keeps the first and last `keepBytes` of each stream of a finished output; 0 keeps nothing. The
+ * output is replaced as a whole, and current readers continue with the old files.
  */
 export function trimOutput(directory: string, keepBytes: number): void {
   const [next, gone] = [`${directory}.next`, `${directory}.gone`];
@@ -46,7 +46,7 @@ function copyEnds({ directory, next, stream, keepBytes }: Copy): void {
   from.find();
   for (const file of from.files()) {
     const headBytes = file.fill === 0 ? keepBytes : 0;
-    // Frames have many lengths: the last bytes begin in one of those that lie near the end.
+    // Frame lengths vary, so the last bytes start in one of the frames near the end.
     const end = file.size - keepBytes - FRAME_BYTES_MAX;
     let position = 0;
     for (let at = file.frameAt(0); at !== null; at = file.frameAt(position, at.frame.writtenAt)) {

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
 
-/** Left by each agent when it starts: its host may be older than what holds now. */
+/** Each agent writes this at startup, because its host may predate the current configuration. */
 export function writeHandoff(
   directory: string,
   name: string,
@@ -19,10 +19,10 @@ export function writeHandoff(
   }
 }
 
-/** Nothing where it cannot be read. */
+/** Returns nothing if the file is unreadable. */
 export function readHandoff<T extends object>(directory: string, name: string): Partial<T> {
   try {
-    // Written above, by this program, in a directory that is only its own.
+    // The content is trusted: this program wrote it, in a private directory.
     return JSON.parse(readFileSync(join(directory, name), "utf8")) as Partial<T>;
   } catch {
     return {};

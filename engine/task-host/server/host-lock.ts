@@ -6,7 +6,7 @@ import { tryLock } from "../libc.ts";
 /** Held as long as the process lives; the kernel releases it, also after kill -9. */
 export type HostLock = { release(): void };
 
-/** Two hosts never serve one directory: the second one is refused here, before it touches a file. */
+/** Only one host can serve a directory. A second one is rejected before it touches any file. */
 export function lockDirectory(directory: string): Result<HostLock, "held"> {
   const fd = openSync(join(directory, "task-host.lock"), "a+", 0o600);
   if (!tryLock(fd)) {

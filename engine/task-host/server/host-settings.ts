@@ -5,9 +5,9 @@ import { readHandoff, writeHandoff } from "./agent-handoff.ts";
 
 /** How a node runs its jobs. */
 export type HostSettings = DriverPolicy & {
-  /** Of jobs that name none. */
+  /** The image for jobs that do not specify one. */
   readonly defaultImage: string;
-  /** With less room on its disk, new output is not kept. */
+  /** With less free disk space, new output is not stored. */
   readonly minFreeBytes: number;
 };
 
@@ -16,7 +16,7 @@ const FILE = "settings.json";
 export const writeSettings = (directory: string, settings: HostSettings): Result<void, string> =>
   writeHandoff(directory, FILE, settings);
 
-/** As the last agent has left them, at each look; until one has, as the host was started. */
+/** Reads the settings of the latest agent on each call, or else those from the host's start. */
 export function currentSettings(
   directory: string,
   started: Omit<HostSettings, "defaultImage">,

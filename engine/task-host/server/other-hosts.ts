@@ -9,15 +9,15 @@ import {
 import { lockDirectory } from "./host-lock.ts";
 
 /**
- * A host of this node runs that cannot speak for its agent: with its lease its tasks end, and to run
- * them again the cluster must call the node lost.
+ * Whether this node runs a host that cannot proxy its lease. Its tasks die when the lease expires,
+ * and the cluster must mark the node as lost to rerun them.
  */
 export const olderHostLives = (directory: string): boolean =>
   othersOf(directory).some(({ protocol, path }) => protocol < LEASE_PROXY_SINCE && isServed(path));
 
 /**
- * Whether an attempt that this host does not know can begin only by it: new tasks go to the newest
- * host, and what an older one has begun has left a directory.
+ * Whether only this host can start an attempt that it does not know. New tasks go to the newest
+ * host, and an attempt that an older host started has left a directory.
  */
 export function beginsOnlyHere(directory: string, attemptId: AttemptId): boolean {
   const own = hostProtocolOf(basename(directory)) ?? 0;

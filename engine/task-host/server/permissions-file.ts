@@ -9,7 +9,7 @@ export const writePermissions = (
   permissions: Permissions,
 ): Result<void, string> => writeHandoff(directory, FILE, permissions);
 
-/** What cannot be read allows nothing. */
+/** An unreadable file grants no permissions. */
 export const readPermissions = (directory: string): Permissions => ({
   ...NO_PERMISSIONS,
   ...readHandoff<Permissions>(directory, FILE),

@@ -34,34 +34,34 @@ import { removeHostFile, writeHostFile } from "./task-host-file.ts";
 import { TaskHostServer } from "./task-host-server.ts";
 
 export type TaskHostOptions = {
-  /** Holds the tasks' files, the journal and the socket; made when it is not there. */
+  /** Contains the tasks' files, the journal and the socket. Created if necessary. */
   readonly directory: string;
   readonly nodeId: string;
   readonly driver: DriverChoice;
   readonly plainFor: PlainAccess;
-  /** With less room on its disk, new output is not kept. */
+  /** With less free disk space, new output is not stored. */
   readonly minFreeBytes: number;
   readonly version: string;
-  /** To whichever of the servers answers, for the time without an agent. */
+  /** A link to any reachable server, used while no agent is running. */
   readonly link: (servers: () => readonly LinkedNode[]) => HostLink;
-  /** Without tasks and without an agent the host ends itself after this. */
+  /** The host exits after this long without tasks or an agent. */
   readonly idleMillis?: number;
 };
 
 const IDLE_MILLIS = 60_000;
-/** Of tasks that are running when the host is told to end: SIGTERM gives at most this. */
+/** The longest grace period that running tasks get when the host receives SIGTERM. */
 const SIGNAL_GRACE_MILLIS = 10_000;
 
 const COLLECT_AFTER_MILLIS = 1000;
 
 const EXIT_DONE = 0;
 const EXIT_DAMAGED = 74;
-/** Another host serves the directory: what the caller wanted is the case. */
+/** The exit code if another host already serves the directory, which is what the caller wanted. */
 const EXIT_HELD = 0;
 
-/** Serves one directory until it is told to end or nobody needs it. Resolves to the exit code. */
+/** Serves one directory until it is shut down or idle. Resolves to the exit code. */
 export async function runTaskHost(options: TaskHostOptions): Promise<number> {
-  // Nothing here is for others to read; tasks get the usual mask back.
+  // All files here are private. Tasks get the usual umask back.
   process.umask(0o077);
   mkdirSync(options.directory, { recursive: true, mode: 0o700 });
   const directory = realpathSync(options.directory);
@@ -85,7 +85,7 @@ type Serving = {
 async function serve({ options, directory, lock, journal }: Serving): Promise<number> {
   const hostKey = hostKeyOf(directory);
   const cgroupRoot = isRoot() ? "/sys/fs/cgroup" : userScope();
-  // First of all: a group that holds processes has no limits to hand down.
+  // Do this first: a cgroup that contains processes cannot delegate controllers.
   if (cgroupRoot !== null) leaveParentCgroup(hostKey, cgroupRoot);
   const cgroups = cgroupRoot === null ? null : Cgroups.open(hostKey, cgroupRoot);
   const settings = currentSettings(directory, { ...options, choice: options.driver });
@@ -110,7 +110,7 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   });
   onSignals((graceMillis) => void tasks.stopAll(graceMillis).then(end));
   const address = socketAddress(directory);
-  // The lock is ours: a socket that is there belongs to a host that was killed.
+  // We hold the lock, so an existing socket belongs to a host that was killed.
   rmSync(socketFile(directory), { force: true });
   await server.listen(address);
   chmodSync(socketFile(directory), 0o600);
@@ -128,10 +128,7 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   return EXIT_DONE;
 }
 
-/**
- * The drivers of this machine as a node of this user finds them: each is tried once, in a directory and
- * in control groups that are gone afterwards.
- */
+/** Probes each driver once, as a node of this user would, in a temporary directory and cgroups. */
 export async function tryDrivers(): Promise<readonly DriverStatus[]> {
   const directory = mkdtempSync(join(tmpdir(), "nl-drivers-"));
   const hostKey = hostKeyOf(directory);
@@ -188,7 +185,7 @@ function leaseProxyOf(
   return standIn;
 }
 
-/** What the last tasks left in memory goes at once: a host without tasks is to be small. */
+/** Collects garbage after the last task, so that an idle host uses little memory. */
 function collectWhenIdle(tasks: Tasks): void {
   let cancel: () => void = () => undefined;
   tasks.listen(({ phase }) => {
@@ -204,8 +201,8 @@ function ending(): { readonly ended: Promise<void>; readonly end: () => void } {
 }
 
 /**
- * The host has no terminal: what ends one must not end it, and a stop ends its tasks first. A
- * second one gives them no more time.
+ * The host has no terminal and ignores its signals. A stop signal terminates the tasks first; a
+ * second one ends their grace period.
  */
 function onSignals(stop: (graceMillis: number) => void): void {
   process.on("SIGHUP", () => undefined);
@@ -218,7 +215,7 @@ function onSignals(stop: (graceMillis: number) => void): void {
   });
 }
 
-/** Ends a host that nobody needs: no agent for a while, and no task that runs. */
+/** Shuts down a host that has had no agent and no running task for a while. */
 class IdleEnd {
   readonly #millis: number;
   readonly #isIdle: () => boolean;

@@ -3,10 +3,7 @@ import { join } from "node:path";
 
 const NAME = "task-host.pid";
 
-/**
- * Tells who serves the directory, for `nl down`. The start time guards against another process that
- * is given the same pid later.
- */
+/** Records the host's pid for `nl down`. The start time guards against pid reuse. */
 export function writeHostFile(directory: string): void {
   const stat = readFileSync("/proc/self/stat", "latin1");
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");

@@ -34,13 +34,13 @@ import {
   SNAPSHOT_DONE,
 } from "../wire.ts";
 
-/** Statuses that an agent may leave unread; beyond that it is cut off and lists anew. */
+/** An agent with more unread statuses than this is disconnected and lists all tasks again. */
 const UNREAD_STATUSES_MAX = 10_000;
 
 /** A chunk of input is up to 1 MiB, the secrets of a job are up to 4. */
 const RECEIVE_BYTES_MAX = 5 * 1024 * 1024;
 
-/** Before the answer that announces the end is lost with it. */
+/** Delay before exiting, so that the response to the shutdown call is delivered. */
 const GOODBYE_MILLIS = 50;
 
 type Options = {
@@ -48,7 +48,7 @@ type Options = {
   readonly nodeId: string;
   readonly tasks: Tasks;
   readonly drivers: () => Promise<readonly DriverStatus[]>;
-  /** The last agent has gone, or the first one has come. */
+  /** Called when the first agent connects or the last one disconnects. */
   readonly onAgents: (count: number) => void;
   readonly onLease: (lease: Lease) => void;
   readonly onShutdown: () => void;
@@ -59,7 +59,7 @@ const SERVICE = {
   readOutput: { ...TaskHostService.readOutput, responseSerialize: withDataBytes(OutputChunk) },
 };
 
-/** The task host as its agent sees it, over a socket that only its own user may open. */
+/** The task host's API for its agent, on a socket that only the host's user can open. */
 export class TaskHostServer {
   readonly #options: Options;
   readonly #server = new Server({ "grpc.max_receive_message_length": RECEIVE_BYTES_MAX });
@@ -116,7 +116,7 @@ export class TaskHostServer {
       shutdown: unary((request) => this.#shutdown(request)),
       writeInput: unary(async ({ attemptId: id, ...chunk }) => {
         const input = tasks.input(id as AttemptId);
-        // What has ended reads no more.
+        // A finished task reads no more input.
         if (input === null) return ok({ offset: chunk.offset, closed: true });
         return ok(await input.write(chunk));
       }),
@@ -131,7 +131,7 @@ export class TaskHostServer {
         return news.ok ? ok(encodeExecUpdate(news.value, attempt)) : news;
       }),
       watchTasks: (call) => this.#watch(call),
-      // Nothing that goes wrong for a reader may end the host, and with it the tasks.
+      // A read error must not crash the host and its tasks.
       readOutput: (call) => {
         this.#read(call).catch((error: unknown) => {
           call.emit("error", { code: Code.INTERNAL, details: String(error) });
@@ -198,7 +198,7 @@ export class TaskHostServer {
 function unary<Request, Response>(
   handle: (request: Request) => Promise<Result<Response, TaskHostError>>,
 ): handleUnaryCall<Request, Response> {
-  // gRPC waits for ever for a handler that throws.
+  // A gRPC call never completes if its handler throws.
   return (call: ServerUnaryCall<Request, Response>, done: sendUnaryData<Response>) => {
     handle(call.request).then(
       (result) => {

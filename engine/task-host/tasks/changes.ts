@@ -1,6 +1,6 @@
 import { afterMillis } from "../after-millis.ts";
 
-/** For those that wait until something is another way than it was. */
+/** A condition variable: lets callers wait for the next change. */
 export class Changes {
   readonly #waiting = new Set<() => void>();
 

@@ -8,9 +8,9 @@ import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { bootId, bootMillis } from "../lease/boot-clock.ts";
 import type { Ending } from "./task-end.ts";
 
-/** What the host must know after a crash about each attempt it was told to run. */
+/** What the host must know about each accepted attempt after a crash. */
 export type JournalRecord =
-  /** Durable before anything of the task exists: this attempt id is used up. */
+  /** Durable before anything of the task exists, so that the attempt ID is never reused. */
   | { readonly kind: "intent"; readonly request: TaskRequest; readonly at: UnixMillis }
   | StartedRecord
   /** Durable before it is reported. */
@@ -24,12 +24,12 @@ type StartedRecord = {
 } & Began;
 
 export type Began = {
-  /** For people. */
+  /** Wall-clock time, for display. */
   readonly at: UnixMillis;
-  /** On the clock that nobody sets: only that one measures how long a task has run. */
+  /** Boot-clock time, which cannot be set and so measures how long a task has run. */
   readonly atBootMillis: number;
   readonly bootId: string;
-  /** Why nl has told it to end since then; null = it has not. */
+  /** Why nl has since asked the task to stop, or null. */
   readonly ending: Ending | null;
 };
 
@@ -40,34 +40,36 @@ export const beganNow = (at: UnixMillis): Began => ({
   ending: null,
 });
 
-/** One attempt as the journal tells it. What is finished needs no spec any more. */
+/** One attempt as recorded in the journal. A finished attempt no longer needs its spec. */
 export type JournalledTask =
   | {
       readonly kind: "unfinished";
       readonly request: TaskRequest;
       readonly acceptedAt: UnixMillis;
-      /** Null: at most about to start, and by no driver whose tasks outlive the host. */
+      /**
+       * Null if the task was at most about to start, with no driver whose tasks outlive the host.
+       */
       readonly started: Omit<StartedRecord, "kind" | "attemptId"> | null;
     }
   | { readonly kind: "finished"; readonly status: TaskStatus };
 
 export type JournalError = { readonly kind: "damaged"; readonly detail: string };
 
-/** The file is rewritten without what was removed when so much has been added. */
+/** After this many appended bytes, the file is rewritten without the removed tasks. */
 const COMPACT_BYTES = 4 * 1024 * 1024;
 
 type Waiting = { readonly record: JournalRecord; readonly done: (written: boolean) => void };
 
 /**
- * The host's memory: one file of checked lines. Records that wait are written together, as one
- * line, and synced once: a power cut may take any page of what was not synced, so only the last
- * line may be torn. After a failed write the whole file is written anew before anything is acknowledged.
+ * The host's durable state: one file of checksummed lines. Pending records are written as one line
+ * and synced once. A power failure can lose any unsynced page, so only the last line can be torn.
+ * After a failed write, the whole file is rewritten before anything is acknowledged.
  */
 export class Journal {
   readonly tasks: Map<AttemptId, JournalledTask>;
   readonly #path: string;
   #file: FileHandle | null = null;
-  /** Since the file was written anew. */
+  /** Bytes appended since the last rewrite. */
   #addedBytes = 0;
   #mustRewrite = true;
   #waiting: Waiting[] = [];
@@ -79,9 +81,9 @@ export class Journal {
   }
 
   /**
-   * Reads what a host before this one wrote. A torn last line is what a crash leaves: dropped. A
-   * last line that is there to its end, and yet is not what was written, has rotted: it may be the
-   * only trace of an attempt that began.
+   * Reads the journal of a previous host. A torn last line results from a crash and is dropped. A
+   * complete last line with a wrong checksum is corruption: it may be the only record of an
+   * attempt that started.
    */
   static async open(path: string): Promise<Result<Journal, JournalError>> {
     const text = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
@@ -91,7 +93,7 @@ export class Journal {
     const tasks = new Map<AttemptId, JournalledTask>();
     const lines = text.split("\n");
     for (const [number, line] of lines.entries()) {
-      // Without its end it may be whole: then only the newline has rotted.
+      // A line without a newline may be intact, with only the newline corrupted.
       const isEnd = number === lines.length - 1;
       const records = parseLine(line) ?? (isEnd ? parseLine(line.slice(0, -1)) : null);
       if (records !== null) for (const record of records) note(tasks, record);
@@ -100,7 +102,7 @@ export class Journal {
     return ok(new Journal(path, tasks));
   }
 
-  /** Resolves true when the record is on disk; false when the disk refused: try again. */
+  /** Resolves to true once the record is durable, or to false on a disk error; retry then. */
   append(record: JournalRecord): Promise<boolean> {
     note(this.tasks, record);
     return new Promise((done) => {
@@ -141,7 +143,7 @@ export class Journal {
     return true;
   }
 
-  /** What waits is in `tasks` already, so the new file contains it. */
+  /** Pending records are already applied to `tasks`, so the new file contains them. */
   async #rewrite(): Promise<boolean> {
     await this.#file?.close();
     this.#file = null;
@@ -177,7 +179,7 @@ function note(tasks: Map<AttemptId, JournalledTask>, record: JournalRecord): voi
       const { kind: _, attemptId, ...started } = record;
       const task = tasks.get(attemptId);
       if (task?.kind !== "unfinished") break;
-      // Older builds wrote less: what they started is measured from now on, not ended.
+      // Older builds recorded no boot time. Time their tasks from now instead of ending them.
       tasks.set(attemptId, { ...task, started: { ...beganNow(record.at), ...started } });
       break;
     }
@@ -192,7 +194,7 @@ function note(tasks: Map<AttemptId, JournalledTask>, record: JournalRecord): voi
   }
 }
 
-/** An older host's: what a spec could not say then is as if nobody had said it. */
+/** Fills in defaults for the spec fields that an older host did not know. */
 const completed = (request: TaskRequest): TaskRequest => ({
   ...request,
   principal: request.principal ?? "",
@@ -216,13 +218,13 @@ function formatLine(records: readonly JournalRecord[]): string {
 function parseLine(line: string): readonly JournalRecord[] | null {
   const json = line.slice(9);
   if (line.slice(0, 8) !== checksum(json) || json === "") return null;
-  // The checksum says that this process's own code wrote it.
+  // The checksum shows that nl wrote the line.
   const content = JSON.parse(json) as JournalRecord | readonly JournalRecord[];
-  // A single record may stand without brackets.
+  // A single record may be written without brackets.
   return [content].flat();
 }
 
-/** A crash leaves a line without its end, or with zeros where a page did not reach the disk. */
+/** A crash leaves a line incomplete, or with zeros where a page did not reach the disk. */
 function isTorn(lines: readonly string[], number: number): boolean {
   const isEnd = number === lines.length - 1;
   return isEnd || (number === lines.length - 2 && lines[number]?.includes("\0\0") === true);

@@ -2,14 +2,14 @@ import type { AttemptId } from "../../model/ids.ts";
 import { afterMillis } from "../after-millis.ts";
 import type { TaskDriver } from "../drivers/task-driver.ts";
 
-/** Long enough that the end has been told: to remove a container keeps the whole machine busy. */
+/** Long enough to report the task's end first, because removing a container loads the machine. */
 const TIMEOUT_MILLIS = 200;
-/** For a daemon that hangs; what is left then is swept by the next host. */
+/** Timeout for a hung daemon. The next host sweeps what remains. */
 const HURRY_MILLIS_MAX = 1_000;
 
 type Remover = Pick<TaskDriver, "remove">;
 
-/** What finished tasks left on this machine: removed a moment after their end. */
+/** Removes the resources of finished tasks shortly after they end. */
 export class Leftovers {
   readonly #waiting = new Map<AttemptId, () => Promise<void>>();
 
@@ -24,7 +24,7 @@ export class Leftovers {
     this.#waiting.set(attemptId, remove);
   }
 
-  /** The host is about to end. */
+  /** Called when the host is about to exit. */
   async removeNow(): Promise<void> {
     const removals = [...this.#waiting.values()].map((remove) => remove());
     await Promise.race([Promise.all(removals), Bun.sleep(HURRY_MILLIS_MAX)]);

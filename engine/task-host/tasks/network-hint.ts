@@ -2,12 +2,12 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import type { TaskOutput } from "../output/task-output.ts";
 import type { Outcome } from "./task-end.ts";
 
-/** How the usual libraries and tools say that they found no way out. */
+/** Messages that common libraries and tools print when there is no network. */
 const SIGNS =
   /Temporary failure in name resolution|Network is unreachable|Could not resolve host|bad address/i;
 const LAST_BYTES = 4096;
 
-/** For a job that failed and may have wanted a network that it did not ask for; empty = it did not. */
+/** A hint for a failed job that seems to need a network that it did not request, or empty. */
 export async function networkHint(
   { network }: JobSpec,
   { end, exitCode }: Outcome,

@@ -8,7 +8,7 @@ type End = NonNullable<TaskStatus["end"]>;
 /** Why nl ended a task, decided before its first signal. */
 export type Ending = { readonly end: End; readonly detail: string };
 
-/** How an attempt ended, as far as it is told to the cluster. */
+/** The outcome of an attempt, as reported to the cluster. */
 export type Outcome = Pick<TaskStatus, "exitCode" | "signal" | "detail" | "peakMemoryBytes"> & {
   readonly end: End;
 };
@@ -30,7 +30,7 @@ export function endingOf(reason: StopReason): Ending {
   }
 }
 
-/** What happened first decides: an exit before nl's own signal is the task's own. */
+/** The earlier event decides: a task that exited before nl's signal exited by itself. */
 export function outcomeOf(exit: TaskExit, ending: Ending | null, spec: JobSpec): Outcome {
   const { exitCode, signal, peakMemoryBytes } = exit;
   const facts = { exitCode, signal, peakMemoryBytes };

@@ -2,14 +2,14 @@ import type { InputChunk, InputTaken } from "../../platform/input-writer.ts";
 import { afterMillis } from "../after-millis.ts";
 import { Changes } from "./changes.ts";
 
-/** Held for a task that reads slowly, beside the chunk that came last. */
+/** Input buffered for a slow task, in addition to the latest chunk. */
 const HELD_BYTES_MAX = 1024 * 1024;
-/** A writer that waits for room is answered after this: to it, silence is a dead node. */
+/** A blocked writer gets a response after this, or it would consider the node dead. */
 const ROOM_MILLIS = 2_000;
-/** A client that lives says something every few seconds. */
+/** A live client sends something every few seconds. */
 const SILENCE_MILLIS = 30_000;
 
-/** The input of one task, between who sends it and the driver that passes it on. */
+/** The input of one task: relays it from the client to the driver. */
 export class TaskInput implements AsyncIterable<Uint8Array> {
   readonly #silenceMillis: number;
   readonly #chunks: Uint8Array[] = [];
@@ -25,7 +25,7 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
     this.#silenceMillis = silenceMillis;
   }
 
-  /** Calls back when whoever sends has gone before the end of the input. */
+  /** Calls back if the client disconnects before the end of the input. */
   watch(onSilence: () => void): void {
     this.#onSilence = onSilence;
     this.#heard();
@@ -34,13 +34,13 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
   async write(chunk: Omit<InputChunk, "attemptId">): Promise<InputTaken> {
     this.#heard();
     const until = performance.now() + ROOM_MILLIS;
-    // Several chunks are on their way at a time, and may overtake each other.
+    // Several chunks are in flight at once and may arrive out of order.
     while (!this.#isClosed && (chunk.offset > this.#takenBytes || this.#hasNoRoom(chunk))) {
       const left = until - performance.now();
       if (left <= 0) return this.#taken;
       await this.#changes.next(left);
     }
-    // The same chunk may have been taken meanwhile, by way of another node.
+    // The same chunk may have been accepted meanwhile, through another node.
     const known = this.#takenBytes - chunk.offset;
     if (!this.#isClosed && known <= chunk.data.length)
       this.#take(chunk.data.subarray(known), chunk);
@@ -63,7 +63,7 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
     }
   }
 
-  /** Nobody reads any more. */
+  /** Called when the task no longer reads input. */
   close(): void {
     this.#isClosed = true;
     this.#cancelSilence();
@@ -80,7 +80,9 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
     this.#changes.tell();
   }
 
-  /** An end without more data needs none: its sender takes it for taken, and never sends it again. */
+  /**
+   * An empty final chunk needs no space: its sender assumes it was accepted and never resends it.
+   */
   #hasNoRoom({ offset, data }: Omit<InputChunk, "attemptId">): boolean {
     return this.#heldBytes >= HELD_BYTES_MAX && offset + data.length > this.#takenBytes;
   }

@@ -38,34 +38,34 @@ import {
 import { TaskInput } from "./task-input.ts";
 
 /**
- * What a machine lacks, processes or room on its disk, it may have again soon. Without a pause its
- * jobs would be through their tries by then, and the whole queue after them.
+ * Delay after a shortage of processes or disk space, which may be temporary. Without it, jobs
+ * would use up their retries immediately, one after another through the whole queue.
  */
 const LACK_MILLIS = 5000;
 
-/** A process that survives KILL waits in the kernel; it is told again. */
+/** A process that survives KILL is blocked in the kernel. The signal is repeated. */
 const KILL_AGAIN_MILLIS = 2000;
 
 export type TaskWorld = {
   readonly ladder: DriverLadder;
   readonly now: () => UnixMillis;
   readonly leaseHolds: () => boolean;
-  /** False: the disk is low. */
+  /** Returns false if the disk is low on space. */
   readonly hasRoom: () => boolean;
-  /** Makes the place that the task finds, in its directory. */
+  /** Prepares the task's sandbox in its directory. */
   readonly prepare: (
     request: TaskRequest,
     directory: string,
     signal: AbortSignal,
   ) => Promise<Result<PreparedSandbox, StartFailure>>;
-  /** Remembers which driver has the task, and since when. False: the disk refused. */
+  /** Records the task's driver and start time. Returns false on a disk error. */
   readonly onStarted: (attemptId: AttemptId, driver: string, began: Began) => Promise<boolean>;
   readonly onChange: () => void;
-  /** Makes the end durable; only then it is told. */
+  /** Makes the outcome durable. It is reported only afterwards. */
   readonly onEnd: (status: TaskStatus) => Promise<void>;
 };
 
-/** The node's fault, not the job's: it runs elsewhere. */
+/** A node failure, not a job failure, so the job runs elsewhere. */
 const FORGETFUL: StartFailure = {
   kind: "aborted",
   detail: "cannot write the task journal of this node: is its disk full?",
@@ -92,7 +92,7 @@ type Parts = {
 export class Task {
   readonly request: TaskRequest;
   readonly output: TaskOutput;
-  /** Null: it is not streamed. */
+  /** Null if the input is not streamed. */
   readonly input: TaskInput | null;
   /** Resolves when the end is durable. */
   readonly ended: Promise<void>;
@@ -102,9 +102,9 @@ export class Task {
   #status: TaskStatus;
   #running: RunningTask | null = null;
   #began: Began | null = null;
-  /** Null: whatever happens now is the task's own doing. */
+  /** Null unless nl is stopping the task. */
   #ending: Ending | null = null;
-  /** Answers whether the first signal found the task alive. */
+  /** Resolves to whether the task was alive at the first signal. */
   #firstSignal: Promise<boolean> | null = null;
   #killAt = Number.POSITIVE_INFINITY;
   #cancelKill: () => void = () => undefined;
@@ -142,17 +142,17 @@ export class Task {
     await this.#supervise(started.value, began);
   }
 
-  /** Goes on with a task of a host before this one; null = it died with that host. */
+  /** Resumes a task of a previous host. Null means that the task died with that host. */
   async resume(running: RunningTask | null, driver: string, began: Began): Promise<void> {
     // What was in the pipes when the host died is lost.
     this.#change({ driver, startedAt: began.at, outputAtLeast: true });
     if (running === null) return this.#end(HOST_DIED);
-    // The driver knows whether the task had all of it, and ends it if not.
+    // The driver knows whether the task got all its input, and kills it if not.
     this.input?.close();
     await this.#supervise(running, began);
   }
 
-  /** Without the place: that one is there already for who adopts a task. */
+  /** Omits the sandbox, which already exists when a task is adopted. */
   launch(): TaskLaunch {
     const { attemptId, fence, clusterId, spec } = this.request;
     const { jobId, number } = parseAttemptId(attemptId);
@@ -174,19 +174,19 @@ export class Task {
     };
   }
 
-  /** The first reason stays; a later and stricter stop only brings the kill forward. */
+  /** The first reason is kept. A later, stricter stop only brings the kill forward. */
   stop(reason: StopReason, graceMillis: number): void {
     this.#stop(endingOf(reason), graceMillis);
-    // Who ends the host, a machine that goes down, tells its tasks as well: they may have heard first.
+    // A machine shutdown signals the tasks as well as the host, and may reach them first.
     if (reason === "shutdown") this.#firstSignal = Promise.resolve(true);
   }
 
-  /** False: its program does not run yet, or has ended. */
+  /** Returns false if the task's process has not started yet or has exited. */
   async signal(signal: TaskSignal): Promise<boolean> {
     return (await this.#running?.signal(signal)) ?? false;
   }
 
-  /** Runs a program beside it; null: its own does not run at this moment. */
+  /** Starts an exec command in the task's sandbox. Null if the task is not running. */
   get open(): ((program: ExecLaunch) => Promise<Result<RunningExec, string>>) | null {
     const running = this.#running;
     return this.#status.phase === "running" && running !== null
@@ -216,12 +216,12 @@ export class Task {
     });
   }
 
-  /** Before anything of the task exists: a host that finds no driver in the journal asks no daemon. */
+  /** Recorded before the task exists, because a host contacts no daemon without this record. */
   #rememberDriver({ name }: TaskDriver): Promise<boolean> {
     return this.#world.onStarted(this.request.attemptId, name, beganNow(this.#world.now()));
   }
 
-  /** None for a task that was told to end. */
+  /** A task that is being stopped does not pause. */
   async #pause(): Promise<void> {
     if (this.#ending !== null) return;
     const { signal } = this.#abort;
@@ -250,8 +250,8 @@ export class Task {
     this.#began = began;
     const { outputAtLeast } = running;
     const { timeoutMillis, killGraceMillis } = this.request.spec;
-    // Stopped before this host had it: whatever it did since then was not wanted. What only the host
-    // before had told to end may still do so in order.
+    // A task stopped before this host adopted it gets no grace period. One that only the previous
+    // host had started to stop may still exit gracefully.
     const graceMillis = this.#ending === null ? killGraceMillis : 0;
     this.#ending = began.ending ?? this.#ending;
     this.#change({ phase: "running", startedAt: began.at, outputAtLeast, detail: "" });
@@ -296,12 +296,12 @@ export class Task {
   #signalFirst(running: RunningTask, graceMillis: number): void {
     this.#rememberEnding();
     const signalled = graceMillis > 0 ? running.terminate() : running.kill();
-    // Whether it found the task alive is not known then: the kill goes on until it has ended.
+    // After an error it is unknown whether the task was alive, so keep killing until it exits.
     this.#firstSignal = signalled.catch(() => true);
     this.#killWithin(running, graceMillis);
   }
 
-  /** For a host after this one, as a container may outlive it. A disk that is slow delays no signal. */
+  /** Recorded for the next host, as a container may outlive this one. It does not delay signals. */
   #rememberEnding(): void {
     if (this.#began === null) return;
     const began = { ...this.#began, ending: this.#ending };
@@ -325,10 +325,10 @@ export class Task {
     this.#world.onChange();
   }
 
-  /** Its copy of the directory may be large, and is of no use once its artifacts are taken out. */
+  /** The unpacked upload may be large, and is not needed once the artifacts are collected. */
   async #removeUpload(): Promise<void> {
     if (this.request.spec.upload === "") return;
-    // What cannot be removed now goes with the task.
+    // Anything that cannot be removed now is removed with the task.
     await JobDirectory.remove(join(this.#directory, UPLOAD_DIRECTORY)).catch(() => undefined);
   }
 
@@ -345,7 +345,7 @@ export class Task {
   }
 }
 
-/** What a driver throws is the node's trouble, not the job's: a full disk, no file descriptor left. */
+/** An exception from a driver is a node failure, such as a full disk or no file descriptors. */
 async function startWith(
   driver: TaskDriver,
   gate: StartGate,

@@ -62,7 +62,7 @@ export class Tasks {
   readonly #leftovers = new Leftovers();
   readonly #secrets: SecretFiles;
   readonly #lease: LeaseGuard;
-  /** Accepted, but not in the journal yet: nobody is told of them, because they may be refused. */
+  /** Accepted but not yet in the journal. They are not reported, as they may still be rejected. */
   readonly #unwritten = new Map<AttemptId, Promise<boolean>>();
   readonly #programs = new ExecSessions();
   #isEnding = false;
@@ -88,20 +88,20 @@ export class Tasks {
   }
 
   /**
-   * Resolves when the list has whatever was accepted before, unless it was refused: who finds an
-   * attempt missing there concludes that it never starts.
+   * Resolves when the list contains every attempt accepted so far, except rejected ones. The
+   * caller concludes that an attempt missing from the list will never start.
    */
   async written(): Promise<void> {
     await Promise.all(this.#unwritten.values());
   }
 
-  /** Called with every change of a task. Returns the cancellation. */
+  /** Calls the listener on every change of a task. Returns a function that unsubscribes. */
   listen(onChange: (status: TaskStatus) => void): () => void {
     this.#listeners.add(onChange);
     return () => this.#listeners.delete(onChange);
   }
 
-  /** Done = the intent is on disk. To start an attempt that is known changes nothing. */
+  /** Succeeds once the intent is on disk. Starting a known attempt changes nothing. */
   async start(
     request: TaskRequest,
     secrets: readonly TaskSecret[] = [],
@@ -127,8 +127,9 @@ export class Tasks {
   }
 
   /**
-   * The attempt never begins on this machine: written down before it is told, so that no agent
-   * begins it later. One that another host may have begun, or may begin, is left alone.
+   * Ensures that the attempt never starts on this machine. It is journaled before it is reported,
+   * so that no agent starts it later. An attempt that another host may have started, or may still
+   * start, is not declined.
    */
   async decline({ attemptId, fence, end }: Declined): Promise<Result<void, TaskHostError>> {
     const { directory, journal } = this.#options;
@@ -147,7 +148,7 @@ export class Tasks {
     return ok(undefined);
   }
 
-  /** A task that is not there, or has ended, counts as stopped. */
+  /** An unknown or finished task counts as stopped. */
   stop(stop: TaskStop): Result<void, TaskHostError> {
     const entry = this.#entries.get(stop.attemptId);
     if (entry?.kind !== "live") return ok(undefined);
@@ -206,7 +207,9 @@ export class Tasks {
     return entry?.kind === "live" ? entry.task.input : null;
   }
 
-  /** Takes over from the host before: reports what died with it, goes on with what did not. */
+  /**
+   * Takes over from the previous host: reports the tasks that died with it and resumes the rest.
+   */
   recover(): void {
     const { journal, ladder, outputRoom } = this.#options;
     const finished: string[] = [];
@@ -224,19 +227,19 @@ export class Tasks {
     this.#lease.enforce();
   }
 
-  /** Ends every task, for good, and resolves when their ends are durable. */
+  /** Permanently stops every task, and resolves when their outcomes are durable. */
   async stopAll(graceMillisMax: number): Promise<void> {
     this.#isEnding = true;
     for (const task of this.#live()) {
       task.stop("shutdown", Math.min(graceMillisMax, task.request.spec.killGraceMillis));
     }
-    // What the journal refuses meanwhile never begins, and so never ends.
+    // A task that cannot be journaled never starts, so it would never end.
     await this.written();
     await Promise.all(this.#live().map(({ ended }) => ended));
     await this.#leftovers.removeNow();
   }
 
-  /** Nobody is told of the attempt until then; what could not be written never was. */
+  /** The attempt is reported only after the write. If the write fails, the attempt is forgotten. */
   async #write(attemptId: AttemptId, writing: Promise<boolean>): Promise<boolean> {
     this.#unwritten.set(attemptId, writing);
     const isWritten = await writing;
@@ -254,7 +257,7 @@ export class Tasks {
     return live;
   }
 
-  /** Refused, not failed: the agent must know that there is nothing here to wait for. */
+  /** Rejects the start instead of failing the task, so that the agent does not wait for it. */
   #tryCreate(request: TaskRequest): Result<Task, TaskHostError> {
     try {
       return ok(this.#create(request));
@@ -342,8 +345,8 @@ export class Tasks {
   }
 
   /**
-   * Without a record of its driver the crash came before or during the start, and only what ends
-   * with its host may be left: a daemon that is not even there is not waited for.
+   * Without a recorded driver, the crash came before or during the start. Only tasks that die with
+   * their host can remain, so there is no need to wait for a daemon that may not exist.
    */
   async #findRunning(
     task: Task,
@@ -366,8 +369,8 @@ export class Tasks {
   }
 
   /**
-   * Directories of tasks whose removal was written down, and then cut short by a crash. Done before an
-   * agent is heard, which may ask for a start that was refused to the host before.
+   * Removes task directories whose journaled removal was interrupted by a crash. Runs before
+   * serving an agent, which may repeat a start that the previous host rejected.
    */
   #removeOrphans(): void {
     const directory = join(this.#options.directory, ATTEMPTS_DIRECTORY);
@@ -375,7 +378,7 @@ export class Tasks {
     for (const name of readdirSync(directory)) {
       if (this.#entries.has(name as AttemptId)) continue;
       try {
-        // Its name is free at once, however long the removal takes.
+        // Renaming frees the name immediately, however long the removal takes.
         const aside = join(directory, `.removed-${crypto.randomUUID()}`);
         renameSync(join(directory, name), aside);
         void JobDirectory.remove(aside).catch(() => undefined);
@@ -389,7 +392,7 @@ export class Tasks {
     try {
       await driver.sweep((attemptId) => this.#entries.get(attemptId)?.kind === "live");
     } catch {
-      // The daemon is away: what is left harms nobody and is swept by the next host.
+      // The daemon is unavailable. Leftovers are harmless, and the next host sweeps them.
     }
   }
 
@@ -405,7 +408,7 @@ export class Tasks {
 const driverOf = (known: JournalledTask): string =>
   known.kind === "finished" ? known.status.driver : (known.started?.driver ?? "");
 
-/** Repeats what only fails while a daemon is away. */
+/** Retries an operation that fails only while a daemon is unavailable. */
 async function insist<T>(action: () => Promise<T>): Promise<T> {
   for (;;) {
     try {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { dockerDirectory, type Environment, readDockerConfig } from "./config.ts";
 
-/** Where the Docker daemon is, in dockerode's words. */
+/** The address of the Docker daemon, as dockerode options. */
 export type DockerAddress =
   | { readonly socketPath: string }
   | {
@@ -16,21 +16,21 @@ export type DockerAddress =
       readonly key?: Buffer;
     };
 
-/** An address and who gives it. */
+/** An address and where it was configured. */
 type Named = {
   readonly text: string;
-  /** Begins a sentence: "DOCKER_HOST=tcp://…". */
+  /** The start of an error message, such as "DOCKER_HOST=tcp://…". */
   readonly source: string;
   readonly isTls: boolean;
-  /** Has ca.pem, cert.pem and key.pem. */
+  /** The directory with ca.pem, cert.pem and key.pem. */
   readonly certificates: string;
   readonly remedy: string;
 };
 
 /**
- * As the `docker` command finds it: DOCKER_HOST, then the chosen context, then the usual sockets.
- * Read by ourselves, because dockerode mixes what it is told with what it finds in the environment,
- * and then goes to the wrong place.
+ * Resolves the address as the `docker` command does: DOCKER_HOST, the current context, then the
+ * default sockets. dockerode cannot do this, because it mixes its options with the environment and
+ * then connects to the wrong address.
  */
 export function dockerAddress(env: Environment): Result<DockerAddress, string> {
   const text = env["DOCKER_HOST"] ?? "";

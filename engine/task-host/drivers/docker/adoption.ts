@@ -11,11 +11,11 @@ type Adoption = {
   readonly life: () => DaemonLife;
   readonly launch: TaskLaunch;
   readonly before: BeforeAdoption;
-  /** The daemon was, since the host before. */
+  /** The daemon has been unavailable since the previous host ran. */
   readonly wasAway: boolean;
 };
 
-/** Goes on with a container that another host had started: totals are a lower bound then. */
+/** Takes over a container that a previous host started. Output totals are then a lower bound. */
 export async function adoptContainer(adoption: Adoption): Promise<RunningTask | null> {
   const { container, life, launch, before, wasAway } = adoption;
   const state = await stateOf(container, launch);
@@ -30,7 +30,7 @@ export async function adoptContainer(adoption: Adoption): Promise<RunningTask | 
   return wasInputCut(launch) ? endedByCut(task) : task;
 }
 
-/** What it makes of a part of its input is nobody's result. */
+/** A result computed from truncated input is not valid. */
 async function endedByCut(task: RunningTask): Promise<RunningTask> {
   await task.kill();
   const lostDetail = "its input was interrupted when the task host exited";

@@ -1,14 +1,16 @@
 import { dockerSeccompProfile } from "./seccomp.ts";
 
-/** What this daemon can limit, and how it wants to be asked: `probe.ts` finds out. */
+/** The limits that this daemon supports and the options that it accepts. See `probe.ts`. */
 export type DaemonCapabilities = {
-  /** The value of its option `seccomp`: a profile, or for Podman the file that holds it. */
+  /** The value of the `seccomp` option: a profile, or for Podman the path of a profile. */
   readonly seccomp: string;
   readonly log: { readonly Type: string; readonly Config: Record<string, string> };
   readonly limits: readonly Limit[];
-  /** It can limit the number of files in /tmp; those cost the task's own memory anyway. */
+  /** Whether it can limit the number of files in /tmp. They count as task memory in any case. */
   readonly limitsFiles: boolean;
-  /** Names localhost; null = this daemon cannot see our files, and makes its own. */
+  /**
+   * A hosts file that defines localhost. Null if the daemon cannot see our files and makes its own.
+   */
   readonly hostsFile: string | null;
 };
 
@@ -16,11 +18,11 @@ export type Limit = "memory" | "cpu" | "pids";
 
 const LOG_BYTES = "1m";
 
-/** Those of Docker Engine. */
+/** The capabilities of Docker Engine. */
 export function dockerCapabilities(hostsFile: string | null): DaemonCapabilities {
   return {
     seccomp: dockerSeccompProfile(),
-    // The default log turned 50 MB of short lines into 1.8 GB on the host.
+    // The default log driver can turn 50 MB of short lines into 1.8 GB on the host.
     log: { Type: "local", Config: { "max-size": LOG_BYTES, "max-file": "1", compress: "false" } },
     limits: ["memory", "cpu", "pids"],
     limitsFiles: true,

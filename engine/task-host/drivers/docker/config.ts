@@ -5,7 +5,7 @@ import { err, ok, type Result } from "../../../lib/result.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** `~/.docker/config.json`, as `docker login` leaves it. */
+/** `~/.docker/config.json`, as `docker login` writes it. */
 type DockerConfig = {
   readonly auths?: Readonly<
     Record<string, { readonly auth?: string; readonly identitytoken?: string }>
@@ -18,7 +18,7 @@ type DockerConfig = {
 export const dockerDirectory = (env: Environment): string =>
   env["DOCKER_CONFIG"] || join(env["HOME"] || homedir(), ".docker");
 
-/** Empty when there is none. */
+/** Returns an empty configuration if the file does not exist. */
 export function readDockerConfig(env: Environment): Result<DockerConfig, string> {
   const path = join(dockerDirectory(env), "config.json");
   try {

@@ -4,11 +4,11 @@ import type { TaskLaunch } from "../task-driver.ts";
 import type { DaemonCapabilities } from "./capabilities.ts";
 import { chosenUser } from "./user.ts";
 
-/** What an image says of the containers that are made of it. */
+/** The defaults that an image sets for its containers. */
 export type ImageDefaults = {
-  /** As it was asked for. */
+  /** The name as requested. */
   readonly name: string;
-  /** Of its content: other words for the same image have the same. */
+  /** The content ID, which is the same for all names of one image. */
   readonly id: string;
   readonly user: string;
   readonly workdir: string;
@@ -22,17 +22,17 @@ export type ContainerPlan = {
   readonly capabilities: DaemonCapabilities;
 };
 
-/** Docker refuses less. */
+/** Docker rejects a lower limit. */
 const MEMORY_MINIMUM_BYTES = 6 * 1024 * 1024;
 /** The kernel rejects a smaller quota. */
 const CPU_MINIMUM_MILLIS = 10;
-/** Docker's init process is not one of the job's. */
+/** Docker's init process does not count against the job's limit. */
 const INIT_PIDS = 1;
-/** Of /tmp within the memory of the task, and of /dev/shm. */
+/** The size of /dev/shm, and of a /tmp that counts against the task's memory. */
 const ROOM_BYTES = 64 * 1024 * 1024;
 const BYTES_PER_INODE = 4096;
 
-/** The daemon refuses a second container of the same name: an attempt starts at most once. */
+/** The daemon rejects a duplicate container name, so an attempt starts at most once. */
 export const containerName = ({ clusterId, attemptId }: TaskLaunch): string =>
   `nl-${clusterId.replace(/[^a-zA-Z0-9_.-]/g, "_")}-${attemptId}`;
 
@@ -44,7 +44,7 @@ export const labelsOf = (hostKey: string, launch: TaskLaunch): Record<string, st
   "nl.fence": `${launch.fence}`,
 });
 
-/** The image's own words hold where the spec has none. */
+/** The image's defaults apply where the spec sets nothing. */
 export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
   const { hostKey, launch, image, capabilities } = plan;
   const { spec } = launch;
@@ -54,7 +54,7 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
     name: containerName(launch),
     Image: image.name,
     Cmd: [...spec.command],
-    // One empty word is Docker's way to say "none".
+    // A single empty string is how Docker clears the entrypoint.
     ...(spec.entrypoint.length === 0 ? {} : { Entrypoint: [...spec.entrypoint] }),
     Env: Object.entries({ ...home, ...launch.env }).map(([name, value]) => `${name}=${value}`),
     User: chosenUser(launch, image.user),
@@ -65,13 +65,13 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
     StdinOnce: hasInput,
     AttachStdout: true,
     AttachStderr: true,
-    // Half the time of a start; the daemon then makes no hosts file, so that we mount one.
+    // Halves the start time. The daemon then creates no hosts file, so we mount one.
     NetworkDisabled: spec.network === "none" && capabilities.hostsFile !== null,
     HostConfig: { ...hostConfig(plan), ...limits(plan) },
   };
 }
 
-/** A container that keeps nothing, and reaches what the spec names. */
+/** A container with no persistent state and access only to what the spec lists. */
 function hostConfig({ launch, capabilities }: ContainerPlan): ContainerCreateOptions["HostConfig"] {
   const { spec } = launch;
   const targets = new Set(launch.mounts.map(({ target }) => target));
@@ -106,7 +106,7 @@ function hostConfig({ launch, capabilities }: ContainerPlan): ContainerCreateOpt
   };
 }
 
-/** A room in /tmp that was asked for is not taken from the memory that was. */
+/** A requested /tmp size is added to the requested memory. */
 function limits({ launch, capabilities }: ContainerPlan): ContainerCreateOptions["HostConfig"] {
   const { tmpBytes, resources } = launch.spec;
   const memory = Math.max(resources.memoryBytes, MEMORY_MINIMUM_BYTES) + tmpBytes;
@@ -126,7 +126,7 @@ function mountsOf({ spec, mounts }: TaskLaunch, hostsFile: string | null): Mount
     Source: source,
     Target: target,
     ReadOnly: readOnly,
-    // Unlike `Binds`, a source that is not there is refused, and not made as a directory of root's.
+    // Unlike with `Binds`, a missing source is rejected instead of being created as root.
     BindOptions: { Propagation: "rprivate" },
   }));
 }

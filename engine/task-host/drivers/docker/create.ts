@@ -6,8 +6,8 @@ const CLEANUP_PAUSE_MILLIS = 1000;
 const DISCARD_MILLIS = 1000;
 
 /**
- * dockerode would put every option into the URL as well, the environment with its passwords too:
- * URLs are logged by daemons and proxies.
+ * dockerode would also put every option into the URL, including passwords in the environment, and
+ * daemons and proxies log URLs.
  */
 export function createContainer(
   docker: Dockerode,
@@ -27,15 +27,15 @@ export async function discard(container: Dockerode.Container): Promise<void> {
 }
 
 /**
- * Best effort, and a daemon that hangs is not waited for: it cannot come to life by itself, and the
- * next sweep finds it.
+ * Best effort; does not wait for a hung daemon. The container cannot start by itself, and the next
+ * sweep removes it.
  */
 export async function discardQuietly(container: Dockerode.Container): Promise<void> {
   const discarded = discard(container).catch(() => undefined);
   await Promise.race([discarded, Bun.sleep(DISCARD_MILLIS)]);
 }
 
-/** Goes on until the daemon has said that it is gone: our request to start it may be under way. */
+/** Retries until the daemon confirms the removal, because our start request may be in flight. */
 export async function discardForSure(container: Dockerode.Container): Promise<void> {
   for (;;) {
     try {

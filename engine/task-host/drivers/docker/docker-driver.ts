@@ -27,7 +27,7 @@ import { containerTask } from "./task.ts";
 import { ImageUsers } from "./user.ts";
 import { type DaemonLife, DaemonWatch } from "./watch.ts";
 
-/** The daemon gets no faster beyond this. */
+/** More concurrent starts do not make the daemon faster. */
 const CONCURRENT_STARTS_MAX = 4;
 const PROBE_MILLIS = 3000;
 /** A busy machine takes seconds to start a container. */
@@ -35,7 +35,7 @@ const TRIAL_MILLIS = 20_000;
 const CONFLICT = 409;
 
 export type DockerHost = {
-  /** Tells this host's containers from those of other nodes on the same machine. */
+  /** Distinguishes this host's containers from those of other nodes on the same machine. */
   readonly hostKey: string;
   readonly directory: string;
   readonly settings?: Pick<HostSettings, "defaultImage">;
@@ -44,22 +44,22 @@ export type DockerHost = {
 type Proof = { readonly life: DaemonLife; readonly capabilities: DaemonCapabilities };
 
 /**
- * Runs tasks as containers: they live with the daemon, so they outlive the host and are adopted
- * by the next one.
+ * Runs tasks as containers. They belong to the daemon, so they outlive the task host and the next
+ * host adopts them.
  */
 export class DockerDriver implements TaskDriver {
   readonly name = "docker";
   readonly outlivesHost = true;
   readonly #host: DockerHost;
   readonly #slots = new Slots(CONCURRENT_STARTS_MAX);
-  /** The containers of tasks that were not removed yet. */
+  /** The containers of tasks that have not been removed yet. */
   readonly #names = new Map<AttemptId, string>();
-  /** Those that could not be adopted at once, because the daemon was away. */
+  /** Containers that could not be adopted immediately, because the daemon was unavailable. */
   readonly #missed = new Set<AttemptId>();
   readonly #watch = new DaemonWatch();
   readonly #users = new ImageUsers();
   #docker: Dockerode | null = null;
-  /** What holds until the daemon is started anew. */
+  /** The probe result, valid until the daemon restarts. */
   #proof: Proof | null = null;
 
   constructor(host: DockerHost) {
@@ -141,7 +141,7 @@ export class DockerDriver implements TaskDriver {
     return tried;
   }
 
-  /** Takes none of the slots: a pull is slow, and costs the daemon little. */
+  /** Does not use a start slot: a pull is slow but puts little load on the daemon. */
   async #prepareImage(
     docker: Dockerode,
     { spec }: TaskLaunch,
@@ -175,24 +175,24 @@ export class DockerDriver implements TaskDriver {
       void started.value.feed(task);
       return ok(task);
     } catch (error) {
-      // A name that is taken belongs to a container that we did not make just now.
+      // On a name conflict, the container was not created by this call.
       if (statusOf(error) !== CONFLICT) await discardQuietly(docker.getContainer(name));
       if (gate.signal.aborted) return aborted();
       return err(startFailure(error, image.name));
     }
   }
 
-  /** Loaded when it is needed: 40 ms and 12 MB that machines without Docker do not pay. */
+  /** Loads dockerode lazily, which saves 40 ms and 12 MB on machines without Docker. */
   async #connect(): Promise<Result<Dockerode, string>> {
     if (this.#docker !== null) return ok(this.#docker);
     const address = dockerAddress(process.env);
     if (!address.ok) return address;
     const { default: Docker } = await import("dockerode");
-    // dockerode would prefer the environment to what it is told.
+    // dockerode would prefer the environment to its options.
     const { DOCKER_HOST: host } = process.env;
     Reflect.deleteProperty(process.env, "DOCKER_HOST");
-    // Each call on a connection of its own: a daemon that is being stopped answers on those it has,
-    // and tells of the containers that it ends as if they had ended by themselves.
+    // Use one connection per call. A daemon that is shutting down still responds on open
+    // connections, and reports the containers that it stops as if they had exited by themselves.
     this.#docker = new Docker({ ...address.value, headers: { Connection: "close" } });
     if (host !== undefined) process.env["DOCKER_HOST"] = host;
     return ok(this.#docker);

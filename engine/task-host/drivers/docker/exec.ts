@@ -6,11 +6,11 @@ import type { ExecLaunch, RunningExec, TerminalSize } from "../task-driver.ts";
 import { textOf } from "./failure.ts";
 import { readStream } from "./stream.ts";
 
-/** The daemon knows a program's id a moment after its start, and its code a moment after its last byte. */
+/** The daemon learns an exec's pid shortly after its start, and its exit code after its output. */
 const ROUNDS_MAX = 100;
 const PAUSE_MILLIS = 20;
 
-/** Runs a program in a container: with its user, limits and filter, as Docker does by itself. */
+/** Runs a command in a container. Docker applies the container's user, limits and filter. */
 export async function openInContainer(
   container: Dockerode.Container,
   program: ExecLaunch,
@@ -26,17 +26,17 @@ export async function openInContainer(
     });
     const stream = await exec.start({ hijack: true, stdin: true, Tty: terminal !== null });
     const ended = new Promise<void>((resolve) => {
-      // One that breaks twice, with nobody to hear it, would end the host.
+      // A second error without a listener would crash the host.
       for (const event of ["end", "close", "error"]) stream.on(event, () => resolve());
     });
     if (terminal === null) readStream(stream, onOutput);
     else showTerminal(stream, onOutput);
     const resize = async ({ columns: w, rows: h }: TerminalSize): Promise<void> => {
-      // One that has just ended has no size.
+      // An exec that has just exited cannot be resized.
       await exec.resize({ w, h }).catch(() => undefined);
     };
     if (terminal !== null) await resize(terminal);
-    // The end of what is typed is no end of a terminal: Docker would take it away.
+    // Keep a terminal open at the end of the input: Docker would otherwise close it.
     void feed(stream, stdin).then(() => terminal === null && stream.end());
     return ok({
       exited: ended.then(() => codeOf(exec)),
@@ -48,7 +48,7 @@ export async function openInContainer(
   }
 }
 
-/** Both streams in one, without the headers. */
+/** A terminal merges both streams and has no frame headers. */
 function showTerminal(stream: NodeJS.ReadableStream, onOutput: ExecLaunch["onOutput"]): void {
   stream.on("data", (bytes: Buffer) => {
     const room = onOutput("stdout", bytes);
@@ -77,10 +77,10 @@ async function codeOf(exec: Dockerode.Exec): Promise<number> {
   return GONE.ExitCode;
 }
 
-/** With its container, that is by KILL. */
+/** The exit code of an exec that was killed with its container. */
 const GONE = { Running: false, ExitCode: 137 };
 
-/** Docker has no call for it. Where its daemon is on another machine, the end of its input has to do. */
+/** Docker has no call to kill an exec. With a remote daemon, closing the input has to suffice. */
 async function end(
   { id }: Dockerode.Container,
   exec: Dockerode.Exec,
@@ -91,7 +91,7 @@ async function end(
   stream.end();
 }
 
-/** 0: it has ended. One that begins has none for a moment. */
+/** Returns 0 if the exec has exited. One that is starting has no pid for a moment. */
 async function pidOf(exec: Dockerode.Exec): Promise<number> {
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const { Running: runs, Pid: pid } = await exec.inspect().catch(() => ({ ...GONE, Pid: 0 }));
@@ -101,7 +101,7 @@ async function pidOf(exec: Dockerode.Exec): Promise<number> {
   return 0;
 }
 
-/** On this machine the same number may be anybody's. */
+/** On this machine, the same pid may belong to an unrelated process. */
 function isIn(containerId: string, pid: number): boolean {
   try {
     return readFileSync(`/proc/${pid}/cgroup`, "latin1").includes(containerId);

@@ -1,6 +1,6 @@
 import type { StartFailure } from "../task-driver.ts";
 
-/** What dockerode throws: an answer of the daemon, or the reason why there is none. */
+/** What dockerode throws: an error response from the daemon, or a connection error. */
 type DockerError = {
   readonly statusCode?: number;
   readonly code?: string;
@@ -14,19 +14,19 @@ export const statusOf = (error: unknown): number | null =>
 
 export const isNotFound = (error: unknown): boolean => statusOf(error) === 404;
 
-/** 304, 404, 409: the container is already in the state that was asked for, or is gone. */
+/** 304, 404, 409: the container is already in the requested state, or no longer exists. */
 export const isAlreadySo = (error: unknown): boolean =>
   [304, 404, 409].includes(statusOf(error) ?? 0);
 
 export function startFailure(error: unknown, image: string): StartFailure {
   const status = statusOf(error);
-  // It answered a moment ago, before the start was begun: the node's fault, so the job runs again.
+  // The daemon responded just before the start. This is a node failure, so the job is retried.
   if (status === null) return { kind: "aborted", detail: noAnswer(error) };
   if (status === 404) return { kind: "no-image", detail: missingImage(image) };
   return { kind: "not-started", detail: `Docker rejected the request: ${textOf(error)}` };
 }
 
-/** The daemon was not reached: who may not speak to it needs another cure than who finds none. */
+/** Describes a connection error. Denied permission needs different advice than a missing daemon. */
 export function noAnswer(error: unknown): string {
   const { code } = error as DockerError;
   return code === "EACCES" || code === "EPERM"
@@ -38,7 +38,7 @@ export function noAnswer(error: unknown): string {
 export const missingImage = (image: string): string =>
   `image ${image} not found: run \`docker pull ${image}\` on that node`;
 
-/** Before what the daemon says, where it answers with a stream. */
+/** The prefix that dockerode adds to the daemon's message when the response is a stream. */
 const DOCKERODES_WORDS = /^\(HTTP code \d+\) [a-z ]+ - /;
 
 export function textOf(error: unknown): string {

@@ -9,13 +9,13 @@ import { registryLogin, registryOf } from "./login.ts";
 import { PullProgress } from "./progress.ts";
 
 type Preparing = {
-  /** For jobs that name none. */
+  /** The image for jobs that do not specify one. */
   readonly defaultImage: string;
   readonly signal: AbortSignal;
   readonly onProgress: (detail: string) => void;
 };
 
-/** The image of a job, pulled when its spec says so. The one for jobs that name none never is. */
+/** Finds a job's image, pulling it if the spec allows that. The default image is never pulled. */
 export async function prepareImage(
   docker: Dockerode,
   spec: JobSpec,
@@ -35,7 +35,7 @@ export async function prepareImage(
     : ok(pulled);
 }
 
-/** Null: it is not there. */
+/** Returns null if the image is not present. */
 export async function findImage(
   docker: Dockerode,
   image: string,
@@ -54,7 +54,7 @@ export async function findImage(
   }
 }
 
-/** Null: it is there. Else what the daemon or the registry says. */
+/** Returns null on success, or else the error from the daemon or the registry. */
 async function pull(
   docker: Dockerode,
   image: string,
@@ -76,7 +76,7 @@ async function pull(
   }
 }
 
-/** A name without a tag would stand for all of them. */
+/** A name without a tag would pull all tags. */
 function sourceOf(image: string): { readonly fromImage: string; readonly tag?: string } {
   const isExact = image.includes("@") || image.lastIndexOf(":") > image.lastIndexOf("/");
   return isExact ? { fromImage: image } : { fromImage: image, tag: "latest" };

@@ -4,8 +4,8 @@ import { Duplex } from "node:stream";
 import type { RunningTask, TaskLaunch } from "../task-driver.ts";
 
 /**
- * Passes `input` on as fast as the task reads it. A task that reads no more, or has ended, ends this.
- * Input that breaks off ends the task: it must not take a part for the whole.
+ * Forwards `input` as fast as the task reads it, until the task stops reading or exits. If the
+ * input is interrupted the task is killed, so that it does not treat partial input as complete.
  */
 export async function feedInput(
   stream: NodeJS.ReadWriteStream,
@@ -13,13 +13,13 @@ export async function feedInput(
   task: RunningTask,
 ): Promise<void> {
   if (stdin === null) return;
-  // No race with a promise for it: that would hold every chunk until the end.
+  // A flag instead of `Promise.race`, which would retain every chunk until the end.
   let isOpen = true;
   const close = (): void => {
     isOpen = false;
   };
   stream.once("close", close).once("error", close);
-  // The daemon does not close it while there is something that the task has not read.
+  // The daemon does not close the stream while the task has unread input.
   void task.exited.then(() => {
     close();
     if (stream instanceof Duplex) stream.destroy();
@@ -36,27 +36,27 @@ export async function feedInput(
   if (await hasEnded(stream)) remember(directory);
 }
 
-/** False: it was cut before all of it had arrived. */
+/** False if the input was interrupted before all of it had arrived. */
 const hasEnded = (stream: NodeJS.WritableStream): Promise<boolean> =>
   new Promise((resolve) => stream.end((error?: Error | null) => resolve(!error)));
 
-/** Thrown on, what the disk refuses would end the task host, and with it every task. */
+/** Ignores disk errors, which would otherwise crash the task host and every task. */
 function remember(directory: string): void {
   try {
     writeFileSync(markOf(directory), "");
   } catch {
-    // Then it counts as cut, which is the safe side.
+    // Without the marker the input counts as interrupted, which is safe.
   }
 }
 
-/** There when all input was handed over: else it ended with the host that did so. */
+/** A marker file that exists once all input has been forwarded. */
 const markOf = (directory: string): string => join(directory, "input-is-whole");
 
-/** The daemon has closed the input of a task whose host died: the task took that for its end. */
+/** When a host dies, the daemon closes the task's input, which the task sees as a normal end. */
 export const wasInputCut = ({ spec, directory }: TaskLaunch): boolean =>
   (spec.interactive || spec.stdin !== "") && !existsSync(markOf(directory));
 
-/** Or closed: then nothing more is written. */
+/** Also resolves when the stream closes; nothing more is written then. */
 const drained = (stream: NodeJS.EventEmitter): Promise<void> =>
   new Promise((resolve) => {
     const events = ["drain", "close", "error"];

@@ -1,23 +1,23 @@
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { type Environment, readDockerConfig } from "./config.ts";
 
-/** In the words of Docker's API. */
+/** Registry credentials in the format of the Docker API. */
 export type Login =
   | { readonly username: string; readonly password: string; readonly serveraddress: string }
   | { readonly identitytoken: string; readonly serveraddress: string };
 
-/** Docker Hub's, under the name by which logins are kept. */
+/** The key under which Docker Hub credentials are stored. */
 const HUB = "https://index.docker.io/v1/";
 const HELPER_MILLIS = 10_000;
 
-/** The first part of a name is a registry when it looks like a host. */
+/** The first part of a name is a registry if it looks like a hostname. */
 export function registryOf(image: string): string {
   const [host = "", ...path] = image.split("/");
   const isHost = path.length > 0 && (/[.:]/.test(host) || host === "localhost");
   return isHost ? host : "docker.io";
 }
 
-/** What `docker pull` would log in with; undefined: nothing. */
+/** The credentials that `docker pull` would use, or undefined if there are none. */
 export async function registryLogin(
   registry: string,
   env: Environment,
@@ -35,7 +35,7 @@ export async function registryLogin(
   return ok({ username, password: password.join(":"), serveraddress: server });
 }
 
-/** Docker's protocol of helpers: the server on stdin, a JSON of the login on stdout. */
+/** Docker's credential helper protocol: the server on stdin, the credentials as JSON on stdout. */
 async function askHelper(
   name: string,
   server: string,
@@ -53,7 +53,7 @@ async function askHelper(
     timeout: HELPER_MILLIS,
   });
   const said = await new Response(asked.stdout).text();
-  // It knows no login for this one, as for most public images.
+  // The helper has no credentials for this registry, as is usual for public images.
   if ((await asked.exited) !== 0) return ok(undefined);
   const { Username: username, Secret: secret } = JSON.parse(said);
   return ok(

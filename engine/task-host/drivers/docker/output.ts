@@ -3,21 +3,21 @@ import type { BeforeAdoption, OutputStream, TaskLaunch } from "../task-driver.ts
 import { ContainerHold } from "./hold.ts";
 import { demultiplexer, readStream } from "./stream.ts";
 
-/** Above this the daemon's log may be cut: it is emptied at 1 MiB, and begins anew. */
+/** Above this size the daemon's log may be incomplete: it is truncated at 1 MiB. */
 const UNCUT_LOG_BYTES = 900 * 1024;
-/** What the log spends on a line beside its bytes, at most. */
+/** The maximum overhead of one line in the daemon's log. */
 const LINE_OVERHEAD_BYTES = 64;
 
 const NOTHING = { delivered: { stdout: 0, stderr: 0 }, lastOutputAt: 0 };
 
-/** What a container writes, over as many connections to its daemon as it takes. */
+/** Reads a container's output, reconnecting to the daemon as often as necessary. */
 export class ContainerOutput {
   readonly #container: Dockerode.Container;
   readonly #onOutput: TaskLaunch["onOutput"];
   readonly #hold: ContainerHold;
   readonly #delivered: Record<OutputStream, number>;
   #lastOutputAt: number;
-  /** The end of the stream that is read now, for whatever reason. */
+  /** Resolves when the current stream ends, for any reason. */
   ended: Promise<void> = Promise.resolve();
 
   constructor(
@@ -32,13 +32,13 @@ export class ContainerOutput {
     this.#lastOutputAt = before.lastOutputAt;
   }
 
-  /** So little that the daemon's log has all of it, were each byte a line: it goes on exactly there. */
+  /** Whether the daemon's log holds all output even at one line per byte, so resuming is exact. */
   get isShort(): boolean {
     const { stdout, stderr } = this.#delivered;
     return (stdout + stderr) * (1 + LINE_OVERHEAD_BYTES) < UNCUT_LOG_BYTES;
   }
 
-  /** Hands over what comes on `stream`. */
+  /** Delivers the output that arrives on `stream`. */
   read(stream: NodeJS.ReadableStream, skipped = { stdout: 0, stderr: 0 }): void {
     this.ended = new Promise<void>((resolve) => {
       for (const event of ["end", "close", "error"]) stream.once(event, () => resolve());
@@ -55,9 +55,8 @@ export class ContainerOutput {
   }
 
   /**
-   * Goes on by the daemon's log. While that is complete its first bytes are those that were
-   * delivered, and are left out; else it goes on by time, and some output may be missing or come
-   * twice.
+   * Resumes from the daemon's log. If the log is complete, the bytes already delivered are
+   * skipped. Otherwise it resumes by timestamp, and some output may be lost or duplicated.
    */
   async resume(): Promise<void> {
     void this.#hold.thaw();
@@ -68,7 +67,9 @@ export class ContainerOutput {
     this.read(stream, isWhole ? { ...this.#delivered } : undefined);
   }
 
-  /** It is short, and has at least what was delivered: one that began anew lacks most of that. */
+  /**
+   * A complete log is short and contains at least the delivered bytes; a truncated one does not.
+   */
   async #logIsWhole(): Promise<boolean> {
     const log = await this.#container.logs({ stdout: true, stderr: true });
     const logged = { stdout: 0, stderr: 0 };

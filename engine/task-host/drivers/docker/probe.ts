@@ -15,14 +15,14 @@ import { unenforcedLimits } from "./unenforced-limits.ts";
 
 const HOSTS = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n";
 const EMPTY_IMAGE = "nl-trial:empty";
-/** The end of a tar. */
+/** A tar end-of-archive marker. */
 const EMPTY_TAR = Buffer.alloc(1024);
 
 type Host = { readonly hostKey: string; readonly directory: string };
 
 /**
- * Finds out how this daemon wants to be asked and what it can limit, by containers that are made
- * as those of tasks. The first that starts counts; when none does, the first refusal is told.
+ * Detects which options and limits this daemon supports, by starting containers configured like
+ * those of tasks. The first that starts wins. If none does, the first error is reported.
  */
 export async function probeDaemon(
   docker: Dockerode,
@@ -40,7 +40,7 @@ export async function probeDaemon(
   return err(`cannot start a test container: ${rejection}`);
 }
 
-/** A rootless daemon often may not limit the cpu; one on another machine does not see our files. */
+/** A rootless daemon often cannot limit CPU, and a remote daemon cannot see our files. */
 const driverFallback = (best: DaemonCapabilities): readonly DaemonCapabilities[] => [
   best,
   { ...best, limits: ["memory", "pids"] },
@@ -52,7 +52,7 @@ const driverFallback = (best: DaemonCapabilities): readonly DaemonCapabilities[]
 async function bestCapabilities(docker: Dockerode, directory: string): Promise<DaemonCapabilities> {
   const hostsFile = join(directory, "hosts");
   writeFileSync(hostsFile, HOSTS);
-  // Whatever the umask: the task's user reads it.
+  // The task's user must be able to read it, regardless of the umask.
   chmodSync(hostsFile, 0o644);
   const version: { Components?: { Name: string }[] } = await docker.version();
   const isPodman = version.Components?.some(({ Name: name }) => name === "Podman Engine") === true;
@@ -62,7 +62,7 @@ async function bestCapabilities(docker: Dockerode, directory: string): Promise<D
   return podmanCapabilities(seccompFile, hostsFile);
 }
 
-/** Any will do, as nothing of it is run; a daemon without images gets an empty one. */
+/** Any image works, because nothing in it is run. A daemon without images gets an empty one. */
 async function anyImage(docker: Dockerode): Promise<string> {
   const [first] = await docker.listImages();
   if (first !== undefined) return first.Id;
@@ -80,14 +80,14 @@ type Trial = {
   readonly signal: AbortSignal;
 };
 
-/** Null: it started, with all that was asked for. */
+/** Returns null if the container started with everything that was requested. */
 async function tryCapabilities(trial: Trial): Promise<string | null> {
   const { docker, host, image, capabilities, signal } = trial;
   const name = `nl-trial-${host.hostKey}`;
   const launch = trialLaunch(host.directory, image);
   const ofImage = { name: image, id: image, user: "", workdir: "", env: [] };
   const plan = { hostKey: host.hostKey, launch, image: ofImage, capabilities };
-  // Without the labels of a task: a sweep must not take it away.
+  // Omit the task labels, so that a sweep does not remove the container.
   const options = { ...containerOptions(plan), name, Labels: { "nl.trial": host.hostKey } };
   await discardQuietly(docker.getContainer(name));
   try {
@@ -105,7 +105,7 @@ async function tryCapabilities(trial: Trial): Promise<string | null> {
   }
 }
 
-/** Its command is missing, which the container's init says once it runs: so the start has worked. */
+/** The command does not exist. The container's init reports that, which proves that it started. */
 const trialLaunch = (directory: string, image: string): TaskLaunch => ({
   attemptId: "trialtrial00.1" as AttemptId,
   fence: 0,

@@ -1,4 +1,4 @@
-/** People look up every few seconds, and each word travels through the cluster's log. */
+/** Users check only every few seconds, and each update is written to the Raft log. */
 const TELL_MILLIS = 5000;
 
 const MEGABYTE = 1_000_000;
@@ -10,16 +10,16 @@ type Item = {
   readonly progressDetail?: { readonly current?: number; readonly total?: number };
 };
 
-/** Reads what a daemon says while it pulls an image: a line of JSON for each step of each layer. */
+/** Parses the progress of an image pull: one line of JSON for each step of each layer. */
 export class PullProgress {
   readonly #onProgress: (startProgress: string) => void;
   readonly #layers = new Map<string, { readonly current: number; readonly total: number }>();
   #rest = "";
   #toldAt: number;
-  /** Why it failed; the answer had begun as a success. Null: it has not. */
+  /** An error reported after the response began as a success, or null. */
   fault: string | null = null;
 
-  /** `startProgress`: "40 %", or "12 MB" of a registry that does not say how much there is. */
+  /** `startProgress` gets "40 %", or "12 MB" if the registry does not report the total size. */
   constructor(onProgress: (startProgress: string) => void, startedAt = performance.now()) {
     this.#onProgress = onProgress;
     this.#toldAt = startedAt;
@@ -34,7 +34,7 @@ export class PullProgress {
   #takeItem({ id = "", status, error, progressDetail }: Item): void {
     if (error !== undefined) this.fault = error;
     const { current = 0, total = 0 } = progressDetail ?? {};
-    // What is unpacked was counted when it came.
+    // Extracted bytes were already counted when they were downloaded.
     if (current === 0 || status === "Extracting") return;
     this.#layers.set(id, { current, total });
     if (performance.now() - this.#toldAt < TELL_MILLIS) return;

@@ -3,8 +3,8 @@ import { ARGUMENT_RULES, type ArgumentRule, CLONE3, ENOSYS } from "../seccomp/se
 import { ALLOWED_CALLS } from "../seccomp/system-calls.ts";
 
 /**
- * The same rules as the process sandbox's, in the words of Docker's `seccomp=` option: the
- * daemon's own default lets io_uring and AF_VSOCK through.
+ * The process sandbox's rules in the format of Docker's `seccomp=` option. The daemon's default
+ * profile allows io_uring and AF_VSOCK.
  */
 export function dockerSeccompProfile(): string {
   return JSON.stringify({
@@ -43,7 +43,7 @@ function allowances(rule: ArgumentRule): readonly Allowance[] {
     case "one-of":
       return rule.test.values.map((value) => allow([{ index, value, op: "SCMP_CMP_EQ" }]));
     case "none-of":
-      // The profile cannot say "neither of these"; a container of ours has no terminal to abuse.
+      // A profile cannot express "neither of these", and our containers have no terminal to abuse.
       return [allow([])];
     case "no-bits":
       return [allow([{ index, value: rule.test.mask, valueTwo: 0, op: "SCMP_CMP_MASKED_EQ" }])];

@@ -22,18 +22,18 @@ type Starting = {
 type Started = {
   readonly container: Dockerode.Container;
   readonly output: ContainerOutput;
-  /** Hands the task its input, until that or the task ends. */
+  /** Forwards the task's input until the input ends or the task exits. */
   readonly feed: (task: RunningTask) => Promise<void>;
 };
 
-/** Throws what the daemon refuses; of what is given up nothing is left. */
+/** Throws if the daemon rejects a request. An aborted start leaves nothing behind. */
 export async function startContainer(starting: Starting): Promise<Result<Started, StartFailure>> {
   const { launch, gate } = starting;
   const abortSignal = gate.signal;
   const created = await createChecked(starting);
   if (!created.ok) return created;
   const container = created.value;
-  // Attached before it starts: not a byte of output is missed.
+  // Attach before starting, so that no output is missed.
   const output = new ContainerOutput(container, launch.onOutput);
   output.read(await attach(container, { stdout: true, stderr: true }, abortSignal));
   const input =
@@ -56,7 +56,7 @@ export async function startContainer(starting: Starting): Promise<Result<Started
   return ok({ container, output, feed });
 }
 
-/** Creates the container, with the isolation that was asked for and a user that the node allows. */
+/** Creates the container with the requested isolation and a user that the node allows. */
 async function createChecked(
   starting: Starting,
 ): Promise<Result<Dockerode.Container, StartFailure>> {
@@ -90,7 +90,7 @@ async function createChecked(
 const refused = (detail: string): Result<never, StartFailure> =>
   err({ kind: "not-started", detail });
 
-/** `signal` gives up the attempt to attach; a stop that comes later must not cut the streams. */
+/** `signal` aborts attaching only. A later stop must not interrupt the streams. */
 async function attach(
   container: Dockerode.Container,
   streams: Dockerode.ContainerAttachOptions,

@@ -4,7 +4,7 @@ import type { OutputStream } from "../task-driver.ts";
 const HEADER_BYTES = 8;
 const STDERR = 2;
 
-/** Hands over what a container writes, as fast as it is taken and the flood gate allows. */
+/** Delivers a container's output as fast as the consumer and the output throttle allow. */
 export function readStream(
   stream: NodeJS.ReadableStream,
   onOutput: (stream: OutputStream, bytes: Uint8Array) => void | Promise<void>,
@@ -15,7 +15,7 @@ export function readStream(
     if (room !== undefined) rooms.push(room);
   });
   const gate = new OutputThrottle();
-  // A connection that breaks has ended; whoever waits for its end is told by `close`.
+  // A broken connection counts as ended, and `close` reports that.
   stream.on("error", () => undefined);
   stream.on("data", (bytes: Buffer) => {
     take(bytes);
@@ -28,8 +28,8 @@ export function readStream(
 }
 
 /**
- * Takes Docker's multiplexed stream apart: each frame has a header of 8 bytes, of which the first
- * is the stream and the last four the length (big-endian). Frames may be cut anywhere.
+ * Splits Docker's multiplexed stream. Each frame has an 8-byte header: the first byte is the
+ * stream and the last four are the length (big-endian). Chunks may end anywhere in a frame.
  */
 export function demultiplexer(
   onOutput: (stream: OutputStream, bytes: Uint8Array) => void,

@@ -10,7 +10,7 @@ import type { DaemonLife } from "./watch.ts";
 /** The daemon closes the stream with the container; a broken connection must not hang us. */
 const STREAM_END_MILLIS = 5000;
 const RETRY_MILLIS = 1000;
-/** A busy daemon tells of a container's end seconds after that of its output. */
+/** A busy daemon reports a container's exit seconds after the end of its output. */
 const LATE_END_MILLIS = 10_000;
 
 type Parts = {
@@ -18,11 +18,11 @@ type Parts = {
   readonly life: () => DaemonLife;
   readonly output: ContainerOutput;
   readonly outputAtLeast: boolean;
-  /** The daemon was away until now: what has ended by now may have been stopped with it. */
+  /** The daemon was unavailable until now, so an exited container may have been stopped with it. */
   readonly wasAway: boolean;
 };
 
-/** A container that was started, as the task that runs in it. */
+/** Wraps a started container as a running task. */
 export function containerTask(parts: Parts): RunningTask {
   const { container, outputAtLeast } = parts;
   const exited = async (): Promise<TaskExit> => {
@@ -44,8 +44,8 @@ export function containerTask(parts: Parts): RunningTask {
 }
 
 /**
- * A stream that ends long before its container was cut, with the daemon or the way to it. Where some
- * output might come twice, that must be certain.
+ * A stream that ends long before its container was interrupted by a daemon or network failure. If
+ * resuming could duplicate output, the interruption must be certain.
  */
 async function readToEnd({ output }: Parts, exiting: Promise<TaskExit>): Promise<void> {
   for (;;) {
@@ -55,15 +55,15 @@ async function readToEnd({ output }: Parts, exiting: Promise<TaskExit>): Promise
     try {
       await output.resume();
     } catch {
-      // The daemon is still away, or the container is gone: then its exit is told soon.
+      // The daemon is still unavailable, or the container is gone and its exit is reported soon.
     }
   }
 }
 
 /**
- * Waits for the end, however often the daemon is restarted meanwhile. One that is stopped ends its
- * containers, unless it was told to leave them (`live-restore`): what has ended while it was away has
- * a code that says nothing of the task.
+ * Waits for the container to exit, across daemon restarts. A daemon that shuts down stops its
+ * containers unless `live-restore` is set, so the exit code of a container that exited during the
+ * outage says nothing about the task.
  */
 async function exitOf(parts: Parts): Promise<TaskExit> {
   let { wasAway } = parts;
@@ -80,7 +80,7 @@ async function exitOf(parts: Parts): Promise<TaskExit> {
   }
 }
 
-/** Null: it runs on. */
+/** Returns null if the container is still running. */
 async function nextLook(parts: Parts, wasAway: boolean): Promise<TaskExit | null> {
   const life = parts.life();
   if (!wasAway) await mayHaveEnded(parts, life);
@@ -90,7 +90,7 @@ async function nextLook(parts: Parts, wasAway: boolean): Promise<TaskExit | null
   return null;
 }
 
-/** An answer that is cut in its middle never comes to its end: but then the output ends, too. */
+/** A response that is interrupted midway never ends, but the output stream ends in that case. */
 const mayHaveEnded = ({ container, output }: Parts, life: DaemonLife): Promise<unknown> =>
   Promise.race([
     life.ended,
@@ -126,12 +126,12 @@ async function end(container: Dockerode.Container, name: "SIGTERM" | "SIGKILL"):
     await container.kill({ signal: name });
     return true;
   } catch (error) {
-    // Not running, or gone: it had ended. No daemon: nobody knows, so whoever waits decides.
+    // Stopped or gone means that it had exited. Without a daemon, the pending wait decides.
     return !isAlreadySo(error);
   }
 }
 
-/** The first process of a container passes signals on, but for the two that nobody can catch. */
+/** A container's init process forwards all signals except the two that cannot be caught. */
 async function signal(container: Dockerode.Container, name: TaskSignal): Promise<boolean> {
   try {
     if (name === "STOP" || name === "CONT") return await pause(container, name === "STOP");
@@ -143,7 +143,7 @@ async function signal(container: Dockerode.Container, name: TaskSignal): Promise
   }
 }
 
-/** The daemon refuses what is so already. */
+/** The daemon rejects the request if the container is already in that state. */
 async function pause(container: Dockerode.Container, wanted: boolean): Promise<boolean> {
   const { Running: runs, Paused: isPaused } = (await container.inspect()).State;
   if (!runs && !isPaused) return false;

@@ -1,6 +1,6 @@
 import type { ContainerCreateOptions, ContainerInspectInfo } from "dockerode";
 
-/** What the daemon made of the request, where it is weaker than asked; empty = nothing. */
+/** Lists where the created container is less isolated than requested. */
 export function unenforcedLimits(
   container: ContainerInspectInfo,
   { User: user, HostConfig: wanted = {} }: ContainerCreateOptions,
@@ -29,6 +29,6 @@ const sizeOf = (list: readonly unknown[] | null | undefined): number => (list ??
 const isFilter = (option: string): boolean =>
   option.startsWith("seccomp=") && option !== "seccomp=unconfined";
 
-/** Podman names each that it would have given. */
+/** Podman lists each capability that it would have granted by default. */
 const dropsAll = (dropped: readonly string[], added: readonly string[]): boolean =>
   added.length === 0 && dropped.some((name) => /^(ALL|(CAP_)?CHOWN)$/.test(name));

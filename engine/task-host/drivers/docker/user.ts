@@ -12,19 +12,19 @@ const LINKS_MAX = 5;
 const PASSWD_BYTES_MAX = 1024 * 1024;
 const TAR_BLOCK_BYTES = 512;
 
-/** In Docker's words. An image that would run as root runs as nobody. */
+/** The user in Docker's syntax. An image that would run as root runs as nobody. */
 export function chosenUser({ spec, uid, gid }: TaskLaunch, ofImage: string): string {
   if (spec.user !== "") return spec.user;
   return ofImage === "" || isRoot(ofImage) ? `${uid}:${gid}` : ofImage;
 }
 
-/** As Docker reads numbers: `00` and `+0` are root, too. */
+/** Docker also parses `00` and `+0` as root. */
 const isRoot = (user: string): boolean => /^(root|[+-]?0+)(:|$)/.test(user);
 
 /** The account files of an image. */
 type Accounts = { readonly passwd: string; readonly group: string };
 
-/** The accounts of images, by image id. Every name there, even a number, may stand for root. */
+/** Caches the accounts of images by image ID. Any name in them, even a number, may map to root. */
 export class ImageUsers {
   readonly #known = new Map<string, Accounts>();
 
@@ -32,7 +32,7 @@ export class ImageUsers {
     return this.#known.has(imageId);
   }
 
-  /** `container` must have no mounts of a job: they could show other files than the daemon reads. */
+  /** `container` must have no job mounts, which could hide the files that the daemon reads. */
   async accounts(
     container: Dockerode.Container,
     imageId: string,
@@ -52,8 +52,8 @@ export class ImageUsers {
 }
 
 /**
- * The user to give to Docker in place of `user`. Where the node does not allow root and Docker would
- * add group 0 by itself, as it does for a uid that the image does not know, another group is named.
+ * The user to pass to Docker instead of `user`. If the node does not allow root and Docker would
+ * add group 0, as it does for a uid that the image does not know, another group is specified.
  */
 export function allowedUser(
   user: string,
@@ -88,7 +88,7 @@ function withoutGroupZero(
   const isMember = rowsOf(group).some(
     ([, , id, members = ""]) => idOf(id) === 0 && members.split(",").includes(account),
   );
-  // With a named group Docker adds no supplementary ones.
+  // With an explicit group, Docker adds no supplementary groups.
   return ok(isMember ? `${name}:${gid}` : name);
 }
 
@@ -114,21 +114,21 @@ const rowsOf = (file: string): readonly (readonly string[])[] =>
 
 const isNumber = (text: string): boolean => /^\+?\d+$/.test(text);
 
-/** The first line with that name or id counts, as for runc. */
+/** The first line with that name or ID wins, as in runc. */
 const rowOf = (file: string, name: string): readonly string[] | undefined =>
   rowsOf(file).find(([own, , id]) => own === name || (isNumber(name) && idOf(id) === Number(name)));
 
-/** What is no number is 0, as for runc. */
+/** A non-numeric ID is 0, as in runc. */
 const idOf = (field = ""): number => (isNumber(field) ? Number(field) : 0);
 
-/** Null: the file has no such name. */
+/** Returns null if the file has no such name. */
 function idIn(file: string, name: string): number | null {
   const row = rowOf(file, name);
   if (row !== undefined) return idOf(row[2]);
   return isNumber(name) ? Number(name) : null;
 }
 
-/** A file of a container that does not run yet; empty = there is none, null = it is not to be read. */
+/** Reads a file of a container that has not started. Empty if missing, null if unreadable. */
 async function readText(container: Dockerode.Container, path: string): Promise<string | null> {
   let place = path;
   for (let link = 0; link < LINKS_MAX; link += 1) {
@@ -143,7 +143,7 @@ async function readText(container: Dockerode.Container, path: string): Promise<s
 
 type Entry = { readonly text: string; readonly linkTo: string };
 
-/** Comes as a tar of one entry; of one that is too large the rest is not fetched. */
+/** The file arrives as a tar with one entry. An oversized file is not fetched completely. */
 async function readEntry(
   container: Dockerode.Container,
   path: string,

@@ -1,17 +1,17 @@
 import type Dockerode from "dockerode";
 import { statusOf } from "./failure.ts";
 
-/** From one start of the daemon to its end. */
+/** The lifetime of one daemon process. */
 export type DaemonLife = { hasEnded: boolean; readonly ended: Promise<void> };
 
 /**
- * Notices that a daemon has gone, also when no call fails: where systemd holds the socket, callers
- * wait while it is started anew, and the next one answers them as if nothing had been.
+ * Detects a daemon restart even if no call fails. With systemd socket activation, calls block
+ * during the restart and the new daemon answers them as if nothing had happened.
  */
 export class DaemonWatch {
   #life: DaemonLife | null = null;
 
-  /** That of now. */
+  /** The current lifetime. */
   life(docker: Dockerode): DaemonLife {
     if (this.#life === null || this.#life.hasEnded) {
       const life = { hasEnded: false, ended: untilGone(docker) };
@@ -24,7 +24,7 @@ export class DaemonWatch {
   }
 }
 
-/** The stream of events lasts as long as the daemon; of this kind there are next to none. */
+/** The event stream lasts as long as the daemon. Events of this type are very rare. */
 async function untilGone(docker: Dockerode): Promise<void> {
   try {
     const stream = await docker.getEvents({ filters: { type: ["daemon"] } });
@@ -33,7 +33,7 @@ async function untilGone(docker: Dockerode): Promise<void> {
       stream.resume();
     });
   } catch (error) {
-    // It is there, and does not tell: then only failed calls say that it has gone.
+    // The daemon is up but sends no events, so only failed calls can reveal a restart.
     if (statusOf(error) !== null) await new Promise<never>(() => undefined);
   }
 }

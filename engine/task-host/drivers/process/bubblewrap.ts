@@ -30,8 +30,8 @@ const FILTER_FD = FIRST_SANDBOX_FD;
 const HOME = "/tmp";
 
 /**
- * bubblewrap: namespaces without a daemon, about 12 ms a task. Root makes them as root and gives that
- * up inside (ADR-0018); anybody else needs a user namespace for it.
+ * bubblewrap provides namespaces without a daemon, in about 12 ms per task. Root creates them as
+ * root and drops its privileges inside (ADR-0018); other users need a user namespace.
  */
 export function bubblewrapSandbox(hostDirectory: string): Sandbox {
   return {
@@ -56,7 +56,8 @@ export function bubblewrapSandbox(hostDirectory: string): Sandbox {
       return {
         argv: [
           ...["setpriv", "--pdeathsig=KILL", ...place.argv],
-          // Else the terminal belongs to a process that the program cannot see, and a shell trips over that.
+          // Otherwise the terminal belongs to a process invisible to the command, which breaks
+          // shells.
           ...(hasTerminal && isRoot() ? ["setsid", "--ctty"] : []),
           ...again(launch),
         ],
@@ -79,7 +80,7 @@ function enter(launch: TaskLaunch, filter: number): Result<SandboxEntry, string>
       ...files(launch),
       "--",
       ...(isRoot() ? [...openDirectories(), "setpriv", ...becomeUser(launch), ...GIVE_UP] : []),
-      // Processes are counted per user and user namespace: only who has one can be limited so.
+      // Processes are counted per user and user namespace, so this limit needs a user namespace.
       ...mainProgram(
         launch,
         HOME,
@@ -93,7 +94,9 @@ function enter(launch: TaskLaunch, filter: number): Result<SandboxEntry, string>
   });
 }
 
-/** Only bubblewrap sets the filter: it finds the place as it is, and is left with the task's own rights. */
+/**
+ * Only bubblewrap can set the filter. It reuses the existing sandbox, with the task's privileges.
+ */
 const again = (launch: TaskLaunch): readonly string[] => [
   ...["bwrap", ...(isRoot() ? AS_ROOT : asUser(launch)), "--dev-bind", "/", "/"],
   ...["--die-with-parent", "--seccomp", `${FILTER_FD}`, "--"],
@@ -101,7 +104,7 @@ const again = (launch: TaskLaunch): readonly string[] => [
   ...mainProgram(launch, HOME, isRoot() ? verifyIds(launch) : ""),
 ];
 
-/** What `setpriv` needs to become the task's user. Until then only programs of the machine run. */
+/** The capabilities that `setpriv` needs to switch user. Only host programs run before that. */
 const AS_ROOT = [
   ...["--cap-drop", "ALL", "--cap-add", "CAP_SETUID", "--cap-add", "CAP_SETGID"],
   ...["--cap-add", "CAP_SETPCAP"],
@@ -125,7 +128,7 @@ function files(launch: TaskLaunch): readonly string[] {
     ),
     ...["--dir", "/etc", ...SYSTEM_FILES.flatMap((path) => ["--ro-bind-try", path, path])],
     ...ownSystemFiles(launch).flatMap(bind),
-    // The kernel's settings belong to root, also where it has no capability left.
+    // Root owns the kernel settings and could write them even without capabilities.
     ...["--proc", "/proc", ...(isRoot() ? ["--ro-bind", "/proc/sys", "/proc/sys"] : [])],
     ...[
       "--dev",
@@ -135,7 +138,7 @@ function files(launch: TaskLaunch): readonly string[] {
       "/dev",
     ],
     ...directoryInMemory("/tmp", tmpBytesOf(launch.spec)),
-    // Those that bubblewrap makes by itself are closed to the task.
+    // Parent directories that bubblewrap creates implicitly are inaccessible to the task.
     ...parentsOf(launch.mounts).flatMap((path) => ["--dir", path]),
     ...launch.mounts.flatMap(bind),
     ...["--remount-ro", "/"],
@@ -160,13 +163,15 @@ const directoryInMemory = (path: string, bytes: number): readonly string[] => [
   ...["--tmpfs", path],
 ];
 
-/** Where bubblewrap cannot, root lets the task's user into these; the job's memory bounds them. */
+/**
+ * If bubblewrap cannot, root opens these to the task's user. The job's memory limit bounds them.
+ */
 const openDirectories = (): readonly string[] =>
   knowsSizes() ? [] : ["/bin/sh", "-c", 'chmod 1777 /tmp /dev/shm && exec "$@"', "nl"];
 
 let help: string | null = null;
 
-/** Since version 0.6; systems that are kept for ten years have older ones. */
+/** Supported since version 0.6. Long-term support distributions ship older versions. */
 function knowsSizes(): boolean {
   help ??= Bun.spawnSync(["bwrap", "--help"], { env: { PATH: SYSTEM_PATH } }).stdout.toString();
   return help.includes("--size ") && help.includes("--perms ");

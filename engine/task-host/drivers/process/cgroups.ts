@@ -6,17 +6,17 @@ import { sendSignal } from "./process-table.ts";
 
 /** The limits of one task, enforced by the kernel. */
 export type TaskCgroup = {
-  /** A process limits itself, and all that it starts, by writing its id into each of these. */
+  /** A process joins the cgroup, with all its descendants, by writing its pid to each file. */
   readonly joinFiles: readonly string[];
-  /** Processes in it now, children that left their session included. */
+  /** The current members, including children that left their session. */
   processes(): readonly number[];
   kill(): void;
   usage(): { readonly oomKills: number; readonly peakMemoryBytes: number };
-  /** Waits a moment until it is empty; what stays is swept by the next host. */
+  /** Waits briefly for the cgroup to empty. The next host sweeps any that remain. */
   remove(): Promise<void>;
 };
 
-/** The host's own, beside those of its tasks. */
+/** The host's own cgroup, a sibling of its tasks' cgroups. */
 export const HOST_CGROUP = "host";
 
 const CPU_PERIOD_MICROS = 100_000;
@@ -24,7 +24,7 @@ const MEMORY_MINIMUM_BYTES = 4 * 1024 * 1024;
 /** The sandbox's own processes: the one outside and the first one inside. */
 const SANDBOX_PIDS = 4;
 
-/** Ended processes leave their cgroup a moment after their parent has heard of it. */
+/** An exited process leaves its cgroup shortly after its parent is notified. */
 const REMOVE_ROUNDS_MAX = 50;
 const REMOVE_PAUSE_MILLIS = 20;
 
@@ -43,7 +43,7 @@ export class Cgroups {
     this.limits = ["memory", "cpu", "pids"];
   }
 
-  /** Null: this process may not make cgroups here (not root, or a container that forbids it). */
+  /** Returns null if this process cannot create cgroups (not root, or a restricted container). */
   static open(hostKey: string, root = "/sys/fs/cgroup"): Cgroups | null {
     try {
       if (existsSync(join(root, "cgroup.controllers"))) {
@@ -59,7 +59,7 @@ export class Cgroups {
     }
   }
 
-  /** Throws when the kernel refuses a limit: a task never runs with fewer limits than announced. */
+  /** Throws if the kernel rejects a limit: a task never runs with fewer limits than announced. */
   create(name: string, resources: Resources): TaskCgroup {
     const directories = this.#directoriesOf(name);
     for (const directory of directories) mkdirSync(directory, { recursive: true });
@@ -71,7 +71,7 @@ export class Cgroups {
     return this.#handle(directories);
   }
 
-  /** The cgroup of a task started by a host before this one; null when there is none. */
+  /** The cgroup of a task that a previous host started, or null. */
   find(name: string): TaskCgroup | null {
     const directories = this.#directoriesOf(name);
     return directories.some((directory) => existsSync(directory))
@@ -85,7 +85,7 @@ export class Cgroups {
     return directories.filter((name) => name !== HOST_CGROUP);
   }
 
-  /** Those of this host, when it has no tasks. */
+  /** Removes this host's cgroups. Call it only when there are no tasks. */
   removeAll(): Promise<void> {
     return removeAll(this.#parents);
   }
@@ -94,7 +94,7 @@ export class Cgroups {
     return this.#parents.map((parent) => join(parent, name));
   }
 
-  /** Position of the controller among the directories, file, value. */
+  /** Each setting is the index of the controller's directory, a file and a value. */
   #settings(resources: Resources): readonly (readonly [number, string, string])[] {
     const memory = `${Math.max(resources.memoryBytes, MEMORY_MINIMUM_BYTES)}`;
     const quota = `${Math.max(1000, Math.round((resources.cpuMillis * CPU_PERIOD_MICROS) / 1000))}`;
@@ -138,7 +138,7 @@ export class Cgroups {
   }
 }
 
-/** Controllers have to be handed down from level to level, and only leaves hold processes. */
+/** Controllers must be enabled at every level, and only leaves can hold processes. */
 function openUnified(root: string, hostKey: string): string {
   const parent = join(root, "nl", hostKey);
   mkdirSync(parent, { recursive: true });

@@ -9,11 +9,11 @@ type ExecTarget = {
   readonly sandbox: Sandbox;
   readonly launch: TaskLaunch;
   readonly cgroup: TaskCgroup | null;
-  /** Of the task itself; null: it has ended. */
+  /** The pid of the task's main process, or null if it has exited. */
   readonly mainPid: number | null;
 };
 
-/** Runs a program in the place of a task that runs as a process of this machine. */
+/** Runs a command inside the sandbox of a process task. */
 export async function execInTask(
   { sandbox, launch, cgroup, mainPid }: ExecTarget,
   { command, terminal, ...streams }: ExecLaunch,
@@ -38,7 +38,7 @@ export async function execInTask(
   });
 }
 
-/** Within the limits of the task, whose other processes are none of the program's. */
+/** The command shares the task's limits, but does not own the task's other processes. */
 const joining = (cgroup: TaskCgroup | null): TaskCgroup => ({
   joinFiles: cgroup?.joinFiles ?? [],
   processes: () => [],

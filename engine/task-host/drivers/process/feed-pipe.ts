@@ -1,25 +1,26 @@
 import { closeSync, constants, openSync, writeSync } from "node:fs";
 
-/** A task that does not read is asked again after this, and ever less often. */
+/** The initial delay before writing to a full pipe again. It increases with each retry. */
 const POLL_MILLIS = 1;
 const POLL_MILLIS_MAX = 32;
 
 /**
- * Writes `input` into a pipe as fast as it is read, and closes it at the end of either. Takes `fd` over.
- * The kernel's buffer is all that is ahead of the reader.
+ * Writes `input` to a pipe as fast as it is read, and closes the pipe when either side ends. Takes
+ * ownership of `fd`. Only the kernel's buffer is ahead of the reader.
  */
 export async function feedPipe(
   fd: number,
   input: AsyncIterable<Uint8Array>,
   readerEnded: Promise<unknown>,
 ): Promise<void> {
-  // Opened anew, only this end does not wait: the task's end has to.
+  // Reopen the pipe so that only this end is non-blocking. The task's end must block.
   const pipe = openSync(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_NONBLOCK);
   closeSync(fd);
   const chunks = input[Symbol.asyncIterator]();
   try {
     for (;;) {
-      // The result of a race is kept until its last runner is in, here the end of the task: no chunk may be one.
+      // A race retains its result until all its promises settle, here until the task exits. So
+      // chunks must not be the result.
       const arrived: Uint8Array[] = [];
       const next = chunks.next().then(({ done, value }) => {
         if (!done) arrived.push(value);
@@ -29,14 +30,14 @@ export async function feedPipe(
       if (chunk === undefined || !(await writeAll(pipe, chunk))) break;
     }
   } catch {
-    // The source broke: for the task that is the end of its input.
+    // The source failed, which the task sees as the end of its input.
   } finally {
     closeSync(pipe);
     void chunks.return?.().catch(() => undefined);
   }
 }
 
-/** False: nobody reads any more. */
+/** Returns false if the pipe has no reader. */
 async function writeAll(pipe: number, bytes: Uint8Array): Promise<boolean> {
   let pause = POLL_MILLIS;
   for (let from = 0; from < bytes.length; ) {
@@ -49,7 +50,7 @@ async function writeAll(pipe: number, bytes: Uint8Array): Promise<boolean> {
   return true;
 }
 
-/** Zero: the pipe is full. Null: it has no reader. */
+/** Returns 0 if the pipe is full, and null if it has no reader. */
 function writeSome(pipe: number, bytes: Uint8Array): number | null {
   try {
     return writeSync(pipe, bytes);

@@ -18,20 +18,20 @@ import { ProcessTree } from "./process-tree.ts";
 import { type PipeReader, readPipe } from "./read-pipe.ts";
 import { giveToTask, marksOf, type Sandbox, type SandboxEntry } from "./sandbox.ts";
 
-/** What a sandbox that could not be entered said about it, at most. */
+/** Maximum length of the error output kept from a sandbox that failed to start. */
 const COMPLAINT_BYTES_MAX = 2000;
 
 /**
- * For the last output of a task whose processes are gone: only a pipe held elsewhere is silent for so long.
- * On a machine that is very busy the last megabyte takes longer, chunk by chunk.
+ * Timeouts for the last output of an exited task. Only a pipe that is held open elsewhere stays
+ * idle this long. On a very busy machine the last megabyte takes longer, chunk by chunk.
  */
 const OF_PIPES = { silentSeconds: 5, seconds: 120 };
-/** What is left in the background may hold a terminal for days, and nobody waits for its words. */
+/** A background process may hold a terminal open for days, and its output is not needed. */
 const OF_TERMINAL = { silentSeconds: 1, seconds: 3 };
 
 /**
- * For a sandbox that is being entered when its start is given up: it makes processes all the time, and
- * one that is made while the others are ended would be left. Longer than any takes that does not hang.
+ * How long an aborted start waits for the sandbox setup to finish. Setup keeps creating processes,
+ * and one created during the kill would survive. Only a hung setup takes this long.
  */
 const ENTRY_MILLIS = 1000;
 
@@ -41,22 +41,22 @@ type Start = {
   readonly sandbox: Sandbox;
   readonly launch: TaskLaunch;
   readonly cgroup: TaskCgroup | null;
-  /** Gives up a sandbox that is not entered yet: nothing of it is left then. */
+  /** Aborts a sandbox that is still being set up, leaving nothing behind. */
   readonly signal: AbortSignal;
-  /** In place of pipes. */
+  /** Use a terminal instead of pipes. */
   readonly terminal?: TerminalSize | null;
 };
 
-/** As the driver that started it knows it. */
+/** A running task, with the details that its driver needs. */
 export type LaunchedProcess = Omit<RunningTask, "open"> & {
-  /** The command's own process, as this machine knows it; null: it has ended. */
+  /** The host pid of the command's main process, or null if it has exited. */
   readonly mainPid: () => number | null;
   readonly resize: (size: TerminalSize) => void;
 };
 
 /**
- * Starts a sandbox and the task's command in it. Resolves when the command is about to run: what
- * was written until then is the sandbox's own complaint and no output.
+ * Starts a sandbox and the task's command in it. Resolves when the command is about to run.
+ * Anything written before that is an error message from the sandbox, not task output.
  */
 export async function launchProcess(start: Start): Promise<Result<LaunchedProcess, StartFailure>> {
   const entry = start.sandbox.enter(start.launch);
@@ -78,7 +78,7 @@ export async function launchProcess(start: Start): Promise<Result<LaunchedProces
   return err({ kind: "not-started", detail });
 }
 
-/** The command may have begun at the moment in which the start was given up. */
+/** The command may have started just as the start was aborted. */
 async function unlessAborted(
   { signal }: Start,
   running: LaunchedProcess,
@@ -89,10 +89,10 @@ async function unlessAborted(
   return ABORTED;
 }
 
-/** A mount or a limit may hang, and nobody else would end what waits for it. */
+/** A mount or a limit may hang, and nothing else would kill the blocked process. */
 async function entered(start: Start, { child, mainPid }: Spawned): Promise<number | null> {
   const { signal, launch, cgroup } = start;
-  // Its namespaces may not stand yet, so each process is ended by itself.
+  // The namespaces may not exist yet, so kill each process individually.
   const marks = marksOf(launch.env);
   const tree = new ProcessTree({
     rootPid: child.pid,
@@ -116,7 +116,7 @@ async function entered(start: Start, { child, mainPid }: Spawned): Promise<numbe
 
 type Spawned = {
   readonly child: Bun.Subprocess;
-  /** The command's process id as it sees itself; null when the sandbox was not entered. */
+  /** The command's pid inside the sandbox, or null if the setup failed. */
   readonly mainPid: Promise<number | null>;
   readonly complaint: () => string;
   readonly outputEnded: () => Promise<void>;
@@ -141,14 +141,14 @@ function spawn(entry: SandboxEntry, start: Start): Result<Spawned, StartFailure>
   } catch (error) {
     for (const { readFd } of [stdout, stderr, status]) closeSync(readFd);
     input.feed(Promise.resolve());
-    // Too many processes, too little memory: the machine's fault, whatever the job is.
+    // Too many processes or too little memory is a node failure, not a job failure.
     return err({ kind: "aborted", detail: `cannot start the task's process: ${String(error)}` });
   } finally {
     for (const fd of given) closeSync(fd);
   }
 }
 
-/** The command finds a terminal of its own; what it shows is its stdout. */
+/** Gives the command its own terminal, whose output is reported as stdout. */
 function spawnOn(
   { columns: cols, rows }: TerminalSize,
   entry: SandboxEntry,
@@ -182,7 +182,7 @@ function spawnOn(
     void ended.then(() => terminal.close());
     const reader = { ended, isHeld: () => false, bytes: () => bytes, cancel: end };
     const mainPid = releasing(early, readStatus(status.readFd));
-    // Ctrl-C is for the command, and would end the sandbox before it.
+    // Delay the input: an early Ctrl-C would kill the sandbox instead of the command.
     void mainPid.then(() => typeInto(terminal, stdin, flushed));
     return ok({
       child,
@@ -201,7 +201,7 @@ function spawnOn(
   }
 }
 
-/** Piece by chunk: a terminal takes all that it is given, and holds what nobody reads. */
+/** Writes in small chunks, because a terminal accepts all input and buffers what is not read. */
 async function typeInto(
   terminal: Bun.Terminal,
   stdin: AsyncIterable<Uint8Array> | null,
@@ -215,12 +215,12 @@ async function typeInto(
   }
 }
 
-/** Who fills the pipe sleeps until there is room again: the task is to have work for that long. */
+/** The writer sleeps while the pipe is full. The buffer must keep the task busy for that long. */
 const INPUT_PIPE_BYTES = 512 * 1024;
 
 type Input = {
   readonly readFd: number;
-  /** Until the task has ended; to be called once. */
+  /** Feeds input until the task exits. Call it only once. */
   readonly feed: (ended: Promise<unknown>) => void;
 };
 
@@ -233,17 +233,17 @@ function openInput(launch: TaskLaunch): Input {
   return { readFd, feed: (ended) => void feedPipe(writeFd, stdin, ended) };
 }
 
-/** The task may open it anew, as `/dev/stderr`: then its user matters. */
+/** The task may reopen the pipe as `/dev/stderr`, so its user must have access. */
 function taskPipe(launch: TaskLaunch): ReturnType<typeof createPipe> {
   const pipe = createPipe();
   giveToTask(pipe.writeFd, launch);
   return pipe;
 }
 
-/** Joins its cgroups before anything else, so that nothing the task does is outside of them. */
+/** Joins the cgroups first, so that everything the task does happens inside them. */
 function limited(argv: readonly string[], cgroup: TaskCgroup | null): readonly string[] {
   const join = 'while [ "$1" != -- ]; do echo $$ >"$1" || exit 1; shift; done; shift; ';
-  // Where memory is short, the kernel is to end tasks before it ends nl.
+  // When memory is short, the kernel should kill tasks before nl.
   const first = "echo 500 >/proc/self/oom_score_adj 2>/dev/null; ";
   const script = `${join}${first}umask 022; ulimit -c 0; ulimit -n 1024 2>/dev/null; exec "$@"`;
   return ["/bin/sh", "-c", script, "nl", ...(cgroup?.joinFiles ?? []), "--", ...argv];
@@ -275,7 +275,7 @@ async function releasing(
   return pid;
 }
 
-/** The one line that the innermost step writes; null when the pipe ends without it. */
+/** Reads the status line of the innermost step. Returns null if the pipe closes without one. */
 function readStatus(fd: number): Promise<number | null> {
   let told = "";
   return new Promise((resolve) => {
@@ -287,13 +287,13 @@ function readStatus(fd: number): Promise<number | null> {
   });
 }
 
-/** What a log says last; empty = nothing, or there is none. */
+/** The last line of a log, or an empty string if there is none. */
 function lastOf(logFile: string): string {
   if (logFile === "" || !existsSync(logFile)) return "";
   return readFileSync(logFile, "utf8").trim().slice(-COMPLAINT_BYTES_MAX);
 }
 
-/** The time in which the taker of the output has no room does not count. */
+/** Time spent under backpressure does not count towards the timeout. */
 async function drained(readers: readonly PipeReader[], most = OF_PIPES): Promise<void> {
   let [seconds, silentSeconds, before] = [0, 0, -1];
   const timer = setInterval(() => {
@@ -319,7 +319,7 @@ function runningTask(start: Start, spawned: Spawned, mainPid: number): LaunchedP
     marks: marksOf(launch.env),
     cgroup,
   });
-  // From then on its process id may be given to somebody else; what is left of it ends below.
+  // After the exit the pid may be reused. Remaining processes are killed below.
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
   const exited = async (): Promise<TaskExit> => {
     await child.exited;

@@ -6,15 +6,15 @@ import { hasMemoryDirectory, MEMORY_DIRECTORY } from "../../files/memory-directo
 import type { TaskLaunch } from "../task-driver.ts";
 import { giveToTask, MARKS, type SandboxEntry, STATUS_FD, SYSTEM_PATH } from "./sandbox.ts";
 
-/** The job's environment, given to the innermost shell as the first of the entry's files. */
+/** The job's environment, passed to the innermost shell as the first extra file descriptor. */
 const ENVIRONMENT_FD = STATUS_FD + 1;
-/** The first file that a sandbox has for itself. */
+/** The first file descriptor that a sandbox can use. */
 export const FIRST_SANDBOX_FD = ENVIRONMENT_FD + 1;
 
 /**
- * The innermost step, already as the task's user: goes to the job's directory, takes its environment,
- * says by its process id that the sandbox stands, then becomes the command. A command that is missing
- * ends with 127, one that cannot be executed with 126, as in a shell.
+ * The innermost step, which runs as the task's user. It changes to the job's directory, loads the
+ * environment, writes its pid to signal that the sandbox is ready, then execs the command. As in a
+ * shell, a missing command exits with 127 and a non-executable one with 126.
  */
 export function mainProgram(launch: TaskLaunch, home: string, before: string): readonly string[] {
   const { entrypoint, command, workdir } = launch.spec;
@@ -43,15 +43,15 @@ export const verifyIds = ({ uid, gid }: Pick<TaskLaunch, "uid" | "gid">): string
 ) || { echo "the process did not become user ${uid}:${gid}" >&2; exit 1; }
 `;
 
-/** The innermost limit on processes, for machines without cgroups: shells spell it differently. */
+/** The innermost process limit, for machines without cgroups. The option differs between shells. */
 export const limitProcesses = (count: number): string =>
   `ulimit -u ${count} 2>/dev/null || ulimit -p ${count} 2>/dev/null; `;
 
 /**
- * The job's environment reaches nothing that runs before the command: there it could name libraries to
- * a program of root's. In the arguments everybody on the machine could read it, so it is a file,
- * gone from its directory at once, and in memory: it may hold secrets. Only names that no shell can export
- * do stand there for a moment, and no secret may have one.
+ * Passes the job's environment in an unlinked in-memory file. Programs that run before the command
+ * must not get it, because it could make them load libraries as root. Arguments are visible to all
+ * users of the machine, and it may contain secrets. Only variables whose names a shell cannot
+ * export appear briefly in arguments, and a secret cannot have such a name.
  */
 export function openEnvironment(launch: TaskLaunch, home: string): number {
   const env = { PATH: SYSTEM_PATH, HOME: home, ...launch.env };
@@ -62,7 +62,7 @@ export function openEnvironment(launch: TaskLaunch, home: string): number {
   const others = given.filter(([name]) => !isShellName(name));
   if (others.length > 0) {
     const words = others.map(([name, value]) => quoted(`${name}=${value}`)).join(" ");
-    // The shell reads this in its own place, so these words come before the command that it becomes.
+    // The shell sources this file, so these arguments are prepended to the command that it execs.
     lines.push(`set -- /usr/bin/env ${words} "$@"\n`);
   }
   const directory = hasMemoryDirectory() ? MEMORY_DIRECTORY : launch.directory;
@@ -71,17 +71,17 @@ export function openEnvironment(launch: TaskLaunch, home: string): number {
   return fd;
 }
 
-/** One word for a shell. */
+/** Quotes a string as one shell word. */
 export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** Of the sandbox's own programs, who pass it on: by its marks they are found from the start. */
+/** The environment of the sandbox's own programs. Its markers identify them from the start. */
 export function entryEnvironment({ env }: TaskLaunch): SandboxEntry["env"] {
   const names = Object.keys(env).filter((name) => [...MARKS, ...SHELL_OWN].includes(name));
   const passed = names.map((name) => [name, env[name] ?? ""]);
   return { PATH: SYSTEM_PATH, ...Object.fromEntries(passed) };
 }
 
-/** Where sh is bash, a script that sets one of these ends; no program between cares for them. */
+/** If sh is bash, a script that sets one of these exits. No intermediate program uses them. */
 const SHELL_OWN: readonly string[] = [
   "UID",
   "EUID",
@@ -91,7 +91,7 @@ const SHELL_OWN: readonly string[] = [
   "BASH_VERSINFO",
 ];
 
-/** The file is gone from the directory at once; what has it open can still read it. */
+/** The file is unlinked immediately and stays readable through its descriptor. */
 export function openContent(path: string, content: Uint8Array | string): number {
   writeFileSync(path, content, { mode: 0o600, flag: "wx" });
   const fd = openSync(path, "r");

@@ -2,7 +2,7 @@ import { closeSync, openSync, readlinkSync } from "node:fs";
 import { parentNamespace } from "../../libc.ts";
 import { isRoot } from "./sandbox.ts";
 
-/** How `nsenter` calls them. */
+/** The namespaces and their `nsenter` names. */
 const NAMESPACES = {
   mnt: "--mount",
   uts: "--uts",
@@ -14,7 +14,7 @@ const NAMESPACES = {
 
 type Name = keyof typeof NAMESPACES;
 
-/** What goes before a program that is to run where another one runs. */
+/** The argv prefix that runs a command in the namespaces of another process. */
 export type NsenterTarget = {
   readonly argv: readonly string[];
   /** Open files that the argv refers to, from `firstFd` on. */
@@ -22,8 +22,9 @@ export type NsenterTarget = {
 };
 
 /**
- * Into the namespaces, the root and the limits of process `pid`. Whoever is not root gets there as the
- * owner of its user namespaces, from the outermost on: the network may belong to another one than the rest.
+ * Enters the namespaces, root directory and limits of process `pid`. A non-root user enters as the
+ * owner of its user namespaces, outermost first, because the network namespace may belong to a
+ * different one than the rest.
  */
 export function nsenterCommand(pid: number, firstFd: number): NsenterTarget {
   const names = (Object.keys(NAMESPACES) as Name[]).filter((name) => isOther(pid, name));
@@ -49,12 +50,12 @@ function isOther(pid: number, name: Name): boolean {
   try {
     return readlinkSync(`/proc/${pid}/ns/${name}`) !== readlinkSync(`/proc/self/ns/${name}`);
   } catch {
-    // This kernel has none of that kind.
+    // This kernel does not support that namespace type.
     return false;
   }
 }
 
-/** Those between this process and `pid`, outermost first, as open files. */
+/** The user namespaces between this process and `pid`, outermost first, as open files. */
 function userNamespaces(pid: number): readonly number[] {
   const own = readlinkSync("/proc/self/ns/user");
   const found: number[] = [];

@@ -4,8 +4,8 @@ import { HOST_CGROUP } from "./cgroups.ts";
 
 /**
  * Moves this process out of its agent's cgroups, so that stopping, freezing or limiting the agent
- * (a service manager does that by cgroup) does not reach the tasks. Where that is not allowed the
- * host stays where it is.
+ * (a service manager does that by cgroup) does not affect the tasks. Does nothing if that is not
+ * permitted.
  */
 export function leaveParentCgroup(hostKey: string, root: string): void {
   for (const hierarchy of hierarchies(root)) {
@@ -14,32 +14,32 @@ export function leaveParentCgroup(hostKey: string, root: string): void {
       mkdirSync(directory, { recursive: true });
       writeFileSync(join(directory, "cgroup.procs"), `${process.pid}`);
     } catch {
-      // This hierarchy is not ours to change, for example in a container.
+      // This hierarchy is not writable, for example in a container.
     }
   }
 }
 
-/** Before the process ends: removes what `leaveParentCgroup` made, as far as it is empty. */
+/** Called before exit. Removes the cgroups that `leaveParentCgroup` created, if they are empty. */
 export function removeOwnCgroup(hostKey: string, root: string): void {
   for (const hierarchy of hierarchies(root)) {
     const parent = join(hierarchy, "nl");
     try {
-      // Version 2 takes processes in leaves only, and in the root.
+      // cgroup v2 allows processes only in leaves and in the root.
       writeFileSync(join(hierarchy, "cgroup.procs"), `${process.pid}`);
       rmdirSync(join(parent, hostKey, HOST_CGROUP));
       rmdirSync(join(parent, hostKey));
     } catch {
-      // Not made, or not empty: an empty group left behind costs nothing.
+      // The cgroup is missing or not empty. A leftover cgroup is harmless.
     }
   }
 }
 
-/** Version 2 has one for everything, version 1 one for each controller. */
+/** cgroup v2 has a single hierarchy; v1 has one for each controller. */
 function hierarchies(root: string): readonly string[] {
   try {
     const names = readdirSync(root);
     if (names.includes("cgroup.controllers")) return [root];
-    // `cpuset` takes no process before it is told which processors it has.
+    // `cpuset` accepts no process until its CPUs are configured.
     return names.filter((name) => name !== "cpuset").map((name) => join(root, name));
   } catch {
     return [];

@@ -3,17 +3,17 @@ import { join } from "node:path";
 import type { TaskLaunch } from "../task-driver.ts";
 import { isInstalled, isRoot } from "./sandbox.ts";
 
-/** What goes before a sandbox for it to be in the network that the job asks for. */
+/** The argv prefix that puts a sandbox into the network that the job requests. */
 export type NetworkEntry = {
   readonly argv: readonly string[];
-  /** What it has to say when it fails; empty = it says that on stderr. */
+  /** The file that receives its error messages. Empty if it uses stderr. */
   readonly logFile: string;
 };
 
 /**
- * A network namespace with a way out by `pasta`, which speaks for it with sockets of its own. Nothing
- * is forwarded in, and the gateway's address does not stand for this machine: so neither its loopback
- * nor its other ports can be reached through it.
+ * A network namespace with outbound access through `pasta`, which proxies traffic over its own
+ * sockets. No port is forwarded in and the gateway address does not map to the host, so the host's
+ * loopback and other ports are not reachable through it.
  */
 export function pastaNetwork({ directory }: TaskLaunch): NetworkEntry {
   const attach = isRoot() ? ATTACH_AS_ROOT : ATTACH_AS_USER;
@@ -24,7 +24,7 @@ export function pastaNetwork({ directory }: TaskLaunch): NetworkEntry {
   };
 }
 
-/** Who is not root may change the routes only of what belongs to a user namespace of their own. */
+/** A non-root user can change routes only in a network owned by their own user namespace. */
 const ownNetwork = (): readonly string[] => [
   "--net",
   ...(isRoot()
@@ -33,12 +33,12 @@ const ownNetwork = (): readonly string[] => [
   ...(isRoot() ? [] : ["--keep-caps"]),
 ];
 
-/** The sandbox makes a user namespace of its own, which has no power over this network. */
+/** The sandbox creates its own user namespace, which has no privileges over this network. */
 const WITHOUT_CAPABILITIES = ["setpriv", "--inh-caps=-all", "--ambient-caps=-all"];
 
 /**
- * pasta stays in the machine's network, beside the sandbox: it would close the files of what it starts.
- * It ends with the process that becomes the sandbox.
+ * pasta runs next to the sandbox in the host network, because it closes the file descriptors of a
+ * command that it starts. It dies with the process that becomes the sandbox.
  */
 const BESIDE = `
 cd "$1" && mkfifo made ready || exit 1
@@ -49,14 +49,14 @@ shift 2; exec "$@"
 const PASTA = `pasta --config-net --foreground --quiet --pid "$PWD/ready" \\
   -t none -u none -T none -U none --no-map-gw`;
 
-/** It tells by its pid file, a pipe, that the network stands; the pipe's end tells that it failed. */
+/** pasta's pid file is a pipe: a write means that the network is ready, and EOF that it failed. */
 const ATTACH_AS_USER = `
 read -r _ <made
 setpriv --pdeathsig=KILL ${PASTA} "$1"
 : >ready
 `;
 
-/** It may not look into another process of root's, so the namespace gets a name, for itself alone. */
+/** pasta cannot inspect another root process, so it gets a private mount of the namespace. */
 const ATTACH_AS_ROOT = `
 read -r _ <made; : >net
 setpriv --pdeathsig=KILL unshare --mount /bin/sh -c 'mount --bind "$1" net &&
@@ -65,8 +65,8 @@ setpriv --pdeathsig=KILL unshare --mount /bin/sh -c 'mount --bind "$1" net &&
 `;
 
 /**
- * Link-local addresses are where clouds hand out a machine's credentials. The rule comes before all
- * routes, also before those that the machine has for just these addresses.
+ * Cloud providers serve instance credentials on link-local addresses. The rule takes precedence
+ * over all routes, including the host's routes for exactly these addresses.
  */
 const INSIDE = `
 echo >made; read -r _ <ready || exit 1
@@ -74,7 +74,7 @@ ip rule add to 169.254.0.0/16 unreachable || exit 1
 cd /; exec "$@"
 `;
 
-/** In one sentence, why there is no such network here; null = there is. */
+/** Why this network is unavailable on this machine, or null if it is available. */
 export function pastaError({ spec }: TaskLaunch): string | null {
   if (spec.network !== "bridge") return null;
   const lacking = Object.entries(PACKAGES).find(([program]) => !isInstalled(program));

@@ -8,8 +8,8 @@ import { becomeUser, isRoot, type Sandbox, type SandboxEntry, SYSTEM_PATH } from
 import { isImageUser } from "./unsupported-options.ts";
 
 /**
- * No sandbox: a process group in a directory of the task, only where configuration allows it. Where
- * nl is root the task is nobody, unless this node says that it may be root.
+ * No sandbox: a process group in a task directory, only if the configuration allows it. If nl runs
+ * as root, the task runs as `nobody` unless the node allows root.
  */
 export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
   const isGivenUp = (): boolean => isRoot() && !mayBeRoot();
@@ -48,7 +48,7 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
   };
 }
 
-/** What needs a sandbox, in words that go before the way out. */
+/** Describes an option that needs a sandbox. The caller appends the remedy. */
 function plainError({ spec, mounts, uid }: TaskLaunch): string | null {
   if (mounts.length > 0)
     return "a job without a sandbox cannot mount directories, files or secrets";
@@ -61,10 +61,10 @@ function plainError({ spec, mounts, uid }: TaskLaunch): string | null {
   return !isRoot() && spec.user !== "" ? "a job without a sandbox runs as nl's own user" : null;
 }
 
-/** Outside of nl's directories, which nobody may enter. A name that is taken already fails the start. */
+/** Lies outside nl's private directories. The start fails if the name already exists. */
 const directoryOf = (attemptId: AttemptId): string => `/tmp/nl-task-${attemptId}`;
 
-/** By the user whose it is: in such a directory a link could lead root to anywhere. */
+/** Runs as the directory's owner, because a link in it could redirect root anywhere. */
 async function removeDirectory(attemptId: AttemptId): Promise<void> {
   const directory = directoryOf(attemptId);
   const found = lstatSync(directory, { throwIfNoEntry: false });

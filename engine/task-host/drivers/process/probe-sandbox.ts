@@ -6,15 +6,15 @@ import { EMPTY_SANDBOX, type TaskLaunch } from "../task-driver.ts";
 import { launchProcess } from "./launch-process.ts";
 import type { Sandbox } from "./sandbox.ts";
 
-/** Below the time that an agent waits for its host to tell of its drivers. */
+/** Shorter than the time that an agent waits for its host's driver statuses. */
 const PROBE_MILLIS = 10_000;
 
-/** Enters the sandbox once, to run `true`. Empty = it works, else one sentence that says why not. */
+/** Runs `true` in the sandbox. Returns an empty string on success, or else the reason. */
 export async function probeSandbox(sandbox: Sandbox, hostDirectory: string): Promise<string> {
   try {
     return await enterOnce(sandbox, mkdtempSync(join(hostDirectory, "probe-")));
   } catch (error) {
-    // A full disk, for example: that passes, and the next look finds it better.
+    // A full disk, for example. The error is temporary, and the next probe may succeed.
     return `cannot test the sandbox: ${String(error)}`;
   }
 }
@@ -37,7 +37,7 @@ async function enterOnce(sandbox: Sandbox, directory: string): Promise<string> {
 function probeLaunch(directory: string): TaskLaunch {
   const spec = { ...SPEC_DEFAULTS, name: "", command: ["true"], image: "", env: {}, labels: {} };
   return {
-    // Other hosts of this machine try theirs, too.
+    // The ID must be unique, because other hosts on this machine also run probes.
     attemptId: basename(directory) as AttemptId,
     fence: 0,
     clusterId: "",

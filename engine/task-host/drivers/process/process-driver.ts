@@ -15,7 +15,7 @@ import { probeSandbox } from "./probe-sandbox.ts";
 import { processesWithEnvironment, sendSignal } from "./process-table.ts";
 import { isInstalled, marksOf, type Sandbox } from "./sandbox.ts";
 
-/** Runs tasks as processes of this machine, in one kind of sandbox, limited by cgroups if it may. */
+/** Runs tasks as host processes in one kind of sandbox, limited by cgroups if available. */
 export class ProcessDriver implements TaskDriver {
   readonly name: Sandbox["name"];
   readonly outlivesHost = false;
@@ -69,7 +69,7 @@ export class ProcessDriver implements TaskDriver {
     return ok({ ...task, open });
   }
 
-  /** Sandboxed tasks end with their host. What a plain one left behind ends here. */
+  /** Sandboxed tasks die with their host. This kills what a plain task left behind. */
   async adopt(launch: TaskLaunch): Promise<null> {
     const cgroup = this.#cgroups?.find(launch.attemptId) ?? null;
     for (let round = 0; round < 100; round++) {
@@ -99,7 +99,7 @@ export class ProcessDriver implements TaskDriver {
 
   #limit({ attemptId, spec }: TaskLaunch): Result<TaskCgroup | null, StartFailure> {
     const { resources, tmpBytes } = spec;
-    // What lies in /tmp is memory, too.
+    // Files in /tmp also count as memory.
     const memoryBytes = resources.memoryBytes + tmpBytes;
     try {
       return ok(this.#cgroups?.create(attemptId, { ...resources, memoryBytes }) ?? null);

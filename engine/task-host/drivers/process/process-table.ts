@@ -8,7 +8,7 @@ export type ProcessEntry = {
   readonly isZombie: boolean;
 };
 
-/** Every process of this machine that can be seen. A look costs about 20 µs a process. */
+/** Lists all visible processes. Costs about 20 µs per process. */
 export function readProcesses(): readonly ProcessEntry[] {
   const names = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
   return names.map((name) => readProcess(Number(name))).filter((entry) => entry !== null);
@@ -18,7 +18,7 @@ export function readProcesses(): readonly ProcessEntry[] {
 export function readProcess(pid: number): ProcessEntry | null {
   const stat = readText(`/proc/${pid}/stat`);
   if (stat === null) return null;
-  // The command's name, in brackets, may contain anything: fields are counted from its end.
+  // The command name, in parentheses, may contain anything, so count fields from its end.
   const [state, parent, group] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return {
     pid,
@@ -28,7 +28,7 @@ export function readProcess(pid: number): ProcessEntry | null {
   };
 }
 
-/** The living descendants of `pid`, nearest first, without itself. */
+/** The live descendants of `pid`, nearest first, excluding itself. */
 export function descendantsOf(pid: number): readonly ProcessEntry[] {
   const children = Map.groupBy(readProcesses(), ({ parentPid }) => parentPid);
   const found: ProcessEntry[] = [];
@@ -40,14 +40,14 @@ export function descendantsOf(pid: number): readonly ProcessEntry[] {
   return found;
 }
 
-/** The process's id in the innermost pid namespace it lives in; null when it is gone. */
+/** The pid of the process in its innermost pid namespace, or null if it has exited. */
 export function innermostPid(pid: number): number | null {
   const line = readText(`/proc/${pid}/status`)?.match(/^NSpid:\s+(.*)$/m)?.[1];
   const last = line?.split(/\s+/).at(-1);
   return last === undefined ? null : Number(last);
 }
 
-/** Which pid namespace it lives in; null when it is gone, or not for us to know. */
+/** The pid namespace of the process, or null if it has exited or access is denied. */
 export function pidNamespace(pid: number): string | null {
   try {
     return readlinkSync(`/proc/${pid}/ns/pid`);
@@ -66,7 +66,7 @@ export function processesWithEnvironment(entries: readonly string[]): readonly n
     });
 }
 
-/** Other processes may end at any moment, and not all of them may be read. */
+/** Other processes can exit at any time, and not all of them are readable. */
 function readText(path: string): string | null {
   try {
     return readFileSync(path, "latin1");
@@ -75,7 +75,7 @@ function readText(path: string): string | null {
   }
 }
 
-/** False: there was no such process, or it was none of ours. */
+/** Returns false if the process does not exist or belongs to another user. */
 export function sendSignal(pid: number, signal: NodeJS.Signals): boolean {
   try {
     process.kill(pid, signal);

@@ -10,22 +10,22 @@ import {
   sendSignal,
 } from "./process-table.ts";
 
-/** Rounds of killing what is left; a process that forks faster than it dies needs several. */
+/** Limit on kill rounds. A process that forks faster than it dies needs several. */
 const KILL_ROUNDS_MAX = 250;
 const KILL_PAUSE_MILLIS = 2;
 
 type TreeOptions = {
   readonly rootPid: number;
-  /** The command's own process, as it sees itself. */
+  /** The pid of the command's main process inside the sandbox. */
   readonly mainPid: number;
-  /** The task has a pid namespace: when that ends, so does everything in it. */
+  /** Whether the task has a pid namespace, whose processes all die with it. */
   readonly isNamespace: boolean;
-  /** Entries of the environment that together only this task's processes were started with. */
+  /** Environment entries that together identify this task's processes. */
   readonly marks: readonly string[];
   readonly cgroup: TaskCgroup | null;
 };
 
-/** All processes of one task, from the one that nl started down to those that ran away. */
+/** All processes of one task, from the one that nl started to those that daemonized. */
 export class ProcessTree {
   readonly #options: TreeOptions;
 
@@ -33,19 +33,19 @@ export class ProcessTree {
     this.#options = options;
   }
 
-  /** TERM to every process of the task. False: its main process had already ended. */
+  /** Sends TERM to every process of the task. Returns false if the main process had exited. */
   terminate(): boolean {
     const living = this.#living();
     if (this.#main(living) === null) return false;
     for (const pid of living) {
       sendSignal(pid, "SIGTERM");
-      // What was told to STOP hears nothing else before.
+      // A stopped process handles no signals until it is continued.
       sendSignal(pid, "SIGCONT");
     }
     return true;
   }
 
-  /** To the main process, as from a shell; a task pauses and goes on as a whole. False as above. */
+  /** Signals the main process; STOP and CONT go to the whole task. Returns false as above. */
   signal(signal: TaskSignal): boolean {
     const living = this.#living();
     const main = this.#main(living);
@@ -55,20 +55,20 @@ export class ProcessTree {
     return true;
   }
 
-  /** KILL to every process. False: the main process had already ended. */
+  /** Sends KILL to every process. Returns false if the main process had already exited. */
   kill(): boolean {
     const living = this.#living();
     const had = this.#main(living) !== null;
     const { rootPid, cgroup, isNamespace } = this.#options;
-    // The first process of a namespace takes all others with it. It dies with its parent, too, but only
-    // from a moment after the command's start on.
+    // Killing the first process of a namespace kills all the others. It also dies with its parent,
+    // but only from shortly after the command has started.
     const all = isNamespace ? descendantsOf(rootPid).map(({ pid }) => pid) : living;
     for (const pid of [rootPid, ...all]) sendSignal(pid, "SIGKILL");
     cgroup?.kill();
     return had;
   }
 
-  /** After the main process has ended: nothing of the task outlives it. */
+  /** Called after the main process has exited, so that no process of the task outlives it. */
   async killRest(): Promise<void> {
     for (let round = 0; round < KILL_ROUNDS_MAX; round++) {
       const left = this.#left();
@@ -78,7 +78,7 @@ export class ProcessTree {
     }
   }
 
-  /** The command's own process, as this machine knows it; null: it has ended. */
+  /** The host pid of the command's main process, or null if it has exited. */
   mainPid(): number | null {
     return this.#main(this.#living());
   }
@@ -86,11 +86,11 @@ export class ProcessTree {
   #living(): readonly number[] {
     const { rootPid, mainPid, isNamespace } = this.#options;
     const below = descendantsOf(rootPid);
-    // Most are in the tree and in the group: a program may take a second TERM for impatience.
+    // Most processes are in both the tree and the group. A second TERM may force a program to quit.
     if (!isNamespace) {
       return [...new Set([rootPid, ...below.map(({ pid }) => pid), ...this.#group()])];
     }
-    // Beside the task's are the sandbox's own: outside of its namespace, and the first one in it.
+    // The tree includes the sandbox's processes: those outside the namespace and its first one.
     const pids = below.map(({ pid }) => pid);
     const main = pids.find((pid) => innermostPid(pid) === mainPid);
     if (main === undefined) return [];
@@ -98,7 +98,7 @@ export class ProcessTree {
     return pids.filter((pid) => pidNamespace(pid) === namespace && innermostPid(pid) !== 1);
   }
 
-  /** As this machine knows it; null: it has ended. */
+  /** The host pid of the command's main process, or null if it has exited. */
   #main(living: readonly number[]): number | null {
     const { mainPid, isNamespace, rootPid } = this.#options;
     if (!isNamespace) return readProcess(rootPid)?.isZombie === false ? rootPid : null;

@@ -4,16 +4,16 @@ import { OutputThrottle } from "../output-throttle.ts";
 export type PipeReader = {
   /** Resolves when every writer has closed the pipe, or after `cancel`. */
   readonly ended: Promise<void>;
-  /** Whoever takes the bytes has no room for more yet. */
+  /** Whether the consumer is applying backpressure. */
   readonly isHeld: () => boolean;
-  /** So many have arrived. */
+  /** The number of bytes read. */
   readonly bytes: () => number;
   cancel(): void;
 };
 
 /**
- * Hands over what arrives on the pipe, chunk by chunk, and closes `fd` at its end. Nothing is read
- * until a promise that `onBytes` returned has resolved: then its writers have to wait, too.
+ * Delivers chunks from the pipe and closes `fd` at its end. If `onBytes` returns a promise,
+ * nothing is read until it resolves, which blocks the writers.
  */
 export function readPipe(
   fd: number,
@@ -38,7 +38,7 @@ export function readPipe(
       if (pause > 0) await Bun.sleep(pause);
     }
   };
-  // A pipe that breaks has ended.
+  // A broken pipe counts as ended.
   const ended = drain()
     .catch(() => undefined)
     .finally(() => closeSync(fd));

@@ -12,37 +12,37 @@ import type { TaskLaunch } from "../task-driver.ts";
  */
 export interface Sandbox {
   readonly name: DriverStatus["name"];
-  /** What is to be said about it beside "works": what it does not protect from. */
+  /** What this sandbox does not protect against, shown in the driver's status. */
   readonly caveat: string;
-  /** The task has process ids of its own: when its first process ends, so do all others. */
+  /** Whether the task has a pid namespace, so that all its processes die with the first. */
   readonly isNamespace: boolean;
-  /** Limits that hold without cgroups. */
+  /** The limits that are enforced without cgroups. */
   readonly ownLimits: readonly string[];
-  /** Programs it needs; the driver says which one is missing. */
+  /** Required programs. The driver reports any that are missing. */
   readonly programs: readonly string[];
-  /** An error is one sentence: what the job asks for that cannot be had here. */
+  /** An error message describes an option of the job that this sandbox does not support. */
   enter(launch: TaskLaunch): Result<SandboxEntry, string>;
-  /** The same place again, for a program beside the task. */
+  /** Enters the sandbox of a running task, for an exec session. */
   join(launch: TaskLaunch, joined: Joined): SandboxEntry;
-  /** Removes what a task left outside of its directory. May be repeated. */
+  /** Removes what a task left outside its directory. Idempotent. */
   remove?(attemptId: AttemptId): Promise<void>;
 }
 
 export type Joined = {
-  /** Of the task's own program, as this machine knows it. */
+  /** The host pid of the task's main process. */
   readonly pid: number;
   readonly hasTerminal: boolean;
 };
 
 export type SandboxEntry = {
-  /** Becomes the sandbox and then runs `main` in it. */
+  /** Sets up the sandbox and then runs `main` in it. */
   readonly argv: readonly string[];
   /** Open files that the argv refers to as 4, 5, …; closed after the start. */
   readonly fds: readonly number[];
   readonly cwd: string;
-  /** Of the argv itself. Trusted: where nl is root, it is root's environment outside the sandbox. */
+  /** The environment of `argv`. It must be trusted: `argv` may run as root outside the sandbox. */
   readonly env: Readonly<Record<string, string>>;
-  /** Where a program that keeps stderr for the job says why it failed; empty = there is none. */
+  /** The error log of a program that leaves stderr to the job. Empty if there is none. */
   readonly logFile: string;
 };
 
@@ -50,7 +50,7 @@ export const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/s
 
 export const STATUS_FD = 3;
 
-/** Both are in memory, and count as the job's; only /tmp may have room of its own beside that. */
+/** Both are in memory and count against the job's limit. Only /tmp can be given extra space. */
 const TMP_BYTES = 64 * 1024 * 1024;
 export const SHARED_MEMORY_BYTES = 64 * 1024 * 1024;
 
@@ -60,24 +60,24 @@ type User = Pick<TaskLaunch, "uid" | "gid">;
 
 export const isRoot = (): boolean => process.getuid?.() === 0;
 
-/** An open file that the task's user has to open again by its `/proc/self/fd` name. */
+/** Lets the task's user reopen a file descriptor through `/proc/self/fd`. */
 export function giveToTask(fd: number, { uid, gid }: User): void {
   if (isRoot()) fchownSync(fd, uid, gid);
 }
 
-/** For `setpriv`, where nl is root: from then on the process is the task's user for good. */
+/** `setpriv` arguments that switch permanently from root to the task's user. */
 export const becomeUser = ({ uid, gid }: User): readonly string[] => [
   ...[`--reuid=${uid}`, `--regid=${gid}`, "--clear-groups"],
 ];
 
-/** For `setpriv`: no capabilities, and no way to gain some. */
+/** `setpriv` arguments that drop all capabilities and prevent gaining new ones. */
 export const GIVE_UP = [
   ...["--no-new-privs", "--bounding-set=-all", "--inh-caps=-all", "--ambient-caps=-all"],
 ];
 
 export const MARKS: readonly string[] = ["NL_JOB_ID", "NL_ATTEMPT", "NL_FENCE"];
 
-/** What tells the processes of one attempt from all others on this machine. */
+/** The environment entries that identify the processes of one attempt on this machine. */
 export const marksOf = (env: Readonly<Record<string, string>>): readonly string[] =>
   MARKS.map((name) => `${name}=${env[name] ?? ""}`);
 

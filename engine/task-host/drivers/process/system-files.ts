@@ -9,7 +9,7 @@ import {
 import { join } from "node:path";
 import { type Mount, NOBODY_ID, type TaskLaunch } from "../task-driver.ts";
 
-/** Links into /usr on most systems, directories of their own on others. */
+/** Links into /usr on most systems, and real directories on others. */
 const MERGED = ["/bin", "/sbin", "/lib", "/lib32", "/lib64"];
 
 /** What programs from /usr need to find libraries, time zones, services and certificates. */
@@ -19,7 +19,7 @@ export const SYSTEM_FILES: readonly string[] = [
   ...["/etc/ssl", "/etc/pki", "/etc/ca-certificates"],
 ];
 
-/** Where a link of the system's root points to; null = a directory of its own. */
+/** The target of each of these links, or null for a real directory. */
 export function mergedDirectories(): readonly {
   readonly path: string;
   readonly link: string | null;
@@ -32,8 +32,8 @@ export function mergedDirectories(): readonly {
 }
 
 /**
- * Files of the task's own in /etc: a user with a name, and names that resolve. Without a network
- * that is `localhost` alone.
+ * The task's own files in /etc, which give its user a name and resolve hostnames. Without a
+ * network, only `localhost` resolves.
  */
 export function ownSystemFiles(launch: TaskLaunch): readonly Mount[] {
   const directory = join(launch.directory, "etc");
@@ -41,7 +41,7 @@ export function ownSystemFiles(launch: TaskLaunch): readonly Mount[] {
   return Object.entries(contents(launch)).map(([name, content]) => {
     const source = join(directory, name);
     writeFileSync(source, content);
-    // The host's mask would keep the task out.
+    // The host's umask would make the file unreadable for the task.
     chmodSync(source, 0o644);
     return { source, target: `/etc/${name}`, readOnly: true };
   });
@@ -64,8 +64,8 @@ function contents({ spec, uid, gid }: TaskLaunch): Readonly<Record<string, strin
 const LOCALHOST = "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n";
 
 /**
- * The name servers that can be reached from outside of the machine's own loopback. Where a local one
- * stands before them, systemd keeps the list of those that it asks.
+ * The name servers that are reachable from outside the host's loopback. If the host uses a local
+ * stub resolver, systemd keeps the list of its upstream servers.
  */
 function outerResolvers(): string {
   const isLocal = /^\s*nameserver\s+(127\.|::1)/;
@@ -77,7 +77,7 @@ function outerResolvers(): string {
   return "";
 }
 
-/** A machine without such a file has nothing to say in it. */
+/** A missing file is treated as empty. */
 function readText(path: string): string {
   try {
     return readFileSync(path, "utf8").replace(/\n*$/, "\n");

@@ -19,8 +19,8 @@ import { unsupportedOption } from "./unsupported-options.ts";
 const HOME = "/tmp";
 
 /**
- * Namespaces by util-linux alone, for machines without bubblewrap: a read-only root and no
- * capabilities, but no filter on system calls.
+ * Namespaces using only util-linux, for machines without bubblewrap: a read-only root and no
+ * capabilities, but no system call filter.
  */
 export function unshareSandbox(): Sandbox {
   return {
@@ -67,7 +67,7 @@ function unshareArgv(launch: TaskLaunch): readonly string[] {
       "nl",
       ...(isRoot() ? leaveRoot(launch) : [...leave(launch), ...GIVE_UP]),
     ],
-    // Processes are counted per user and user namespace: only who has one can be limited so.
+    // Processes are counted per user and user namespace, so this limit needs a user namespace.
     ...mainProgram(
       launch,
       HOME,
@@ -76,7 +76,7 @@ function unshareArgv(launch: TaskLaunch): readonly string[] {
   ];
 }
 
-/** As at the task's own start, nothing that the job could have brought along runs as root. */
+/** As when the task starts, no program that the job could have supplied runs as root. */
 function asTask(
   launch: TaskLaunch,
   [nsenter = "", ...place]: readonly string[],
@@ -90,22 +90,22 @@ function asTask(
 
 const leave = (launch: TaskLaunch): readonly string[] => ["chroot", rootOf(launch), "setpriv"];
 
-/** `chroot` changes the user, too: so nothing that the job could have brought along runs as root. */
+/** `chroot` also switches user, so no program that the job could have supplied runs as root. */
 const leaveRoot = (launch: TaskLaunch): readonly string[] => [
   ...["setpriv", "--inh-caps=-all,+sys_chroot,+setuid,+setgid"],
-  // In one step the kernel would refuse the first for the second.
+  // Two steps: in a single one, the kernel would reject one change because of the other.
   ...["setpriv", "--no-new-privs", "--bounding-set=-all"],
   ...["chroot", `--userspec=+${launch.uid}:+${launch.gid}`, "--groups="],
   ...[rootOf(launch), "setpriv", "--inh-caps=-all"],
 ];
 
-/** Below no directory that a job may mount, so that it hides none of them. */
+/** Not below any directory that a job can mount, so that it hides none of them. */
 const rootOf = ({ directory }: TaskLaunch): string => join(directory, "root");
 
 /**
- * Runs as the first process of the new namespaces. It stays: were the command itself the first
- * process, signals without a handler would not reach it. What it says on stderr until the root
- * stands tells why it does not; after that stderr belongs to the command alone.
+ * Runs as the first process of the new namespaces and keeps running: as pid 1, the command would
+ * ignore signals that it has no handler for. Until the root is ready, stderr carries setup errors;
+ * after that it belongs to the command alone.
  */
 const setup = (launch: TaskLaunch): string => `
 set -e
@@ -156,7 +156,7 @@ exec 9>&2 2>/dev/null
 exit $?
 `;
 
-/** Whatever this machine has for it; without either `localhost` resolves, but nothing listens. */
+/** Uses whichever tool is installed. Without either, `localhost` resolves but is unreachable. */
 const LOOPBACK = "ip link set lo up 2>/dev/null || ifconfig lo up 2>/dev/null || true";
 
 const placed = ({ source, target, readOnly }: Mount): string =>

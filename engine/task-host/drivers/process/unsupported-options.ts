@@ -4,15 +4,15 @@ import { enclosingMount, type Mount, type TaskLaunch } from "../task-driver.ts";
 import { isRoot } from "./sandbox.ts";
 import { SYSTEM_FILES } from "./system-files.ts";
 
-/** The machine's own in a process sandbox; the loader's files would speak for programs of root's. */
+/** Host directories in a process sandbox. The loader's files affect programs that run as root. */
 const SYSTEM = /^\/(?:(?:usr|bin|sbin|lib\w*|proc|dev|sys)(?:\/.*)?|etc(?:\/ld\.so.*)?)?$/;
 
-/** They choose code that runs in root's sandbox before it has given up root. */
+/** Paths that determine which code runs in the sandbox before it drops root privileges. */
 const LOADED_BY_ROOT = /^\/etc\/(?:nsswitch\.conf|ld-musl.*|alternatives(?:\/.*)?)$/;
 
 /**
- * What a job asks for that no process sandbox can give, in one sentence; null = it can be had. A field
- * that is not obeyed is refused: a job that runs elsewhere than it thinks does harm.
+ * Describes an option that no process sandbox supports, or returns null. Such an option is
+ * rejected, not ignored, because a job can do harm in an environment that it does not expect.
  */
 export function unsupportedOption({ spec, uid, mounts }: TaskLaunch): string | null {
   if (spec.devices.length > 0)
@@ -26,7 +26,7 @@ export function unsupportedOption({ spec, uid, mounts }: TaskLaunch): string | n
   return mountError(mounts);
 }
 
-/** Only an image can say who this is. */
+/** Whether the user is a name that only an image can resolve. */
 export const isImageUser = (user: string): boolean => !/^(?:[\d:]*|nobody)$/.test(user);
 
 function mountError(mounts: readonly Mount[]): string | null {
@@ -49,7 +49,7 @@ function mountError(mounts: readonly Mount[]): string | null {
 
 const SYSTEM_MOUNTS = SYSTEM_FILES.map((path) => ({ source: path, target: path, readOnly: true }));
 
-/** Mount points are created before the sandbox is closed, when a link still leads to this machine's files. */
+/** Mount points are created during setup, when a link still resolves to files of the host. */
 function mayBeRedirected(target: string, mounts: readonly Mount[]): boolean {
   const outer = enclosingMount(target, [...mounts, ...SYSTEM_MOUNTS]);
   if (outer === null) return false;

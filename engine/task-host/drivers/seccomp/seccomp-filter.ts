@@ -4,7 +4,7 @@ import { ALLOWED_CALLS } from "./system-calls.ts";
 
 export type FilterMachine = "x64" | "arm64";
 
-/** One `struct sock_filter` of classic BPF: what to do, where to go on, with which constant. */
+/** One `struct sock_filter` of classic BPF: the opcode, the jump targets and a constant. */
 type Instruction = {
   readonly code: number;
   /** Instructions to skip when the comparison holds. */
@@ -14,8 +14,8 @@ type Instruction = {
 };
 
 /**
- * The sandbox's seccomp filter as the bytes that `bwrap --seccomp` reads. The architecture comes
- * first: numbers mean other calls on another one, so a foreign call kills the task.
+ * The seccomp filter in the format that `bwrap --seccomp` reads. It checks the architecture first:
+ * system call numbers differ between architectures, so a foreign call kills the task.
  */
 export function seccompFilter(machine: FilterMachine): Uint8Array<ArrayBuffer> {
   const program = [
@@ -28,7 +28,7 @@ export function seccompFilter(machine: FilterMachine): Uint8Array<ArrayBuffer> {
     answer(reject(ENOSYS)),
     ...ARGUMENT_RULES.flatMap((rule) => argumentRule(rule, machine)),
     ...allowedRanges(machine).flatMap(allowRange),
-    // A C library asks for calls newer than this list and falls back when it hears ENOSYS.
+    // A C library tries calls that are newer than this list, and falls back on ENOSYS.
     ifGreater(newestNumber(machine), 0, 1),
     answer(reject(ENOSYS)),
     answer(reject(EPERM)),
@@ -36,14 +36,14 @@ export function seccompFilter(machine: FilterMachine): Uint8Array<ArrayBuffer> {
   return encode(program);
 }
 
-/** On x86-64 every call has a second number for the x32 way of calling it. */
+/** On x86-64 every system call has a second number for the x32 ABI. */
 const X32_BIT = 0x40000000;
 
 const rejectX32 = (): readonly Instruction[] => [ifAtLeast(X32_BIT, 0, 1), answer(reject(ENOSYS))];
 
 function argumentRule(rule: ArgumentRule, machine: FilterMachine): readonly Instruction[] {
   const body = [load(ARGUMENTS_OFFSET + 8 * rule.argument), ...argumentTest(rule)];
-  // The tests answer in every case, so the call's number is still loaded for the next rule.
+  // The argument tests always return, so the call number is still loaded for the next rule.
   return [ifEqual(rule[machine], 0, body.length), ...body];
 }
 

@@ -22,7 +22,7 @@ const AF_INET6 = 10;
 /** CLONE_NEWNS, NEWCGROUP, NEWUTS, NEWIPC, NEWUSER, NEWPID, NEWNET. */
 const NAMESPACE_FLAGS = 0x7e020000;
 
-/** PER_LINUX and PER_LINUX32, with and without UNAME26, and the question without a change. */
+/** PER_LINUX and PER_LINUX32, with and without UNAME26, and the value that only queries. */
 const PERSONALITIES = [0x0, 0x8, 0x20000, 0x20008, 0xffffffff];
 
 /** Push bytes into a terminal's input; operate a virtual console. */

@@ -1,9 +1,9 @@
 /**
- * The system calls that a sandboxed task may make, whatever their arguments, with their numbers on
- * x86-64 and arm64 (`-`: that machine has no such call). Everything else is refused: the list says
- * what is allowed, so that a new kernel adds nothing. Not on it, by intent: mounts and namespaces,
- * modules, keys, bpf, perf, io_uring, userfaultfd, ptrace and its kin, file handles, clocks, swap.
- * Calls that are allowed for some arguments only are in `seccomp-rules.ts`.
+ * The system calls that a sandboxed task may make with any arguments, and their numbers on x86-64
+ * and arm64 (`-` if the architecture lacks the call). This is an allowlist, so a new kernel adds
+ * nothing. Deliberately excluded: mounts and namespaces, modules, keys, bpf, perf, io_uring,
+ * userfaultfd, ptrace and related calls, file handles, clocks, swap. Calls that are allowed only
+ * for some arguments are in `seccomp-rules.ts`.
  */
 const ALLOWED = `
   accept:43:202 accept4:288:242 access:21:- alarm:37:- arch_prctl:158:- bind:49:200 brk:12:214
@@ -65,7 +65,7 @@ const ALLOWED = `
 
 export type SystemCall = {
   readonly name: string;
-  /** Null: this machine has no such call. */
+  /** Null if the architecture has no such call. */
   readonly x64: number | null;
   readonly arm64: number | null;
 };
