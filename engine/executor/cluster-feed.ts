@@ -1,17 +1,17 @@
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 
-/** The replicated state as this node has applied it: on a server, its own replica. */
+/** The replicated state as this node has applied it. On a server, that is its own replica. */
 export interface ClusterFeed {
-  /** Of now: a snapshot replaces it. */
+  /** The current view. Installing a snapshot replaces it. */
   readonly view: ClusterView;
-  /** Returns the unsubscription. */
+  /** Returns a function that unsubscribes. */
   subscribe(listener: FeedListener): () => void;
 }
 
 export type FeedListener = {
-  /** After every applied batch, also one without facts. */
+  /** Called after every applied batch, even one without facts. */
   readonly onFacts: (facts: readonly Fact[]) => void;
-  /** Everything may have changed. */
+  /** Called after a snapshot is installed, when anything may have changed. */
   readonly onRestored: () => void;
 };

@@ -27,28 +27,28 @@ import { wantedAttempts } from "./wanted-attempts.ts";
 export type ExecutorOptions = {
   readonly nodeId: NodeId;
   readonly clusterId: string;
-  /** What this node is; its drivers are the task host's to say. */
+  /** This node's registration, without its drivers, which the task host reports. */
   readonly registration: Omit<RegisterNode, "nodeId" | "drivers">;
   readonly feed: ClusterFeed;
   /** The decoded spec of a job: `specOf` of the state. */
   readonly specOf: (record: SpecRecord) => JobSpec;
   readonly taskHost: TaskHost;
   readonly controlLink: ControlLink;
-  /** Its monotonic clock is the task host's: milliseconds since boot, counting suspend. */
+  /** Its monotonic clock must be the task host's: milliseconds since boot, including suspend. */
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
-  /** What this machine uses now, for the heartbeats. */
+  /** The machine's current resource usage, sent with heartbeats. */
   readonly stats: () => { readonly memoryUsedBytes: number; readonly cpuUsedMillis: number };
-  /** The replicated state here is not that of a majority: nothing may be concluded from it. */
+  /** Called if this node's state differs from the majority's and can no longer be trusted. */
   readonly onOutvoted: () => void;
   readonly settings: ExecutorSettings;
 };
 
 export interface Executor {
   start(): void;
-  /** The tasks go on; the next life of this agent adopts them. */
+  /** Tasks keep running. The agent adopts them when it restarts. */
   stop(): void;
   /** True while this node may start attempts. */
   holdsLease(): boolean;
@@ -58,12 +58,12 @@ export function createExecutor(options: ExecutorOptions): Executor {
   return new RunningExecutor(options);
 }
 
-/** Reports in one call: they fit into one entry, each with its longest sentence. */
+/** This many reports fit into one log entry, even with the longest details. */
 const REPORTS_PER_CALL_MAX = 100;
-/** A thousand records may go with one entry: the task host has other things to do, too. */
+/** One entry may delete a thousand job records, and the task host has other work too. */
 const REMOVALS_AT_ONCE = 50;
 
-/** Makes this machine match its attempts: observe, reconcile, act, report. */
+/** Makes this machine's tasks match its assigned attempts: observe, reconcile, act, report. */
 class RunningExecutor implements Executor {
   readonly #options: ExecutorOptions;
   readonly #tasks = new TaskTable();
@@ -74,7 +74,7 @@ class RunningExecutor implements Executor {
   readonly #removalPace: Pace;
   readonly #heartbeats: HeartbeatSender;
   readonly #registration: Registration;
-  /** This machine's wall clock is asked once, until the cluster's time is known: it may be far off. */
+  /** The local wall clock may be far off. It is read once, and used until the log has a time. */
   #time: SteadyTime;
   #isTurnDue = false;
   #isRunning = false;
@@ -121,7 +121,7 @@ class RunningExecutor implements Executor {
     return this.#lease.mayAct(clock.monotonicMillis(), feed.view.appliedIndex);
   }
 
-  /** What is wanted here may be altogether different now. */
+  /** After a snapshot is installed, this node's attempts may be entirely different. */
   #onRestored(): void {
     this.#tasks.releaseUnknown((id) => this.#options.feed.view.attempt(id) !== undefined);
     this.#heartbeats.nudge();
@@ -151,7 +151,7 @@ class RunningExecutor implements Executor {
       case "node-removed":
         return fact.nodeId === nodeId;
       case "job-changed":
-        // A pending job has no live attempt; that its last one ended is a fact of its own.
+        // A pending job has no live attempt. The end of its last attempt is a separate fact.
         return fact.state !== "pending" && feed.view.jobs.get(fact.jobId)?.run?.nodeId === nodeId;
       case "job-removed":
         return this.#tasks.hasReleased;
@@ -279,7 +279,7 @@ class RunningExecutor implements Executor {
         kind,
         detail,
       });
-      // Unavailable: only the host's next list can tell whether it has the task.
+      // If the host is unavailable, only its next task list shows whether it has the task.
       if (kind === "unavailable") return;
       const nowMillis = clock.monotonicMillis();
       const patienceMillis = spec.startTimeoutMillis;
@@ -309,7 +309,7 @@ class RunningExecutor implements Executor {
     });
   }
 
-  /** An attempt in a log line, with the trace in which it is found. */
+  /** Log fields that identify an attempt and its trace. */
   #named(attemptId: AttemptId): { readonly attempt: string; readonly trace?: string } {
     const { feed, specOf } = this.#options;
     const job = feed.view.jobs.get(parseAttemptId(attemptId).jobId);
@@ -342,7 +342,7 @@ class RunningExecutor implements Executor {
     if (this.#reportPace.takeDue(attemptId, what, now, patience)) reports.push(report);
   }
 
-  /** Repeated until the own replica shows it: an answer alone proves nothing here. */
+  /** A report is repeated until the local replica shows it. A response alone is no proof. */
   #send(reports: readonly AttemptReport[]): void {
     const { controlLink, clock, timers, settings } = this.#options;
     controlLink.report(reports, (reported) => {
@@ -365,7 +365,7 @@ class RunningExecutor implements Executor {
     }
   }
 
-  /** Stays in the table until the host has let go of it: a full disk refuses even this. */
+  /** The task stays in the table until the host has removed it, which can fail on a full disk. */
   #removeTask(attemptId: AttemptId): void {
     const { taskHost, logger, clock } = this.#options;
     // The host's record of the attempt is what keeps a pending start from running it.

@@ -8,15 +8,15 @@ import type { Lease } from "./lease.ts";
 import { RepeatedCall } from "./repeated-call.ts";
 import type { TaskTable } from "./task-table.ts";
 
-/** Attempts named in one heartbeat: it stays below 256 KiB. */
+/** Limit on attempt IDs per heartbeat, which keeps it below 256 KiB. */
 const ATTEMPT_IDS_MAX = 4_000;
 
-/** So often in the time that a lease holds is one passed on to a task host that has no tasks. */
+/** Renewals per lease period that are forwarded to a task host without tasks. */
 const IDLE_RENEWALS = 3;
 
 /**
- * Tells the leader that this node lives. An answer renews the lease from the moment the heartbeat
- * was *sent*: however long it was on its way, the leader has heard of it later than that.
+ * Sends heartbeats to the leader. A response renews the lease from the time the heartbeat was
+ * *sent*, because the leader received it later than that, whatever the delay.
  */
 export class HeartbeatSender {
   readonly #options: ExecutorOptions;
@@ -25,11 +25,11 @@ export class HeartbeatSender {
   readonly #tasks: TaskTable;
   readonly #onGranted: () => void;
   readonly #call: RepeatedCall;
-  /** When the newest heartbeat that was answered left, and the newest one the task host knows of. */
+  /** Send times of the latest acknowledged heartbeat, and of the latest forwarded to the host. */
   #renewedAtMillis = Number.NEGATIVE_INFINITY;
   #hostRenewedAtMillis = Number.NEGATIVE_INFINITY;
 
-  /** `onGranted` wakes the loop: it may act now. */
+  /** `onGranted` wakes the executor loop when it may act. */
   constructor(options: ExecutorOptions, tasks: TaskTable, lease: Lease, onGranted: () => void) {
     this.#options = options;
     this.#nodeId = options.nodeId;
@@ -46,22 +46,22 @@ export class HeartbeatSender {
     });
   }
 
-  /** Sends one at once, and then every period. */
+  /** Sends a heartbeat immediately, and then periodically. */
   beatNow(): void {
     this.#call.now();
   }
 
-  /** Entries were applied here: there may be a leader again. */
+  /** Called when entries were applied, which means that there may be a leader again. */
   nudge(): void {
     this.#call.nudge();
   }
 
-  /** The task host gets work: from now on it counts from the newest lease there is. */
+  /** Forwards the latest lease before the task host gets work. */
   renewHost(): void {
     if (this.#renewedAtMillis > this.#hostRenewedAtMillis) this.#tellHost();
   }
 
-  /** The task host was away: what it missed. */
+  /** Resends the lease after the task host reconnects. */
   renewHostAgain(): void {
     this.#hostRenewedAtMillis = Number.NEGATIVE_INFINITY;
     this.renewHost();
@@ -99,7 +99,7 @@ export class HeartbeatSender {
     this.#onGranted();
   }
 
-  /** A host without tasks has nothing to end: it need not hear of every lease. */
+  /** A host without tasks has nothing to terminate, so it does not need every renewal. */
   #isHostDue(): boolean {
     if (this.#tasks.mayHaveWork) return true;
     const { termAfterMillis } = this.#options.settings;

@@ -2,24 +2,24 @@ import type { Index } from "../model/ids.ts";
 
 type Grant = { readonly sentAtMillis: number; readonly commitIndex: Index };
 
-/** A node whose apply is this many heartbeats behind has no lease that holds anyway. */
+/** A node whose apply lags by this many heartbeats has no valid lease anyway. */
 const AHEAD_MAX = 16;
 
 /**
- * When this node may start attempts and kill unknown tasks: while a lease holds whose commit index
- * is applied here. A newer grant that is not applied yet does not take an older one away.
+ * This node may start attempts and kill unknown tasks while it has a valid lease whose commit
+ * index it has applied. A newer grant that is not applied yet does not cancel an older one.
  */
 export class Lease {
   readonly #termAfterMillis: number;
   #inForce: Grant | null = null;
-  /** Granted, but not applied yet; in order of their send times. */
+  /** Grants whose commit index is not applied yet, ordered by send time. */
   #ahead: Grant[] = [];
 
   constructor(termAfterMillis: number) {
     this.#termAfterMillis = termAfterMillis;
   }
 
-  /** `sentAtMillis`: when the answered heartbeat left, on the clock that counts suspend. */
+  /** `sentAtMillis` is the send time of the heartbeat, on the clock that includes suspend. */
   grant(grant: Grant): void {
     const newest = this.#ahead.at(-1) ?? this.#inForce;
     if (newest !== null && grant.sentAtMillis <= newest.sentAtMillis) return;
@@ -38,14 +38,14 @@ export class Lease {
   }
 
   /**
-   * This life has once applied what the leader had committed. Before, the replicated state may be
-   * an old one that is being replayed from the log, and nothing may be concluded from it.
+   * Whether this process has ever caught up with the leader's commit index. Until then it may be
+   * replaying old state from the log, and must not act on it.
    */
   get hasCaughtUp(): boolean {
     return this.#inForce !== null;
   }
 
-  /** A grant waits for entries to be applied. */
+  /** Whether a grant is waiting for entries to be applied. */
   get isAhead(): boolean {
     return this.#ahead.length > 0;
   }

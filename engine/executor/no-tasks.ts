@@ -2,7 +2,7 @@ import type { TaskHost } from "../platform/task-host.ts";
 
 const NONE = { kind: "unavailable", detail: "this node does not accept jobs" } as const;
 
-/** For a node that only serves: it registers and is heard of like the others, and runs nothing. */
+/** A task host for a server-only node, which registers and sends heartbeats but runs nothing. */
 export const noTasks = (soon: (callback: () => void) => void): TaskHost => ({
   start: () => {},
   startTask: (_request, done) => soon(() => done({ ok: false, error: NONE })),

@@ -8,8 +8,8 @@ type Issued = { readonly what: string; tries: number; failures: number; dueAtMil
 const FRACTIONS = 2 ** 32;
 
 /**
- * Paces what is repeated until it shows an effect: a new thing at once, the same thing again only
- * after a while that doubles, and sooner after a call that is known to have failed.
+ * Paces actions that are repeated until they take effect. A new action is due immediately, and a
+ * repeated one after an exponential backoff, or sooner if its last call failed.
  */
 export class Pace {
   readonly #issued = new Map<AttemptId, Issued>();
@@ -21,7 +21,9 @@ export class Pace {
     this.#random = random;
   }
 
-  /** True when `what` is due for this attempt, at first after a patience; counts it as done now. */
+  /**
+   * Whether `what` is due for this attempt, after an optional initial delay. Records it as done.
+   */
   takeDue(attemptId: AttemptId, what: string, nowMillis: number, patienceMillis = 0): boolean {
     const known = this.#issued.get(attemptId);
     const dueAtMillis = nowMillis + patienceMillis;
@@ -34,7 +36,7 @@ export class Pace {
     return true;
   }
 
-  /** The last call for this attempt failed: its repetition need not wait that long. */
+  /** Shortens the backoff after a failed call for this attempt. */
   onFailed(attemptId: AttemptId, nowMillis: number): void {
     const issued = this.#issued.get(attemptId);
     if (issued === undefined) return;
@@ -49,7 +51,7 @@ export class Pace {
     issued.dueAtMillis = Math.min(issued.dueAtMillis, nowMillis + delay);
   }
 
-  /** Forgets attempts that are no longer of interest. */
+  /** Forgets attempts that are no longer relevant. */
   retain(isWanted: (attemptId: AttemptId) => boolean): void {
     for (const attemptId of this.#issued.keys()) {
       if (!isWanted(attemptId)) this.#issued.delete(attemptId);

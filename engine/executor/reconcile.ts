@@ -9,8 +9,8 @@ import { endedReport, phaseReport, reportedDetail, taskReport } from "./report.t
 export type WantedAttempt = {
   readonly attempt: Attempt;
   /**
-   * `live`: not over. `awaited`: called lost, but a finished result would still count, because its
-   * job was not given another attempt yet. `over`: nothing more is wanted of it.
+   * `live`: not finished. `awaited`: marked as lost, but a result would still be accepted, because
+   * the job has no newer attempt. `over`: no longer needed.
    */
   readonly standing: "live" | "awaited" | "over";
   readonly isCancelling: boolean;
@@ -19,21 +19,23 @@ export type WantedAttempt = {
 
 export type ReconcileInput = {
   readonly nodeId: NodeId;
-  /** Every live attempt of this node, and what is known of the attempt of every task. */
+  /** Every live attempt of this node, and the known attempt of every task. */
   readonly attempts: ReadonlyMap<AttemptId, WantedAttempt>;
-  /** What the task host holds, without the tasks that are settled. */
+  /** The task host's tasks, except the settled ones. */
   readonly tasks: ReadonlyMap<AttemptId, TaskStatus>;
-  /** Told to start, but not in `tasks` yet. */
+  /** Attempts whose start was requested but that are not in `tasks` yet. */
   readonly starting: Pick<ReadonlySet<AttemptId>, "has">;
-  /** What the task host has refused for longer than a start may take, and why. */
+  /**
+   * Attempts that the task host has rejected for longer than the start timeout, with the reason.
+   */
   readonly givenUp: ReadonlyMap<AttemptId, string>;
-  /** The task host is connected and has told every task. Without it no conclusion is drawn. */
+  /** Whether the task host is connected and has listed every task. If not, nothing is concluded. */
   readonly isListed: boolean;
-  /** The lease holds, and the commit index that came with it is applied here. */
+  /** Whether the lease is valid and its commit index has been applied on this node. */
   readonly mayAct: boolean;
   readonly drain: DrainIntent | null;
   readonly now: UnixMillis;
-  /** Of the replicated state: an attempt of a later entry is not known yet. */
+  /** The local applied index. Attempts from later entries are not known yet. */
   readonly appliedIndex: Index;
 };
 
@@ -46,12 +48,12 @@ export type Action =
       readonly graceMillis: number;
     }
   | { readonly kind: "report"; readonly report: AttemptReport }
-  /** Finished, and the result is committed: only its output is still of use. */
+  /** The task has finished and its result is committed. Only its output is still needed. */
   | { readonly kind: "settle"; readonly attemptId: AttemptId }
-  /** Finished, and the cluster does not know it any more. */
+  /** The task has finished and the cluster no longer knows it. */
   | { readonly kind: "remove"; readonly attemptId: AttemptId };
 
-/** Ends that are no result: the loss that was recorded already says as much. */
+/** Ends that are not results and add nothing to an already recorded loss. */
 const GAVE_UP: ReadonlySet<AttemptEnd> = new Set([
   "cancelled",
   "lease-lost",
@@ -61,12 +63,12 @@ const GAVE_UP: ReadonlySet<AttemptEnd> = new Set([
 
 const CANCELLED_EARLY = { end: "cancelled", detail: "cancelled before it started" } as const;
 
-/** Grace of a task that nobody wants and whose spec is not known any more. */
+/** The grace period of an unwanted task whose spec is no longer known. */
 const UNKNOWN_GRACE_MILLIS = 10_000;
 
 /**
- * Compares what this machine should run with what it runs. Total and repeatable:
- * the same actions come back until the world shows their effect; the caller paces them.
+ * Compares what this machine should run with what it runs. Total and idempotent: it returns the
+ * same actions until they take effect, and the caller paces them.
  */
 export function reconcile(input: ReconcileInput): readonly Action[] {
   if (!input.isListed) return [];
@@ -90,7 +92,7 @@ export function reconcile(input: ReconcileInput): readonly Action[] {
  */
 function withoutTask(input: ReconcileInput, wanted: WantedAttempt): readonly Action[] {
   const { attempt } = wanted;
-  // It may be there already, so nothing is concluded; to say it again is harmless.
+  // The host may already have the task, so conclude nothing. Repeating a start is harmless.
   if (input.starting.has(attempt.id)) return input.mayAct ? [{ kind: "start", attempt }] : [];
   const rejection = input.givenUp.get(attempt.id);
   if (rejection !== undefined) return [report(givenUpReport(input.nodeId, wanted, rejection))];
@@ -107,8 +109,8 @@ function givenUpReport(nodeId: NodeId, wanted: WantedAttempt, detail: string): A
     return endedReport(nodeId, attempt, { end: "agent-fault", detail });
   }
   if (wanted.isCancelling) return endedReport(nodeId, attempt, CANCELLED_EARLY);
-  // What is committed as starting is never started anew, not even by the next life of this agent:
-  // only then may it end here, and run elsewhere.
+  // An attempt committed as starting is never started again, even after an agent restart. Only
+  // then is it safe to end it here and run it elsewhere.
   return phaseReport(nodeId, attempt, "starting");
 }
 
@@ -149,7 +151,7 @@ function withTask(
   return actions;
 }
 
-/** What the log does not show yet; null = nothing new. */
+/** The phase that the log does not show yet, or null. */
 function reportablePhase(attempt: Attempt, task: TaskStatus): "starting" | "running" | null {
   if (task.phase === "running") return attempt.state === "running" ? null : "running";
   if (task.phase === "stopping") return null;
@@ -163,14 +165,14 @@ function stopReason(input: ReconcileInput, wanted: WantedAttempt): StopReason | 
   return null;
 }
 
-/** A task whose attempt is over, or unknown: killed only by a node that knows what it does. */
+/** Handles a task whose attempt is finished or unknown. Killing it requires an up-to-date state. */
 function notLive(
   input: ReconcileInput,
   wanted: WantedAttempt | undefined,
   task: TaskStatus,
 ): readonly Action[] {
   const { attemptId } = task;
-  // Declined by the task host while this state stood still: forgotten, it would begin after all.
+  // The host declined it while this state lagged. If it were forgotten, it could still start.
   if (wanted === undefined && task.fence > input.appliedIndex) return [];
   const isExited = task.phase === "exited";
   if (wanted?.standing === "awaited" && task.end !== null && !GAVE_UP.has(task.end)) {

@@ -8,8 +8,8 @@ import { RepeatedCall } from "./repeated-call.ts";
 import type { TaskTable } from "./task-table.ts";
 
 /**
- * Says what this node is and what it can run, until the replicated table says so, too. A worker
- * begins when its task host is there: before, it does not know its drivers.
+ * Registers this node and its capabilities, retrying until the replicated table shows them. A node
+ * that runs jobs first waits for its task host, which reports the drivers.
  */
 export class Registration {
   readonly #options: ExecutorOptions;
@@ -19,7 +19,7 @@ export class Registration {
   #isUnderWay = false;
   #rejection = "";
 
-  /** `onRegistered`: the leader knows this node now, and would grant it a lease. */
+  /** `onRegistered` is called once the leader knows this node and would grant it a lease. */
   constructor(options: ExecutorOptions, tasks: TaskTable, onRegistered: () => void) {
     this.#options = options;
     this.#tasks = tasks;
@@ -34,14 +34,14 @@ export class Registration {
     });
   }
 
-  /** Registers if the table does not show this node as it is. Called on every look. */
+  /** Registers if the table's record of this node is out of date. Called on every pass. */
   consider(): void {
     if (this.#isUnderWay || this.#isShown()) return;
     this.#isUnderWay = true;
     this.#call.now();
   }
 
-  /** Entries were applied here: there may be a leader again. */
+  /** Called when entries were applied, which means that there may be a leader again. */
   nudge(): void {
     if (this.#isUnderWay) this.#call.nudge();
   }

@@ -16,30 +16,31 @@ import { TaskTable } from "./task-table.ts";
 
 export type RemoteExecutorOptions = {
   readonly nodeId: NodeId;
-  /** What this node is; its drivers are the task host's to say. */
+  /** This node's registration, without its drivers, which the task host reports. */
   readonly registration: Omit<RegisterNode, "nodeId" | "drivers">;
   readonly taskHost: TaskHost;
   readonly link: HostLink;
   readonly controlLink: Pick<ControlLink, "register">;
-  /** Its monotonic clock is the task host's: milliseconds since boot, counting suspend. */
+  /** Its monotonic clock must be the task host's: milliseconds since boot, including suspend. */
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly stats: () => Pick<WorkerBeat, "memoryUsedBytes" | "cpuUsedMillis" | "lowDisk">;
-  /** Where the cluster is just now. */
+  /** Receives the current list of servers. */
   readonly onServers: (servers: readonly LinkedNode[]) => void;
-  /** The cluster does not take this node, and never will: it was removed, or is too old. */
+  /** Called if the cluster permanently rejects this node, because it was removed or is too old. */
   readonly onRefused: (rejection: NlError) => void;
   readonly settings: ExecutorSettings;
 };
 
-/** Ends that are told in one beat, oldest first; the next one tells the next ones. */
+/** Finished tasks reported per heartbeat, oldest first. The rest follow in later ones. */
 const TASKS_TOLD_MAX = 500;
 
 /**
- * The executor of a node without a replicated state. It tells the leader what its task host holds,
- * and does what comes back: one call waits for work, others leave when a task has changed. Orders may
- * come twice or late: the host starts an attempt once, and only while the lease holds.
+ * The executor of a worker node, which has no replicated state. It reports its tasks to the leader
+ * and carries out the orders in the response. One call long-polls for work; others are sent when a
+ * task changes. Orders may be duplicated or late: the host starts an attempt only once, and only
+ * under a valid lease.
  */
 export class RemoteExecutor {
   readonly #options: RemoteExecutorOptions;
@@ -51,12 +52,12 @@ export class RemoteExecutor {
   #isListening = false;
   #isTelling = false;
   #hasNews = false;
-  /** What a reload may change, as the leader knows it. */
+  /** The reloadable settings, as last reported to the leader. */
   #told = "";
   #ledAtMillis = Number.NEGATIVE_INFINITY;
-  /** Of what the host does not take: for the next beat. */
+  /** Attempts that the host rejects, to be reported in the next heartbeat. */
   #refused: readonly TaskStatus[] = [];
-  /** When such an attempt was last reported. The answer to an earlier beat may still order its start. */
+  /** When each such attempt was last reported. An earlier heartbeat may still return its start. */
   #gaveUpAtMillis = Number.NEGATIVE_INFINITY;
 
   constructor(options: RemoteExecutorOptions) {
@@ -68,19 +69,19 @@ export class RemoteExecutor {
     this.#options.taskHost.start((event) => this.#onTaskHost(event));
   }
 
-  /** The tasks go on; the next life of this agent adopts them. */
+  /** Tasks keep running. The agent adopts them when it restarts. */
   stop(): void {
     this.#isRunning = false;
     this.#options.taskHost.stop();
   }
 
-  /** A leader answers it, so it may start what it is given. */
+  /** Whether a leader is acknowledging heartbeats, so that this node may start attempts. */
   get isLed(): boolean {
     const { clock, settings } = this.#options;
     return clock.monotonicMillis() - this.#ledAtMillis < settings.termAfterMillis;
   }
 
-  /** Which attempt of a job runs here; null = none. */
+  /** The attempt of a job that is running on this node, or null. */
   runningAttempt(jobId: string): AttemptId | null {
     const running = [...this.#tasks.open.values()].find(
       ({ attemptId, phase }) => phase === "running" && attemptId.startsWith(`${jobId}.`),
@@ -120,20 +121,20 @@ export class RemoteExecutor {
     });
   }
 
-  /** One call at a time waits for work. */
+  /** Only one call at a time long-polls for work. */
   #listen(): void {
     if (this.#isListening || !this.#isReady()) return;
     if (changeableOf(this.#options.registration) !== this.#told) this.#register();
     this.#isListening = true;
     this.#beat(this.#options.settings.heartbeatMillis, (isNew) => {
       this.#isListening = false;
-      // Nothing new, and yet an answer at once: what was ordered is under way.
+      // An immediate response with nothing new means that its orders are already in progress.
       if (isNew) this.#listen();
       else this.#later(() => this.#listen());
     });
   }
 
-  /** What has changed is told at once; what changes meanwhile, right after. */
+  /** Reports changes immediately. Changes during the call are reported right after it. */
   #tell(): void {
     this.#hasNews = true;
     if (this.#isTelling || !this.#isReady()) return;
@@ -151,7 +152,7 @@ export class RemoteExecutor {
     return this.#isRunning && this.#isRegistered && this.#tasks.isListed;
   }
 
-  /** `done` hears whether something new came, or nothing after the whole wait. */
+  /** `done` is passed whether there were new orders, or none after the full wait. */
   #beat(waitMillis: number, done: (isNew: boolean) => void): void {
     const { clock, link, nodeId, registration, stats } = this.#options;
     const sentAtMillis = clock.monotonicMillis();
@@ -180,12 +181,12 @@ export class RemoteExecutor {
     }
   }
 
-  /** The leader does not know this node, or not as alive: it says again what it is. */
+  /** The leader does not know this node, or considers it lost, so the node registers again. */
   #whenRefused(answer: Result<HostOrders, NlError>): void {
     if (answer.ok ? !answer.value.granted : answer.error.code === "refused") this.#register();
   }
 
-  /** True when there was something that is not under way already. */
+  /** Returns true if any order was not already in progress. */
   #obey(orders: HostOrders, sentAtMillis: number): boolean {
     const { taskHost, settings, onServers, clock } = this.#options;
     const { termAfterMillis, killAfterMillis } = settings;
@@ -209,7 +210,7 @@ export class RemoteExecutor {
     return fresh.length + settled.length > 0;
   }
 
-  /** The leader names every attempt that it was not told of, for as long as it is wanted here. */
+  /** The leader keeps listing each unreported attempt for as long as it is assigned here. */
   #forgetRejections({ starts, declines }: HostOrders, told: readonly TaskStatus[]): void {
     const named = [...starts.map(({ request }) => request), ...declines, ...told];
     const wanted = new Set(named.map(({ attemptId }) => attemptId));
@@ -232,7 +233,7 @@ export class RemoteExecutor {
           kind,
           detail,
         });
-        // Unavailable: only the host's next list can tell whether it has the task.
+        // If the host is unavailable, only its next task list shows whether it has the task.
         if (kind === "unavailable") return;
         const nowMillis = clock.monotonicMillis();
         const patienceMillis = spec.startTimeoutMillis;

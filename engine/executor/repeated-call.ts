@@ -6,7 +6,7 @@ import type { Timers } from "../platform/timers.ts";
 
 const FRACTIONS = 2 ** 32;
 
-/** A call that is repeated for as long as the node runs: every period, and soon after a failure. */
+/** A call that is repeated while the node runs: periodically, and sooner after a failure. */
 export class RepeatedCall {
   readonly #options: RepeatedCallOptions;
   #failures = 0;
@@ -18,7 +18,7 @@ export class RepeatedCall {
     this.#options = options;
   }
 
-  /** Calls at once, and again when due. */
+  /** Calls immediately, and again when due. */
   now(): void {
     if (this.#isStopped) return;
     this.#calledAtMillis = this.#options.clock.monotonicMillis();
@@ -26,7 +26,7 @@ export class RepeatedCall {
     this.#options.call();
   }
 
-  /** Something changed that may have been what the last call failed for. */
+  /** Called after a change that may have fixed the cause of the last failure. */
   nudge(): void {
     if (this.#failures === 0) return;
     const agoMillis = this.#options.clock.monotonicMillis() - this.#calledAtMillis;
@@ -37,7 +37,7 @@ export class RepeatedCall {
     this.#failures = 0;
   }
 
-  /** Tries again before the period is over. */
+  /** Retries before the period ends. */
   failed(): void {
     if (this.#isStopped) return;
     const { random, failedMillis, periodMillis } = this.#options;
@@ -51,7 +51,7 @@ export class RepeatedCall {
     this.#again(Math.max(1, delay));
   }
 
-  /** Until the next `now`. */
+  /** Pauses until the next call of `now`. */
   pause(): void {
     this.#cancel();
     this.#failures = 0;

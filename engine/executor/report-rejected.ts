@@ -4,9 +4,10 @@ import type { HostOrders } from "../platform/host-link.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 
 /**
- * What the next beat tells of attempts that the task host has refused for longer than a start may
- * take: at first that they start. What the log shows as starting is never ordered anew, not even for
- * the next life of this agent; the leader asks what has become of it, and hears that it has ended.
+ * What the next heartbeat reports for attempts that the task host has rejected for longer than the
+ * start timeout. They are first reported as starting, because the leader never orders such an
+ * attempt again, even after an agent restart. When the leader then queries it, it is reported as
+ * ended.
  */
 export function reportRejected(
   { starts, declines }: Pick<HostOrders, "starts" | "declines">,

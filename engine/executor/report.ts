@@ -5,10 +5,10 @@ import type { TaskStatus } from "../platform/task-host.ts";
 import type { Attempt } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
 
-/** Many reports share one entry of 512 KiB, and this text stays in the replicated state. */
+/** Many reports share one entry of 512 KiB, and the detail is kept in the replicated state. */
 const DETAIL_LENGTH_MAX = 1_000;
 
-/** An attempt that did not end, with what its task shows so far, if there is one. */
+/** Reports an unfinished attempt, with the progress of its task if it has one. */
 export function phaseReport(
   nodeId: NodeId,
   attempt: Attempt,
@@ -20,7 +20,7 @@ export function phaseReport(
   return { ...facts, attemptId: id, nodeId, fence, phase };
 }
 
-/** An attempt that ended without a task to tell about it. */
+/** Reports an attempt that ended without a task. */
 export function endedReport(
   nodeId: NodeId,
   attempt: Attempt,
@@ -30,7 +30,7 @@ export function endedReport(
   return { ...NOTHING_RAN, ...ended, attemptId: id, nodeId, fence, phase: "exited" };
 }
 
-/** An attempt that ended as its task did. */
+/** Reports an attempt with the outcome of its task. */
 export function taskReport(nodeId: NodeId, attempt: Attempt, task: TaskStatus): AttemptReport {
   assert(task.end !== null, "an exited task has an end reason");
   const { id, fence } = attempt;

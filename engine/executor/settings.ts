@@ -1,19 +1,19 @@
-/** Times of the executor, in milliseconds; the simulator runs at a tenth of them. */
+/** The executor's timings, in milliseconds. The simulator uses a tenth of each. */
 export type ExecutorSettings = {
   readonly heartbeatMillis: number;
-  /** From the send time of an answered heartbeat: TERM, then KILL. */
+  /** Time from sending an acknowledged heartbeat until TERM, and until KILL. */
   readonly termAfterMillis: number;
   readonly killAfterMillis: number;
-  /** Before something that shows no effect is done, or reported, again; doubles up to the next. */
+  /** Delay before repeating an action or report that had no effect. Doubles up to the maximum. */
   readonly repeatMillis: number;
   readonly repeatMillisMax: number;
-  /** A start that takes longer is reported at the next look; a shorter one is not worth an entry. */
+  /** A slower start is reported on the next pass. A faster one is not worth a log entry. */
   readonly slowStartMillis: number;
-  /** After a call to the leader that failed: doubles, with jitter, up to `repeatMillis`. */
+  /** Delay after a failed call to the leader. Doubles, with jitter, up to `repeatMillis`. */
   readonly failedCallMillis: number;
-  /** Between two looks when nothing happens. */
+  /** Interval between passes when idle. */
   readonly lookMillis: number;
-  /** Finished tasks whose output stays on this machine, and for how long. */
+  /** How many finished tasks keep their output on this machine, and for how long. */
   readonly finishedKept: number;
   readonly finishedKeptMillis: number;
 };

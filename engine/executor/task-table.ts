@@ -3,42 +3,44 @@ import type { DriverStatus, TaskHostEvent, TaskStatus } from "../platform/task-h
 
 type Rejection = {
   readonly attemptId: AttemptId;
-  /** Which start call was refused; null for a decline. */
+  /** The number of the rejected start call; null for a decline. */
   readonly call: number | null;
   readonly detail: string;
   readonly nowMillis: number;
-  /** How long a start may take. */
+  /** The start timeout. */
   readonly patienceMillis: number;
 };
 
-/** What the task host of this machine has said since it was last connected. */
+/** The task statuses that the task host has reported since it last connected. */
 export class TaskTable {
-  /** Not settled: to be reconciled. */
+  /** Unsettled tasks, which must be reconciled. */
   readonly open = new Map<AttemptId, TaskStatus>();
-  /** Finished and committed, oldest first: only their output is of use. When each was settled. */
+  /** When each finished and committed task was settled, oldest first. Only its output is needed. */
   readonly settled = new Map<AttemptId, number>();
-  /** Told to start, and not seen yet; by which call last. */
+  /** Requested starts that the host has not reported yet, with the number of the latest call. */
   readonly starting = new Map<AttemptId, number>();
-  /** Refused by the host for longer than their start may take; why. */
+  /**
+   * Attempts that the task host has rejected for longer than the start timeout, with the reason.
+   */
   readonly givenUp = new Map<AttemptId, string>();
-  /** Settled tasks whose job has gone from the cluster: their output goes, too. */
+  /** Settled tasks whose job was deleted from the cluster, so their output is deleted too. */
   readonly #released = new Set<AttemptId>();
   readonly #refusedSince = new Map<AttemptId, number>();
   #drivers: readonly DriverStatus[] | null = null;
   #isListed = false;
   #calls = 0;
 
-  /** Connected, and every task it knows has been told. */
+  /** Whether the host is connected and has listed all its tasks. */
   get isListed(): boolean {
     return this.#isListed;
   }
 
-  /** Null until the host was connected for the first time. */
+  /** Null until the host first connects. */
   get drivers(): readonly DriverStatus[] | null {
     return this.#drivers;
   }
 
-  /** The host has tasks, or may have some that it has not told yet. */
+  /** Whether the host has tasks, or may have some that it has not listed yet. */
   get mayHaveWork(): boolean {
     return !this.#isListed || this.open.size > 0 || this.starting.size > 0;
   }
@@ -82,7 +84,7 @@ export class TaskTable {
     }
   }
 
-  /** The host may not have it yet, and would perhaps take it. */
+  /** Whether the host may not have the task yet and might accept it. */
   mayBegin(attemptId: AttemptId): boolean {
     return !(this.has(attemptId) || this.starting.has(attemptId) || this.givenUp.has(attemptId));
   }
@@ -98,7 +100,9 @@ export class TaskTable {
     return this.#calls;
   }
 
-  /** The host does not have it, and would not take it; unless a later call is under way, which it may. */
+  /**
+   * Records that the host rejected the start, unless a later call, which may succeed, is pending.
+   */
   refuse({ attemptId, call, detail, nowMillis, patienceMillis }: Rejection): void {
     if ((this.starting.get(attemptId) ?? null) !== call) return;
     this.starting.delete(attemptId);
@@ -109,7 +113,7 @@ export class TaskTable {
     this.givenUp.set(attemptId, `not started${waited}: ${detail}`);
   }
 
-  /** Forgets what was refused and is no longer of interest. */
+  /** Forgets rejections that are no longer relevant. */
   retainRejections(isWanted: (attemptId: AttemptId) => boolean): void {
     for (const attemptId of this.#refusedSince.keys()) {
       if (!isWanted(attemptId)) this.#forgetRejection(attemptId);
@@ -125,7 +129,7 @@ export class TaskTable {
     return this.#released.size > 0;
   }
 
-  /** The record of a job has gone, which had so many attempts. */
+  /** Called when the record of a job, with this many attempts, has been deleted. */
   release(jobId: JobId, attemptCount: number): void {
     for (let number = 1; number <= attemptCount; number++) {
       const id = attemptId(jobId, number);
@@ -157,7 +161,7 @@ export class TaskTable {
     }
   }
 
-  /** What was known of a host that is gone is not knowledge: it tells everything again. */
+  /** Discards the statuses from a disconnected host, which lists all tasks again on reconnect. */
   #forget(): void {
     this.#isListed = false;
     this.open.clear();

@@ -10,7 +10,7 @@ type Local = {
   readonly specOf: (record: SpecRecord) => JobSpec;
 };
 
-/** What the replicated state says about this node's attempts, and about those of its tasks. */
+/** Reads this node's attempts, and those of its tasks, from the replicated state. */
 export function wantedAttempts(
   view: ClusterView,
   local: Local,
@@ -44,6 +44,6 @@ function wantedAttempt(
   };
 }
 
-/** Its node was called lost, and nothing newer has begun: a finished result still counts. */
+/** The node was marked as lost but no newer attempt exists, so a result is still accepted. */
 const isAwaited = (attempt: Attempt, job: Job): boolean =>
   attempt.state === "lost" && job.state === "pending" && job.run?.attempt === attempt.number;

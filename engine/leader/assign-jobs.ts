@@ -7,15 +7,15 @@ import type { Leadership } from "./leadership.ts";
 
 const NOTHING: readonly Assignment[] = [];
 
-/** Nodes that get no new work, or only what no other can take, for what the log does not show. */
+/** Nodes that get no new jobs, or only as a last resort, for reasons that are not in the log. */
 type Unfit = Pick<PlanInput, "suspects" | "unanswering" | "lowOnDisk">;
 
-/** A timer may not be set further ahead than this; it is only set again then. */
+/** The longest timer delay. A later deadline sets the timer again. */
 const DUE_MILLIS_MAX = 60_000;
 
 /**
- * Plans whenever something changed that a plan depends on, or a retry is due. At most one plan is
- * in flight; what changes meanwhile makes one more plan, not many.
+ * Runs the scheduler when its inputs change or a retry is due. At most one plan is in flight, and
+ * all changes in the meantime trigger a single further plan.
  */
 export class AssignJobs {
   readonly #leadership: Leadership;
@@ -65,7 +65,7 @@ export class AssignJobs {
     this.#leadership.propose({ kind: "assign-attempts", assignments }, (proposed) => {
       this.#inFlight = NOTHING;
       if (this.#leadership.isOver) return;
-      // A full plan may have left work behind; a refused one has left all of it.
+      // A full plan may have left jobs unassigned. A rejected plan has left all of them.
       if (proposed.ok) this.planSoon();
       else this.#planAfter(this.#leadership.options.settings.planRetryMillis);
     });
@@ -88,7 +88,7 @@ export class AssignJobs {
   }
 }
 
-/** New work, room that came free, or a node or a quota that changed. Work that goes on changes nothing. */
+/** Whether a fact means new jobs, freed capacity, or a changed node or quota. */
 function concernsPlacement(fact: Fact): boolean {
   switch (fact.kind) {
     case "job-changed":

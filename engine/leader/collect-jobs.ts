@@ -5,24 +5,26 @@ import type { ExpiryRule } from "../state/store/expired-jobs.ts";
 import type { Leadership } from "./leadership.ts";
 import type { LeaderSettings } from "./settings.ts";
 
-/** Of one entry: applying it holds each node for about 2 ms. */
+/** Applying an entry of this size blocks each node for about 2 ms. */
 const JOBS_PER_ENTRY_MAX = 250;
-/** Looked at in one go: what does not go yet may stand before what does. */
+/** Jobs scanned per pass. Jobs that must be kept may precede those that can be deleted. */
 const SCAN_MAX = 2_000;
 
-/** Of all jobs together: beyond it finished ones give way. */
+/** Limit on the total size of all job specs. Beyond it, finished jobs are deleted. */
 const SPEC_BYTES_MAX = 512 * 1024 * 1024;
 
 /**
- * Lets finished jobs go, the first to end first: when they are old, or when there are too many. It
- * pauses while clocks disagree, for then nobody knows what is old.
+ * Deletes finished jobs, oldest first, when they expire or there are too many. It pauses while
+ * clocks disagree, because job ages are then unreliable.
  */
 export class CollectJobs {
   readonly #leadership: Leadership;
-  /** What had ended by then has ended long enough ago; the next one will have in a while. */
+  /** Jobs that ended by this log index are old enough to delete. The next index applies later. */
   #endedBy = 0 as Index;
   #nextEndedBy = 0 as Index;
-  /** So many of the first to end are passed over: the last look found only old ones that are needed. */
+  /**
+   * How many of the oldest jobs to skip, because the last pass found that they are still needed.
+   */
   #passed = 0;
 
   constructor(leadership: Leadership) {
@@ -34,7 +36,9 @@ export class CollectJobs {
     this.#lookIn(this.#leadership.options.settings.collectMillis);
   }
 
-  /** By the log and a monotonic clock: the end of a job is told by the clock of its node. */
+  /**
+   * Uses the log time and a monotonic clock, because a job's end time comes from its node's clock.
+   */
   #markTime(): void {
     const { replica, settings } = this.#leadership.options;
     this.#endedBy = this.#nextEndedBy;
@@ -99,7 +103,7 @@ const finishedAfter = (view: ClusterView, passed: number): Iterable<Job> =>
 const collect = (jobIds: readonly JobId[], rule: ExpiryRule) =>
   ({ kind: "collect-jobs", jobIds, rule }) as const;
 
-/** A node whose clock is far behind must not make its jobs old. */
+/** A node whose clock is far behind must not make its jobs look old. */
 const endOf = ({ run, submittedAt }: Job): UnixMillis =>
   Math.max(run?.finishedAt ?? 0, submittedAt) as UnixMillis;
 

@@ -3,12 +3,12 @@ import type { Heartbeat } from "../platform/control-link.ts";
 import type { Leadership } from "./leadership.ts";
 
 /**
- * Finds the servers whose state is not that of the others: by a bug, or by a bit that
- * has changed in memory. The majority is right, whoever leads.
+ * Finds servers whose state has diverged, through a bug or a memory error. The majority is right,
+ * whichever node is the leader.
  */
 export class CompareStates {
   readonly #leadership: Leadership;
-  /** By their newest heartbeat: who has this leader's state, itself among them, and who has not. */
+  /** By latest heartbeat, the servers that share the leader's state (itself included) or differ. */
   readonly #same = new Set<NodeId>();
   readonly #different = new Set<NodeId>();
 
@@ -21,13 +21,13 @@ export class CompareStates {
     this.#different.delete(nodeId);
     const { options } = this.#leadership;
     const own = options.replica.view.hashAt(stateMark.index);
-    // Another version may have another hash of the same state.
+    // Another version may hash the same state differently.
     if (own === undefined || version !== options.version) return;
     const group = own === stateMark.hash ? this.#same : this.#different;
     group.add(nodeId);
   }
 
-  /** True when a majority of the voters has another state than this node. */
+  /** Whether a majority of the voters has a different state than this node. */
   isOutvoted(nodeId: NodeId): boolean {
     if (this.#same.has(nodeId)) return this.#isMajority(this.#different);
     return this.#different.has(nodeId) && this.#isMajority(this.#same);

@@ -15,7 +15,7 @@ import { taskSpec } from "../state/jobs/task-spec.ts";
 
 export type Decided = Pick<HostOrders, "stops" | "declines" | "settled"> & {
   readonly starts: readonly TaskRequest[];
-  /** What the log does not show yet. */
+  /** Reports that the log does not show yet. */
   readonly reports: readonly AttemptReport[];
 };
 
@@ -25,10 +25,10 @@ const NOTHING: Pick<ReconcileInput, "starting" | "givenUp"> = {
 };
 
 /**
- * Does for a node without a replicated state what an agent does with its own: the same comparison, of
- * the leader's state with what the node says that it holds. A beat may be an old one, so nothing is
- * concluded here from a task that is missing in it: the host is told to write down that it has ended,
- * and does so only if it does not have it.
+ * Reconciles on behalf of a worker node: compares the leader's state with the tasks that the node
+ * reports, as an agent does with its own state. A heartbeat may be stale, so a missing task proves
+ * nothing. Instead the host is ordered to record the attempt as ended, and does so only if it does
+ * not have the task.
  */
 export function decideForHost(
   { nodeId, tasks: told, agent }: HostBeat,

@@ -7,21 +7,20 @@ import { firingIds } from "../state/schedules/schedule-command.ts";
 import type { Leadership } from "./leadership.ts";
 import { type NextFiring, nextFiring } from "./next-firing.ts";
 
-/** Wall clocks may be set: no timer is trusted for longer. */
+/** Wall clocks can be set, so no timer is trusted for longer than this. */
 const POLL_MILLIS_MAX = 5_000;
-/** After a proposal that did not enter the log, and while clocks disagree. */
+/** Retry delay after a failed proposal, and while clocks disagree. */
 const RETRY_MILLIS = 500;
 
 /**
- * Proposes each instant of each schedule when it is due, by the time of the log. A leader that is too
- * late, or not the only one, does no harm: apply decides an instant once. While clocks disagree
- * nobody knows what is due, and schedules wait.
+ * Proposes each firing of each schedule when it is due by log time. A late or deposed leader is
+ * harmless, because apply decides each firing once. Schedules pause while clocks disagree.
  */
 export class FireSchedules {
   readonly #leadership: Leadership;
   readonly #proposed = new Set<string>();
   #cancelLook: (() => void) | null = null;
-  /** Some instant waits for jobs before it. */
+  /** Whether a firing is waiting for earlier jobs to finish. */
   #isWaiting = false;
 
   constructor(leadership: Leadership) {
@@ -49,7 +48,7 @@ export class FireSchedules {
   #look(): void {
     const { replica } = this.#leadership.options;
     const schedules = replica.view.records(SCHEDULE);
-    // The next fact about one begins anew.
+    // The next fact about a schedule restarts the timer.
     if (schedules.size === 0) return;
     if (replica.status().strayClocks.length > 0) {
       this.#lookIn(RETRY_MILLIS);
@@ -83,7 +82,7 @@ export class FireSchedules {
   }
 }
 
-/** Nothing that it has started is still on its way. */
+/** Whether all jobs that the schedule started have finished. */
 const isIdle = ({ jobs }: ClusterView, { running }: Schedule): boolean =>
   running.every((jobId) => {
     const job = jobs.get(jobId);

@@ -4,12 +4,12 @@ import type { Leadership } from "./leadership.ts";
 import type { NodeDisks } from "./node-disks.ts";
 import type { WatchNodes } from "./watch-nodes.ts";
 
-/** Why the leader should be another node, if one can be found. */
+/** Why leadership should move to another node, if one is available. */
 type Reason = "draining" | "low-disk";
 
 /**
- * A draining leader gives leadership away first, and so does one that is low on
- * disk (S17) as soon as it knows a node that is not.
+ * Transfers leadership when the leader is draining, or when it is low on disk space (S17) and
+ * knows a node that is not.
  */
 export class HandOver {
   readonly #leadership: Leadership;
@@ -24,7 +24,7 @@ export class HandOver {
     this.consider();
   }
 
-  /** To be called when the own node's record, or the room on its disk, changed. */
+  /** Call it when this node's record or its free disk space changes. */
   consider(): void {
     const reason = this.#reason();
     if (reason === null || this.#isUnderWay) return;
@@ -61,7 +61,7 @@ export class HandOver {
     });
   }
 
-  /** The furthest voter that answers and is fit to lead. */
+  /** The most up-to-date voter that is responding and fit to lead. */
   #successor(reason: Reason): NodeRecord | undefined {
     const { replica } = this.#leadership.options;
     const fit = new Map<PeerId, NodeRecord>();
@@ -72,7 +72,7 @@ export class HandOver {
     return furthest && fit.get(furthest);
   }
 
-  /** Lives, does not drain itself, and is not what the leader goes for. */
+  /** Whether a node is alive, is not draining, and does not have the leader's own problem. */
   #isFit(node: NodeRecord, reason: Reason): boolean {
     if (node.id === this.#leadership.options.nodeId || node.liveness !== "alive") return false;
     if (node.drain !== null || this.#nodes.suspects.has(node.id)) return false;

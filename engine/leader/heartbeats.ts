@@ -12,23 +12,25 @@ import type { WatchNodes } from "./watch-nodes.ts";
 type Waiting = {
   readonly nodeId: NodeId;
   readonly done: Done<HeartbeatAnswer, NlError>;
-  /** Somebody has news, and does not wait for a round that is made anyway. */
+  /**
+   * Whether the heartbeat needs its own quorum round instead of waiting for the next regular one.
+   */
   readonly isUrgent: boolean;
 };
 
-/** Workers of one cluster at 2 s a beat, with room for a slow quorum round. */
+/** Enough for all nodes of a cluster at one heartbeat every 2 s, even with a slow quorum round. */
 const WAITING_MAX = 10_000;
 
 /**
- * Answers heartbeats, and with them renews leases: only after a quorum round
- * that began after receipt, so that a deposed leader can never renew one.
+ * Answers heartbeats, which renews leases. It answers only after a quorum round that started after
+ * the heartbeat arrived, so a deposed leader can never renew a lease.
  */
 export class Heartbeats {
   readonly #leadership: Leadership;
   readonly #nodes: WatchNodes;
   readonly #states: CompareStates;
   readonly #reviving = new Map<NodeId, Waiting[]>();
-  /** Who holds a lease of this term's: its next beat can wait for a round that is made anyway. */
+  /** Nodes with a lease from this term. Their next heartbeat can wait for a regular round. */
   readonly #granted = new Set<NodeId>();
   #waiting: Waiting[] = [];
   #isAsking = false;
@@ -47,7 +49,7 @@ export class Heartbeats {
     this.#take({ nodeId: beat.nodeId, done, isUrgent: false });
   }
 
-  /** Of a node without a replica; by the same rule. */
+  /** Handles the heartbeat of a worker node by the same rule. */
   receiveFromWorker(beat: HostBeat, isUrgent: boolean, done: Done<HeartbeatAnswer, NlError>): void {
     const { nodeId, agent } = beat;
     if (this.#nodeOf(nodeId)?.registered) {
@@ -57,7 +59,7 @@ export class Heartbeats {
     this.#take({ nodeId, done, isUrgent });
   }
 
-  /** The leadership is over: whoever leads now must answer. */
+  /** Called when leadership ends. The new leader must answer pending calls. */
   end(): void {
     const all = [...this.#waiting, ...[...this.#reviving.values()].flat()];
     this.#waiting = [];
@@ -84,7 +86,7 @@ export class Heartbeats {
     if (this.#waiting.length === 1 && !this.#isAsking) this.#leadership.soon(() => this.#ask());
   }
 
-  /** A lost node that speaks is alive: but its lease begins only once the log says so. */
+  /** A lost node that sends a heartbeat is alive, but gets a lease only once that is committed. */
   #revive(waiting: Waiting): void {
     const { nodeId } = waiting;
     const others = this.#reviving.get(nodeId);
@@ -103,7 +105,7 @@ export class Heartbeats {
     });
   }
 
-  /** One barrier for everything that arrived before it. */
+  /** One read barrier covers all heartbeats that arrived before it. */
   #ask(): void {
     if (this.#isAsking || this.#waiting.length === 0) return;
     const batch = this.#waiting;
@@ -135,7 +137,7 @@ export class Heartbeats {
   }
 }
 
-/** There is no state to compare. */
+/** A worker node has no state to compare. */
 function heartbeatOf({ nodeId, tasks }: HostBeat, agent: WorkerBeat): Heartbeat {
   const { memoryUsedBytes, cpuUsedMillis, version } = agent;
   return {

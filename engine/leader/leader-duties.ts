@@ -23,41 +23,41 @@ import { unreachablePeers } from "./unreachable-peers.ts";
 import { WatchNodes } from "./watch-nodes.ts";
 import { type Orders, WorkerSessions } from "./worker-sessions.ts";
 
-/** What the leader has heard of a node since it began to lead. */
+/** What the leader has received from a node during its term. */
 type NodeContact = {
   /** Milliseconds since its last heartbeat arrived here. */
   readonly lastHeardMillis: number;
-  /** Silent for so long that it gets no new work. */
+  /** Whether the node has been silent long enough to get no new jobs. */
   readonly suspect: boolean;
   readonly lowOnDisk: boolean;
-  /** Null until it sent one to this leader. */
+  /** Null until the node has sent a heartbeat to this leader. */
   readonly beat: Heartbeat | null;
 };
 
 /**
- * What only the leader does. While this node does not lead, or its own no-op is not applied yet,
- * every call is answered `no_leader` and there is nothing to know.
+ * The duties of the leader. While this node is not the leader, or has not applied its own no-op,
+ * every call fails with `no_leader` and queries return nothing.
  */
 export interface LeaderDuties {
   heartbeat(beat: Heartbeat, done: Done<HeartbeatAnswer, NlError>): void;
-  /** For a node without a replica: renews its lease, reports what ends, and says what is to be done. */
+  /** For a worker node: renews its lease, reports its finished tasks and returns its orders. */
   holdTasks(beat: HostBeat, done: Done<Orders, NlError>): void;
-  /** Done = committed and applied here. */
+  /** Succeeds once the reports are committed and applied on this node. */
   report(reports: readonly AttemptReport[], done: Done<Index, NlError>): void;
   register(node: RegisterNode, done: Done<Index, NlError>): void;
   hearings(): ReadonlyMap<NodeId, NodeContact>;
-  /** What a node says of its disk; `considerHandOver` when this node's own has changed. */
+  /** Records a node's disk status. Call `considerHandOver` when this node's own status changes. */
   hearDisk(nodeId: NodeId, isLow: boolean): void;
   considerHandOver(): void;
   stop(): void;
 }
 
-/** Begins with the replica's `onLeading` and ends with its next change of role. */
+/** The duties start with the replica's `onLeading` and stop at its next role change. */
 export function createLeaderDuties(options: LeaderDutiesOptions): LeaderDuties {
   return new RunningDuties(options);
 }
 
-/** Everything that one term of leading runs. */
+/** Everything that runs during one term of leadership. */
 type Duties = {
   readonly leadership: Leadership;
   readonly nodes: WatchNodes;

@@ -12,7 +12,7 @@ import type { LeaderSettings } from "./settings.ts";
 
 export type LeaderDutiesOptions = {
   readonly nodeId: NodeId;
-  /** Of nl in this process. */
+  /** The nl version of this process. */
   readonly version: string;
   readonly replica: Replica;
   readonly clock: Clock;
@@ -22,17 +22,17 @@ export type LeaderDutiesOptions = {
   readonly leaderLink: Pick<LeaderLink, "greet">;
   readonly settings: LeaderSettings;
   readonly notifier: Notifier;
-  /** Which of the nodes with room a job gets, unless it says so itself; absent: the least loaded. */
+  /** The default strategy for choosing among nodes with capacity. If absent, the least loaded. */
   readonly placement?: Placement;
-  /** This node has too little room on its disk: it leads only while nobody else can. */
+  /** Whether this node is low on disk space, so that it leads only if no other node can. */
   readonly isDiskLow: () => boolean;
-  /** Told how many jobs a look at those that wait has given a node. */
+  /** Receives the number of jobs that a scheduling pass assigned. */
   readonly onPlanned?: (placed: number) => void;
 };
 
 /**
- * One term of leading with its own no-op applied. What a duty starts belongs to it: a timer or an
- * answer that arrives after its end does nothing.
+ * One term of leadership, from when its no-op is applied. It owns the timers and calls of the
+ * duties: those that complete after it has ended do nothing.
  */
 export class Leadership {
   readonly term: Term;
@@ -74,7 +74,7 @@ export class Leadership {
     });
   }
 
-  /** Once who waited for this turn was answered: answers leave a turn after what they answer. */
+  /** Runs after this turn's callers have their responses, which are sent one turn later. */
   afterAnswers(callback: () => void): void {
     this.soon(() => this.soon(callback));
   }

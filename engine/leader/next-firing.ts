@@ -4,21 +4,21 @@ import type { Schedule } from "../state/schedules/schedule.ts";
 import type { FireSchedule } from "../state/schedules/schedule-command.ts";
 import { fractionOf } from "../state/snapshot/record-hash.ts";
 
-/** Later than this an instant was missed: a change of the leader takes seconds. */
+/** A firing later than this counts as missed. A leader change takes only seconds. */
 const LATE_MILLIS_MAX = 60_000;
 
 export type NextFiring =
-  /** Nothing until then; null: until somebody changes the schedule. */
+  /** Nothing is due until then. Null means until the schedule is changed. */
   | { readonly kind: "wait"; readonly until: UnixMillis | null }
   | ({
       readonly kind: "fire";
-      /** False: this instant is given up. */
+      /** False if this firing is skipped. */
       readonly starts: boolean;
     } & Pick<FireSchedule, "cause" | "instant" | "nextAt" | "missedAt">);
 
 /**
- * What the leader has to propose for a schedule at `now`. Of instants that nobody could start in time
- * it starts the newest, as many as `catchUpMax` says, one after the other.
+ * What the leader must propose for a schedule at `now`. Of the missed firings it starts the latest
+ * `catchUpMax`, one after another.
  */
 export function nextFiring(schedule: Schedule, now: UnixMillis, isIdle: boolean): NextFiring {
   const { paused, waiting } = schedule;
@@ -34,7 +34,7 @@ export function nextFiring(schedule: Schedule, now: UnixMillis, isIdle: boolean)
   return startsAt > now ? { kind: "wait", until: startsAt } : due(schedule, nextAt, now);
 }
 
-/** Who changed the schedule may have found its next instant while that one was being decided. */
+/** An update of the schedule may have computed its next firing while that one was being decided. */
 const undecided = (schedule: Schedule): UnixMillis | null => {
   const { nextAt, lastAt } = schedule;
   return nextAt !== null && nextAt <= lastAt ? nextInstant(schedule, lastAt) : nextAt;
@@ -56,6 +56,6 @@ function due(schedule: Schedule, nextAt: UnixMillis, now: UnixMillis): NextFirin
   };
 }
 
-/** The same whoever leads: a part of the jitter that follows from the instant. */
+/** The jitter is derived from the firing time, so every leader computes the same delay. */
 const delayOf = ({ id, jitterMillis }: Schedule, instant: UnixMillis): number =>
   Math.floor(fractionOf(`${id} ${instant}`) * jitterMillis);

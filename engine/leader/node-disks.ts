@@ -1,12 +1,12 @@
 import type { NodeId } from "../model/ids.ts";
 
-/** What every node has said about the room on its disk since this node leads. */
+/** The disk status that each node has reported during this term. */
 export class NodeDisks {
   readonly #onChange: () => void;
   readonly #isLow = new Map<NodeId, boolean>();
   #low: ReadonlySet<NodeId> = new Set();
 
-  /** `onChange` is called when the set of those that are low changed. */
+  /** `onChange` is called when the set of nodes with low disk space changes. */
   constructor(onChange: () => void) {
     this.#onChange = onChange;
   }
@@ -15,7 +15,7 @@ export class NodeDisks {
     return this.#low;
   }
 
-  /** Who was not heard yet is not known to have room. */
+  /** A node that has not reported yet is not assumed to have free space. */
   hasRoom(nodeId: NodeId): boolean {
     return this.#isLow.get(nodeId) === false;
   }

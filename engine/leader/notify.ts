@@ -9,15 +9,15 @@ import { NOTIFICATION, type Notification } from "../state/notifications/notifica
 import { SECRET } from "../state/secrets/secret.ts";
 import type { Leadership } from "./leadership.ts";
 
-/** What ends within this time is told in one message. */
+/** Jobs that finish within this time share one notification. */
 const GATHER_MILLIS = 2_000;
 const JOBS_MAX = 100;
 const RETRY_MILLIS_MIN = 10_000;
 const RETRY_MILLIS_MAX = 600_000;
-/** After a day nobody wants to know any more. */
+/** A notification is no longer useful after a day. */
 const GIVE_UP_MILLIS = 24 * 3_600_000;
 
-/** Those who are told the same things: one receiver, of the jobs of one user, with one secret. */
+/** Notifications that share a message: the same receiver, the same user and the same secret. */
 type Group = {
   readonly key: string;
   readonly to: string;
@@ -26,16 +26,17 @@ type Group = {
 };
 
 /**
- * Tells those whom jobs name of their ends. A notice stays in the state until its receiver has it, so
- * one that was taken just before a leader died comes a second time: its jobs' ids tell.
+ * Sends notifications about finished jobs. A notification stays in the state until it is
+ * delivered, so one delivered just before a leader died is sent again. Receivers can deduplicate
+ * by job ID.
  */
 export class NotifyDuty {
   readonly #leadership: Leadership;
-  /** Receivers that did not answer well, and the pause after the next try. */
+  /** Receivers whose last delivery failed, and the backoff after the next try. */
   readonly #pauses = new Map<string, number>();
   readonly #resting = new Set<string>();
   readonly #underWay = new Set<string>();
-  /** Whom each is for: thousands may wait for one receiver, and to decode their specs takes long. */
+  /** Caches each notification's receiver: thousands may be pending, and decoding specs is slow. */
   readonly #wanted = new WeakMap<Notification, Notify>();
   #isGathering = false;
 
@@ -105,7 +106,7 @@ export class NotifyDuty {
       if (problem === null) {
         this.#pauses.delete(key);
         this.#drop(ids);
-        // There may be more than one message holds.
+        // More may be pending than fit into one message.
         this.#gather();
       } else {
         for (const id of ids) this.#underWay.delete(id);
@@ -121,7 +122,7 @@ export class NotifyDuty {
     if (late.length > 0) this.#drop(late);
     const millis = this.#pauses.get(key) ?? RETRY_MILLIS_MIN;
     this.#pauses.set(key, Math.min(millis * 2, RETRY_MILLIS_MAX));
-    // The address may hold a token: the log does not name it.
+    // The URL may contain a token, so it is not logged.
     logger.log("warn", "cannot deliver a notification about finished jobs", {
       jobs: notifications.length,
       problem,
@@ -138,7 +139,7 @@ export class NotifyDuty {
   #drop(ids: readonly string[]): void {
     this.#leadership.propose({ kind: "drop-notices", ids }, (proposed) => {
       for (const id of ids) this.#underWay.delete(id);
-      // Told again, then: better twice than never.
+      // The notification is then sent again, because delivery is at least once.
       if (!proposed.ok && !this.#leadership.isOver) this.#gather();
     });
   }

@@ -3,11 +3,11 @@ import { answersNow } from "../replica/answers.ts";
 import type { ConfOp, ConfState } from "../replica/replica.ts";
 import type { NodeRecord } from "../state/cluster-state.ts";
 
-/** What the leader knows when it compares the seats that nodes shall have with those they have. */
+/** What the leader knows when it compares the desired Raft roles of nodes with the actual ones. */
 export type MembersNow = {
   readonly self: PeerId;
   readonly conf: ConfState;
-  /** Of the log: what is before it comes by a snapshot. */
+  /** The first index in the log. Earlier entries are sent as a snapshot. */
   readonly firstIndex: Index;
   readonly lastIndex: Index;
   readonly progress: readonly {
@@ -20,20 +20,20 @@ export type MembersNow = {
   readonly liveAttemptCount: (nodeId: NodeId) => number;
 };
 
-/** `wait`: something is to be done that cannot be done yet. */
+/** `wait`: a change is needed but is not possible yet. */
 export type MembersStep =
   | { readonly kind: "none" }
   | { readonly kind: "wait" }
   | { readonly kind: "change"; readonly changes: readonly ConfOp[] }
   | { readonly kind: "forget"; readonly nodeId: NodeId };
 
-/** A learner at most this far behind votes: the next commits will not wait for it (P18). */
+/** A learner at most this far behind is promoted, as it will not delay commits (P18). */
 export const PROMOTE_LAG_MAX = 1_000;
 
 /**
- * The next step from the Raft group as it is to the one that the node table asks for. Everything
- * that is due goes into one change, so that a replacement is one joint configuration; nothing is
- * taken from the group that would leave it without a majority that answers.
+ * The next step from the current Raft configuration to the one in the node table. All due changes
+ * are combined, so a replacement is one joint configuration. No member is removed if that would
+ * leave the group without a responsive majority.
  */
 export function planMembers(now: MembersNow): MembersStep {
   if (now.conf.votersOutgoing.length > 0) return { kind: "wait" };
@@ -43,7 +43,7 @@ export function planMembers(now: MembersNow): MembersStep {
   if (forgotten !== undefined) return { kind: "forget", nodeId: forgotten.nodeId };
   const ops = due.flatMap(({ what }) => (typeof what === "object" && what !== null ? what : []));
   const additions = ops.filter(({ op }) => op !== "remove");
-  // Forgotten while the entry that added it was still on its way to a quorum.
+  // The node was removed while the entry that added it was still being replicated.
   const known = new Set(nodes.map(({ peerId }) => peerId));
   const strays = [...now.conf.voters, ...now.conf.learners]
     .filter((id) => !known.has(id))
@@ -72,20 +72,20 @@ function dueForLeaving({ id: nodeId, peerId: id, liveness }: NodeRecord, now: Me
   if (mayRunWork) return "wait";
   const { voters, learners } = now.conf;
   if (!voters.includes(id) && !learners.includes(id)) return "forget";
-  // It hands leadership over first, as every leader does that drains.
+  // The leader first transfers leadership, like every draining leader.
   return id === now.self ? "wait" : { op: "remove", id };
 }
 
 function isCaughtUp(id: PeerId, now: MembersNow): boolean {
   const progress = now.progress.find((peer) => peer.id === id);
-  // Who has just died is `active` for up to a second more: its vote would be one that nobody casts.
+  // A node that just died stays `active` for up to a second. It must not become a voter.
   if (progress === undefined || !answersNow(progress)) return false;
-  // Who needs a snapshot first may need long for it, however few entries it is behind.
+  // A learner that needs a snapshot may take long, however few entries it is behind.
   if (progress.match + 1 < now.firstIndex) return false;
   return now.lastIndex - progress.match <= PROMOTE_LAG_MAX;
 }
 
-/** Of the voters after `changes`, a majority answers now. */
+/** Whether a majority of the voters after `changes` is responding. */
 function leavesMajority({ self, conf, progress }: MembersNow, changes: readonly ConfOp[]): boolean {
   const voters = new Set(conf.voters);
   for (const { op, id } of changes) {

@@ -4,7 +4,7 @@ import type { NodeId } from "../model/ids.ts";
 import type { ProposeFailure } from "../replica/replica.ts";
 import type { Rejection } from "../state/command.ts";
 
-/** What a node's executor is told when its report or registration did not enter the log. */
+/** The error for an executor whose report or registration did not enter the log. */
 export function proposeError(failure: ProposeFailure): NlError {
   switch (failure.kind) {
     case "not-leader":
@@ -23,7 +23,7 @@ export function proposeError(failure: ProposeFailure): NlError {
   }
 }
 
-/** Why the state machine did not take a node in, and what its operator can do. */
+/** Why the state machine rejected a registration, and what the operator can do. */
 export function registrationError(nodeId: NodeId, rejection: Rejection): NlError {
   const sentence = `node ${nodeId} cannot register`;
   switch (rejection.kind) {

@@ -3,8 +3,8 @@ import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import type { Leadership } from "./leadership.ts";
 
 /**
- * Raises the cluster's feature level to what every node has recorded that it understands. One that
- * runs an older nl holds it back, and so does one that was told to (`nl agent --hold-level`).
+ * Raises the cluster's feature level to the highest that every node supports. A node with an older
+ * nl holds it back, as does one started with `nl agent --hold-level`.
  */
 export class RaiseLevel {
   readonly #leadership: Leadership;

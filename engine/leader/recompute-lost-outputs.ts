@@ -5,12 +5,12 @@ import { FLOWS_LEVEL } from "../state/feature-level.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import type { Leadership } from "./leadership.ts";
 
-/** A node that only begins anew is back by then: so many times the silence after which one is lost. */
+/** The wait, as a multiple of the lost-node timeout. A restarting node is back by then. */
 const TIMEOUT = 3;
 
 /**
- * Where a job cannot start because what others left for it is on a silent node, it has those others run
- * again, in the name of who submitted them.
+ * If a job cannot start because its inputs are on an unresponsive node, reruns the jobs that
+ * produced them, on behalf of their submitters.
  */
 export class RecomputeLostOutputs {
   readonly #leadership: Leadership;
@@ -39,7 +39,7 @@ export class RecomputeLostOutputs {
     for (const { principal, spec, ...ids } of lostWork(view, { silent, assignedBefore })) {
       const job = { ...ids, spec: encodeSpec(spec), secrets: secretsOf(spec) };
       logger.log("info", "rerunning a job whose output is on an unresponsive node", ids);
-      // Its former self was let in with them, and may still have them.
+      // The original job was admitted with these secrets, so its rerun may use them.
       const mayUse = job.secrets.length > 0 ? ({ mayUseAll: true } as const) : {};
       const body = { kind: "submit-jobs", jobs: [job], ...mayUse } as const;
       replica.propose({ principal, body }, () => {});

@@ -5,9 +5,9 @@ import type { Leadership } from "./leadership.ts";
 import { planMembers } from "./plan-members.ts";
 
 /**
- * Brings the Raft group to what the node table asks for, one step at a time: newcomers learn, then
- * vote; who leaves loses its vote once nothing runs there, then is forgotten. What a deposed leader
- * left half done the next one finds in the table and the configuration, and goes on.
+ * Moves the Raft configuration towards the node table, one step at a time. A new node is first a
+ * learner, then a voter. A leaving node loses its vote once it runs nothing, and is then removed.
+ * A new leader resumes unfinished changes from the table and the configuration.
  */
 export class ReconcileMembers {
   readonly #leadership: Leadership;
@@ -23,7 +23,7 @@ export class ReconcileMembers {
     if (facts.some(concernsMembers)) this.consider();
   }
 
-  /** To be called when the table or the configuration changed. */
+  /** Call it when the node table or the configuration changes. */
   consider(): void {
     if (this.#isUnderWay || this.#leadership.isOver) return;
     const step = this.#plan();
@@ -95,7 +95,7 @@ export class ReconcileMembers {
   }
 }
 
-/** The last attempt of a node that leaves is waited for by looking again. */
+/** The last attempt on a leaving node is awaited by polling. */
 function concernsMembers(fact: Fact): boolean {
   switch (fact.kind) {
     case "node-changed":

@@ -11,15 +11,15 @@ type Waiting = {
   readonly done: Done<Index, NlError>;
 };
 
-/** One entry stays well below 512 KiB: the longest sentence of an honest node is 3 KiB of it. */
+/** Keeps an entry well below 512 KiB. The longest detail from a correct node is 3 KiB. */
 const REPORTS_PER_ENTRY_MAX = 400;
 const ENTRY_BYTES_MAX = 400 * 1024;
-/** Everything in a report but its sentence. */
+/** The size of a report without its detail. */
 const REPORT_BYTES = 256;
 const BYTES_PER_CHARACTER_MAX = 3;
 const REPORTS_WAITING_MAX = 20_000;
 
-/** Makes one entry of the reports of many nodes. */
+/** Combines the reports of many nodes into one log entry. */
 export class ReportBatcher {
   readonly #leadership: Leadership;
   #waiting: Waiting[] = [];
@@ -31,7 +31,7 @@ export class ReportBatcher {
     this.#leadership = leadership;
   }
 
-  /** Done = committed and applied here. */
+  /** Succeeds once the reports are committed and applied on this node. */
   receive(reports: readonly AttemptReport[], done: Done<Index, NlError>): void {
     if (this.#waitingCount + reports.length > REPORTS_WAITING_MAX) {
       const error = nlError("overloaded", "too many pending reports", "", 1_000);
@@ -50,7 +50,7 @@ export class ReportBatcher {
     for (const { done } of waiting) done(err(error));
   }
 
-  /** At once after a quiet time, otherwise with whatever else arrives within the batch time. */
+  /** Flushes immediately after an idle period, and otherwise at the end of the batch interval. */
   #flushWhenDue(): void {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
@@ -89,7 +89,7 @@ export class ReportBatcher {
   }
 }
 
-/** An upper bound, so that a call that is too large fails alone, and not with its neighbours. */
+/** An upper bound, so that an oversized call fails alone instead of failing its whole batch. */
 function bytesOf(reports: readonly AttemptReport[]): number {
   let bytes = 0;
   for (const { detail } of reports) {

@@ -1,31 +1,35 @@
 import { STATE_LIMITS } from "../state/store/state-store.ts";
 
-/** Of the leader's duties. Times in milliseconds; the simulator runs at a tenth of them. */
+/**
+ * Settings of the leader's duties. Times are in milliseconds; the simulator uses a tenth of each.
+ */
 export type LeaderSettings = {
-  /** Silence after which a node gets no new work. */
+  /** Time without a heartbeat after which a node gets no new jobs. */
   readonly suspectMillis: number;
-  /** Silence after which a node is lost: its work runs again, or fails, as its spec says. */
+  /**
+   * Time without a heartbeat after which a node is lost. Its jobs rerun or fail, per their spec.
+   */
   readonly lostMillis: number;
-  /** Between two looks at who is silent. */
+  /** Interval between checks for silent nodes. */
   readonly watchMillis: number;
-  /** A look that comes later than this says that the leader itself did not run. */
+  /** A check that runs this late means that the leader itself was stalled. */
   readonly ownStallMillis: number;
   /** Reports that arrive within this time of the last batch share the next one. */
   readonly reportBatchMillis: number;
-  /** Between two attempts of a draining leader to hand over. */
+  /** Interval between a draining leader's attempts to transfer leadership. */
   readonly handOverRetryMillis: number;
-  /** Between two looks at members that are on their way to another seat. */
+  /** Interval between checks of members whose Raft role is changing. */
   readonly membersRetryMillis: number;
-  /** Before a plan that was refused is made again. */
+  /** Delay before planning again after a rejected plan. */
   readonly planRetryMillis: number;
-  /** The records of finished jobs are kept so long, as long as there is room for them. */
+  /** The retention time of finished jobs, unless a limit is reached first. */
   readonly jobsKeptMillis: number;
-  /** Records of finished jobs, and of all jobs, beyond which the first to end go earlier. */
+  /** Limits on finished jobs and on all jobs. Beyond them, the oldest finished jobs are deleted. */
   readonly finishedMax: number;
   readonly jobsMax: number;
-  /** No record goes earlier after the end of its job: whoever submitted it may still ask for it. */
+  /** The minimum retention time, so that the submitter can still read the result. */
   readonly endedMillisMin: number;
-  /** Between two looks at what may go, and between two entries when there is much of it. */
+  /** Interval between garbage collection passes, and between the entries of a large one. */
   readonly collectMillis: number;
   readonly collectAgainMillis: number;
 };

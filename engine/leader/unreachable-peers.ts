@@ -2,9 +2,9 @@ import type { NodeId } from "../model/ids.ts";
 import type { Replica } from "../replica/replica.ts";
 
 /**
- * The nodes that do not answer the leader's Raft messages: their process ended, or has not answered
- * this leader yet. Known at once, long before a heartbeat is missed; no proof of anything, so such
- * a node only comes after the others.
+ * The nodes that do not respond to the leader's Raft messages, because their process exited or has
+ * not responded to this leader yet. This is known long before a heartbeat is missed, but proves
+ * nothing, so such nodes are only ranked last.
  */
 export function unreachablePeers(replica: Replica): ReadonlySet<NodeId> {
   const { id, progress } = replica.status().raft;

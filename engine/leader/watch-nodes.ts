@@ -6,24 +6,26 @@ import type { Leadership } from "./leadership.ts";
 type Heard = {
   atMillis: number;
   readonly beat: Heartbeat | null;
-  /** It was the task host that spoke last: its tasks go on, but nobody there would begin others. */
+  /**
+   * The last contact came from the task host: its tasks keep running, but no new ones can start.
+   */
   readonly isAgentAway: boolean;
 };
 
 /**
- * Who is silent. Counts from the receipt of a node's last heartbeat on this leader's monotonic
- * clock; every leadership starts all clocks afresh.
+ * Detects silent nodes. Silence is measured from the receipt of a node's last heartbeat, on this
+ * leader's monotonic clock. Each new leader restarts all timers.
  */
 export class WatchNodes {
   readonly #leadership: Leadership;
   readonly #onChange: () => void;
   readonly #heard = new Map<NodeId, Heard>();
-  /** Until which index is applied `lost` may still come; null = not known yet. */
+  /** The index up to which a proposed `lost` may still be applied; null if not known yet. */
   readonly #lostProposed = new Map<NodeId, Index | null>();
   #suspects: ReadonlySet<NodeId> = new Set();
   #lookedAtMillis: number;
 
-  /** `onChange` is called when the set of suspects changed. */
+  /** `onChange` is called when the set of suspects changes. */
   constructor(leadership: Leadership, onChange: () => void) {
     this.#leadership = leadership;
     this.#onChange = onChange;
@@ -40,21 +42,23 @@ export class WatchNodes {
     if (this.#suspects.has(beat.nodeId)) this.#refreshSuspects();
   }
 
-  /** The node is not lost while its task host speaks, but gets no new work. */
+  /** A node whose task host makes contact is not lost, but gets no new jobs. */
   hearHost(nodeId: NodeId): void {
     const beat = this.#heard.get(nodeId)?.beat ?? null;
     this.#heard.set(nodeId, { atMillis: this.#now(), beat, isAgentAway: true });
     if (!this.#suspects.has(nodeId)) this.#refreshSuspects();
   }
 
-  /** A registration is a sign of life, too. */
+  /** A registration also counts as contact. */
   hearRegistration(nodeId: NodeId): void {
     const beat = this.#heard.get(nodeId)?.beat ?? null;
     this.#heard.set(nodeId, { atMillis: this.#now(), beat, isAgentAway: false });
     if (this.#suspects.has(nodeId)) this.#refreshSuspects();
   }
 
-  /** From the proposal of `lost` until it is applied, the node must not be answered. */
+  /**
+   * From the proposal of `lost` until it is applied, the node's heartbeats must not be answered.
+   */
   isBeingLost(nodeId: NodeId): boolean {
     const settledAt = this.#lostProposed.get(nodeId);
     if (settledAt === undefined) return false;
@@ -62,7 +66,7 @@ export class WatchNodes {
     return settledAt === null || appliedIndex < settledAt;
   }
 
-  /** Milliseconds since each node was heard, and what it said. */
+  /** Milliseconds since each node's last contact, and its last heartbeat. */
   heard(): readonly {
     readonly nodeId: NodeId;
     readonly agoMillis: number;
@@ -94,7 +98,7 @@ export class WatchNodes {
     this.#refreshSuspects();
   }
 
-  /** A leader that did not run cannot tell its own silence from its nodes'. */
+  /** A stalled leader cannot distinguish its own pause from silence of the nodes. */
   #forgiveOwnStall(): void {
     const { watchMillis, ownStallMillis } = this.#leadership.options.settings;
     const now = this.#now();
@@ -104,7 +108,7 @@ export class WatchNodes {
     for (const heard of this.#heard.values()) heard.atMillis = now;
   }
 
-  /** The first look at a node starts its clock. */
+  /** The first check of a node starts its timer. */
   #silentMillis(nodeId: NodeId): number {
     const heard = this.#heard.get(nodeId);
     if (heard !== undefined) return this.#now() - heard.atMillis;
@@ -117,8 +121,8 @@ export class WatchNodes {
     this.#lostProposed.set(nodeId, null);
     this.#leadership.options.logger.log("warn", "marking an unresponsive node as lost", { nodeId });
     this.#leadership.propose({ kind: "mark-node", nodeId, liveness: "lost" }, (proposed) => {
-      // Indefinite: it may still be applied, so the node stays unanswered until this leader has
-      // applied all that it had in its log by now. The node may be alive again by then.
+      // An indefinite proposal may still be applied, so the node gets no response until this
+      // leader has applied its whole current log. The node may be alive again by then.
       const isSettled = proposed.ok || proposed.error.kind !== "indefinite";
       if (isSettled) this.#lostProposed.delete(nodeId);
       else this.#lostProposed.set(nodeId, this.#leadership.options.replica.status().raft.lastIndex);

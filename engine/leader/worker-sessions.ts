@@ -9,10 +9,10 @@ import { type Heartbeats, noLeader } from "./heartbeats.ts";
 import type { Leadership } from "./leadership.ts";
 import type { ReportBatcher } from "./report-batcher.ts";
 
-/** They fit into one entry, each with its longest sentence. */
+/** This many reports fit into one log entry, even with the longest details. */
 const REPORTS_AT_ONCE = 100;
 
-/** What the leader says; the secrets of what starts are added by who holds their key. */
+/** The leader's orders. The caller, which holds the key, adds the secrets of the starts. */
 export type Orders = Omit<HostOrders, "starts" | "servers"> & Pick<Decided, "starts">;
 
 const NOT_GRANTED: Orders = { granted: false, starts: [], stops: [], declines: [], settled: [] };
@@ -20,8 +20,8 @@ const NOT_GRANTED: Orders = { granted: false, starts: [], stops: [], declines: [
 type Waiting = { readonly beat: HostBeat; readonly finish: () => void };
 
 /**
- * Answers nodes that have no replicated state. Each answer follows a quorum round of its own, like
- * that to a heartbeat; while there is nothing to do, it may wait for something.
+ * Answers the calls of worker nodes. Like a heartbeat, each response follows its own quorum round.
+ * A call may long-poll while there are no orders.
  */
 export class WorkerSessions {
   readonly #leadership: Leadership;
@@ -52,7 +52,7 @@ export class WorkerSessions {
     }
   }
 
-  /** The leadership is over: whoever leads now must answer. */
+  /** Called when leadership ends. The new leader must answer pending calls. */
   end(): void {
     for (const { finish } of [...this.#waiting]) finish();
   }
@@ -69,7 +69,7 @@ export class WorkerSessions {
       }
       const { replica } = this.#leadership.options;
       const { reports, ...orders } = decideForHost(beat, replica.view, replica.time());
-      // Its tasks are told again with every beat until the log shows them.
+      // The node repeats its tasks in every heartbeat until the log shows them.
       for (let from = 0; from < reports.length; from += REPORTS_AT_ONCE) {
         this.#reports.receive(reports.slice(from, from + REPORTS_AT_ONCE), () => {});
       }

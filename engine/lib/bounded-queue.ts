@@ -1,6 +1,6 @@
 import { assert } from "./assert.ts";
 
-/** A first-in first-out queue that refuses, rather than grows, when it is full. */
+/** A FIFO queue that rejects items when it is full, instead of growing. */
 export class BoundedQueue<T> {
   readonly capacity: number;
   #items: (T | undefined)[] = [];
@@ -15,7 +15,7 @@ export class BoundedQueue<T> {
     return this.#items.length - this.#head;
   }
 
-  /** False when full: the item was not taken. */
+  /** Returns false if the queue is full. */
   push(item: T): boolean {
     if (this.size >= this.capacity) return false;
     this.#items.push(item);
@@ -25,7 +25,7 @@ export class BoundedQueue<T> {
   shift(): T | undefined {
     if (this.size === 0) return undefined;
     const item = this.#items[this.#head];
-    // What has been taken is not kept alive by the queue: an item may hold half a megabyte.
+    // Release the removed item, which may hold half a megabyte.
     this.#items[this.#head] = undefined;
     this.#head += 1;
     if (this.size === 0) this.clear();
@@ -36,12 +36,12 @@ export class BoundedQueue<T> {
     return item;
   }
 
-  /** What was pushed last, and is still there. */
+  /** The newest item in the queue. */
   get last(): T | undefined {
     return this.#items.at(-1);
   }
 
-  /** Takes back what was pushed last. */
+  /** Removes the newest item. */
   dropLast(): void {
     if (this.size > 0) this.#items.pop();
     if (this.size === 0) this.clear();

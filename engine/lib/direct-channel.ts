@@ -1,12 +1,12 @@
 /**
- * So much may be on its way to the reader of a stream. With HTTP/2's own 64 KiB, whoever sends waits
- * for the reader's turn after each chunk.
+ * The HTTP/2 flow control window. With the default of 64 KiB, the sender would wait for the reader
+ * after each chunk.
  */
 export const WIDE_WINDOW = { "grpc-node.flow_control_window": 1024 * 1024 };
 
 /**
- * Of every gRPC channel to a node. Proxies that the environment names are for the web: nodes are
- * reached directly. And what is worth a retry is decided by who calls.
+ * Options for every gRPC channel to a node. Proxies in the environment are ignored, because nodes
+ * are reached directly, and retries are left to the caller.
  */
 export const DIRECT_CHANNEL = {
   ...WIDE_WINDOW,

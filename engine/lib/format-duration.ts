@@ -1,4 +1,4 @@
-/** Milliseconds as people say them: `4.2s`, `3m12s`, `2h05m`, `3d04h`. */
+/** Formats milliseconds as `4.2s`, `3m12s`, `2h05m` or `3d04h`. */
 export function formatDuration(millis: number): string {
   const seconds = Math.max(0, Math.floor(millis / 1000));
   if (seconds < 10) return `${(Math.max(0, millis) / 1000).toFixed(1)}s`;

@@ -1,4 +1,4 @@
-/** Gives back the least of what was put in. Mutable. */
+/** A mutable min-heap. */
 export class Heap<T> {
   readonly #isBefore: (a: T, b: T) => boolean;
   readonly #items: T[];

@@ -1,3 +1,3 @@
-/** Of HOST:PORT; an IPv6 address without its brackets. */
+/** The host of HOST:PORT. An IPv6 address is returned without its brackets. */
 export const hostOf = (address: string): string =>
   address.slice(0, address.lastIndexOf(":")).replaceAll(/[[\]]/g, "");

@@ -1,4 +1,4 @@
-/** In milliseconds; a quantile is exact to within a fifth, the largest value exactly. */
+/** In milliseconds. Quantiles are accurate to within a fifth; the maximum is exact. */
 export type LatencySummary = {
   readonly count: number;
   readonly p50Millis: number;
@@ -16,7 +16,7 @@ type Histogram = { readonly counts: Uint32Array; count: number; max: number };
 
 const createHistogram = (): Histogram => ({ counts: new Uint32Array(BUCKETS), count: 0, max: 0 });
 
-/** How long something took over the last one to two minutes, in constant memory. */
+/** A latency histogram of the last one to two minutes, in constant memory. */
 export class LatencyWindow {
   #current = createHistogram();
   #previous = createHistogram();

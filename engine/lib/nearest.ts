@@ -1,7 +1,7 @@
 /** The candidate that looks most like `word`, or null when none is close enough to suggest. */
 export function nearest(word: string, candidates: Iterable<string>): string | null {
   let best: string | null = null;
-  // Two changes make any word of three letters into another one.
+  // Two edits can turn any three-letter word into an unrelated one.
   let bestDistance = Math.max(word.length > 3 ? 2 : 1, Math.floor(word.length / 3)) + 1;
   for (const candidate of candidates) {
     const distance = editDistance(word, candidate, bestDistance);

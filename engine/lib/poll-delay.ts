@@ -1,7 +1,7 @@
 /**
- * Milliseconds until a look that repeats is due again: at a whole multiple of its period, so that
- * the looks of all modules fall together and an idle node wakes up once for all of them. From half
- * a period to one and a half; exactly a period from then on.
+ * Milliseconds until the next periodic poll. Polls are aligned to multiples of their period, so
+ * that those of all modules coincide and an idle node wakes up once for all of them. The first
+ * delay is 0.5 to 1.5 periods, and later ones are exactly one period.
  */
 export function pollDelayMillis(nowMillis: number, periodMillis: number): number {
   const left = periodMillis - (nowMillis % periodMillis);

@@ -1,7 +1,7 @@
 const BLOCK_BYTES = 512;
 const NAME_BYTES_MAX = 100;
 
-/** The parts of a tar (POSIX pax) beside the bytes of its files: the same files give the same bytes. */
+/** The metadata of a tar (POSIX pax) entry. The same files always produce the same bytes. */
 export type TarEntry = {
   /** A trailing slash makes it a directory. */
   readonly name: string;
@@ -11,13 +11,13 @@ export type TarEntry = {
   readonly modifiedMillis: number;
 };
 
-/** What stands before the bytes of a file: its header, and a record for names that do not fit in there. */
+/** The header before a file's content, with a pax record for names that do not fit in it. */
 export function* tarHeader(entry: TarEntry): Generator<Uint8Array> {
   yield* longNames(entry);
   yield header(entry);
 }
 
-/** Behind the bytes of a file. */
+/** The padding after a file's content. */
 export const paddingAfter = (bytes: number): number => padded(bytes) - bytes;
 
 export const TAR_END_BYTES = 2 * BLOCK_BYTES;
@@ -70,7 +70,7 @@ function typeOf({ name, link }: TarEntry): string {
 
 const padded = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
 
-/** By the first bytes of an upload. */
+/** Detects gzip from the first bytes of an upload. */
 export const isGzip = (start: Uint8Array): boolean =>
   start[0] === 0x1f && start[1] === 0x8b && start[2] === 0x08;
 

@@ -1,4 +1,4 @@
-/** Whether a text is what the pattern says, in which `*` stands for any text, also for none. */
+/** Tests a text against a pattern in which `*` matches any text, including none. */
 export function patternTest(pattern: string): (text: string) => boolean {
   const [beginning = "", ...parts] = pattern.split("*");
   const end = parts.pop();

@@ -5,14 +5,14 @@ type Codec<T> = { readonly encode: (message: T, writer: BinaryWriter) => BinaryW
 let writer = new BinaryWriter();
 
 /**
- * The bytes of a protobuf message. All share one writer: one that is made for a message grows with it,
- * which took a third of the time. Throws what the codec throws.
+ * Encodes a protobuf message. All calls share one writer, because growing a new one for each
+ * message costs a third of the time. Rethrows the codec's errors.
  */
 export function toBytes<T>(codec: Codec<T>, message: T): Uint8Array {
   try {
     return codec.encode(message, writer).finish();
   } catch (cause) {
-    // What was written until then must not begin the next message.
+    // A partial message must not become the start of the next one.
     writer = new BinaryWriter();
     throw cause;
   }

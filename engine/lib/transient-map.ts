@@ -1,11 +1,11 @@
-/** After so many deletions, or as many as there are entries, the entries move to a fresh table. */
+/** The table is renewed after this many deletions, or as many as there are entries. */
 const RENEW_AFTER = 256;
 
 /**
- * A Map for entries that soon go again, in a place that lives long. Each time JavaScriptCore gives a
- * Map another table, which it also does when entries only come and go, the old one keeps a reference
- * to the next: a collection of young objects then finds most of what ever was in the Map, and keeps it
- * until a full one. With proposals under load that made its pauses four times as long.
+ * A long-lived Map for short-lived entries. When JavaScriptCore gives a Map a new table, which
+ * insertions and deletions alone can cause, the old table keeps a reference to the next. A young
+ * collection then reaches most former entries and retains them until a full collection. With
+ * proposals under load, that makes GC pauses four times as long.
  */
 export class TransientMap<K, V> {
   #map = new Map<K, V>();
@@ -23,7 +23,7 @@ export class TransientMap<K, V> {
     this.#map.set(key, value);
   }
 
-  /** True when it was there. */
+  /** Returns true if the key existed. */
   delete(key: K): boolean {
     if (!this.#map.delete(key)) return false;
     this.#deletions += 1;
@@ -39,7 +39,7 @@ export class TransientMap<K, V> {
     this.#deletions = 0;
   }
 
-  /** In the order in which they were set. What is visited may be deleted meanwhile, nothing else. */
+  /** Iterates in insertion order. Only the current entry may be deleted during iteration. */
   [Symbol.iterator](): MapIterator<[K, V]> {
     return this.#map[Symbol.iterator]();
   }

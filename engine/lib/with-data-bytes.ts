@@ -1,12 +1,12 @@
 import type { BinaryWriter } from "@bufbuild/protobuf/wire";
 
-/** Field 3, which is `data` in each message that is encoded so; its length and bytes follow. */
+/** The tag of field 3, which is `data` in these messages. Its length and bytes follow. */
 const DATA_TAG = (3 << 3) | 2;
 const NO_DATA = Buffer.alloc(0);
 
 type Codec<T> = { readonly encode: (message: T) => BinaryWriter };
 
-/** The message on the wire, its data copied once: the generated encoder does so three times. */
+/** Encodes a message, copying its data once. The generated encoder copies it three times. */
 export const withDataBytes =
   <T extends { readonly data: Uint8Array }>(codec: Codec<T>) =>
   (message: T): Buffer => {

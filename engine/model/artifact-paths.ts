@@ -1,16 +1,16 @@
 import { plainPath } from "./constraints.ts";
 import type { JobSpec } from "./job-spec.ts";
 
-/** Where a job finds the directory that was uploaded with it, and leaves its artifacts. */
+/** Where a job finds its uploaded directory and leaves its artifacts. */
 export const WORK_DIRECTORY = "/work";
 
-/** Artifacts are taken from these; of such a job they are directories on the disk of its node. */
+/** Artifacts are collected from these. For a job with artifacts they are on the node's disk. */
 const ARTIFACT_ROOTS = [WORK_DIRECTORY, "/tmp"] as const;
 export type ArtifactPath = (typeof ARTIFACT_ROOTS)[number];
 
 /**
- * Where the job starts: empty = its image says it, or it does not matter. An image may have a directory of
- * its own and yet write to /work, where its artifacts are named in full.
+ * The job's working directory. Empty if the image decides it, or it does not matter. An image may
+ * have its own working directory and still write to /work, with absolute artifact paths.
  */
 export function startDirectory({ workdir, image, upload, artifacts }: JobSpec): string {
   const isHere = (glob: string): boolean =>
@@ -18,10 +18,10 @@ export function startDirectory({ workdir, image, upload, artifacts }: JobSpec): 
   return workdir === "" && (upload !== "" || artifacts.some(isHere)) ? WORK_DIRECTORY : workdir;
 }
 
-/** As an absolute pattern: others begin where the job starts. */
+/** Makes a pattern absolute, resolving it against the job's working directory. */
 export const artifactPattern = (glob: string, workdir: string): string =>
   plainPath(glob.startsWith("/") ? glob : `${workdir || WORK_DIRECTORY}/${glob}`);
 
-/** Null: no job leaves artifacts there. */
+/** Returns null if a job cannot leave artifacts at that path. */
 export const artifactPath = (pattern: string): ArtifactPath | null =>
   ARTIFACT_ROOTS.find((place) => pattern.startsWith(`${place}/`)) ?? null;

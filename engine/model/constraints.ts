@@ -3,20 +3,20 @@ import { type PlainAccess, plainLabels } from "./node/plain-access.ts";
 import type { Permissions } from "./permissions.ts";
 
 /**
- * What a job needs of its node beyond room, and what a node has: labels, by which the leader places
- * jobs and by which the node checks them again.
+ * What a job needs from its node besides capacity. Each need is a node label, which the leader
+ * uses for placement and the node checks again.
  */
 export type Need = {
   readonly label: string;
-  /** A directory that only may be read does not do. */
+  /** Whether write access is needed, so that a read-only directory does not qualify. */
   readonly writes: boolean;
-  /** The owner of a machine needs no permission for it. */
+  /** Whether the machine's owner may use it without a permission. */
   readonly isFreeToOwner: boolean;
-  /** Of the spec. */
+  /** The field of the spec. */
   readonly field: string;
-  /** Follows "no node offers …". */
+  /** Completes the sentence "no node offers …". */
   readonly what: string;
-  /** What would give it to a node. */
+  /** The command that makes a node offer it. */
   readonly remedy: string;
 };
 
@@ -30,7 +30,7 @@ const deviceLabel = (path: string): string => `nl.device/${path}`;
 const directoryLabel = (path: string): string => `nl.folder/${plainPath(path)}`;
 const volumeLabel = (name: string): string => `nl.volume/${name}`;
 
-/** The same directory has one spelling: no `//`, no `/./`, no slash at its end. */
+/** Normalizes a path: no `//`, no `/./`, no trailing slash. */
 export const plainPath = (path: string): string =>
   `/${path
     .split("/")
@@ -64,7 +64,7 @@ export function labelsOfNode(
   };
 }
 
-/** The first thing that a node with these labels does not have for this job, or null. */
+/** The first need of this job that a node with these labels does not meet, or null. */
 export const firstLack = (
   needs: readonly Need[],
   labels: NodeLabels,
@@ -89,7 +89,7 @@ export function needsOf(spec: JobSpec): readonly Need[] {
   return needs;
 }
 
-/** By number or by name, as user or as group. */
+/** Whether the user or group is root, by number or by name. */
 const asksForRoot = (user: string): boolean =>
   user.split(":").some((part) => /^0+$/.test(part) || part === "root");
 

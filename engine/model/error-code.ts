@@ -1,7 +1,4 @@
-/**
- * Every refusal nl can give, with its translations: gRPC status, HTTP status and exit code come
- * from this one table.
- */
+/** Every error code, with its gRPC status, HTTP status and exit code. */
 export const ERROR_CODES = {
   invalid_argument: { grpc: 3, http: 400, exit: 2 },
   invalid_spec: { grpc: 3, http: 400, exit: 2 },
@@ -15,7 +12,7 @@ export const ERROR_CODES = {
   no_leader: { grpc: 14, http: 503, exit: 5 },
   unreachable: { grpc: 14, http: 503, exit: 5 },
   no_cluster: { grpc: 14, http: 503, exit: 5 },
-  /** The outcome is unknown: it may still happen. Ask by id, or retry with the same id. */
+  /** The outcome is unknown. Check by ID, or retry with the same ID. */
   indefinite: { grpc: 4, http: 504, exit: 5 },
   unauthenticated: { grpc: 16, http: 401, exit: 6 },
   forbidden: { grpc: 7, http: 403, exit: 6 },
@@ -25,20 +22,20 @@ export const ERROR_CODES = {
   timed_out: { grpc: 4, http: 504, exit: 9 },
   transfer_failed: { grpc: 10, http: 409, exit: 1 },
   refused: { grpc: 9, http: 409, exit: 1 },
-  /** Of HTTP: something is at that address, but not for this verb. */
+  /** HTTP only: the path exists, but not for this method. */
   method_not_allowed: { grpc: 12, http: 405, exit: 1 },
-  /** A call of another scheduler that has no meaning here. */
+  /** A call of another scheduler's API that nl does not support. */
   not_served: { grpc: 12, http: 501, exit: 1 },
-  /** Some of a job's output did not arrive, or arrived twice. */
+  /** Some of a job's output was lost or duplicated. */
   output_incomplete: { grpc: 15, http: 500, exit: 1 },
-  /** A node's own: nothing was promised on what it could not keep. */
+  /** The node's disk failed. Nothing that it could not store was acknowledged. */
   disk_failed: { grpc: 13, http: 500, exit: 74 },
   internal: { grpc: 13, http: 500, exit: 70 },
 } as const;
 
 export type ErrorCode = keyof typeof ERROR_CODES;
 
-/** An expected failure on its way to a user: what happened, and what to do next. */
+/** An expected error for a user: what happened, and what to do next. */
 export type NlError = {
   readonly code: ErrorCode;
   readonly message: string;
@@ -54,7 +51,7 @@ export const nlError = (
   retryAfterMillis = 0,
 ): NlError => ({ code, message, hint, retryAfterMillis });
 
-/** A refusal as it came over the wire; a code that this version does not know is `internal`. */
+/** Decodes an error from the wire. A code that this version does not know becomes `internal`. */
 export function fromFailure(failure: {
   readonly code: string;
   readonly message: string;

@@ -1,5 +1,5 @@
 const EXIT_TIMEOUT = 124;
-/** The job never ran, or nl cannot say how it ended. */
+/** The job never ran, or its outcome is unknown. */
 const EXIT_NO_RESULT = 125;
 const SIGNAL_BASE = 128;
 /** 128 + SIGKILL, as a shell or a container runtime reports it. */

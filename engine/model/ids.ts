@@ -3,13 +3,13 @@ import type { Brand } from "../lib/brand.ts";
 /** A machine's name in the cluster, for example `n1`. Never reused after removal. */
 export type NodeId = Brand<string, "NodeId">;
 
-/** A node's number inside Raft: 1 … 2^53-1, 0 = nobody. The member table maps it to a NodeId. */
+/** A node's number inside Raft: 1 … 2^53-1, or 0 for none. The member table maps it to a NodeId. */
 export type PeerId = Brand<number, "PeerId">;
 
 /** 12 base32 characters, minted by the client: the idempotency key of a submission. */
 export type JobId = Brand<string, "JobId">;
 
-/** `<job id>.<attempt number>`: also the name of the task, so a second start is refused. */
+/** `<job id>.<attempt number>`. It is also the task's name, so a second start is rejected. */
 export type AttemptId = Brand<string, "AttemptId">;
 
 /** Raft's logical clock: grows with every election. Starts at 0, "no term yet". */

@@ -2,24 +2,24 @@ import { paddingAfter, TAR_END_BYTES, tarHeader } from "../lib/tar-header.ts";
 import { WORK_DIRECTORY } from "./artifact-paths.ts";
 import type { JobSpec } from "./job-spec.ts";
 
-/** A payload that is too large for the log travels as the only file of an uploaded directory. */
+/** A payload that is too large for the log is sent as the only file of an uploaded directory. */
 
 const READ_AS_INPUT = `${WORK_DIRECTORY}/payload`;
 
 type Carried = {
-  /** Within the directory. */
+  /** The file's name within the directory. */
   readonly name: string;
-  /** The job that finds it there. */
+  /** The spec, rewritten to read the payload from that file. */
   readonly spec: JobSpec;
 };
 
-/** `place`: where the template wants it, a path or `stdin`. Null: an upload does not get there. */
+/** The destination is a path or `stdin`. Returns null if an upload cannot deliver it there. */
 export function carryLargePayload(spec: JobSpec, place: string): Carried | null {
   const { command, image, entrypoint } = spec;
   if (place.startsWith(`${WORK_DIRECTORY}/`)) {
     return { name: place.slice(WORK_DIRECTORY.length + 1), spec };
   }
-  // What an image would make of a shell is not known.
+  // An image may have no shell, or its entrypoint may not run one.
   if (place !== "stdin" || image !== "" || entrypoint.length > 0) return null;
   const line = `exec "$@" <${READ_AS_INPUT}`;
   return { name: "payload", spec: { ...spec, command: ["sh", "-c", line, "sh", ...command] } };

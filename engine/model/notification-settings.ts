@@ -1,10 +1,10 @@
 import { err, ok, type Result } from "../lib/result.ts";
 
-/** Whom a node tells of the ends of jobs. */
+/** Where a node may send notifications about finished jobs. */
 export type NotificationSettings = {
-  /** Host names, or `HOST:PORT` for that port alone; `*.example.com` stands for all below it. */
+  /** Hostnames, or `HOST:PORT` for one port only. `*.example.com` matches all subdomains. */
   readonly hosts: readonly string[];
-  /** Gets messages on its standard input; null = there is none. */
+  /** A command that receives notifications on its standard input, or null. */
   readonly command: string | null;
 };
 
@@ -12,7 +12,7 @@ export const NO_NOTIFICATIONS: NotificationSettings = { hosts: [], command: null
 
 export const TO_COMMAND = "command";
 
-/** The error is one sentence with the way out. */
+/** An error is one sentence that includes the remedy. */
 export function mayNotify(to: string, settings: NotificationSettings): Result<URL | null, string> {
   if (to === TO_COMMAND) {
     return settings.command === null

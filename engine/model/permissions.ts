@@ -1,4 +1,4 @@
-/** What a node lets jobs have beyond a sandbox of their own. Everything is refused unless it is here. */
+/** What a node allows jobs beyond their own sandbox. Anything not listed here is denied. */
 export type Permissions = {
   /** Jobs may run as uid 0 of their container. */
   readonly rootUser: boolean;
@@ -6,23 +6,23 @@ export type Permissions = {
   readonly gpus: boolean;
   /** Such as /dev/fuse. */
   readonly devices: readonly string[];
-  /** Directories that any job may mount: exactly these, for what lies below is written by jobs. */
+  /** Directories that any job may mount. Subdirectories are excluded, because jobs control them. */
   readonly folders: readonly { readonly path: string; readonly readOnly: boolean }[];
-  /** Directories by the names that jobs know them by. */
+  /** Directories that jobs mount by name. */
   readonly volumes: Readonly<Record<string, string>>;
   /** Jobs may run without a sandbox. */
   readonly plain: boolean;
-  /** Tasks without a sandbox may run where nl is root, and then as root. */
+  /** If nl runs as root, tasks without a sandbox may run as root. */
   readonly plainAsRoot: boolean;
-  /** Whose machine this is; null = nobody's in particular. */
+  /** The owner of this machine, or null. */
   readonly owner: Owner | null;
-  /** Directories of nl itself, which are never mounted. */
+  /** nl's own directories, which are never mounted. */
   readonly sealed: readonly string[];
 };
 
-/** With the admin role, may mount any directory and use the host network, as this local user. */
+/** An owner with the admin role may mount any directory and use the host network, as this user. */
 export type Owner = {
-  /** As a job names it: `user/alice`. */
+  /** The owner's principal, such as `user/alice`. */
   readonly principal: `user/${string}`;
   readonly uid: number;
   readonly gid: number;

@@ -1,2 +1,2 @@
-/** Stands where a value is that only its owner may see. */
+/** The placeholder for a value that only its owner may see. */
 export const REDACTED = "(hidden)";

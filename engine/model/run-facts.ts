@@ -19,7 +19,7 @@ export type AttemptEnd =
   | "drained"
   | "agent-fault";
 
-/** What is known of one run of a command: the same words from the task host to the record. */
+/** What is known about one run of a command, in the same form from task host to job record. */
 export type RunFacts = {
   readonly startedAt: UnixMillis | null;
   readonly finishedAt: UnixMillis | null;
@@ -31,7 +31,7 @@ export type RunFacts = {
   readonly detail: string;
   readonly stdoutBytes: number;
   readonly stderrBytes: number;
-  /** True when totals are a lower bound: the host was away while the task went on. */
+  /** Whether the totals are a lower bound, because the task ran while its host was down. */
   readonly outputAtLeast: boolean;
   /** docker, bubblewrap, unshare, plain; empty before one was chosen. */
   readonly driver: string;
@@ -52,6 +52,6 @@ export const NOTHING_RAN: RunFacts = {
   peakMemoryBytes: 0,
 };
 
-/** The task host used the attempt up before it had so much as a driver. */
+/** Whether the task host ended the attempt before it even chose a driver. */
 export const neverStarted = ({ end, driver, startedAt }: RunFacts): boolean =>
   end === "drained" && driver === "" && startedAt === null;

@@ -11,7 +11,7 @@ export type When =
 
 export type Timing = {
   readonly when: When;
-  /** An IANA name: cron fields are read there. */
+  /** The IANA time zone in which cron fields are interpreted. */
   readonly timezone: string;
   /** `every` counts from here. */
   readonly startsAt: UnixMillis;
@@ -19,20 +19,20 @@ export type Timing = {
 
 export const OVERLAPS = ["skip", "queue", "replace", "allow"] as const;
 
-/** What becomes of an instant while jobs of an earlier one are not over. */
+/** What happens to a firing while the jobs of an earlier one are unfinished. */
 export type Overlap = (typeof OVERLAPS)[number];
 
-/** Instants that nobody could start in time: so many of the newest start late. 0: none. */
+/** How many of the latest missed firings are started late. 0 means none. */
 export const CATCH_UP_MAX = 100;
 
-/** A schedule as people order it. */
+/** A schedule as the user defines it. */
 export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> & {
   readonly name: string;
   readonly overlap: Overlap;
   readonly catchUpMax: number;
-  /** Each instant starts later by a part of this. */
+  /** Each firing is delayed by up to this much. */
   readonly jitterMillis: number;
-  /** Null: as it was. */
+  /** Null leaves it unchanged. */
   readonly paused: boolean | null;
   readonly jobs: readonly { readonly name: string; readonly spec: JobSpec }[];
 };
@@ -40,6 +40,6 @@ export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> & {
 export const SCHEDULE_DEFAULTS = {
   timezone: "UTC",
   overlap: "skip",
-  /** The latest. */
+  /** By default, only the latest missed firing. */
   catchUpMax: 1,
 } as const;

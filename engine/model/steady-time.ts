@@ -1,8 +1,8 @@
 import type { UnixMillis } from "./ids.ts";
 
 /**
- * Wall-clock time that goes on as a monotonic clock does, whatever the wall clock does meanwhile:
- * it jumps forward when it is told of a later time, and it neither goes back nor stands still.
+ * Wall-clock time that advances with a monotonic clock, whatever the wall clock does. It jumps
+ * forward when given a later time, and never goes back or stands still.
  */
 export class SteadyTime {
   /** Not rounded: many short steps must add up. */
@@ -10,7 +10,7 @@ export class SteadyTime {
   #monotonicMillis: number;
   readonly #pace: number;
 
-  /** `pace`: below 1, it lets a wall clock that was set back come up with it. */
+  /** A `pace` below 1 lets a wall clock that was set back catch up. */
   constructor(start: UnixMillis, monotonicMillis: number, pace = 1) {
     this.#at = start;
     this.#monotonicMillis = monotonicMillis;

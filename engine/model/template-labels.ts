@@ -1,3 +1,3 @@
-/** Labels of a job that say where its spec is from. */
+/** The job labels that record which template its spec came from. */
 export const TYPE_LABEL = "nl.template";
 export const VERSION_LABEL = "nl.template-version";

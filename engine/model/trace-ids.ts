@@ -1,32 +1,32 @@
 /**
- * The ids of a job's trace, in the sense of W3C Trace Context. They follow from what the job is, so
- * every node that takes part writes the same ones, and nobody has to remember or to send them.
+ * The W3C Trace Context IDs of a job. They are derived from the job, so every node computes the
+ * same ones without storing or sending them.
  */
 export type TraceParent = { readonly traceId: string; readonly spanId: string };
 
 const PARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-[0-9a-f]{2}$/;
 const NOTHING = /^0+$/;
 
-/** The variable in which a program hands its trace on. */
+/** The environment variable that propagates a trace. */
 export const TRACE_VARIABLE = "TRACEPARENT";
 
-/** Null: there is none, or it is not one. */
+/** Returns null if the value is missing or invalid. */
 export function parseTraceParent(text: string | undefined): TraceParent | null {
   const [, traceId = "", spanId = ""] = PARENT.exec(text ?? "") ?? [];
   return traceId === "" || NOTHING.test(traceId) ? null : { traceId, spanId };
 }
 
-/** `env`: the job's own; a submitter that is traced itself names its span there. */
+/** `env` is the job's environment, where a traced submitter passes its span. */
 export const traceIdOf = (jobId: string, env: Readonly<Record<string, string>>): string =>
   parseTraceParent(env[TRACE_VARIABLE])?.traceId ?? hexOf(`trace ${jobId}`, 4);
 
 export const spanIdOf = (of: string): string => hexOf(`span ${of}`, 2);
 
-/** What an attempt finds in its environment: its own span is the parent of what it does. */
+/** The value for an attempt's environment, which makes the attempt's span the parent. */
 export const traceParentOf = (traceId: string, attemptId: string): string =>
   `00-${traceId}-${spanIdOf(attemptId)}-01`;
 
-/** Spread evenly and the same everywhere; guards against nothing. */
+/** A uniform, deterministic hash. It is not cryptographic. */
 function hexOf(text: string, words: number): string {
   let hex = "";
   for (let word = 1; word <= words; word++) {

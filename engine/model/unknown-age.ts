@@ -1,2 +1,2 @@
-/** The age of an answer about which nobody knows how old it is: more than any other. */
+/** The age of a response whose staleness is unknown. It exceeds any real age. */
 export const UNKNOWN_AGE_MILLIS = Number.MAX_SAFE_INTEGER;

@@ -1,4 +1,6 @@
-/** The largest id that Docker accepts. Above it lies 2^32 - 1, which tells the kernel to keep the id. */
+/**
+ * The largest ID that Docker accepts. It excludes 2^32 - 1, which the kernel reads as "no change".
+ */
 export const USER_ID_MAX = 2 ** 31 - 1;
 
 export const isUserId = (id: number): boolean =>

@@ -1,10 +1,10 @@
 const LENGTH_MAX = 128;
 
-/** What a program can be given: all but an empty name, `=` and NUL. Docker takes the same. */
+/** Any non-empty name without `=` or NUL is valid, as in Docker. */
 export const isVariableName = (text: string): boolean =>
   text !== "" && text.length <= LENGTH_MAX && !/[=\0]/.test(text) && text.isWellFormed();
 
-/** A shell can set these by itself. */
+/** Whether a shell can set a variable of this name. */
 export const isShellName = (text: string): boolean => /^[A-Za-z_][A-Za-z0-9_]*$/.test(text);
 
 /** The variable in which later jobs find the result of the job with this name. */

@@ -6,16 +6,16 @@ import type { Logger, LogLevel, LogValue } from "../platform/logger.ts";
 import type { Random } from "../platform/random.ts";
 import type { Timers } from "../platform/timers.ts";
 
-/** The real world behind the small ports: the only place that reads clocks and draws chance. */
+/** The real implementations of the platform ports: the only source of time and randomness. */
 
-/** How often the clock looks whether the machine slept. Late by this much is on the safe side. */
+/** Interval between checks for a suspend. Being late by this much is safe. */
 const SUSPEND_CHECK_MILLIS = 1_000;
 /** /proc/uptime has a resolution of 10 ms: only a larger difference is a suspend. */
 const SUSPEND_MILLIS = 50;
 
 type Readings = {
   readonly wallMillis: () => number;
-  /** Fine, but stops in suspend. */
+  /** Precise, but stops during suspend. */
   readonly processMillis: () => number;
   readonly bootMillis: () => number;
 };
@@ -27,8 +27,9 @@ const REAL: Readings = {
 };
 
 /**
- * Milliseconds since boot, counting suspend as leases must. The kernel's file is read once a second,
- * and when the wall clock has moved on without the process clock; between two readings that one goes on.
+ * Milliseconds since boot, including suspend, as leases require. The kernel's file is read once a
+ * second, and whenever the wall clock has advanced without the process clock. The process clock is
+ * used between readings.
  */
 export function bunClock({ wallMillis, processMillis, bootMillis }: Readings = REAL): Clock {
   let offset = bootMillis() - processMillis();
@@ -53,7 +54,7 @@ export function bunClock({ wallMillis, processMillis, bootMillis }: Readings = R
   };
 }
 
-/** Falls back to the process clock where /proc is not there. */
+/** Falls back to the process clock if /proc is unavailable. */
 function bootMillis(): number {
   try {
     return Number.parseFloat(readFileSync("/proc/uptime", "utf8")) * 1000;
@@ -78,7 +79,7 @@ export function bunRandom(): Random {
   const words = new Uint32Array(1);
   return {
     below(n) {
-      // Rejection keeps the choice uniform: the last, incomplete stretch of 2^32 is drawn again.
+      // Rejection sampling keeps the choice uniform: the last, incomplete range of 2^32 is redrawn.
       const limit = 2 ** 32 - (2 ** 32 % n);
       for (;;) {
         crypto.getRandomValues(words);

@@ -33,10 +33,10 @@ import { nodeAddressesPath, nodeAddressesText, splitAddress } from "./node-addre
 import { randomText } from "./random-text.ts";
 import { resealSecrets } from "./reseal-secrets.ts";
 
-/** Composes the directories of a whole new cluster: data, certificates, and a client's identity. */
+/** Creates the directories of a new cluster: data, certificates and a client identity. */
 
 export type NewCluster = {
-  /** Made by this call; must not exist, or be empty. */
+  /** Created by this call. It must be empty or not exist. */
   readonly directory: string;
   readonly name: string;
   readonly nodes: readonly {
@@ -48,27 +48,27 @@ export type NewCluster = {
   /** User name of the administrator's certificate. */
   readonly user: string;
   readonly platform: { readonly clock: Clock; readonly random: Random };
-  /** Jobs to begin with, of another cluster; its state is used up. */
+  /** Initial state, saved from another cluster. This call consumes it. */
   readonly saved?: SavedState;
-  /** Further files, written before the directory appears: name → content. */
+  /** Extra files, by name, that are written before the directory appears. */
   readonly files: (clusterId: string) => Readonly<Record<string, string>>;
 };
 
 type SavedState = {
   readonly state: ClusterState;
-  /** Of its last entry. */
+  /** The term of its last entry. */
   readonly term: Term;
-  /** The key of the CA that its secrets are sealed with; null = they are not kept. */
+  /** The key of the CA that its secrets are encrypted with, or null to drop the secrets. */
   readonly caKeyPem: string | null;
 };
 
 const BOOTSTRAP_TERM = 1 as Term;
 
-/** Answers the new cluster's id. After a crash there is the whole cluster or nothing. */
+/** Returns the new cluster's ID. Atomic: a crash leaves the whole cluster or nothing. */
 export async function createCluster(plan: NewCluster): Promise<Result<string, NlError>> {
   const { clock, random } = plan.platform;
   const clusterId = `${plan.name}-${randomText(random, 8)}`;
-  // It stands in every certificate of the cluster.
+  // The ID appears in every certificate of the cluster.
   if (!isName(clusterId)) return err(noClusterName(plan.name));
   const bootstrap: Bootstrap = {
     clusterId,
@@ -107,7 +107,7 @@ const noClusterName = (name: string): NlError =>
 
 export const newStoreId = (random: Random): string => randomText(random, 24);
 
-/** What each founding member starts with: the same snapshot, its own identity. */
+/** Each initial member starts with the same snapshot and its own identity. */
 export function newNodes(
   bootstrap: Bootstrap,
   saved?: Pick<SavedState, "state" | "term">,
@@ -177,7 +177,7 @@ async function writeNodeCertificates(
   must(await saveIdentity(directory, "node", { ...issued, caPem: authority.certificatePem }));
 }
 
-/** What the disk refuses is its caller's to say. Any other failure in here is a bug. */
+/** The caller reports disk errors. Any other failure here is a bug. */
 function must<T>(result: Result<T, NameError | CertificateFileError>): T {
   if (!result.ok && result.error.kind === "unreadable") throw result.error.cause;
   assert(result.ok, `preparing a new cluster failed: ${JSON.stringify(result)}`);

@@ -12,12 +12,12 @@ import {
 import { AnyServer } from "../transport/grpc/any-server.ts";
 import { bunClock } from "./bun-platform.ts";
 
-/** Short, as a lease runs out meanwhile: a server that is frozen costs one of its beats. */
+/** Short, because the lease is running out: a frozen server costs one heartbeat. */
 const CALL_MILLIS = 2_000;
 
 /**
- * How the task host in `directory` reaches the cluster while its agent is away: as its node, whose
- * certificate lies beside. That one is read when it is needed, and again after a call that failed.
+ * The link that the task host in `directory` uses while its agent is down. It authenticates with
+ * the node's certificate, which is read on first use and again after a failed call.
  */
 export function linkOfHost(folder: string, servers: () => readonly LinkedNode[]): HostLink {
   let known: AnyServer | null = null;

@@ -27,25 +27,25 @@ import { isWorkerOnly, rememberServers } from "./known-servers.ts";
 import { type NodeAddresses, readNodeAddresses, writeNodeAddresses } from "./node-addresses.ts";
 import { randomText } from "./random-text.ts";
 
-/** Composes the directory of a node that joins a cluster, and moves a node. */
+/** Creates the directory of a node that joins a cluster, and changes a node's address. */
 
 export type JoinPlan = {
-  /** Made by this call; must not exist, or be empty. */
+  /** Created by this call. It must be empty or not exist. */
   readonly directory: string;
   readonly token: string;
-  /** Web addresses of members: the first one that answers is asked. */
+  /** HTTPS addresses of members. The first that responds is used. */
   readonly members: readonly string[];
   readonly addresses: NodeAddresses;
-  /** Empty = the cluster chooses. */
+  /** If empty, the cluster chooses the name. */
   readonly name: string;
   readonly learner: boolean;
-  /** No server: it has no vote, and no copy of what the cluster knows. */
+  /** Join as a worker node, without a vote or a copy of the replicated state. */
   readonly onlyWorks: boolean;
   readonly version: string;
   readonly random: Random;
 };
 
-/** What must be the same when joining is tried again: the answer may have been lost on the way. */
+/** What must be identical when a join is retried, because the response may have been lost. */
 type JoinRequest = {
   readonly caFingerprint: string;
   readonly storeId: string;
@@ -53,7 +53,7 @@ type JoinRequest = {
   readonly keyPem: string;
 };
 
-/** After a crash there is the whole node or none, and trying again with the token goes on. */
+/** Atomic: a crash leaves the whole node or nothing, and a retry with the token resumes. */
 export async function joinNode(plan: JoinPlan): Promise<Result<Joined, NlError>> {
   const token = parseJoinToken(plan.token);
   if (token === null) return err(NO_TOKEN);
@@ -63,8 +63,8 @@ export async function joinNode(plan: JoinPlan): Promise<Result<Joined, NlError>>
   const wish = known ?? (await newJoinRequest(plan, token));
   const joined = await ask(plan, token, wish);
   if (!joined.ok) {
-    // Of an earlier try the answer may have been lost: then only this wish can still be granted,
-    // whatever is wrong with the token of this one. Until a node has lived with what it got.
+    // If the response to an earlier try was lost, only this request can still be granted, whatever
+    // is wrong with the current token. So keep it until a node has been created from it.
     const { code } = joined.error;
     const isFinished = known === null ? SAYS_NO.has(code) : code === "wrong_state";
     if (isFinished) rmSync(joinRequestFile(plan.directory), { force: true });
@@ -72,21 +72,21 @@ export async function joinNode(plan: JoinPlan): Promise<Result<Joined, NlError>>
   }
   const other = otherRole(plan, joined.value);
   const made = other === null ? await makeDirectory(plan, joined.value, wish) : err(other);
-  // What a token for the other role has granted is of no use to another one.
+  // A grant from a token for the other role is useless with any other token.
   if (made.ok || other !== null) rmSync(joinRequestFile(plan.directory), { force: true });
   return made.ok ? joined : made;
 }
 
-/** Null: the token is for what the node is to be. */
+/** Returns null if the token matches the requested role. */
 function otherRole({ onlyWorks: isWorker }: JoinPlan, { role }: Joined): NlError | null {
   if ((role === "worker") === isWorker) return null;
   return isWorker ? SERVER_TOKEN : WORKER_TOKEN;
 }
 
 /**
- * From now on the node listens at `addresses`, and says so to the members that it meets. One that has
- * no snapshot of theirs yet knows none of them, and they look for it where it said before: it asks
- * to join once more, as `plan` says.
+ * Changes the node's addresses, which it announces to the members that it connects to. A node
+ * without its first snapshot knows no members, and they expect it at the old address, so it
+ * repeats its join request according to `plan`.
  */
 export async function moveNode(
   directory: string,
@@ -96,15 +96,15 @@ export async function moveNode(
   const self = readIdentity(directory);
   if (!self.ok) return err(nlError("refused", self.error.detail));
   const { nodeId, storeId } = self.value;
-  // Said at every start of a service, also when the disk is full and the ballast not yet given back.
+  // A service passes its addresses on every start, even on a full disk, so avoid the write.
   if (listensAt(directory, addresses)) return ok(undefined);
-  // One that only works says where it is when it registers.
+  // A worker node announces its address when it registers.
   if (!isWorkerOnly(directory) && isUnreached(directory)) {
     const token = plan === null ? null : parseJoinToken(plan.token);
     if (plan === null || token === null) return err(notLookedFor(nodeId));
-    // It keeps the certificate that it has: nobody looks for an address in it.
+    // The node keeps its certificate, because the addresses in it are never checked.
     const { requestPem } = await createKeyRequest();
-    // By its name: a node that was removed meanwhile must not join as another one.
+    // Join by name, so that a node that was removed meanwhile does not join as a new one.
     const same = { ...plan, name: nodeId };
     const told = await ask(same, token, { storeId, requestPem });
     if (!told.ok) return told;
@@ -126,7 +126,7 @@ const notLookedFor = (nodeId: NodeId): NlError =>
     "announce the new address with a token from nl cluster join: --join TOKEN --addr MEMBER",
   );
 
-/** An answer that was lost on the way does no harm: the next member is asked for the same. */
+/** A lost response is harmless: the same request is sent to the next member. */
 async function ask(
   plan: JoinPlan,
   token: JoinTokenParts,
@@ -169,7 +169,7 @@ const SERVER_TOKEN = nlError(
   "to create a worker token: nl cluster join --worker",
 );
 
-/** Answers after which the cluster has certainly not let this node in. */
+/** Errors that prove that the cluster has not admitted this node. */
 const SAYS_NO: ReadonlySet<NlError["code"]> = new Set([
   "forbidden",
   "unauthenticated",
@@ -179,7 +179,7 @@ const SAYS_NO: ReadonlySet<NlError["code"]> = new Set([
 const joinRequestFile = (directory: string): string =>
   join(dirname(resolve(directory)), `.${basename(resolve(directory))}.joining.json`);
 
-/** Also with another token of the same cluster: a second wish would make it count a second node. */
+/** Reused even with another token of the same cluster: a new request would add a second node. */
 function readJoinRequest(plan: JoinPlan, token: JoinTokenParts): JoinRequest | null {
   const path = joinRequestFile(plan.directory);
   if (!existsSync(path)) return null;
@@ -187,7 +187,7 @@ function readJoinRequest(plan: JoinPlan, token: JoinTokenParts): JoinRequest | n
     const known = JSON.parse(readFileSync(path, "utf8")) as JoinRequest;
     return known.caFingerprint === token.caFingerprint ? known : null;
   } catch {
-    return null; // It was not durable yet, so nobody has been asked with it.
+    return null; // The request was not durable yet, so it was never sent.
   }
 }
 

@@ -5,10 +5,10 @@ import { syncPath } from "../storage/node-files.ts";
 
 const serversFile = (directory: string): string => join(directory, "servers.json");
 
-/** Only a node without a replica has to remember where the cluster is. */
+/** Only a worker node has to store the list of servers. */
 export const isWorkerOnly = (directory: string): boolean => existsSync(serversFile(directory));
 
-/** The servers of its cluster, as a node that only works has heard of them last. */
+/** The servers of the cluster, as a worker node last learned them. */
 export class KnownServers {
   readonly #path: string;
   #list: readonly LinkedNode[];
@@ -28,7 +28,7 @@ export class KnownServers {
     try {
       writeServers(this.#path, servers);
     } catch {
-      // A full disk: the next start asks those of before, and one of them is likely to be there.
+      // The disk is full. The next start uses the previous list, which probably has a live server.
     }
   }
 }

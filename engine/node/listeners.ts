@@ -26,15 +26,15 @@ type ListenersOptions = {
   readonly platform: WebDeps["platform"];
 };
 
-/** The plain port of a node stands this far above its HTTPS port, unless it is named. */
+/** The default offset of a node's plain HTTP port from its HTTPS port. */
 export const WEB_OFFSET = 10;
 
-/** What the doors lead to. */
+/** The services behind the listeners. */
 type Inside = Pick<WebDeps, "api" | "metrics" | "onBug">;
 
 /**
- * Composes the ways into a node beside its gRPC port: for browsers, for programs, for nodes that join,
- * and for the clients of other schedulers.
+ * A node's listeners other than gRPC: for browsers, REST clients, joining nodes, and the clients
+ * of other schedulers.
  */
 export class Listeners {
   readonly access: Access;
@@ -53,12 +53,12 @@ export class Listeners {
     tls.listen(() => this.#secure?.renew());
   }
 
-  /** `http://127.0.0.1:PORT`; empty = there is none. */
+  /** `http://127.0.0.1:PORT`, or empty if there is none. */
   get webAddress(): string {
     return this.#loopback?.address ?? "";
   }
 
-  /** Without these ports the node serves on: it says what does not work. */
+  /** If a port cannot be opened, the node logs that and keeps serving. */
   async open({ api, metrics, onBug }: Inside): Promise<void> {
     const { identity, httpAddress, tls, config, logger, platform } = this.#options;
     const { nodeId, clusterId } = identity;
@@ -124,7 +124,7 @@ export class Listeners {
   }
 }
 
-/** Another one when the settings name another one. */
+/** Creates a new issuer when the setting changes. */
 function issuerOf(
   config: Pick<NodeConfig, "issuer">,
   clock: WebDeps["platform"]["clock"],
@@ -142,13 +142,13 @@ function issuerOf(
 
 let assets: Promise<Assets> | null = null;
 
-/** Made once for all that open it. */
+/** The dashboard's assets are loaded once and shared. */
 function loadAssets(): Promise<Assets> {
   assets ??= import("../ui/web/bundle.ts").then(({ bundlePage }) => bundlePage());
   return assets;
 }
 
-/** Loaded for the first request: a node that nobody visits has no router and no schemas. */
+/** Loads on the first request, so that a node without HTTP traffic loads no router or schemas. */
 function once(deps: WebDeps): () => Promise<WebApp> {
   let app: Promise<WebApp> | null = null;
   const load = async (): Promise<WebApp> => {

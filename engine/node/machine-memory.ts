@@ -2,18 +2,18 @@ import { readFileSync } from "node:fs";
 import { freemem, totalmem } from "node:os";
 import { dirname, join } from "node:path";
 
-/** What this node may use: the machine's memory, or less where a container or a unit limits it. */
+/** The memory available to this node: the machine's, or a lower container or unit limit. */
 export const memoryBytes = (): number => Math.min(totalmem(), cgroupLimit());
 
 export const memoryUsedBytes = (): number => Math.min(totalmem() - freemem(), memoryBytes());
 
-/** The smallest limit from this process's cgroup up to the root that is seen here; else infinite. */
+/** The smallest limit from this process's cgroup up to the visible root, or infinity. */
 export function cgroupLimit(root = "/sys/fs/cgroup", own = "/proc/self/cgroup"): number {
   let limit = Number.POSITIVE_INFINITY;
   for (const line of (read(own) ?? "").split("\n")) {
     const [, controllers = "", ...rest] = line.split(":");
     const path = rest.join(":");
-    // Version 2 has one hierarchy, without a name.
+    // cgroup v2 has a single, unnamed hierarchy.
     if (controllers === "") limit = Math.min(limit, smallest(root, path, "memory.max"));
     if (!controllers.split(",").includes("memory")) continue;
     limit = Math.min(limit, smallest(join(root, "memory"), path, "memory.limit_in_bytes"));
@@ -21,7 +21,7 @@ export function cgroupLimit(root = "/sys/fs/cgroup", own = "/proc/self/cgroup"):
   return limit;
 }
 
-/** A container sees its own cgroup as the root, whatever its path is outside: the rest is not there. */
+/** A container sees its own cgroup as the root, so parts of the path may not exist. */
 function smallest(root: string, path: string, file: string): number {
   const here = Number.parseInt(read(join(root, path, file)) ?? "", 10);
   const above = path === "/" || path === "" ? here : smallest(root, dirname(path), file);

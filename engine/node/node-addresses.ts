@@ -10,7 +10,7 @@ export type NodeAddresses = { readonly rpcAddress: string; readonly httpAddress:
 
 export type Endpoint = { readonly host: string; readonly port: number };
 
-/** Where a node listens that others reach at `address`: there, unless it is set to another host. */
+/** Where a node that is advertised as `address` listens: there, unless a bind host is set. */
 export const listeningEndpoint = (
   address: string,
   { bindHost }: Pick<NodeConfig, "bindHost">,
@@ -22,7 +22,7 @@ export const listeningEndpoint = (
 export const addressOfEndpoint = ({ host, port }: Endpoint): string =>
   host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 
-/** An IPv6 address stands in brackets only together with a port: the system takes it without. */
+/** An IPv6 address has brackets only together with a port. The system expects it without. */
 export function splitAddress(address: string): Endpoint {
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
@@ -33,17 +33,17 @@ export const nodeAddressesPath = (nodeDirectory: string): string =>
   join(nodeDirectory, "node.json");
 
 /**
- * The file's text. It carries a checksum, since one rotten digit of a port would make a node that
- * nobody finds; a file without one was written by hand and is taken as it is.
+ * The content of the addresses file. It has a checksum, because one corrupt digit of a port would
+ * make the node unreachable. A file without a checksum was edited manually and is trusted.
  */
 export const nodeAddressesText = ({ rpcAddress, httpAddress }: NodeAddresses): string =>
   JSON.stringify({ rpcAddress, httpAddress, check: checkOf({ rpcAddress, httpAddress }) });
 
-/** Takes the place of what was there, at once: a node may move. */
+/** Replaces the file atomically, because a node's addresses can change. */
 export function writeNodeAddresses(nodeDirectory: string, addresses: NodeAddresses): void {
   const path = nodeAddressesPath(nodeDirectory);
   writeFileSync(`${path}.new`, nodeAddressesText(addresses), { mode: 0o600 });
-  // Else a power cut may leave an empty file, and a node that does not start.
+  // Otherwise a power failure could leave an empty file, and the node would not start.
   syncPath(`${path}.new`);
   renameSync(`${path}.new`, path);
 }

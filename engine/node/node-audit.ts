@@ -12,9 +12,9 @@ import { describeCommand } from "../state/describe-command.ts";
 
 export type NodeAudit = {
   readonly onRefused: (refused: Denial) => void;
-  /** What no entry of the log tells. */
+  /** Records exec sessions, which do not appear in the log. */
   readonly onProgram: (begun: { readonly by: string; readonly what: string }) => void;
-  /** Writes what waits. */
+  /** Flushes pending records. */
   stop(): Promise<void>;
 };
 
@@ -28,10 +28,10 @@ type Options = {
 
 const DIRECTORY = "audit";
 const SEEN_AFTER_MILLIS = 1_000;
-/** The snapshot that a cluster begins with. */
+/** The index of a cluster's initial snapshot. */
 const BOOTSTRAP_INDEX = 1;
 
-/** What the cluster does by itself, all the time, and follows from the rest. */
+/** Routine internal commands, which follow from the audited ones. */
 const OWN_WORK: ReadonlySet<CommandBody["kind"]> = new Set([
   "assign-attempts",
   "report-attempts",
@@ -39,8 +39,8 @@ const OWN_WORK: ReadonlySet<CommandBody["kind"]> = new Set([
 ]);
 
 /**
- * Every node writes down what it applies, so all of them say the same; what a node has refused only it
- * can tell. To be started before the replica.
+ * Every node audits the entries that it applies, so all nodes record the same ones. Denials are
+ * recorded only by the node that made them. Start it before the replica.
  */
 export function startAudit({ directory, replica, clock, timers, logger }: Options): NodeAudit {
   const onFailed = (reason: string): void => logger.log("warn", reason);
@@ -96,8 +96,8 @@ function outcomeOf(outcomes: readonly Outcome[]): string {
 }
 
 /**
- * How far the audit has come, also through entries that need no line. Without it a node that starts from
- * its own snapshot could not tell whether something is missing.
+ * The last index that the audit has processed, including entries that need no line. Without it, a
+ * node that starts from its own snapshot could not detect a gap.
  */
 class SeenIndex {
   readonly #path: string;
@@ -124,7 +124,7 @@ class SeenIndex {
 
   async save(): Promise<void> {
     this.#isDue = false;
-    // The file of lines says when the disk refuses; at worst a gap is told that is none.
+    // The audit file reports disk errors. At worst, a gap is reported that does not exist.
     await writeFile(this.#path, `${this.#index}\n`, { mode: 0o600 }).catch(() => {});
   }
 }
@@ -133,7 +133,7 @@ function readNumber(path: string): number {
   try {
     return Number(readFileSync(path, "utf8")) || 0;
   } catch {
-    // Not there yet: a new node, or one from before the audit.
+    // The file does not exist yet: the node is new, or predates the audit log.
     return 0;
   }
 }

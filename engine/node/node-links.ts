@@ -15,11 +15,11 @@ import type { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.t
 import type { TlsTransport } from "../transport/tls-transport.ts";
 import { splitAddress } from "./node-addresses.ts";
 
-/** Joins what a node shows to those who show it. */
+/** Connects a node's certificates to the links and listeners that present them. */
 
 export type Links = { readonly leader: GrpcLeaderLink; readonly output: GrpcOutputLink };
 
-/** Calls to other nodes, with the certificate that this one has at the moment. */
+/** Links to other nodes, which use this node's current certificate. */
 export function linksOf(nodeId: NodeId, tls: HeldCertificates, clock: Clock): Links {
   const links = {
     leader: new GrpcLeaderLink({ nodeId, credentials: channelOf(tls), clock }),
@@ -37,7 +37,7 @@ export const channelOf = ({ caPem, keyPem, certificatePem }: TlsIdentity): Chann
 
 type Peers = { readonly transport: TlsTransport; readonly snapshotLink: TlsSnapshotLink };
 
-/** The node's one port. What it shows there, and to its peers, changes with its certificate. */
+/** The node's gRPC port. It and the peer connections follow certificate rotations. */
 export function serverFor(
   { transport, snapshotLink }: Peers,
   tls: HeldCertificates,

@@ -19,7 +19,7 @@ type MetricsOptions = {
   readonly certificates: Pick<HeldCertificates, "ends">;
 };
 
-/** Joins telemetry to what it tells of. */
+/** Connects the metrics to the modules that they measure. */
 export function startMetrics(
   replica: Replica,
   { disk, clock, certificates }: MetricsOptions,
@@ -64,14 +64,14 @@ type Tracing = {
   readonly env: Readonly<Record<string, string | undefined>>;
 };
 
-/** Traces of jobs, where the environment names a collector: told by the node that leads. */
+/** Exports job traces from the leader, if the environment specifies a collector. */
 export function startTraces({ nodeId, replica, clock, timers, logger, env }: Tracing): void {
   const collector = collectorOf(env);
   if (collector === null) return;
   const exporter = new TraceExporter({ ...collector, timers, logger });
   const startedAt = clock.now();
   const onFacts = (facts: readonly Fact[], view: ClusterView): void => {
-    // After a start the log is read again: what is older was told then.
+    // The log is replayed after a restart, and older entries have already been exported.
     if (replica.status().role !== "leader" || view.appliedAt < startedAt) return;
     for (const fact of facts) {
       if (fact.kind !== "job-changed" || !isFinished(fact.state)) continue;

@@ -5,12 +5,12 @@ import type { OutputReader } from "../platform/output-reader.ts";
 import type { TaskExec } from "../platform/task-exec.ts";
 import type { TaskSignaller } from "../platform/task-signaller.ts";
 
-/** All that reaches into the tasks of a machine, beside those that start and end them. */
+/** All operations on a machine's tasks, other than starting and stopping them. */
 export type Reaching = OutputReader & ArtifactReader & InputWriter & TaskSignaller & TaskExec;
 
 const REFUSED = err({ kind: "refused", detail: "this node does not run jobs" } as const);
 
-/** Of a node that only serves: it has copies of output at most. */
+/** For a server-only node, which has at most copies of output. */
 export const NULL_TASK_HOST: Reaching = {
   read: nothingRanHere,
   readArtifacts: nothingRanHere,

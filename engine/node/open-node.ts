@@ -33,7 +33,7 @@ type Opened = Pick<
   "identity" | "rpcAddress" | "httpAddress" | "directory" | "tls" | "logStore" | "snapshots"
 >;
 
-/** What a node's directory says about it: who it is, where it listens, its keys and its log. */
+/** Reads a node's identity, addresses, keys and log from its directory. */
 export async function openNode(directory: string): Promise<Result<Opened, NlError>> {
   releaseBallastWhenFull(directory);
   const opened = await openWorker(directory);
@@ -46,7 +46,7 @@ export async function openNode(directory: string): Promise<Result<Opened, NlErro
   });
 }
 
-/** The same of a node that keeps no log. */
+/** The same for a worker node, which has no log. */
 export async function openWorker(
   directory: string,
 ): Promise<Result<Omit<Opened, "logStore" | "snapshots">, NlError>> {
@@ -66,7 +66,7 @@ export async function openWorker(
   });
 }
 
-/** Also the CA's key, where there is one: nobody would miss it before a newcomer needs it. */
+/** Also checks the CA key, if present. Damage would otherwise go unnoticed until a node joins. */
 async function loadCertificates(directory: string): Promise<Result<TlsIdentity, NlError>> {
   const certificates = certificateDirectory(directory);
   const now = bunClock().now();
@@ -81,7 +81,7 @@ async function loadCertificates(directory: string): Promise<Result<TlsIdentity, 
   );
 }
 
-/** What lies beside a node's data, and what is wrong with it: looks only. */
+/** Checks the files next to a node's data, without changing them. */
 export async function checkSettings(directory: string): Promise<readonly FileFinding[]> {
   const addresses = readNodeAddresses(directory);
   const tls = await loadCertificates(directory);
@@ -97,7 +97,7 @@ const finding = (file: string, error: NlError | null): FileFinding => ({
   detail: error === null ? "intact" : `${error.message} (${error.hint})`,
 });
 
-/** The room on a node's disk; null = it keeps everything in memory. */
+/** Monitors the node's free disk space. Null for an in-memory node. */
 export function diskOf(options: {
   readonly directory: string | null;
   readonly minFreeBytes: () => number;
@@ -108,7 +108,7 @@ export function diskOf(options: {
   return new DiskWatch({ directory, minFreeBytes, timers: bunTimers(), logger });
 }
 
-/** A node's data and its certificate must speak of the same node: else one was moved here. */
+/** The data and the certificate must belong to the same node, or one of them was moved here. */
 function names(tls: TlsIdentity, clusterId: string, nodeId: NodeId): boolean {
   const certificate = new X509Certificate(tls.certificatePem);
   const named = identify(certificate.raw, clusterId);
@@ -123,7 +123,7 @@ const foreignData = (directory: string, owner: { clusterId: string; nodeId: Node
     "nothing was changed: move the data back to its own node",
   );
 
-/** Whose directory this is: looks only, and changes nothing. */
+/** Reads which node a directory belongs to, without changing anything. */
 export function ownerOf(
   directory: string,
 ): Result<{ readonly clusterId: string; readonly nodeId: NodeId }, NlError> {
@@ -131,7 +131,7 @@ export function ownerOf(
   return identity.ok ? identity : err(nlError("refused", identity.error.detail));
 }
 
-/** The same node with a log and snapshots that last as long as the process. */
+/** Opens the node with an in-memory log and snapshots. */
 export async function openEphemeralNode(directory: string): Promise<Result<Opened, NlError>> {
   const opened = await openNode(directory);
   if (!opened.ok) return opened;
@@ -162,7 +162,7 @@ async function readWhole(
   return read.ok ? read : err(nlError("refused", read.error.detail, "nothing was changed"));
 }
 
-/** Reads the founding snapshot's record, and closes the log again. */
+/** Reads the record of the initial snapshot, then closes the log. */
 async function bootOnce(logStore: NodeParts["logStore"]) {
   const boot = await new Promise<Parameters<Parameters<typeof logStore.boot>[0]>[0]>((done) =>
     logStore.boot(done),

@@ -5,8 +5,8 @@ import type { ClusterState } from "../state/create-state.ts";
 import { SECRET, type Secret } from "../state/secrets/secret.ts";
 
 /**
- * Seals the secrets of a saved state for the cluster that it is to become. Without the key of the old
- * cluster's CA nobody can open them: they go, and are to be set again.
+ * Re-encrypts the secrets of a saved state for a new cluster. Without the old cluster's CA key
+ * they cannot be decrypted, so they are dropped and must be set again.
  */
 export function resealSecrets(
   state: ClusterState,

@@ -54,7 +54,7 @@ import { startMetrics, startTraces } from "./node-telemetry.ts";
 import { NULL_TASK_HOST, type Reaching } from "./null-task-host.ts";
 import { storageStartError } from "./storage-error.ts";
 
-/** Composes one node out of its modules: no logic of its own. */
+/** Wires the modules of a server node together. It has no logic of its own. */
 
 export type NodeParts = {
   readonly identity: {
@@ -63,18 +63,18 @@ export type NodeParts = {
     readonly peerId: PeerId;
     readonly storeId: string;
   };
-  /** `host:port`, as the other members reach it; it listens there. */
+  /** The `host:port` at which the node listens and the other members reach it. */
   readonly rpcAddress: string;
   readonly httpAddress: string;
-  /** Where a broken invariant leaves the inputs that led to it. */
+  /** Where the inputs that led to a broken invariant are saved. */
   readonly directory: string;
   readonly tls: TlsIdentity;
   readonly logStore: LogStore;
   readonly snapshots: SnapshotStore;
   readonly disk: DiskSpace;
-  /** Null on a node that only serves. */
+  /** Null on a server-only node. */
   readonly worker: (TaskHost & Reaching) | null;
-  /** What `reload` changes in it holds from then on: who needs it reads it here. */
+  /** `reload` changes it in place, so read it here on each use. */
   readonly config: NodeConfig;
   readonly reload: ReloadSettings;
   readonly version: string;
@@ -82,13 +82,13 @@ export type NodeParts = {
 };
 
 export type RunningNode = {
-  /** Hands leadership over, lets calls finish, closes the log. Tasks go on. */
+  /** Transfers leadership, lets calls finish and closes the log. Tasks keep running. */
   stop(): Promise<void>;
-  /** Resolves when the node can not go on by itself: its disk failed, or a bug stopped apply. */
+  /** Resolves when the node cannot continue, because its disk failed or a bug stopped apply. */
   readonly failed: Promise<{ readonly reason: string; readonly error: StorageError | null }>;
 };
 
-/** Read of the state in one slice of a snapshot, beside the bound of its time. */
+/** Limit on the records read in one slice of a snapshot, in addition to the time limit. */
 const SNAPSHOT_SLICE_RECORDS = 4_096;
 const PROPOSALS_MAX = 256;
 const COMMIT_WAIT_MILLIS = 5_000;
@@ -140,7 +140,7 @@ export async function startNode(given: NodeParts): Promise<Result<RunningNode, N
       executor.stop();
       listeners.stop();
       parts.disk.stop();
-      // Whoever waits here is sent elsewhere before leadership moves.
+      // Redirect waiting clients before leadership moves.
       api.stop();
       await new Promise<void>((done) => replica.stop({ handOver: true }, done));
       duties.stop();
@@ -192,7 +192,7 @@ function snapshotLinkOf(
 
 const LAST_INPUTS_FILE = "broken.nlrec";
 
-/** The last inputs, always and in memory; everything, to a file, where that was asked for. */
+/** Always records the latest inputs in memory, and all inputs to a file if requested. */
 function recordKeepers({ directory, config, version, logger }: NodeParts): RecordKeeper[] {
   const lastInputs = new LastInputs({
     path: join(directory, LAST_INPUTS_FILE),
@@ -214,7 +214,7 @@ type Platform = {
   readonly timers: ReturnType<typeof bunTimers>;
   readonly random: ReturnType<typeof bunRandom>;
 };
-/** Who comes in over HTTP and is nobody has no name that could be written down. */
+/** An unauthenticated HTTP caller has no name to record. */
 const identifying =
   (metrics: Metrics, audit: NodeAudit) =>
   (isKnown: boolean): void => {
@@ -269,7 +269,7 @@ function dutiesOf({ parts, platform, replica, links, listeners, metrics }: Leadi
   });
 }
 
-/** The API on the node's one gRPC port, and the leader's duties behind it. */
+/** Serves the API on the node's gRPC port, and runs the leader's duties. */
 function serve({ parts, platform, replica, links, server, listeners, metrics, audit }: Serving) {
   const { identity, logger, config } = parts;
   const warnings: string[] = [];
@@ -322,7 +322,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
   return { api, duties, warnings };
 }
 
-/** Said until the leader has made the log whole again. */
+/** A warning that is shown until the leader has repaired the log. */
 function damageOf(replica: Replica): readonly string[] {
   const { raft, leader } = replica.status();
   if (!raft.damaged) return [];
@@ -335,7 +335,7 @@ function damageOf(replica: Replica): readonly string[] {
   ];
 }
 
-/** A disk that hangs is no error yet: it may come back. */
+/** A stalled disk is not an error yet, because it may recover. */
 const STALLED =
   "a disk write is taking longer than an election timeout: this node cannot be the leader for now";
 
@@ -354,7 +354,7 @@ type Executing = {
   readonly warnings: string[];
   readonly onOutvoted: () => void;
   readonly api: Api;
-  /** The pages of a node that is gone name those of the others. */
+  /** The dashboard uses this to link to other nodes when its own is down. */
   readonly webAddress: string;
 };
 
@@ -362,7 +362,7 @@ const OUTVOTED =
   "stopping: the state of this node differs from that of the other servers. Restart it; if it " +
   "stops again, remove it (nl cluster leave) and join a new node (nl cluster join)";
 
-/** A node that only serves registers as well: by that, its address and its level are known. */
+/** A server-only node also registers, which publishes its address and feature level. */
 function startExecutor(executing: Executing): Executor {
   const { parts, platform, replica, link, warnings, onOutvoted, webAddress } = executing;
   const { identity, config, logger, worker } = parts;
@@ -422,7 +422,7 @@ function startExecutor(executing: Executing): Executor {
   return executor;
 }
 
-/** A job's directory is here before the job is, and its secrets come with it. */
+/** Fetches a job's upload before the job starts, and passes its secrets along. */
 function withInputs(worker: TaskHost, api: Api): TaskHost {
   const bring = async (asked: TaskRequest, done: Parameters<TaskHost["startTask"]>[1]) => {
     const { secrets } = asked.spec;
@@ -446,7 +446,7 @@ function withInputs(worker: TaskHost, api: Api): TaskHost {
   };
 }
 
-/** Says in the node's status which step of the driver ladder its jobs stand on. */
+/** Adds a warning to the node's status if jobs fall back to a weaker driver. */
 function withWarnings(worker: TaskHost, choice: DriverChoice, warnings: string[]): TaskHost {
   const say = (warning: string): void => {
     warnings.splice(0, warnings.length, ...(warning === "" ? [] : [warning]));

@@ -1,7 +1,7 @@
 import { type NlError, nlError } from "../model/error-code.ts";
 import type { StorageError } from "../platform/log-store.ts";
 
-/** Why a node does not start on what its disk has. The sentence says already what is safe. */
+/** Why a node cannot start from its stored data. The detail already includes the safe remedy. */
 export function storageStartError({ kind, detail }: StorageError): NlError {
   if (kind === "io") return nlError("disk_failed", detail);
   if (kind === "full") return nlError("low_disk", detail);

@@ -29,13 +29,13 @@ import { listeningEndpoint, splitAddress } from "./node-addresses.ts";
 import { channelOf, holdCertificates } from "./node-links.ts";
 import { listenError, type NodeParts, type RunningNode } from "./server.ts";
 
-/** Composes a node that only works: a task host, and a way to whichever server answers. */
+/** Wires a worker node together: a task host and a link to any reachable server. */
 
 export type WorkerParts = Omit<NodeParts, "logStore" | "snapshots" | "worker"> & {
   readonly worker: TaskHosts;
 };
 
-/** Longer than the leader lets it wait for work. */
+/** Longer than the leader's long-poll timeout. */
 const CALL_MILLIS = 5_000;
 const DRAIN_CALLS_MILLIS = 1_000;
 
@@ -77,7 +77,7 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
   const listening = await server.listen(place);
   if (!listening.ok) return err(listenError(place, listening.error.kind));
   const health = openHealth(parts, () => executor.isLed);
-  // Told with the next heartbeat.
+  // The disk status is sent with the next heartbeat.
   disk.start(() => {});
   executor.start();
   return ok({
@@ -93,7 +93,7 @@ export async function startWorker(parts: WorkerParts): Promise<Result<RunningNod
   });
 }
 
-/** Where a server has its pages. */
+/** Serves health checks on the port where a server has its dashboard. */
 function openHealth({ config, httpAddress }: WorkerParts, isLed: () => boolean) {
   const { webPort } = config;
   if (webPort === "off") return null;
@@ -102,7 +102,7 @@ function openHealth({ config, httpAddress }: WorkerParts, isLed: () => boolean) 
   return listenOnLoopback(port, async () => app);
 }
 
-/** What the executor has of this machine, and its way to the cluster. */
+/** The executor's view of this machine, and its link to the cluster. */
 function executing(parts: WorkerParts, call: CallServer) {
   const { identity, config, directory, disk, worker, logger } = parts;
   return {
@@ -148,7 +148,7 @@ const registrationOf = ({ identity, config, rpcAddress, version }: WorkerParts) 
   peerId: NOBODY,
   storeId: identity.storeId,
   roles: ["worker"] as const,
-  // It has no pages.
+  // A worker node has no dashboard.
   rpcAddress,
   httpAddress: "",
   cpuMillis: availableParallelism() * 1000,
@@ -173,7 +173,7 @@ const executorSettings = (config: NodeConfig) => ({
   },
 });
 
-/** A job's directory is here before the job is. */
+/** Fetches a job's upload before the job starts. */
 function withUploads(worker: TaskHosts, call: CallServer, directory: string): TaskHost {
   const uploads = new UploadFiles(join(directory, UPLOADS_DIRECTORY));
   return {
@@ -192,7 +192,7 @@ function withUploads(worker: TaskHosts, call: CallServer, directory: string): Ta
   };
 }
 
-/** From any server that has it. That none has it is for the task host to say, which looks for it. */
+/** Fetches from any server. If none has the upload, the task host reports it as missing. */
 async function fetchUpload(uploads: UploadFiles, call: CallServer, hash: string): Promise<void> {
   const { path, requestSerialize, responseDeserialize } = WorkerService.readUpload;
   if ((await uploads.read(hash, 0)) !== null) return;

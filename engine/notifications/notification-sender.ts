@@ -9,7 +9,7 @@ const ANSWER_MILLIS = 10_000;
 
 type NotificationOptions = {
   readonly settings: () => NotificationSettings;
-  /** The value of a secret; the error is one sentence. */
+  /** Returns the value of a secret. An error is one sentence. */
   readonly open: (secret: SealedSecret) => Promise<Result<Uint8Array, string>>;
   readonly now: () => UnixMillis;
 };
@@ -55,7 +55,7 @@ export class NotificationSender implements Notifier {
   }
 }
 
-/** Headers. */
+/** The signature headers of a webhook. */
 type Signature = Readonly<Record<string, string>>;
 
 const bodyOf = ({ cluster, jobs }: Message): string =>
@@ -71,10 +71,10 @@ const bodyOf = ({ cluster, jobs }: Message): string =>
     })),
   });
 
-/** Chats read no more than a screen. */
+/** Chat users read at most one screen. */
 const LINES_MAX = 10;
 
-/** What chats show of a message: they take any JSON that has it. */
+/** The text that chat services display. They accept any JSON that has this field. */
 function textOf(cluster: string, jobs: readonly EndedJob[]): string {
   const lines = jobs.slice(0, LINES_MAX).map(({ id, name, state, exitCode, detail }) => {
     const why = detail === "" && exitCode !== null ? `exit code ${exitCode}` : detail;
@@ -107,7 +107,7 @@ async function tellCommand(command: string, body: string): Promise<string | null
   return code === 0 ? null : `the notification command exited with code ${code}`;
 }
 
-/** Without the address, which may hold a token. */
+/** Omits the URL, which may contain a token. */
 function waitReason(cause: unknown): string {
   const isTimeout = cause instanceof Error && cause.name === "TimeoutError";
   if (isTimeout) return "the webhook timed out";

@@ -88,7 +88,7 @@ describe("a saved snapshot", () => {
       writeFileSync(path, rotten);
       expect({ at, said: await rejectionOf() }).toEqual({
         at,
-        said: expect.stringMatching(/damaged|differs|not an nl snapshot|upgrade/),
+        said: expect.stringMatching(/damaged|differs|not (a|an nl) snapshot|upgrade/),
       });
     }
   });

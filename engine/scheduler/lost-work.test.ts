@@ -160,6 +160,6 @@ test("only the array elements that ran there are rerun, with one scan for all de
   expect(looks.mock.calls.filter(([id]) => id === elementId(job(1), 1))).toHaveLength(1);
   looks.mockRestore();
   expect(unavailableInput(cluster.state, cluster.job(2), new Set([node(1)]))).toBe(
-    "waits for node n1, which has what shards left",
+    "waits for node n1, which has the output of shards",
   );
 });

@@ -1,12 +1,12 @@
 import type { TLSSocket, Server as TlsServer } from "node:tls";
 import { HandshakeLimits } from "./handshake-limits.ts";
 
-/** To be given to the listener, which ends what takes longer. */
+/** The handshake timeout, which the listener enforces. */
 export const HANDSHAKE_MILLIS = 5000;
 
 /**
- * Keeps the unfinished handshakes of a TLS listener few, and knows its connections. `onSecure` gets
- * each one whose handshake has ended; what becomes of it is the caller's to decide.
+ * Limits the unfinished handshakes of a TLS listener and tracks its connections. `onSecure` gets
+ * each connection whose handshake has completed, and the caller decides what to do with it.
  */
 export class HandshakeGuard {
   readonly #limits = new HandshakeLimits();
@@ -27,7 +27,7 @@ export class HandshakeGuard {
     listener.on("tlsClientError", (_error, socket) => socket.destroy());
   }
 
-  /** Connections, whatever has become of their handshakes. */
+  /** The number of connections, in any handshake state. */
   get openCount(): number {
     return this.#sockets.size;
   }

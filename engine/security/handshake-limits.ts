@@ -1,13 +1,13 @@
-/** Of what has not shown who it is. */
+/** Limits on connections that are not authenticated yet. */
 const UNFINISHED_PER_ADDRESS_MAX = 100;
 const UNFINISHED_MAX = 1000;
 
-/** Counts TLS handshakes that have begun and not ended, in all and per remote address. */
+/** Counts unfinished TLS handshakes, in total and per remote address. */
 export class HandshakeLimits {
   readonly #perAddress = new Map<string, number>();
   #all = 0;
 
-  /** False: too many, refuse the connection. */
+  /** Returns false if there are too many, and the connection must be rejected. */
   begin(address: string): boolean {
     const count = this.#perAddress.get(address) ?? 0;
     if (this.#all >= UNFINISHED_MAX || count >= UNFINISHED_PER_ADDRESS_MAX) return false;
@@ -16,7 +16,7 @@ export class HandshakeLimits {
     return true;
   }
 
-  /** Exactly once for each handshake that began. */
+  /** Call it exactly once for each handshake that began. */
   end(address: string): void {
     this.#all -= 1;
     const count = (this.#perAddress.get(address) ?? 1) - 1;

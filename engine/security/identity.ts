@@ -2,9 +2,9 @@ import { err, ok, type Result } from "../lib/result.ts";
 import type { NodeId } from "../model/ids.ts";
 import { type DerElement, readDer } from "./certificates/der.ts";
 
-/** Who is calling, as its certificate (or token) says. */
+/** The identity of a caller, from its certificate or token. */
 export type Principal =
-  /** `isWorker`: it is no server. The API sets it from the table of nodes, for each call. */
+  /** `isWorker` marks a worker node. The API sets it from the node table for each call. */
   | { readonly kind: "node"; readonly nodeId: NodeId; readonly isWorker?: boolean }
   | { readonly kind: "user"; readonly name: string; readonly role: Role };
 
@@ -25,7 +25,7 @@ export type CallerAuth = {
   readonly sslPeerCertificate?: { readonly raw?: Uint8Array | undefined } | undefined;
 };
 
-/** Names that may stand in a SPIFFE path, a file name and a DNS label without escaping. */
+/** Names that need no escaping in a SPIFFE path, a file name or a DNS label. */
 const NAME = /^[a-z0-9](?:[a-z0-9._-]{0,61}[a-z0-9])?$/;
 const SPIFFE = /^spiffe:\/\/([^/]+)\/(node|worker|user)\/([^/]+)$/;
 const CERTIFICATE_BYTES_MAX = 16 * 1024;
@@ -48,10 +48,12 @@ type Identified = {
   readonly result: Result<Principal, IdentityError>;
 };
 
-/** By the very bytes that one connection keeps: they are read once, not for each of its calls. */
+/**
+ * Keyed by a connection's certificate buffer, so it is parsed once per connection, not per call.
+ */
 const identified = new WeakMap<Uint8Array, Identified>();
 
-/** Identity of a gRPC caller: from the certificate that TLS has verified, from nothing else. */
+/** The identity of a gRPC caller, taken only from the certificate that TLS has verified. */
 export function identifyCaller(
   auth: CallerAuth,
   clusterId: string,
@@ -66,8 +68,8 @@ export function identifyCaller(
 }
 
 /**
- * Reads who a DER certificate names. The chain must have been verified before. Parses the SAN
- * extension itself: the joined string of TLS libraries can be forged with `, URI:` in a value.
+ * Reads the identity in a DER certificate whose chain has been verified. Parses the SAN extension
+ * itself, because the joined string of TLS libraries can be forged with `, URI:` in a value.
  */
 export function identify(der: Uint8Array, clusterId: string): Result<Principal, IdentityError> {
   const fields = readFields(der);
@@ -89,19 +91,19 @@ export function identify(der: Uint8Array, clusterId: string): Result<Principal, 
   return userOf(name, fields.value.units);
 }
 
-/** A node that only works has a certificate that says so: it must never speak Raft. */
+/** A worker node's certificate is marked, because it must never be accepted for Raft. */
 export function isWorkerCertificate(der: Uint8Array): boolean {
   const fields = readFields(der);
   return fields.ok && fields.value.uris.some((uri) => SPIFFE.exec(uri)?.[2] === "worker");
 }
 
-/** `node/<id>` or `user/<name>:<role>`: how a principal travels in a forwarded call and a log. */
+/** `node/<id>` or `user/<name>:<role>`: the form of a principal in forwarded calls and logs. */
 export const formatPrincipal = (principal: Principal): string =>
   principal.kind === "node"
     ? `node/${principal.nodeId}`
     : `user/${principal.name}:${principal.role}`;
 
-/** The inverse of `formatPrincipal`; null when the text is none. */
+/** The inverse of `formatPrincipal`. Returns null for invalid text. */
 export function parsePrincipal(text: string): Principal | null {
   const [, kind, name = "", role = ""] = /^(node|user)\/([^:/]+)(?::([a-z]+))?$/.exec(text) ?? [];
   if (!isName(name)) return null;
@@ -177,5 +179,5 @@ function onlyChild(bytes: Uint8Array, tag: number): Uint8Array | null {
 }
 
 const hex = (element: DerElement): string => Buffer.from(element.contents).toString("hex");
-/** Bytes outside ASCII become characters that no name of ours contains. */
+/** Non-ASCII bytes become characters that no valid name contains. */
 const ascii = (element: DerElement): string => Buffer.from(element.contents).toString("latin1");

@@ -4,7 +4,7 @@
  */
 export type Owned = { readonly principal: string };
 
-/** Who wants to use an object. */
+/** The caller that wants to use an object. */
 export type Actor = {
   /** `user/NAME` or `node/ID`. */
   readonly principal: string;

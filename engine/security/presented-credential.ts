@@ -2,33 +2,35 @@ import { X509Certificate } from "node:crypto";
 import type { UnixMillis } from "../model/ids.ts";
 import type { Role } from "./identity.ts";
 
-/** What a user has shown to prove who they are. */
+/** The credential that a user presented. */
 export type PresentedCredential = {
   readonly kind: "certificate" | "token" | "session" | "login";
-  /** Serial number or token id; of a session that of the certificate which opened it. */
+  /** The serial number or token ID. A session has the ID of the certificate that opened it. */
   readonly id: string;
-  /** The role that it names. The user's record may say another one. */
+  /** The role in the credential. The user's record may specify another. */
   readonly role: Role;
   readonly expiresAt: UnixMillis;
   /**
-   * A second id whose revocation ends it: `session/ID` of a session, and of a token the login that
-   * created it.
+   * A second ID whose revocation invalidates it: `session/ID` for a session, and for a token the
+   * login that created it.
    */
   readonly endsWith?: string;
   /** An OpenID Connect token that no required claim vouches for: its user must have a record. */
   readonly needsRecord?: boolean;
 };
 
-/** How it is called where it can be revoked: a session ends with the certificate that opened it. */
+/** The ID under which it is revoked. A session is revoked with the certificate that opened it. */
 export const credentialOf = ({ kind, id }: Pick<PresentedCredential, "kind" | "id">): string =>
   `${kind === "session" ? "certificate" : kind}/${id}`;
 
 type Dates = Pick<PresentedCredential, "id" | "expiresAt">;
 
-/** By the very bytes that one connection keeps: they are read once, not for each of its calls. */
+/**
+ * Keyed by a connection's certificate buffer, so it is parsed once per connection, not per call.
+ */
 const read = new WeakMap<Uint8Array, Dates>();
 
-/** Of a certificate that TLS has verified, in DER. */
+/** The credential of a DER certificate that TLS has verified. */
 export function presentedCertificate(der: Uint8Array, role: Role): PresentedCredential {
   let dates = read.get(der);
   if (dates === undefined) {
@@ -45,10 +47,10 @@ export const datesOf = ({ serialNumber, validToDate }: X509Certificate): Dates =
 
 const KINDS: readonly PresentedCredential["kind"][] = ["certificate", "token", "session", "login"];
 
-/** How it travels in a forwarded call, beside the principal, which has the role. */
+/** The form of a credential in a forwarded call. The role is sent with the principal. */
 export const formatPresented = ({ kind, id }: PresentedCredential): string => `${kind}/${id}`;
 
-/** The inverse of `formatPresented`; null when the text is none. */
+/** The inverse of `formatPresented`. Returns null for invalid text. */
 export function parsePresented(
   text: string,
   role: Role,

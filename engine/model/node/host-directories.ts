@@ -1,36 +1,36 @@
 /**
- * Rises with every field that a task host must obey: of a spec, or of the request around it. A host
- * of an earlier version would drop it in silence, so each has a directory of its own.
+ * Increases with every field of a spec or start request that a task host must obey. A host of an
+ * earlier version would silently drop the field, so each version has its own directory.
  */
 export const HOST_PROTOCOL = 4;
 
-/** The first whose hosts speak for their agent while it is away. */
+/** The first protocol version whose hosts renew the lease while their agent is down. */
 export const LEASE_PROXY_SINCE = 3;
 
-/** In the directory of a node; the first one had no number. */
+/** Relative to the node's directory. The first version had no number. */
 export const hostDirectory = (protocol = HOST_PROTOCOL): string =>
   protocol === 1 ? "tasks" : `tasks-${protocol}`;
 
 export const isHostDirectory = (name: string): boolean => hostProtocolOf(name) !== null;
 
-/** Null: it is no host's directory. */
+/** Returns null if the name is not that of a host directory. */
 export function hostProtocolOf(name: string): number | null {
   const found = /^tasks(?:-(\d+))?$/.exec(name);
   return found === null ? null : Number(found[1] ?? 1);
 }
 
-/** Where a host keeps what an attempt has written and left. */
+/** Where a host stores an attempt's output and artifacts. */
 export const outputDirectory = (host: string, attemptId: string): string =>
   `${attemptDirectory(host, attemptId)}/output`;
 
 export const attemptDirectory = (host: string, attemptId: string): string =>
   `${host}/${ATTEMPTS_DIRECTORY}/${attemptId}`;
 
-/** In the directory of a host. */
+/** Relative to a host's directory. */
 export const ATTEMPTS_DIRECTORY = "tasks";
 
-/** In the directory of a node, beside the directories of its hosts, which unpack them. */
+/** Relative to the node's directory, next to the directories of the hosts that unpack them. */
 export const UPLOADS_DIRECTORY = "uploads";
 
-/** There, too: what attempts on other nodes have left. */
+/** Relative to the node's directory: copies of the output of attempts on other nodes. */
 export const COPIES_DIRECTORY = "copies";

@@ -4,67 +4,73 @@ import { NO_NOTIFICATIONS, type NotificationSettings } from "../notification-set
 import { NO_PERMISSIONS, type Permissions } from "../permissions.ts";
 import type { PlainAccess } from "./plain-access.ts";
 
-/** What one node is set to. Times in milliseconds, counts in ticks where the name says so. */
+/** The configuration of one node. Times are in milliseconds, or in ticks if the name says so. */
 export type NodeConfig = {
   readonly profile: Profile;
   readonly grpcPort: number;
   readonly httpPort: number;
-  /** Where it listens, if that is not where others reach it: behind NAT. */
+  /** The host to listen on, if it differs from the advertised one, as behind NAT. */
   readonly bindHost: string | null;
-  /** Plain HTTP on loopback: ten above the HTTPS port, or the next one free; a port; or not at all. */
+  /** Plain HTTP on loopback: automatic (HTTPS port + 10, or the next free one), a port, or off. */
   readonly webPort: number | "beside" | "off";
-  /** Files of a certificate that browsers of other machines know; null: they see the cluster's. */
+  /**
+   * The files of a certificate that browsers trust. If null, they get the cluster's certificate.
+   */
   readonly ownCertificate: { readonly certificate: string; readonly key: string } | null;
-  /** Whose tokens say who a user is, beside the cluster's own; null: nobody's. */
+  /** An external OpenID Connect issuer whose tokens are also accepted, or null. */
   readonly issuer: IssuerSettings | null;
   readonly tickMillis: number;
   /** An election starts after a random number of ticks in [min, max]. */
   readonly electionTicksMin: number;
   readonly electionTicksMax: number;
   readonly heartbeatTicks: number;
-  /** False: leads only when leadership is handed to it. */
+  /** If false, the node leads only when leadership is transferred to it. */
   readonly campaigns: boolean;
-  /** The node says that it supports no higher feature level, so the cluster's stays; null: its own. */
+  /** Caps the feature level that the node reports, and so the cluster's. Null for no cap. */
   readonly holdLevel: number | null;
   readonly workerHeartbeatMillis: number;
-  /** Silence after which a node gets no new work, and after which it is lost. */
+  /** Time without a heartbeat after which a node gets no new jobs, and after which it is lost. */
   readonly suspectMillis: number;
   readonly lostMillis: number;
-  /** Without an answered heartbeat: TERM, then KILL, counted from when it was sent. */
+  /** Time from sending the last acknowledged heartbeat until TERM, and until KILL. */
   readonly leaseMillis: number;
   readonly leaseKillMillis: number;
-  /** With less room on its disk, a node takes no new jobs and keeps no new output. */
+  /** With less free disk space, a node accepts no new jobs and stores no new output. */
   readonly minFreeBytes: number;
-  /** Tasks at a time on this node. */
+  /** The maximum number of concurrent tasks on this node. */
   readonly slots: number;
-  /** Told to end, the node drains first, for at most so long; null: its tasks go on. */
+  /** On shutdown, the node drains for at most this long. If null, its tasks keep running. */
   readonly drainOnExitMillis: number | null;
-  /** While this node leads: how long finished jobs are kept, as long as there is room. */
+  /** Used while leading: the retention time of finished jobs, unless a limit is reached first. */
   readonly keepJobsMillis: number;
-  /** While this node leads: which of the nodes with room a job gets, unless it says so itself. */
+  /** Used while leading: the default strategy for choosing among nodes with capacity. */
   readonly placement: Placement;
-  /** Labels of this node, by which jobs ask for it. */
+  /** The node's labels, which jobs can require or prefer. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Of one user at this node, for a while twice as many; the jobs of one submission are one call. */
+  /**
+   * The rate limit per user on this node, with bursts of twice that. A batch counts as one call.
+   */
   readonly callsPerSecond: number;
   readonly drivers: DriverPolicy;
-  /** What jobs may have of this machine. */
+  /** What jobs may access on this machine. */
   readonly permissions: Permissions;
-  /** While this node leads: whom it tells of the ends of jobs. */
+  /** Used while leading: where notifications about finished jobs may be sent. */
   readonly notifications: NotificationSettings;
   readonly snapshots: SnapshotSettings;
-  /** Where every input of the Raft core is recorded, for `bun run replay`; null = nowhere. */
+  /** The file that records every input of the Raft core for `bun run replay`, or null. */
   readonly record: { readonly path: string; readonly maxBytes: number } | null;
-  /** gRPC addresses to look for members at who are not where this node knew them. */
+  /** gRPC addresses to try for members that are no longer at their known address. */
   readonly membersAt: readonly string[];
-  /** Whether the clients of nomad-lite are served as well; null = not. */
+  /** Settings for serving nomad-lite clients, or null if that is off. */
   readonly compat: CompatSettings | null;
 };
 
 export type IssuerSettings = {
-  /** As its tokens name it; its keys are found below (OpenID Connect Discovery 1.0 §4). */
+  /**
+   * The issuer as it appears in its tokens. Its keys are found by OpenID Connect Discovery 1.0 §4.
+   */
   readonly url: string;
-  /** What its tokens must be made for: others are not for this cluster. */
+  /** The required audience. Tokens for any other are rejected. */
   readonly audience: string;
   /** The claim that names the user. */
   readonly userClaim: string;
@@ -80,45 +86,45 @@ export const COMPAT_CLIENTS = ["nomad-lite", "conductor"] as const;
 export type CompatSettings = {
   readonly clients: readonly (typeof COMPAT_CLIENTS)[number][];
   /**
-   * Who shows no certificate or token is let in on this machine: by gRPC without TLS on this port,
-   * and by their REST. Null: nobody is.
+   * Admits local callers without a certificate or token, by plaintext gRPC on this port and by the
+   * compatible REST API. Null to disable that.
    */
   readonly plainPort: number | null;
-  /** What they may do. */
+  /** The role of such callers. */
   readonly role: "admin" | "operator" | "submitter" | "viewer";
 };
 
-/** Production refuses what is unsafe, staging warns of it. */
+/** The production profile rejects unsafe settings, and staging warns about them. */
 export const PROFILES = ["development", "staging", "production"] as const;
 export type Profile = (typeof PROFILES)[number];
 
-/** When this node makes a snapshot of its state, and how much of its log stays behind it. */
+/** When this node takes a snapshot of its state, and how much log it retains before it. */
 type SnapshotSettings = {
   /**
-   * Log entries, and bytes of log, since the last one: whichever comes first. Null: 100,000 and
-   * 64 MiB, but as much log as the last one is long.
+   * Entries or log bytes since the last snapshot, whichever is reached first. Null means 100,000
+   * entries and 64 MiB, but at least as much log as the size of the last snapshot.
    */
   readonly entries: number | null;
   readonly logBytes: number | null;
   /**
-   * Entries kept before it, as long as they are no more than about 128 MiB: a member that missed
-   * fewer needs no snapshot.
+   * Entries retained before the snapshot, up to about 128 MiB. A member that has missed fewer
+   * needs no snapshot.
    */
   readonly keepEntries: number;
 };
 
 type DriverPolicy = {
   readonly choice: "auto" | "docker" | "process" | "plain";
-  /** Whose jobs may use `plain`, which has no sandbox: by name, or when `auto` finds nothing else. */
+  /** Whose jobs may use `plain`, which has no sandbox, explicitly or as the fallback of `auto`. */
   readonly plainFor: PlainAccess;
-  /** Of jobs that name none. */
+  /** The image for jobs that do not specify one. */
   readonly defaultImage: string;
 };
 
-/** One setting that cannot be as it is; the sentence names the rule with its numbers. */
+/** One invalid setting. The message states the rule with the actual values. */
 export type NodeConfigError = {
   readonly field: keyof NodeConfig;
-  /** The flag of `nl agent` that sets it; empty: none does. */
+  /** The flag of `nl agent` that sets it, or empty if there is none. */
   readonly setting: string;
   readonly message: string;
 };
@@ -140,8 +146,8 @@ export function defaultNodeConfig(machine: {
     tickMillis: 100,
     electionTicksMin: 10,
     electionTicksMax: 20,
-    // A round every 300 ms: an idle leader and its task host stay below 1.5 % of a core, and an
-    // election still needs three lost rounds. News travel at once, not with heartbeats.
+    // A round every 300 ms keeps an idle leader and its task host below 1.5 % of a core, and an
+    // election still needs three lost rounds. New entries are sent immediately.
     heartbeatTicks: 3,
     campaigns: true,
     holdLevel: null,
@@ -156,7 +162,7 @@ export function defaultNodeConfig(machine: {
     keepJobsMillis: 7 * 24 * 3_600_000,
     placement: "least-loaded",
     labels: {},
-    // More than a node can answer: it stops who asks for what they may not, until it is set lower.
+    // More than a node can serve. Until it is lowered, it limits only callers that are denied.
     callsPerSecond: 100_000,
     snapshots: { entries: null, logBytes: null, keepEntries: 10_000 },
     drivers: {
@@ -172,7 +178,7 @@ export function defaultNodeConfig(machine: {
   };
 }
 
-/** Says everything that is wrong at once: a node that starts has no unsafe setting. */
+/** Returns all errors at once. A node starts only if there are none. */
 export function validateNodeConfig(
   config: NodeConfig,
 ): Result<NodeConfig, readonly NodeConfigError[]> {
@@ -181,7 +187,7 @@ export function validateNodeConfig(
   return errors.length === 0 ? ok(config) : err(errors);
 }
 
-/** What is fine on one's own machine only. */
+/** The settings that are safe only on a personal machine. */
 export const unsafeSettings = (config: NodeConfig): readonly NodeConfigError[] =>
   broken(SAFETY, config);
 
@@ -200,7 +206,7 @@ type Rule = {
 const isPort = (port: number): boolean => Number.isInteger(port) && port >= 1 && port <= 65_535;
 const isPositive = (value: number): boolean => Number.isSafeInteger(value) && value > 0;
 
-/** More often than that a node would do little else. */
+/** With more frequent snapshots, a node would do little else. */
 const SNAPSHOT_ENTRIES_MIN = 100;
 const SNAPSHOT_LOG_BYTES_MIN = 64 * 1024;
 
@@ -308,7 +314,7 @@ const SAFETY: readonly Rule[] = [
     setting: "owner",
     holds: ({ permissions }) => permissions.owner === null,
     message: () =>
-      "the owner's jobs can mount any directory: allow specific ones with directory or volume " +
+      "the owner's jobs can mount any directory: allow specific ones with folder or volume " +
       "instead",
   },
   {

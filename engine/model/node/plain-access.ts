@@ -8,7 +8,7 @@ export type PlainAccess = "nobody" | "everyone" | "admins" | `user/${string}`;
 
 const LABEL = "nl.plain";
 
-/** As a job requires or prefers it. */
+/** The node label that a job requires or prefers. */
 export const PLAIN_FOR_EVERYONE = `${LABEL}=everyone`;
 
 export const plainLabels = (access: PlainAccess): NodeLabels =>

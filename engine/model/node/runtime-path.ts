@@ -1,5 +1,5 @@
 /**
- * Where a job whose command names it finds the runtime that nl is made of: the program Bun, by which
- * scripts in JavaScript run without an image. In the binary it answers as such with `BUN_BE_BUN=1`.
+ * The path at which a job can run nl's own runtime, Bun, so that JavaScript needs no image. The nl
+ * binary acts as Bun when `BUN_BE_BUN=1` is set.
  */
 export const RUNTIME_PATH = "/run/nl/bun";

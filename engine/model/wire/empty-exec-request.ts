@@ -1,4 +1,4 @@
-/** What a call about a program beside a job says when it says nothing (`proto/nl/v1/programs.proto`). */
+/** An exec request with every field empty (`proto/nl/v1/programs.proto`). */
 export const EMPTY_EXEC_REQUEST = {
   attempt: 0,
   command: [] as string[],

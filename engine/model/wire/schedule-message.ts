@@ -1,7 +1,9 @@
 import type { ScheduleDefinition } from "../schedule.ts";
 import { specToMessage } from "./spec-message.ts";
 
-/** A definition as it travels: the shape of the generated message, which may not be imported here. */
+/**
+ * The wire form of a definition. It mirrors the generated message, which this layer cannot import.
+ */
 export function scheduleToMessage(schedule: ScheduleDefinition) {
   const { name, when, timezone, overlap, catchUpMax, jitterMillis, paused, jobs } = schedule;
   return {

@@ -2,12 +2,12 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 
-/** One thing that happened, as plain data. */
+/** One audit event, as plain data. */
 export type AuditRecord = Readonly<Record<string, string | number>>;
 
 /**
- * Each line has the hash of itself and of the line before, so none can be changed, moved or taken out
- * unseen. A file that follows another one begins with that one's last hash.
+ * Each line has a hash of its content and of the previous line, so changing, moving or removing a
+ * line is detectable. A new file starts with the last hash of the previous one.
  */
 export function chainedLine(
   before: string,
@@ -23,7 +23,7 @@ const hashOf = (before: string, text: string): string =>
 
 const LINE = /^(.*),"hash":"([0-9a-f]{64})"}$/;
 
-/** Null when the line is not one that `chainedLine` has written. */
+/** Returns null if `chainedLine` did not write the line. */
 export function readLine(line: string) {
   const [, head, hash] = LINE.exec(line) ?? [];
   if (head === undefined || hash === undefined) return null;
@@ -31,7 +31,7 @@ export function readLine(line: string) {
   try {
     return { text, hash, record: JSON.parse(text) as AuditRecord };
   } catch {
-    // Whatever it is: the caller says at which line.
+    // The caller reports the line number, whatever the error.
     return null;
   }
 }
@@ -40,7 +40,7 @@ export type Verified =
   | { readonly kind: "whole"; readonly lines: number; readonly last: string }
   | { readonly kind: "broken"; readonly line: number };
 
-/** `before`: the last hash of the file before, when that is there to be compared; else null. */
+/** `before` is the last hash of the previous file, or null if that file is unavailable. */
 export async function verifyAuditFile(path: string, before: string | null): Promise<Verified> {
   let last = before;
   let lines = 0;

@@ -7,36 +7,36 @@ import { type AuditRecord, chainedLine, readLine } from "./audit-chain.ts";
 export type AuditFileOptions = {
   readonly path: string;
   readonly timers: Timers;
-  /** Told once when the disk refuses, and again only after it has taken lines. */
+  /** Called on the first disk error, and again only after a successful write. */
   readonly onFailed: (reason: string) => void;
   readonly maxBytes?: number;
 };
 
 const FILE_BYTES_MAX = 16 * 1024 * 1024;
 const OLD_FILES_MAX = 4;
-/** What finds no room is counted, and said in the next line. */
+/** Records beyond this are dropped, and their count is written in the next line. */
 const WAITING_MAX = 20_000;
 const WRITE_AFTER_MILLIS = 1_000;
-/** No turn of the loop hashes more. */
+/** Limits the hashing done in one turn of the event loop. */
 const LINES_PER_WRITE = 500;
-/** More than any line has. */
+/** More than the longest line. */
 const TAIL_BYTES = 64 * 1024;
 
-/** Oldest first; not all of them need be there. */
+/** The paths of the audit files, oldest first. Some may not exist. */
 export const auditFilesOf = (path: string): readonly string[] => [
   ...Array.from({ length: OLD_FILES_MAX }, (_, i) => `${path}.${OLD_FILES_MAX - i}`),
   path,
 ];
 
 /**
- * Chained lines, the last 80 MiB of them. Written behind, once a second and off the loop: who adds
- * never waits. Nothing is synced: the death of a machine may cost the last seconds.
+ * The last 80 MiB of hash-chained lines. They are written in the background once a second, so
+ * adding never blocks. Nothing is synced: a machine crash may lose the last seconds.
  */
 export class AuditFile {
   readonly #options: AuditFileOptions;
   #waiting: AuditRecord[] = [];
   #lost = 0;
-  /** Of what is whole: behind it may be half a line that a full disk has left. */
+  /** The size of the complete lines. A full disk may have left a partial line after them. */
   #bytes = 0;
   #last = "";
   #newest: AuditRecord | null = null;
@@ -54,7 +54,7 @@ export class AuditFile {
     }
   }
 
-  /** The last line that was there before this process. */
+  /** The last line that a previous process wrote. */
   get newest(): AuditRecord | null {
     return this.#newest;
   }
@@ -67,7 +67,7 @@ export class AuditFile {
     this.#options.timers.after(WRITE_AFTER_MILLIS, () => void this.flush());
   }
 
-  /** Writes all that waits. */
+  /** Writes all pending records. */
   flush(): Promise<void> {
     this.#isDue = false;
     this.#writing = this.#writing.then(async () => {
@@ -110,13 +110,13 @@ export class AuditFile {
     const files = auditFilesOf(this.#options.path);
     for (const [i, to] of files.entries()) {
       const from = files[i + 1];
-      // The first ones are not there yet.
+      // The older files may not exist yet.
       if (from !== undefined) await rename(from, to).catch(ignoreMissing);
     }
     this.#bytes = 0;
   }
 
-  /** Goes on behind the last whole line. */
+  /** Continues after the last complete line. */
   #open(): void {
     const { path } = this.#options;
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
@@ -128,7 +128,7 @@ export class AuditFile {
       readSync(file, tail, 0, tail.length, from);
       const end = tail.lastIndexOf("\n") + 1;
       this.#bytes = from + end;
-      // Half a line goes with the first write.
+      // The first write removes a partial line.
       this.#hasFailed = this.#bytes < size;
       const line = tail.subarray(0, end).toString().trimEnd().split("\n").at(-1) ?? "";
       const found = readLine(line);

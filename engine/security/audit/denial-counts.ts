@@ -2,7 +2,7 @@ import type { UnixMillis } from "../../model/ids.ts";
 import type { Timers } from "../../platform/timers.ts";
 import type { AuditRecord } from "./audit-chain.ts";
 
-/** Somebody was told that they may not. */
+/** A request that was denied. */
 export type Denial = {
   /** `user/alice`, `node/n2`, or `nobody`. */
   readonly by: string;
@@ -12,16 +12,16 @@ export type Denial = {
 };
 
 const MINUTE_MILLIS = 60_000;
-/** Callers of one minute with a line of their own; the others share one. */
+/** Callers per minute that get their own line. The rest share one. */
 const CALLERS_MAX = 100;
-/** Operations that are named in one line. */
+/** Limit on the operations listed in one line. */
 const NAMED_MAX = 10;
 
 type Count = { readonly first: Denial; readonly others: Set<string>; more: number };
 
 /**
- * At most two lines for each caller and minute, however often they try: the first refusal at once, then
- * how many followed. So strangers cannot fill the file.
+ * Writes at most two lines per caller and minute: the first denial immediately, then a count of
+ * the rest. This keeps unauthenticated callers from filling the file.
  */
 export class DenialCounts {
   readonly #timers: Timers;
@@ -54,7 +54,7 @@ export class DenialCounts {
     this.#write(first, 1);
   }
 
-  /** Ends the minute. */
+  /** Writes the counts and starts a new minute. */
   tell(): void {
     for (const { first, others, more } of this.#counts.values()) {
       if (more > 0) this.#write({ ...first, what: [...others].join(", ") }, more);

@@ -6,15 +6,15 @@ import type { UnixMillis } from "../../model/ids.ts";
 import type { Authority, KeyedCertificate } from "./certificates.ts";
 
 /**
- * What a process needs to prove who it is and to check the others. `caPem` has every authority that it
- * trusts: two while one takes the place of the other.
+ * What a process needs to authenticate itself and verify others. `caPem` contains every trusted
+ * CA, which is two during a CA rotation.
  */
 export type TlsIdentity = KeyedCertificate & { readonly caPem: string };
 
 export type CertificatePaths = { readonly certificate: string; readonly key: string };
 
 export type CertificateFileError =
-  /** Also unwritable. `cause` is what the system threw. */
+  /** Also used for write errors. `cause` is the system error. */
   | { readonly kind: "unreadable"; readonly path: string; readonly cause: unknown }
   | { readonly kind: "malformed"; readonly path: string }
   | { readonly kind: "expired"; readonly path: string; readonly at: UnixMillis }
@@ -36,14 +36,14 @@ export const pathsIn = (directory: string, holder: Holder): CertificatePaths => 
   key: join(directory, CERTIFICATE_FILES[holder].key),
 });
 
-/** Writes `ca.pem` and `ca-key.pem`. Servers hold the key; workers never get it. */
+/** Writes `ca.pem` and `ca-key.pem`. Only servers have the key. */
 export const saveAuthority = (
   directory: string,
   authority: KeyedCertificate,
 ): Promise<Result<void, CertificateFileError>> =>
   saveKeyedCertificate(pathsIn(directory, "ca"), authority);
 
-/** Writes the node's or client's pair and the CA's certificate beside it. */
+/** Writes the certificate and key of a node or client, and the CA certificate. */
 export async function saveIdentity(
   directory: string,
   holder: "node" | "client",
@@ -53,7 +53,7 @@ export async function saveIdentity(
   return ca.ok ? saveKeyedCertificate(pathsIn(directory, holder), identity) : ca;
 }
 
-/** Reads the CA that signs, with its key, and checks that they belong together. */
+/** Reads the signing CA and its key, and checks that they match. */
 export async function loadAuthority(
   directory: string,
   now: UnixMillis,
@@ -64,7 +64,7 @@ export async function loadAuthority(
   return signing === undefined ? err(malformed(directory)) : ok(signing);
 }
 
-/** All authorities of which the key is there: the first signs, the others are trusted beside it. */
+/** Reads every CA whose key is present. The first one signs; the others are only trusted. */
 export async function loadAuthorities(
   directory: string,
   now: UnixMillis,
@@ -89,7 +89,7 @@ const malformed = (directory: string): CertificateFileError => ({
   path: join(directory, CERTIFICATE_FILES.ca.certificate),
 });
 
-/** Reads the node's pair with the CA, and checks that all three belong together. */
+/** Reads the node's certificate, its key and the CA, and checks that they match. */
 export const loadNodeIdentity = (
   directory: string,
   now: UnixMillis,
@@ -101,8 +101,8 @@ export const loadClientIdentity = (
 ): Promise<Result<TlsIdentity, CertificateFileError>> => loadIdentity(directory, "client", now);
 
 /**
- * Any certificate with its key, of whatever authority; it may have expired. A file may hold several
- * keys: a process that ended while it wrote a new pair has left the old key there, too.
+ * Reads a certificate and its key, without checking its issuer or expiry. The key file may also
+ * contain the old key, if a process died while writing a new pair.
  */
 export async function loadKeyedCertificate(
   paths: CertificatePaths,
@@ -154,8 +154,8 @@ async function loadPair(
 }
 
 /**
- * Whenever the process ends in between, the certificate that is there has its key: the new key comes
- * first, beside the old one, which goes last.
+ * Crash-safe: the certificate on disk always has its key. The new key is added next to the old one
+ * first, and the old one is removed last.
  */
 export async function saveKeyedCertificate(
   paths: CertificatePaths,
@@ -170,7 +170,7 @@ export async function saveKeyedCertificate(
   return saveFile(paths.key, pair.keyPem);
 }
 
-/** A file is there whole or not at all, and never readable by others, not even for a moment. */
+/** Writes a file atomically. It is never readable by other users, even briefly. */
 export async function saveFile(
   path: string,
   text: string,
@@ -196,7 +196,7 @@ export async function saveFile(
 async function read(path: string): Promise<Result<string, CertificateFileError>> {
   try {
     const text = await readFile(path, "utf8");
-    // Some editors begin a file so, and TLS would not see the first certificate in it.
+    // Some editors add a byte order mark, which would hide the first certificate from TLS.
     return ok(text.replace(/^\uFEFF/, ""));
   } catch (cause) {
     return err({ kind: "unreadable", path, cause });
@@ -214,23 +214,25 @@ function parse(certificatePem: string): X509Certificate | null {
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\n?/g;
 const KEY = /-----BEGIN ([A-Z ]*PRIVATE KEY)-----[^-]*-----END \1-----\n?/g;
 
-/** The certificates that stand in a file one after the other. */
+/** Splits a PEM file into its certificates. */
 export const certificatesIn = (pem: string): readonly string[] => pem.match(CERTIFICATE) ?? [];
 
 const keysIn = (pem: string): readonly string[] => pem.match(KEY) ?? [];
 
-/** Null: one of them is none. Each vouches for itself: the only way to notice a rotten bit. */
+/**
+ * Returns null if any is invalid. Checking the self-signature is the only way to detect bit rot.
+ */
 function authoritiesIn(caPem: string): readonly X509Certificate[] | null {
   const all = certificatesIn(caPem).map(parse);
   const whole = all.filter((ca) => ca !== null && isSignedBy(ca, ca)) as X509Certificate[];
   return all.length > 0 && whole.length === all.length ? whole : null;
 }
 
-/** Whether one of the authorities in `caPem` has made the certificate. */
+/** Whether one of the CAs in `caPem` issued the certificate. */
 export const isTrusted = (certificate: X509Certificate, caPem: string): boolean =>
   authoritiesIn(caPem)?.some((ca) => isSignedBy(certificate, ca)) ?? false;
 
-/** Also false when one of them is too rotten to be looked at. */
+/** Also returns false if either certificate is too corrupt to parse. */
 function isSignedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
   try {
     return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
@@ -246,7 +248,7 @@ export function isPair({ certificatePem, keyPem }: KeyedCertificate): boolean {
 
 const PROBE = new TextEncoder().encode("does this key belong to its certificate?");
 
-/** By a signature: a key with a rotten secret still carries the public half that it had. */
+/** Tests a signature, because a key with a corrupt private part still has its public part. */
 function belongs(certificate: X509Certificate, keyPem: string): boolean | null {
   try {
     const signature = sign("sha256", PROBE, createPrivateKey(keyPem));

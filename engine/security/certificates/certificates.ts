@@ -9,7 +9,7 @@ import { CLUSTER_SERVER_NAME, NOMAD_LITE_SERVER_NAME, nodeServerName } from "./s
 /** A certificate and its private key, both PEM. */
 export type KeyedCertificate = { readonly certificatePem: string; readonly keyPem: string };
 
-/** A cluster's certificate authority: whoever holds it can make nodes and users. */
+/** A cluster's certificate authority. Its key can issue certificates for nodes and users. */
 export type Authority = KeyedCertificate & { readonly clusterId: string };
 
 export type NameError = { readonly kind: "invalid-name"; readonly name: string };
@@ -23,13 +23,13 @@ type Extensions = NonNullable<CreateParams["extensions"]>;
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MILLIS = 24 * 60 * 60 * 1000;
 const AUTHORITY_DAYS = 3650;
-/** As long as the authority: who never renews them has them as long as they can be good. */
+/** As long as the CA, so certificates that are never renewed last as long as possible. */
 const LEAF_DAYS = AUTHORITY_DAYS;
 export const LEAF_MILLIS = LEAF_DAYS * DAY_MILLIS;
-/** So that a new certificate is accepted where a clock is, or was just before, a time zone off. */
+/** Makes a new certificate valid even where a clock is, or just was, off by a time zone. */
 const BACKDATED_MILLIS = DAY_MILLIS;
 
-/** Makes the CA of a new cluster: ECDSA P-256, 10 years, may sign leaves only. */
+/** Creates the CA of a new cluster: ECDSA P-256, valid for 10 years, for leaf certificates only. */
 export async function createAuthority(options: {
   readonly clusterId: string;
   readonly now: UnixMillis;
@@ -68,7 +68,7 @@ export async function issueNodeCertificate(
   return ok(await issueKeyed(authority, await nodeLeaf(authority, node)));
 }
 
-/** What is sent to be certified; the key never leaves who made it. */
+/** Creates a key and a certificate signing request. The key never leaves its creator. */
 export async function createKeyRequest(): Promise<{
   readonly requestPem: string;
   readonly keyPem: string;
@@ -83,8 +83,8 @@ export async function createKeyRequest(): Promise<{
 }
 
 /**
- * Certifies the key of a request under the names that the cluster has chosen: of the request, only
- * the key counts, and the proof that its sender holds it.
+ * Issues a certificate with the names that the cluster has chosen. Only the public key and the
+ * proof of possession are taken from the request.
  */
 export async function certifyNode(
   authority: Authority,
@@ -96,7 +96,7 @@ export async function certifyNode(
   return ok(await issueLeaf(authority, await nodeLeaf(authority, node), publicKey.value));
 }
 
-/** Certifies the key of a request for a user, likewise. */
+/** The same for a user certificate. */
 export async function certifyClient(
   authority: Authority,
   client: ClientNames & { readonly requestPem: string },
@@ -111,19 +111,19 @@ type ClientNames = {
   readonly user: string;
   readonly role: Role;
   readonly now: UnixMillis;
-  /** As long as the authority when not given. */
+  /** Defaults to the lifetime of the CA. */
   readonly lifetimeMillis?: number;
 };
 
 type NodeNames = {
   readonly nodeId: NodeId;
-  /** It may not speak Raft. */
+  /** Marks a worker node, which may not use Raft. */
   readonly onlyWorks?: boolean;
   readonly addresses: readonly string[];
   readonly now: UnixMillis;
 };
 
-/** A hostile request costs one failed parse: its size is limited by who received it. */
+/** A hostile request costs one failed parse. The receiver limits its size. */
 async function readRequest(requestPem: string): Promise<Result<CryptoKey, RequestError>> {
   const x509 = await loadX509();
   try {
@@ -159,7 +159,7 @@ async function nodeLeaf(authority: Authority, node: NodeNames): Promise<Leaf> {
   };
 }
 
-/** A user's certificate: client only, so that it can never serve, nor pass as a node. */
+/** Issues a user certificate. It is client-only, so it can never serve or impersonate a node. */
 export async function issueClientCertificate(
   authority: Authority,
   client: ClientNames,
@@ -205,7 +205,7 @@ async function issueLeaf(authority: Authority, leaf: Leaf, publicKey: CryptoKey)
     signingKey: await importSigningKey(authority.keyPem),
     signingAlgorithm: ALGORITHM,
     serialNumber: serialNumber(),
-    // Nobody believes it any longer than the authority.
+    // A certificate is never trusted for longer than its CA.
     ...validity(leaf.now, Math.min(leaf.lifetimeMillis, issuer.notAfter.getTime() - leaf.now)),
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
@@ -231,7 +231,7 @@ function validity(now: UnixMillis, lifetimeMillis: number) {
   return { notBefore, notAfter: new Date(now + lifetimeMillis) };
 }
 
-/** When an authority was made. */
+/** When a CA was created. */
 export const madeAt = ({ certificatePem }: Pick<KeyedCertificate, "certificatePem">): UnixMillis =>
   (new X509Certificate(certificatePem).validFromDate.getTime() + BACKDATED_MILLIS) as UnixMillis;
 

@@ -11,8 +11,8 @@ const ELEMENTS_MAX = 256;
 const LENGTH_BYTES_MAX = 3;
 
 /**
- * Splits `bytes` into its consecutive DER elements (X.690 §8.1, §10.1). Null when it is not DER:
- * indefinite or padded lengths, long tags, a length past the end. Never throws.
+ * Splits `bytes` into consecutive DER elements (X.690 §8.1, §10.1). Returns null for invalid DER:
+ * indefinite or padded lengths, long tags, or a length past the end. Never throws.
  */
 export function readDer(bytes: Uint8Array): readonly DerElement[] | null {
   const elements: DerElement[] = [];

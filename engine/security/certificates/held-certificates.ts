@@ -23,34 +23,34 @@ import {
   madeAt,
 } from "./certificates.ts";
 
-/** The authorities of a server: the first signs, the others are trusted beside it. */
+/** Loads a server's CAs. The first one signs; the others are only trusted. */
 export type LoadAuthorities = () => Promise<Result<readonly Authority[], CertificateFileError>>;
 
 const NEVER = 0 as UnixMillis;
 const DAY_MILLIS = 24 * 3_600_000;
-/** Everybody has to take a new certificate in this time. */
+/** Enough time for every user and node to get a new certificate. */
 const AUTHORITY_WARNING_DAYS = 90;
 const NODE_WARNING_DAYS = 30;
 
 type Options = {
-  /** Where its certificate files are. */
+  /** The directory of the node's certificate files. */
   readonly directory: string;
   readonly nodeId: NodeId;
-  /** Under which it is reached. */
+  /** The hostnames and IP addresses of the node. */
   readonly hosts: readonly string[];
   readonly clock: Pick<Clock, "now">;
 };
 
 /**
- * What a running node shows, and whom it trusts. Both change while it serves: who opens a connection
- * reads them here, and who keeps more of them than that is told.
+ * A running node's certificate and trusted CAs. Both can change while it serves: read them here
+ * for each new connection, or subscribe with `listen`.
  */
 export class HeldCertificates implements TlsIdentity {
   readonly #options: Options;
   readonly #listeners: (() => void)[] = [];
   #identity: TlsIdentity;
   #shownFirst: string | null = null;
-  /** Of a node that waits for a certificate: its key. */
+  /** The key of a pending certificate request. */
   #requestedKeyPem = "";
   #authorities: readonly Authority[] | null = null;
 
@@ -67,19 +67,21 @@ export class HeldCertificates implements TlsIdentity {
     return this.#identity.keyPem;
   }
 
-  /** First the authority whose certificates the nodes show: users and newcomers look for that one. */
+  /**
+   * The CA of the node certificates comes first, because users and joining nodes expect that one.
+   */
   get caPem(): string {
     this.#shownFirst ??= shownFirst(this.#identity);
     return this.#shownFirst;
   }
 
-  /** What was given out before opens nothing: its authority is trusted no more. */
+  /** Credentials issued before this time are invalid, because their CA is no longer trusted. */
   get trustedSince(): UnixMillis {
     const made = certificatesIn(this.caPem).map((certificatePem) => madeAt({ certificatePem }));
     return Math.min(...made) as UnixMillis;
   }
 
-  /** Until when what it shows is good, and the authority behind it. */
+  /** The expiry times of the node's certificate and of its CA. */
   ends(): { readonly node: UnixMillis; readonly authority: UnixMillis } {
     const [node, authority] = [this.certificatePem, this.caPem].map(
       (pem) => datesOf(new X509Certificate(pem)).expiresAt,
@@ -87,7 +89,7 @@ export class HeldCertificates implements TlsIdentity {
     return { node: node ?? NEVER, authority: authority ?? NEVER };
   }
 
-  /** What people should know in its last weeks, one sentence each. */
+  /** Warnings about certificates that expire soon. */
   warnings(): readonly string[] {
     const { nodeId, clock } = this.#options;
     const { node, authority } = this.ends();
@@ -102,7 +104,7 @@ export class HeldCertificates implements TlsIdentity {
     ];
   }
 
-  /** Told of every change. */
+  /** Subscribes to every change. */
   listen(onChanged: () => void): void {
     this.#listeners.push(onChanged);
   }
@@ -115,7 +117,7 @@ export class HeldCertificates implements TlsIdentity {
     return loaded;
   };
 
-  /** A new key, and a certificate for it by the authority that signs: shown from now on. */
+  /** Switches to a new key with a certificate from the signing CA. */
   async renew(): Promise<Result<ReturnType<typeof datesOf>, CertificateFileError>> {
     const authorities = await this.authorities();
     if (!authorities.ok) return authorities;
@@ -130,7 +132,7 @@ export class HeldCertificates implements TlsIdentity {
     return ok(datesOf(new X509Certificate(issued.value.certificatePem)));
   }
 
-  /** From now on these are its authorities, in this order. */
+  /** Replaces the node's CAs, in this order. */
   async hold(
     authorities: readonly KeyedCertificate[],
   ): Promise<Result<void, CertificateFileError>> {
@@ -146,14 +148,14 @@ export class HeldCertificates implements TlsIdentity {
     return ok(undefined);
   }
 
-  /** On a node without an authority's key: what a server is to certify. */
+  /** On a node without a CA key: creates a signing request for a server. */
   async request(): Promise<string> {
     const { requestPem, keyPem } = await createKeyRequest();
     this.#requestedKeyPem = keyPem;
     return requestPem;
   }
 
-  /** What a server has made of that request is shown from now on. */
+  /** Switches to the certificate that a server issued for that request. */
   async take(
     certificatePem: string,
   ): Promise<Result<ReturnType<typeof datesOf>, CertificateFileError>> {
@@ -166,7 +168,7 @@ export class HeldCertificates implements TlsIdentity {
     return ok(datesOf(new X509Certificate(certificatePem)));
   }
 
-  /** On such a node: the authorities that it trusts from now on. */
+  /** On a node without a CA key: replaces the trusted CAs. */
   async trust(caPem: string): Promise<Result<void, CertificateFileError>> {
     const path = pathsIn(this.#options.directory, "ca").certificate;
     const isShownTrusted = isTrusted(new X509Certificate(this.certificatePem), caPem);

@@ -5,20 +5,19 @@ import type { Logger } from "../../platform/logger.ts";
 import { type CertificatePaths, loadKeyedCertificate } from "./certificate-files.ts";
 
 type Options = {
-  /** Null: there is none at the moment. */
+  /** Returns null if no certificate is configured. */
   readonly paths: () => CertificatePaths | null;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** How long files are believed before they are read again; a minute when not given. */
+  /** How long the files are cached. Defaults to one minute. */
   readonly freshMillis?: number;
 };
 
 const FRESH_MILLIS = 60_000;
 
 /**
- * The certificate that browsers of other machines see, of an authority that they know. Whoever renews
- * it writes its files anew: they are taken up without a restart. Files that cannot be used are said,
- * and the last good ones stay.
+ * The HTTPS certificate for browsers on other machines, from a CA that they trust. Renewed files
+ * are picked up without a restart. Invalid files are logged, and the last valid ones stay in use.
  */
 export class OwnCertificate {
   readonly #options: Options;
@@ -30,7 +29,7 @@ export class OwnCertificate {
     this.#options = options;
   }
 
-  /** Null: there has never been a good one. */
+  /** Null if no valid certificate has been loaded yet. */
   context(): Promise<SecureContext | null> {
     const now = this.#options.clock.monotonicMillis();
     const isFresh = now - this.#readAtMillis < (this.#options.freshMillis ?? FRESH_MILLIS);

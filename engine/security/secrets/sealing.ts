@@ -10,7 +10,7 @@ import {
 } from "node:crypto";
 import { err, ok, type Result } from "../../lib/result.ts";
 
-/** What a cluster's secrets are sealed with: the same on every server, as all hold the CA's key. */
+/** The key that encrypts a cluster's secrets. Every server derives it from the CA key. */
 export type SealingKey = {
   /** The fingerprint of the CA's key. */
   readonly id: string;
@@ -18,7 +18,7 @@ export type SealingKey = {
   readonly key: Uint8Array;
 };
 
-/** A secret as it is replicated. */
+/** An encrypted secret, as it is replicated. */
 export type Sealed = {
   /** Base64 of nonce, ciphertext and tag. */
   readonly sealed: string;
@@ -31,10 +31,10 @@ const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 
-/** Null: the text is no private key of a CA. */
+/** Returns null if the text is not the private key of a CA. */
 export function deriveSealingKey(keyPem: string, clusterId: string): SealingKey | null {
   const authority = privateKeyOf(keyPem);
-  // The bare number: the same however the key's file is written.
+  // Use the raw scalar, which does not depend on the encoding of the key file.
   const secret = authority?.export({ format: "jwk" }).d;
   if (authority === null || secret === undefined) return null;
   const publicKey = createPublicKey(authority).export({ type: "spki", format: "der" });
@@ -51,7 +51,7 @@ function privateKeyOf(pem: string): KeyObject | null {
   }
 }
 
-/** Good for this name in this cluster only: what is moved to another name does not open. */
+/** Binds the ciphertext to this name and cluster: it cannot be decrypted under another name. */
 export function seal(key: SealingKey, name: string, value: Uint8Array): Sealed {
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv(CIPHER, key.key, nonce);
@@ -60,7 +60,7 @@ export function seal(key: SealingKey, name: string, value: Uint8Array): Sealed {
   return { sealed: Buffer.concat(parts).toString("base64"), sealedBy: key.id };
 }
 
-/** The error is one sentence, without the value. */
+/** An error is one sentence and never contains the value. */
 export function unseal(
   key: SealingKey,
   name: string,

@@ -4,10 +4,10 @@ import type { Authority } from "../certificates/certificates.ts";
 import type { LoadAuthorities } from "../certificates/held-certificates.ts";
 import { deriveSealingKey, type Sealed, type SealingKey, seal, unseal } from "./sealing.ts";
 
-/** Seals and opens secrets on this server. */
+/** Encrypts and decrypts secrets on this server. */
 export class Vault {
   readonly #authorities: LoadAuthorities;
-  /** As the authorities are, of which they are made. */
+  /** Cached for as long as the CAs that they are derived from are unchanged. */
   #keys: { readonly of: readonly Authority[]; readonly all: readonly SealingKey[] } | null = null;
 
   constructor(authorities: LoadAuthorities) {
@@ -20,20 +20,20 @@ export class Vault {
     return err(nlError("refused", NO_KEY, "try another server: --addr HOST:PORT"));
   }
 
-  /** The error is one sentence. */
+  /** An error is one sentence. */
   async open(name: string, sealed: Sealed): Promise<Result<Uint8Array, string>> {
     const keys = await this.#loadKeys();
     const key = keys.find(({ id }) => id === sealed.sealedBy) ?? keys[0];
     return key === undefined ? err(NO_KEY) : unseal(key, name, sealed);
   }
 
-  /** Sealed with the key of the authority that signs. */
+  /** Whether the secret is encrypted with the key of the signing CA. */
   async isNewest({ sealedBy }: Sealed): Promise<boolean> {
     const [key] = await this.#loadKeys();
     return key?.id === sealedBy;
   }
 
-  /** The first seals; none: they cannot be read. */
+  /** The first key encrypts. Empty if the CAs cannot be read. */
   async #loadKeys(): Promise<readonly SealingKey[]> {
     const authorities = await this.#authorities();
     if (!authorities.ok) return [];

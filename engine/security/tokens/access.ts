@@ -22,7 +22,7 @@ export type IssuedToken = {
   readonly expiresAt: UnixMillis;
 };
 
-/** Who may open a browser session, by which certificate, and until when it lasts. */
+/** The user of a browser session, the certificate that opened it, and its expiry. */
 export type SessionUser = {
   readonly user: User;
   readonly serial: string;
@@ -31,13 +31,13 @@ export type SessionUser = {
 
 const CODE_MILLIS = 2 * 60_000;
 const CODES_MAX = 1_000;
-/** Of one user; beyond it, their oldest unused code is dropped. */
+/** Limit per user. Beyond it, the user's oldest unused code is dropped. */
 const USER_CODES_MAX = 50;
 const VERIFIED_MAX = 1_000;
 const CODE_BYTES = 32;
 const ID_BYTES = 12;
 
-/** How people and programs come in without a certificate: tokens, and codes for browsers. */
+/** Authentication without a certificate: tokens, and one-time login codes for browsers. */
 export class Access {
   readonly #authorities: LoadAuthorities;
   readonly #clock: Clock;
@@ -45,18 +45,18 @@ export class Access {
     string,
     { readonly guest: SessionUser; readonly expiresAt: UnixMillis }
   >();
-  /** A signature is looked at once, not for each request of its bearer. */
+  /** Caches verified tokens, so that a signature is not checked on every request. */
   readonly #verified = { api: new Map<string, Verified>(), session: new Map<string, Verified>() };
   readonly #issuer: () => Issuer | null;
-  /** As the authorities are, of which they are made. */
+  /** Cached for as long as the CAs that they are derived from are unchanged. */
   #keys: { readonly of: readonly Authority[]; readonly all: readonly TokenKeys[] } | null = null;
   #lastIssuer: Issuer | null = null;
 
   constructor(options: {
-    /** With their keys: every server holds them. */
+    /** The CAs with their keys, which every server has. */
     readonly authorities: LoadAuthorities;
     readonly clock: Clock;
-    /** Whose tokens count beside the cluster's own. */
+    /** An external issuer whose tokens are also accepted. */
     readonly issuer?: () => Issuer | null;
   }) {
     this.#authorities = options.authorities;
@@ -69,13 +69,13 @@ export class Access {
     readonly expiresAt: UnixMillis;
     readonly parent: string | null;
   }): Promise<Result<IssuedToken, NlError>> {
-    // People give it to commands, where a dash would begin a flag.
+    // The ID is used in commands, where a leading dash would look like a flag.
     const id = randomWord(ID_BYTES).replace(/^-/, "_");
     const { user, expiresAt: until, parent } = grant;
     return this.#issue(user, { id, use: "api", until, parent });
   }
 
-  /** A token for a browser. It has the id of the certificate that let it in. */
+  /** Issues a session token for a browser, with the ID of the certificate that opened it. */
   issueSession({ user, serial, until }: SessionUser): Promise<Result<IssuedToken, NlError>> {
     return this.#issue(user, { id: serial, use: "session", until, parent: null });
   }
@@ -123,7 +123,7 @@ export class Access {
     return err(nlError("unauthenticated", why, "create a new one: nl token create"));
   }
 
-  /** Certifies the key of a request for a user: for a client, never for a node. */
+  /** Issues a client certificate for a user's signing request, never a node certificate. */
   async certify(
     { user, expiresAt }: { readonly user: User; readonly expiresAt: UnixMillis },
     requestPem: string,
@@ -141,7 +141,7 @@ export class Access {
     return err(nlError("invalid_argument", `invalid certificate request: ${why}`));
   }
 
-  /** Lets a browser in as that user, once, at this very node. */
+  /** Creates a one-time code that logs a browser in as that user, on this node only. */
   createCode(
     guest: SessionUser,
   ): Result<{ readonly code: string; readonly expiresAt: UnixMillis }, NlError> {
@@ -160,7 +160,7 @@ export class Access {
     return ok({ code, expiresAt });
   }
 
-  /** Null: never made here, used already, or too old. */
+  /** Returns null if the code is unknown, already used or expired. */
   redeemCode(code: string): SessionUser | null {
     const known = this.#codes.get(code);
     this.#codes.delete(code);
@@ -168,7 +168,7 @@ export class Access {
     return known.guest;
   }
 
-  /** What was signed by an authority or an issuer that counts no more is looked at again. */
+  /** Drops cached tokens when their CA or issuer is no longer trusted. */
   async #forgetGone(): Promise<void> {
     const before = this.#keys;
     await this.#loadKeys();
@@ -178,7 +178,7 @@ export class Access {
     for (const known of Object.values(this.#verified)) known.clear();
   }
 
-  /** The first signs. */
+  /** The first key signs. */
   async #loadKeys(): Promise<Result<readonly TokenKeys[], NlError>> {
     const authorities = await this.#authorities();
     if (!authorities.ok) return err(noAuthority(authorities.error));

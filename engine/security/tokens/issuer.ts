@@ -9,7 +9,7 @@ import type { Clock } from "../../platform/clock.ts";
 import { isName } from "../identity.ts";
 import type { Verified } from "./tokens.ts";
 
-/** Never one with a shared secret: the issuer's public key could sign with it. */
+/** No shared-secret algorithm: the issuer's public key could be used as the secret. */
 const ALGORITHMS = [
   "RS256",
   "RS384",
@@ -22,15 +22,15 @@ const ALGORITHMS = [
   "EdDSA",
 ];
 type JoseErrors = typeof import("jose")["errors"];
-/** What jose says when the keys could not be had; everything else is the token's fault. */
+/** jose's errors for a failure to fetch the keys. Any other error means an invalid token. */
 const KEYS_AWAY = ["ERR_JOSE_GENERIC", "ERR_JWKS_TIMEOUT", "ERR_JWKS_INVALID"];
 
 const TIMEOUT_MILLIS = 5_000;
 const DOCUMENT_BYTES_MAX = 256 * 1024;
 
 /**
- * Somebody else who says who users are, by OpenID Connect: a company's directory, or a builder that
- * gives its jobs tokens. It says their names only. What they may do stands in the cluster's records.
+ * An external OpenID Connect provider, such as a company directory or a CI system. It provides
+ * only the names of users. Their roles are in the cluster's records.
  */
 export class Issuer {
   readonly #settings: IssuerSettings;
@@ -42,13 +42,13 @@ export class Issuer {
     this.#clock = clock;
   }
 
-  /** Whether a token says that it is this issuer's: nothing is believed yet. */
+  /** Whether a token claims to be from this issuer. Nothing is verified yet. */
   async claims(token: string): Promise<boolean> {
     const { decodeJwt } = await import("jose");
     try {
       return decodeJwt(token).iss === this.#settings.url;
     } catch {
-      return false; // No token at all: the cluster's own check says so.
+      return false; // Not a token at all. The cluster's own check reports that.
     }
   }
 
@@ -79,7 +79,7 @@ export class Issuer {
     }
   }
 
-  /** Found once. From then on they are fetched anew when a token names one that is not known. */
+  /** Discovery runs once. The keys are fetched again when a token has an unknown key ID. */
   async #loadKeys(): Promise<Result<JWTVerifyGetKey, NlError>> {
     if (this.#keys !== null) return ok(this.#keys);
     const { createRemoteJWKSet } = await import("jose");
@@ -93,7 +93,7 @@ export class Issuer {
         return err(this.#silent(`${where} returned status ${answer.status}`));
       }
       const keysAt = new URL(JSON.parse(text).jwks_uri);
-      // Whoever can change its keys on the way is the issuer.
+      // An attacker who can replace the keys in transit can impersonate the issuer.
       if (keysAt.protocol !== "https:" && new URL(url).protocol === "https:") {
         return err(this.#silent("it serves its keys without TLS"));
       }

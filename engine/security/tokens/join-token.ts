@@ -2,8 +2,8 @@ import { createHash, timingSafeEqual, X509Certificate } from "node:crypto";
 import type { Random } from "../../platform/random.ts";
 
 /**
- * What lets a node in, `id.secret.caFingerprint`: who holds it may join, and can tell the cluster
- * from an impostor before saying the secret. The log knows the hash of the secret only.
+ * A join token, `id.secret.caFingerprint`. Its holder can join, and can verify the cluster before
+ * sending the secret. The log stores only a hash of the secret.
  */
 export type JoinTokenParts = {
   readonly id: string;
@@ -29,17 +29,17 @@ export function mintJoinToken(random: Random, caPem: string): JoinTokenParts {
 export const formatJoinToken = ({ id, secret, caFingerprint: print }: JoinTokenParts): string =>
   `${id}.${secret}.${print}`;
 
-/** Null when the text is no token: cut short while copying, most likely. */
+/** Returns null if the text is not a token, most likely because it was truncated. */
 export function parseJoinToken(text: string): JoinTokenParts | null {
   const [, id = "", secret = "", print = ""] = TOKEN.exec(text.trim()) ?? [];
   return id === "" ? null : { id, secret, caFingerprint: print };
 }
 
-/** Lower-case hex. The secret is long and random, so that no slow hash is needed. */
+/** Lower-case hex. The secret is long and random, so no slow hash is needed. */
 export const hashJoinSecret = (secret: string): string =>
   createHash("sha256").update(secret).digest("hex");
 
-/** In a time that tells nothing of where they differ. */
+/** Compares in constant time. */
 export function isSameHash(left: string, right: string): boolean {
   const [one, other] = [Buffer.from(left), Buffer.from(right)];
   return one.length === other.length && timingSafeEqual(one, other);

@@ -12,14 +12,14 @@ import { type Principal, parsePrincipal, type Role } from "../identity.ts";
 import type { PresentedCredential } from "../presented-credential.ts";
 import { caFingerprint } from "./join-token.ts";
 
-/** What a token opens: the API by a program's hand, or a browser's session. */
+/** What a token is for: API access by a program, or a browser session. */
 export type TokenUse = "api" | "session";
 
 export type User = Extract<Principal, { kind: "user" }>;
 
-/** The pair that a cluster's tokens are signed with: the same on every server. */
+/** The key pair that signs a cluster's tokens. It is the same on every server. */
 export type TokenKeys = {
-  /** The CA's fingerprint, which every token names. */
+  /** The CA's fingerprint, which is the key ID in every token. */
   readonly id: string;
   readonly clusterId: string;
   readonly privateKey: KeyObject;
@@ -33,12 +33,12 @@ const SEED_BYTES = 32;
 const PKCS8_HEAD = Buffer.from("302e020100300506032b657004220420", "hex");
 
 /**
- * Every server holds the CA's private key, so all of them derive the same pair from it (HKDF, RFC
- * 5869), and what one has signed any other one can verify.
+ * Every server derives the same pair from the CA's private key (HKDF, RFC 5869), so any server can
+ * verify what another has signed.
  */
 export function deriveTokenKeys(authority: Authority): TokenKeys {
   const id = caFingerprint(authority.certificatePem);
-  // The bare number: the same however the key's file is written.
+  // Use the raw scalar, which does not depend on the encoding of the key file.
   const { d: secret = "" } = createPrivateKey(authority.keyPem).export({ format: "jwk" });
   const seed = hkdfSync("sha256", Buffer.from(secret, "base64url"), id, INFO, SEED_BYTES);
   const key = Buffer.concat([PKCS8_HEAD, Buffer.from(seed)]);
@@ -56,12 +56,12 @@ export async function signToken(
     readonly role: Role;
     readonly from: UnixMillis;
     readonly until: UnixMillis;
-    /** The credential whose revocation ends this token. */
+    /** The credential whose revocation invalidates this token. */
     readonly parent?: string | null;
   },
 ): Promise<string> {
   const { SignJWT } = await import("jose");
-  // The sessions of one certificate share its id, and must differ to be ended one by one.
+  // Sessions of one certificate share its ID, and must differ to be revoked individually.
   const nonce = token.use === "session" ? randomUUID() : undefined;
   return new SignJWT({ role: token.role, parent: token.parent ?? undefined, nonce })
     .setProtectedHeader({ alg: ALGORITHM, kid: keys.id, typ: "JWT" })
@@ -76,7 +76,7 @@ export async function signToken(
 
 export type Verified = { readonly user: User; readonly shown: PresentedCredential };
 
-/** Or what is wrong with the token, as one sentence; never the token itself. */
+/** An error is one sentence and never contains the token. */
 export async function verifyToken(
   keys: TokenKeys,
   token: string,
