@@ -123,7 +123,10 @@ describe("examining a node that is stopped", () => {
     const { verdict, files } = examineNode(directory);
 
     expect(verdict).toBe("starts-whole");
-    expect(files[0]).toMatchObject({ state: "damaged", detail: expect.stringContaining("rebuilds") });
+    expect(files[0]).toMatchObject({
+      state: "damaged",
+      detail: expect.stringContaining("rebuilds"),
+    });
     expect(readFileSync(path)).toEqual(bytes);
   });
 

@@ -150,7 +150,7 @@ describe("saving", () => {
 
   test.skipIf(isMissing("strace"))("works on a file system without links, as shares have", () => {
     const nothing = { ...sample().snapshot, bytes: 0, sha256: digestOf(new Uint8Array()).sha256() };
-    const rest = `pieces: (async function* () {})(), mayReplace: false, onProgress: () => {}`;
+    const rest = `chunks: (async function* () {})(), mayReplace: false, onProgress: () => {}`;
     const script = `
       const { writeSnapshotFile } = await import("${import.meta.dir}/snapshot-file.ts");
       await writeSnapshotFile("${path}", { snapshot: ${JSON.stringify(nothing)}, ${rest} });`;
