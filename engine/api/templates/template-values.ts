@@ -35,7 +35,6 @@ const HIDE = new Map<string, (value: unknown) => unknown>([
   ["files", hideValues],
   ["stdin", () => REDACTED],
   ["upload", () => REDACTED],
-  ["upload", () => REDACTED],
   ["notify", hideNotify],
   ["parameters", (list) => (Array.isArray(list) ? list.map(hideParameter) : REDACTED)],
 ]);

@@ -178,6 +178,10 @@ const conditional: Finder = (args) =>
     return /^-(?:eq|ne|[lg][te])$/.test(word) ? [code(at - 1), code(at + 1)] : [];
   });
 
+/** A program in a variable is unknown: `$CC -c` takes a file name, `$PYTHON -c` a statement. */
+const unknownProgram: Finder = (args) =>
+  optionValues(/^-[a-z]*c$/)(args).filter(({ index }) => /[\s(]/.test(args[index] ?? ""));
+
 const anywhere = (name: RegExp, find: Finder): Reader => ({ name, position: "anywhere", find });
 const program = (name: RegExp, find: Finder): Reader => ({ name, position: "program", find });
 const builtin = (name: RegExp, find: Finder): Reader => ({ name, position: "builtin", find });
@@ -221,6 +225,7 @@ const READERS: readonly Reader[] = [
   program(/^sudo$/, onlyWith(/^-[A-Za-z]*[is]$|^--(?:login|shell)$/)),
   program(/^(?:watch|tmux|sg)$/, everyArgument),
   program(/^parallel$/, parallel),
+  program(/^\$/, unknownProgram),
   builtin(/^(?:at|batch|crontab|source|\.)$/, standardInput),
   builtin(/^(?:eval|trap|let|alias)$/, everyArgument),
   builtin(/^(?:declare|typeset|local|export|readonly|read|unset)$/, variableNames),
