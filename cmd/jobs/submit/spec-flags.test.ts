@@ -18,6 +18,14 @@ function fromDocument(document: unknown): JobSpec {
 }
 
 describe("specFlags", () => {
+  test("rejects --network none for the plain driver, which cannot enforce it", () => {
+    const [auto, plain] = [plainSpec(["true"]), fromDocument({ run: "true", driver: "plain" })];
+
+    expect(() => specFlags(given({ network: "none", driver: "plain" }), {})(auto)).toThrow("plain");
+    expect(() => specFlags(given({ network: "none" }), {})(plain)).toThrow("plain");
+    expect(specFlags(given({ network: "none" }), {})(auto).network).toBe("none");
+  });
+
   test("without flags a command is the job that a document of only this command describes", () => {
     const command = ["/usr/bin/env", "true"];
 

@@ -1,7 +1,7 @@
 import type { ArgsDef } from "citty";
 import { NUMBER_PARSERS } from "../../../engine/documents/jobs/number-parsers.ts";
 import { specError } from "../../../engine/documents/jobs/spec-error.ts";
-import { validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
+import { PLAIN_HAS_NETWORK, validateSpec } from "../../../engine/documents/jobs/spec-rules.ts";
 import {
   type Field,
   type Flag,
@@ -61,8 +61,13 @@ export function specFlags(invocation: Invocation, env: World["env"]): SpecChange
     ...customFlags(invocation, env),
     ...ALL_FIELDS.flatMap((entry) => changeOf(entry, invocation) ?? []),
   ];
-  return (spec) =>
-    orReject(validateSpec(changes.reduce((changed, change) => change(changed), spec)));
+  return (before) => {
+    const spec = changes.reduce((changed, change) => change(changed), before);
+    if (spec.driver === "plain" && invocation.text("network") === "none") {
+      throw rejection(PLAIN_HAS_NETWORK);
+    }
+    return orReject(validateSpec(spec));
+  };
 }
 
 /** Flags add to lists and mappings, and replace other values. Null if the flag was not given. */

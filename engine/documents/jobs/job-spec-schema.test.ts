@@ -22,6 +22,11 @@ function refused(document: unknown): SpecError {
 }
 
 describe("parseJobSpec", () => {
+  test("rejects network: none for the plain driver, which cannot enforce it", () => {
+    expect(refused({ run: "true", driver: "plain", network: "none" }).field).toBe("network");
+    expect(accepted({ run: "true", driver: "plain" }).driver).toBe("plain");
+  });
+
   test("a shell line is all it takes", () => {
     expect(accepted({ run: "echo hello" })).toEqual({
       ...SPEC_DEFAULTS,

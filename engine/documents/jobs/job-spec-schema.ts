@@ -18,7 +18,7 @@ import { jobFileSchema } from "./job-file-schema.ts";
 import { NUMBER_PARSERS } from "./number-parsers.ts";
 import { nameOfProgram } from "./plain-spec.ts";
 import { notOneOf, type SpecError, specError } from "./spec-error.ts";
-import { validateSpec } from "./spec-rules.ts";
+import { PLAIN_HAS_NETWORK, validateSpec } from "./spec-rules.ts";
 
 /**
  * Parses job files. Importing zod costs 58 ms, so load this module only when there is a document to
@@ -58,6 +58,8 @@ function rejectOddity(input: unknown): SpecError | null {
   if (!isMapping(input)) {
     return specError("", "a job spec is a mapping of fields", "run: echo hello");
   }
+  const isPlain = Reflect.get(input, "driver") === "plain";
+  if (isPlain && Reflect.get(input, "network") === "none") return PLAIN_HAS_NETWORK;
   return rejectLossy(input, []);
 }
 

@@ -9,6 +9,13 @@ import { RELATION_RULES } from "./relation-rules.ts";
 import { SANDBOX_RULES } from "./sandbox-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
+/** `none` is also the default, so only whoever reads a file or flags knows that it was written. */
+export const PLAIN_HAS_NETWORK = specError(
+  "network",
+  "none cannot be enforced by the plain driver",
+  "use the process or docker driver, or remove the setting",
+);
+
 const NAME_LENGTH_MAX = 128;
 const ENV_COUNT_MAX = 1_024;
 const LABEL_COUNT_MAX = 64;
