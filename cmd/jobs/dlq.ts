@@ -1,4 +1,6 @@
-import type { Job } from "../../engine/client/client.ts";
+import type { Answer, Client, Job } from "../../engine/client/client.ts";
+import { err } from "../../engine/lib/result.ts";
+import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { withClient } from "../connection/with-client.ts";
 import { formatOf, PrintedList } from "../print/print.ts";
@@ -42,7 +44,9 @@ export const dlqRetry = changeCommand({
   states: FINISHED_STATES,
   inOrder: true,
   ask: (client, jobId) =>
-    client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false }),
+    ifFailed(client, jobId, () =>
+      client.rerunJob({ jobId, newJobId: newId(), spec: null, onlyFailed: false }),
+    ),
   record: ({ jobId: id }) => ({ id }),
   word: () => "submitted",
 });
@@ -54,9 +58,19 @@ export const dlqDrop = changeCommand({
   selects: () => ({ deadLetters: true }),
   states: FINISHED_STATES,
   ask: async (client, id) => {
-    const dropped = await client.dropDeadLetters([id]);
+    const dropped = await ifFailed(client, id, () => client.dropDeadLetters([id]));
     return dropped.ok ? { ok: true, value: { id } } : dropped;
   },
   record: ({ id }) => ({ id }),
   word: () => "dropped",
 });
+
+/** A job that is named by its id can be in any state, and retrying a running one would run it twice. */
+async function ifFailed<T>(client: Client, id: string, change: () => Answer<T>): Answer<T> {
+  const found = await client.getJob(id);
+  if (!found.ok) return found;
+  const state = found.value.job?.state ?? "failed";
+  if (state === "failed") return change();
+  const message = `job ${id} is ${state}: only failed jobs are in the dead-letter queue`;
+  return err(nlError("wrong_state", message, `to run it again: nl rerun ${id}`));
+}

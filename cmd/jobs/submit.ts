@@ -94,7 +94,7 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
   const format = formatOf(invocation);
   const uploads = new Uploads({ invocation, world });
   const own = () => bodyOf(invocation, world, uploads);
-  const wanted = await wantedSpec({ invocation, world, own });
+  const wanted = await wantedSpec({ invocation, world, uploads, own });
   return withClient({ invocation, world }, async (client) => {
     const jobId = await idFor(invocation, client);
     const whole = await completeSpec(await wanted(client), client, { invocation, uploads });

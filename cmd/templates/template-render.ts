@@ -5,6 +5,7 @@ import { command } from "../cli/command.ts";
 import { withClient } from "../connection/with-client.ts";
 import { formatOf, isJsonFormat } from "../print/print.ts";
 import { yamlText } from "../print/yaml-text.ts";
+import { Uploads } from "../uploads/uploads.ts";
 import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "./type-flags.ts";
 
 const { param, payload } = TYPE_ARGS;
@@ -19,9 +20,12 @@ export const templateRender = command({
   run: async (invocation, world) => {
     const typed = invocation.with(new Map([["type", invocation.first()]]));
     const own = () => plainSpec([]);
-    const wanted = await wantedSpec({ invocation: typed, world, own });
+    const uploads = new Uploads({ invocation, world });
+    const wanted = await wantedSpec({ invocation: typed, world, uploads, own });
     return withClient({ invocation, world }, async (client) => {
       const job = definitionOf(specToMessage(await wanted(client)));
+      // The printed file names a large payload by its hash.
+      await uploads.send(client);
       const isJson = isJsonFormat(formatOf(invocation));
       world.out(isJson ? `${JSON.stringify(job)}\n` : yamlText(job));
       return 0;

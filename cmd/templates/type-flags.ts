@@ -10,6 +10,7 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { specFlags } from "../jobs/submit/spec-flags.ts";
+import type { Uploads } from "../uploads/uploads.ts";
 
 /** Flags of a job that a template describes. */
 export const TYPE_ARGS = {
@@ -63,7 +64,7 @@ export function readParameters(pairs: readonly string[]): Readonly<Record<string
   return Object.fromEntries(table);
 }
 
-type Asked = { readonly invocation: Invocation; readonly world: World };
+type Asked = { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads };
 
 /**
  * What is to run, with what the flags say. `own`, for a job of no type, is read and checked before
@@ -84,7 +85,7 @@ export async function wantedSpec(
 export async function specOfType(
   client: Client,
   typed: TypedJob,
-  { invocation, world }: Asked,
+  { invocation, world, uploads }: Asked,
 ): Promise<JobSpec> {
   const { name, parameters } = typed;
   const payload = typed.payload === null ? null : await readPayload(typed.payload, world);
@@ -108,7 +109,7 @@ export async function specOfType(
   }
   const { withLargePayload } = await import("../uploads/upload-payload.ts");
   const place = rendered.payloadPlace;
-  return withLargePayload(client, { payload, place, spec: whole }, world);
+  return withLargePayload({ payload, place, spec: whole }, uploads);
 }
 
 /** What looks like the name of a file is one: a slip of the finger is no text. */

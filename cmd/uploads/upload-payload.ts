@@ -1,10 +1,8 @@
-import type { Client } from "../../engine/client/client.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { carryLargePayload, payloadTar } from "../../engine/model/large-payload.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
-import type { World } from "../cli/world.ts";
-import { sendUpload } from "./send-upload.ts";
+import type { Uploads } from "./uploads.ts";
 
 type Payload = {
   readonly payload: Uint8Array;
@@ -14,11 +12,7 @@ type Payload = {
 };
 
 /** The job with a payload that is too large for the log. */
-export async function withLargePayload(
-  client: Pick<Client, "putUpload">,
-  { payload, place, spec }: Payload,
-  world: World,
-): Promise<JobSpec> {
+export function withLargePayload({ payload, place, spec }: Payload, uploads: Uploads): JobSpec {
   const carried = carryLargePayload(spec, place);
   if (carried === null) {
     const sentence = `the payload is larger than the 64 KiB that this template takes at ${place}`;
@@ -29,7 +23,6 @@ export async function withLargePayload(
   const bytes = async function* () {
     yield tar;
   };
-  const packed = { path: "of the payload", hash, totalBytes: tar.length, listing: null, bytes };
-  await sendUpload(client, packed, world);
+  uploads.add({ path: "of the payload", hash, totalBytes: tar.length, listing: null, bytes });
   return { ...carried.spec, upload: hash };
 }

@@ -41,8 +41,12 @@ export class Uploads {
     const options = { ...this.#times, env: world.env, certificates: [ca, cert] };
     const packed = await packUpload(path, options);
     this.#hashes.set(path, packed.hash);
-    this.#unsent.set(packed.hash, packed);
+    this.add(packed);
     return packed.hash;
+  }
+
+  add(packed: PackedUpload): void {
+    this.#unsent.set(packed.hash, packed);
   }
 
   /** Replaces each `upload:` path, which is relative to `file`, with its hash. */

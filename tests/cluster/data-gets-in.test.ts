@@ -136,6 +136,7 @@ test("nothing is uploaded for a spec that is not valid", async () => {
     [{ jobs: { job } }, "flow", "run", file],
     [{ schedules: { job: { ...job, cron: "@daily" } } }, "apply", "-f", file],
     [{}, "run", "--upload", lab.path("unsent"), "-v", `${lab.path("shared")}:/work`, "--", "true"],
+    ["x".repeat(100_000), "submit", "--type", "custom", "--payload", file, "--timeout", "1ms"],
   ] as const;
 
   for (const [document, ...words] of attempts) {

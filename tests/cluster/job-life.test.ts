@@ -46,6 +46,27 @@ test("a list without a quorum says how old it is", async () => {
   );
 });
 
+test("nl dlq retries and drops only jobs that have failed", async () => {
+  const running = await start(witness.script("sleep 600"));
+  const finished = async (program: string) =>
+    (await cluster.nl(["submit", "--wait", "--", program])).stdout.trim();
+  const ids = [running, await finished("true"), await finished("false")];
+
+  for (const verb of ["retry", "drop"]) {
+    const answers = await Promise.all(ids.map((id) => cluster.nl(["dlq", verb, id])));
+
+    expect([verb, ...answers.map(({ code }) => code)]).toEqual([verb, 4, 4, 0]);
+  }
+  await cluster.nl(["cancel", running]);
+});
+
+test("a plain job that could not start is not said to have run", async () => {
+  const { code, stderr } = await cluster.nl(["run", "--tmp", "1Mi", "--", "true"]);
+
+  expect(code).toBe(125);
+  expect(stderr).not.toContain("without isolation");
+});
+
 describe("a cancel", () => {
   test("gives the job its grace: TERM first, and what listens to it ends in its own time", async () => {
     const id = await start(witness.script("trap 'echo bye; exit 0' TERM; sleep 600 & wait"));

@@ -44,11 +44,11 @@ export async function runJob({ invocation, world, detach }: RunJob): Promise<num
     throw new UsageError("-i and --detach exclude each other", "--stdin FILE stores an input");
   }
   const own = () => ({ ...typedSpec(invocation.command), interactive });
-  const wanted = await wantedSpec({ invocation, world, own });
+  const uploads = new Uploads({ invocation, world });
+  const wanted = await wantedSpec({ invocation, world, uploads, own });
   const client = await openClient(invocation, world);
   try {
     const jobId = await idFor(invocation, client);
-    const uploads = new Uploads({ invocation, world });
     const whole = await completeSpec(await wanted(client), client, { invocation, uploads });
     if (!detach) rejectArray(whole);
     await uploads.send(client);
@@ -228,7 +228,7 @@ export function finish(job: Job, world: World): number {
   if (code !== null) world.err(`code: ${code}\n`);
   const hint = notFoundHint(job);
   if (hint !== "") world.err(`hint: ${asTyped(hint, world.env)}\n`);
-  const driver = job.attempts.at(-1)?.driver ?? "";
-  if (driver === "plain") world.err("nl: it ran as a plain process, without isolation\n");
+  const ranPlain = job.attempts.at(-1)?.driver === "plain" && job.reason !== "not-started";
+  if (ranPlain) world.err("nl: it ran as a plain process, without isolation\n");
   return jobExitCode(job);
 }
