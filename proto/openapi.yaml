@@ -33,89 +33,373 @@ paths:
               type: object
               properties:
                 name:
-                  description: Display name; does not have to be unique
+                  description: Job name; does not have to be unique
+                  type: string
                 command:
                   description: "Program and arguments, as a list"
+                  type: array
+                  items:
+                    type: string
                 run:
                   description: "Shell script to run instead of `command`"
+                  type: string
                 image:
                   description: "Container image; without one, the node's default image or a process sandbox is used"
+                  type: string
                 driver:
                   description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
+                  type: string
+                  enum:
+                    - auto
+                    - docker
+                    - process
+                    - plain
                 env:
                   description: Environment variables; names that start with NL_ are reserved
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties:
+                    type: string
                 resources:
-                  description: "`cpu` (default 0.5), `memory` (default 256Mi) and `pids` (default 128), reserved and enforced as limits; the smallest CPU limit is 10m"
+                  description: Resources that are reserved for the job and enforced as limits
+                  type: object
+                  properties:
+                    cpu:
+                      description: CPU cores; the smallest enforced limit is 10m (default 0.5)
+                      type:
+                        - string
+                        - number
+                    memory:
+                      description: "Memory to reserve, also the limit (default 256Mi)"
+                      type:
+                        - string
+                        - number
+                    pids:
+                      description: Maximum number of processes (default 128)
+                      type: number
+                  additionalProperties: false
                 timeout:
                   description: Maximum run time of each attempt (default 1h)
+                  type:
+                    - string
+                    - number
                 start_timeout:
                   description: "Maximum time to start an attempt, including the image pull (default 10m)"
+                  type:
+                    - string
+                    - number
                 kill_grace:
                   description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
+                  type:
+                    - string
+                    - number
                 retries:
-                  description: "A number, or `count` (default 0), `backoff` (default 5s, doubled after each failure), `max_backoff` (default 5m, or `backoff` if that is longer), `on_exit` and `not_on_exit`"
+                  description: "Retry policy; a number sets `count`"
+                  anyOf:
+                    - type: number
+                    - type: object
+                      properties:
+                        count:
+                          description: Number of retries if the program fails (default 0)
+                          type: number
+                        backoff:
+                          description: "Delay before the first retry, doubled after each failure (default 5s)"
+                          type:
+                            - string
+                            - number
+                        max_backoff:
+                          description: "Maximum delay; if not set, at least `backoff` (default 5m)"
+                          type:
+                            - string
+                            - number
+                        on_exit:
+                          description: Retry only after these exit codes
+                          type: array
+                          items:
+                            type: number
+                        not_on_exit:
+                          description: Never retry after these exit codes
+                          type: array
+                          items:
+                            type: number
+                      additionalProperties: false
                 on_lost:
                   description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+                  type: string
+                  enum:
+                    - rerun
+                    - fail
+                    - wait
                 once:
-                  description: Start the job at most once
+                  description: Run at most once; never start a second attempt
+                  type: boolean
                 priority:
                   description: 0 to 100; higher priorities start first (default 50)
+                  type: number
                 labels:
                   description: Key-value pairs for selecting and grouping jobs
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties:
+                    type: string
                 output_keep:
                   description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
+                  type:
+                    - string
+                    - number
                 entrypoint:
                   description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
+                  type: array
+                  items:
+                    type: string
                 workdir:
                   description: "Working directory; defaults to the image's, or /tmp"
+                  type: string
                 user:
                   description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
+                  type: string
                 network:
                   description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
+                  type: string
+                  enum:
+                    - none
+                    - bridge
+                    - host
                 tmp:
                   description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+                  type:
+                    - string
+                    - number
                 pull:
                   description: "When to pull the image: `missing`, `always` or `never`"
+                  type: string
+                  enum:
+                    - missing
+                    - always
+                    - never
                 stdin:
                   description: Text to pass on standard input
+                  anyOf:
+                    - type: string
+                    - type: object
+                      properties:
+                        base64:
+                          type: string
+                      required:
+                        - base64
+                      additionalProperties: false
                 files:
                   description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties:
+                    anyOf:
+                      - type: string
+                      - type: object
+                        properties:
+                          text:
+                            type: string
+                          base64:
+                            type: string
+                          executable:
+                            type: boolean
+                        additionalProperties: false
                 upload:
                   description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
+                  type: string
                 volumes:
                   description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
+                  type: array
+                  items:
+                    type: string
                 secrets:
                   description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
+                  type: array
+                  items:
+                    type: string
                 artifacts:
                   description: Glob patterns of files to keep when the job finishes
-                devices:
-                  description: "Devices of the node to expose, such as /dev/fuse"
-                gpus:
-                  description: "Number of GPUs, or `all`"
+                  type: array
+                  items:
+                    type: string
                 result:
                   description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
-                notify:
-                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
+                  type: string
+                devices:
+                  description: "Devices of the node to expose, such as /dev/fuse"
+                  type: array
+                  items:
+                    type: string
+                gpus:
+                  description: "Number of GPUs to reserve, or `all`"
+                  type: string
                 require:
                   description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
+                  anyOf:
+                    - type: array
+                      items:
+                        type: string
+                    - type: object
+                      propertyNames:
+                        type: string
+                      additionalProperties:
+                        type: string
                 prefer:
                   description: Labels of nodes to use first if they have free capacity
+                  anyOf:
+                    - type: array
+                      items:
+                        type: string
+                    - type: object
+                      propertyNames:
+                        type: string
+                      additionalProperties:
+                        type: string
                 placement:
                   description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
+                  type: string
+                  enum:
+                    - ""
+                    - least-loaded
+                    - round-robin
+                    - random
+                    - capacity-aware
+                    - binpack
+                    - spread
+                notify:
+                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
+                  anyOf:
+                    - type: string
+                    - type: object
+                      properties:
+                        to:
+                          type: string
+                        when:
+                          type: string
+                          enum:
+                            - success
+                            - failure
+                            - any
+                        secret:
+                          type: string
+                      required:
+                        - to
+                      additionalProperties: false
+                    - type: array
+                      items:
+                        anyOf:
+                          - type: string
+                          - type: object
+                            properties:
+                              to:
+                                type: string
+                              when:
+                                type: string
+                                enum:
+                                  - success
+                                  - failure
+                                  - any
+                              secret:
+                                type: string
+                            required:
+                              - to
+                            additionalProperties: false
                 after:
                   description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
+                  anyOf:
+                    - type: string
+                    - type: object
+                      properties:
+                        job:
+                          type: string
+                        when:
+                          type: string
+                          enum:
+                            - success
+                            - failure
+                            - any
+                      required:
+                        - job
+                      additionalProperties: false
+                    - type: array
+                      items:
+                        anyOf:
+                          - type: string
+                          - type: object
+                            properties:
+                              job:
+                                type: string
+                              when:
+                                type: string
+                                enum:
+                                  - success
+                                  - failure
+                                  - any
+                            required:
+                              - job
+                            additionalProperties: false
                 array:
                   description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                    - type: object
+                      properties:
+                        count:
+                          type: integer
+                          minimum: -9007199254740991
+                          maximum: 9007199254740991
+                        items:
+                          type: array
+                          items:
+                            type:
+                              - string
+                              - number
+                        max_parallel:
+                          type: integer
+                          minimum: -9007199254740991
+                          maximum: 9007199254740991
+                        only:
+                          type: array
+                          items:
+                            type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
+                      additionalProperties: false
                 concurrency:
                   description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
+                  anyOf:
+                    - type: string
+                    - type: object
+                      properties:
+                        key:
+                          type: string
+                        overlap:
+                          type: string
+                          enum:
+                            - queue
+                            - replace
+                            - refuse
+                      required:
+                        - key
+                      additionalProperties: false
                 type:
                   description: Template that supplies the fields that are not set here
+                  type: string
                 parameters:
                   description: "Template parameter values, by name"
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties: {}
                 payload:
                   description: "Input data for the template's job"
                 id:
-                  description: "of your own choice: the same again makes no second job"
+                  description: Job id; reuse it to retry the same submission safely
                   type: string
               additionalProperties: {}
           application/yaml:
@@ -257,81 +541,7 @@ paths:
                   jobs:
                     type: array
                     items:
-                      type: object
-                      properties:
-                        id:
-                          type: string
-                        name:
-                          type: string
-                        state:
-                          type: string
-                          enum:
-                            - pending
-                            - assigned
-                            - running
-                            - completed
-                            - failed
-                            - cancelled
-                        reason:
-                          type: string
-                        exitCode:
-                          type:
-                            - number
-                            - "null"
-                        signal:
-                          type: string
-                        node:
-                          type:
-                            - string
-                            - "null"
-                        by:
-                          type: string
-                          description: "who submitted it, such as user/alice"
-                        submittedAt:
-                          anyOf:
-                            - type: string
-                              format: date-time
-                              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                            - type: "null"
-                        startedAt:
-                          anyOf:
-                            - type: string
-                              format: date-time
-                              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                            - type: "null"
-                        finishedAt:
-                          anyOf:
-                            - type: string
-                              format: date-time
-                              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                            - type: "null"
-                        detail:
-                          type: string
-                        waitingFor:
-                          type: string
-                          description: "of a pending job: why it waits"
-                        spec:
-                          anyOf:
-                            - type: object
-                              properties: {}
-                              additionalProperties: {}
-                            - type: "null"
-                      required:
-                        - id
-                        - name
-                        - state
-                        - reason
-                        - exitCode
-                        - signal
-                        - node
-                        - by
-                        - submittedAt
-                        - startedAt
-                        - finishedAt
-                        - detail
-                        - waitingFor
-                        - spec
-                      additionalProperties: {}
+                      $ref: "#/components/schemas/Job"
                   nextCursor:
                     type: string
                     description: "empty: this is the last page"
@@ -375,154 +585,7 @@ paths:
                 type: object
                 properties:
                   job:
-                    type: object
-                    properties:
-                      id:
-                        type: string
-                      name:
-                        type: string
-                      state:
-                        type: string
-                        enum:
-                          - pending
-                          - assigned
-                          - running
-                          - completed
-                          - failed
-                          - cancelled
-                      reason:
-                        type: string
-                      exitCode:
-                        type:
-                          - number
-                          - "null"
-                      signal:
-                        type: string
-                      node:
-                        type:
-                          - string
-                          - "null"
-                      by:
-                        type: string
-                        description: "who submitted it, such as user/alice"
-                      submittedAt:
-                        anyOf:
-                          - type: string
-                            format: date-time
-                            pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                          - type: "null"
-                      startedAt:
-                        anyOf:
-                          - type: string
-                            format: date-time
-                            pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                          - type: "null"
-                      finishedAt:
-                        anyOf:
-                          - type: string
-                            format: date-time
-                            pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                          - type: "null"
-                      detail:
-                        type: string
-                      waitingFor:
-                        type: string
-                        description: "of a pending job: why it waits"
-                      spec:
-                        anyOf:
-                          - type: object
-                            properties: {}
-                            additionalProperties: {}
-                          - type: "null"
-                      attempts:
-                        type: array
-                        items:
-                          type: object
-                          properties:
-                            id:
-                              type: string
-                            number:
-                              type: number
-                            nodeId:
-                              type: string
-                            state:
-                              type: string
-                              enum:
-                                - assigned
-                                - starting
-                                - running
-                                - exited
-                                - declined
-                                - lost
-                            cause:
-                              type: string
-                              description: why it began
-                            end:
-                              type: string
-                              description: how it ended
-                            exitCode:
-                              type:
-                                - number
-                                - "null"
-                            signal:
-                              type: string
-                            detail:
-                              type: string
-                            assignedAt:
-                              anyOf:
-                                - type: string
-                                  format: date-time
-                                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                                - type: "null"
-                            startedAt:
-                              anyOf:
-                                - type: string
-                                  format: date-time
-                                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                                - type: "null"
-                            finishedAt:
-                              anyOf:
-                                - type: string
-                                  format: date-time
-                                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                                - type: "null"
-                            stdoutBytes:
-                              type: number
-                            stderrBytes:
-                              type: number
-                          required:
-                            - id
-                            - number
-                            - nodeId
-                            - state
-                            - cause
-                            - end
-                            - exitCode
-                            - signal
-                            - detail
-                            - assignedAt
-                            - startedAt
-                            - finishedAt
-                            - stdoutBytes
-                            - stderrBytes
-                          additionalProperties: {}
-                    required:
-                      - id
-                      - name
-                      - state
-                      - reason
-                      - exitCode
-                      - signal
-                      - node
-                      - by
-                      - submittedAt
-                      - startedAt
-                      - finishedAt
-                      - detail
-                      - waitingFor
-                      - spec
-                      - attempts
-                    additionalProperties: {}
+                    $ref: "#/components/schemas/JobWithAttempts"
                   index:
                     type: number
                   ageMillis:
@@ -583,154 +646,7 @@ paths:
                 type: object
                 properties:
                   job:
-                    type: object
-                    properties:
-                      id:
-                        type: string
-                      name:
-                        type: string
-                      state:
-                        type: string
-                        enum:
-                          - pending
-                          - assigned
-                          - running
-                          - completed
-                          - failed
-                          - cancelled
-                      reason:
-                        type: string
-                      exitCode:
-                        type:
-                          - number
-                          - "null"
-                      signal:
-                        type: string
-                      node:
-                        type:
-                          - string
-                          - "null"
-                      by:
-                        type: string
-                        description: "who submitted it, such as user/alice"
-                      submittedAt:
-                        anyOf:
-                          - type: string
-                            format: date-time
-                            pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                          - type: "null"
-                      startedAt:
-                        anyOf:
-                          - type: string
-                            format: date-time
-                            pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                          - type: "null"
-                      finishedAt:
-                        anyOf:
-                          - type: string
-                            format: date-time
-                            pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                          - type: "null"
-                      detail:
-                        type: string
-                      waitingFor:
-                        type: string
-                        description: "of a pending job: why it waits"
-                      spec:
-                        anyOf:
-                          - type: object
-                            properties: {}
-                            additionalProperties: {}
-                          - type: "null"
-                      attempts:
-                        type: array
-                        items:
-                          type: object
-                          properties:
-                            id:
-                              type: string
-                            number:
-                              type: number
-                            nodeId:
-                              type: string
-                            state:
-                              type: string
-                              enum:
-                                - assigned
-                                - starting
-                                - running
-                                - exited
-                                - declined
-                                - lost
-                            cause:
-                              type: string
-                              description: why it began
-                            end:
-                              type: string
-                              description: how it ended
-                            exitCode:
-                              type:
-                                - number
-                                - "null"
-                            signal:
-                              type: string
-                            detail:
-                              type: string
-                            assignedAt:
-                              anyOf:
-                                - type: string
-                                  format: date-time
-                                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                                - type: "null"
-                            startedAt:
-                              anyOf:
-                                - type: string
-                                  format: date-time
-                                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                                - type: "null"
-                            finishedAt:
-                              anyOf:
-                                - type: string
-                                  format: date-time
-                                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                                - type: "null"
-                            stdoutBytes:
-                              type: number
-                            stderrBytes:
-                              type: number
-                          required:
-                            - id
-                            - number
-                            - nodeId
-                            - state
-                            - cause
-                            - end
-                            - exitCode
-                            - signal
-                            - detail
-                            - assignedAt
-                            - startedAt
-                            - finishedAt
-                            - stdoutBytes
-                            - stderrBytes
-                          additionalProperties: {}
-                    required:
-                      - id
-                      - name
-                      - state
-                      - reason
-                      - exitCode
-                      - signal
-                      - node
-                      - by
-                      - submittedAt
-                      - startedAt
-                      - finishedAt
-                      - detail
-                      - waitingFor
-                      - spec
-                      - attempts
-                    additionalProperties: {}
+                    $ref: "#/components/schemas/JobWithAttempts"
                   index:
                     type: number
                   ageMillis:
@@ -1301,92 +1217,8 @@ paths:
                   propertyNames:
                     type: string
                   additionalProperties:
-                    type: object
-                    properties:
-                      name:
-                        description: Display name; does not have to be unique
-                      command:
-                        description: "Program and arguments, as a list"
-                      run:
-                        description: "Shell script to run instead of `command`"
-                      image:
-                        description: "Container image; without one, the node's default image or a process sandbox is used"
-                      driver:
-                        description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
-                      env:
-                        description: Environment variables; names that start with NL_ are reserved
-                      resources:
-                        description: "`cpu` (default 0.5), `memory` (default 256Mi) and `pids` (default 128), reserved and enforced as limits; the smallest CPU limit is 10m"
-                      timeout:
-                        description: Maximum run time of each attempt (default 1h)
-                      start_timeout:
-                        description: "Maximum time to start an attempt, including the image pull (default 10m)"
-                      kill_grace:
-                        description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
-                      retries:
-                        description: "A number, or `count` (default 0), `backoff` (default 5s, doubled after each failure), `max_backoff` (default 5m, or `backoff` if that is longer), `on_exit` and `not_on_exit`"
-                      on_lost:
-                        description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
-                      once:
-                        description: Start the job at most once
-                      priority:
-                        description: 0 to 100; higher priorities start first (default 50)
-                      labels:
-                        description: Key-value pairs for selecting and grouping jobs
-                      output_keep:
-                        description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
-                      entrypoint:
-                        description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
-                      workdir:
-                        description: "Working directory; defaults to the image's, or /tmp"
-                      user:
-                        description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
-                      network:
-                        description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
-                      tmp:
-                        description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
-                      pull:
-                        description: "When to pull the image: `missing`, `always` or `never`"
-                      stdin:
-                        description: Text to pass on standard input
-                      files:
-                        description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
-                      upload:
-                        description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
-                      volumes:
-                        description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
-                      secrets:
-                        description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
-                      artifacts:
-                        description: Glob patterns of files to keep when the job finishes
-                      devices:
-                        description: "Devices of the node to expose, such as /dev/fuse"
-                      gpus:
-                        description: "Number of GPUs, or `all`"
-                      result:
-                        description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
-                      notify:
-                        description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
-                      require:
-                        description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
-                      prefer:
-                        description: Labels of nodes to use first if they have free capacity
-                      placement:
-                        description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
-                      after:
-                        description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
-                      array:
-                        description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
-                      concurrency:
-                        description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
-                      type:
-                        description: Template that supplies the fields that are not set here
-                      parameters:
-                        description: "Template parameter values, by name"
-                      payload:
-                        description: "Input data for the template's job"
-                    additionalProperties: {}
-                  description: "by their names, which `after` uses"
+                    $ref: "#/components/schemas/JobDocument"
+                  description: "Jobs by name; `after` refers to these names"
               required:
                 - jobs
               additionalProperties: {}
@@ -1444,40 +1276,7 @@ paths:
                   flows:
                     type: array
                     items:
-                      type: object
-                      properties:
-                        id:
-                          type: string
-                        name:
-                          type: string
-                        state:
-                          type: string
-                          enum:
-                            - running
-                            - completed
-                            - failed
-                            - cancelled
-                        submittedAt:
-                          type: string
-                          format: date-time
-                          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                        by:
-                          type: string
-                        counts:
-                          type: object
-                          propertyNames:
-                            type: string
-                          additionalProperties:
-                            type: number
-                          description: how many of its jobs are in which state
-                      required:
-                        - id
-                        - name
-                        - state
-                        - submittedAt
-                        - by
-                        - counts
-                      additionalProperties: {}
+                      $ref: "#/components/schemas/Flow"
                 required:
                   - flows
                 additionalProperties: {}
@@ -1505,40 +1304,9 @@ paths:
                 type: object
                 properties:
                   flow:
-                    type: object
-                    properties:
-                      id:
-                        type: string
-                      name:
-                        type: string
-                      state:
-                        type: string
-                        enum:
-                          - running
-                          - completed
-                          - failed
-                          - cancelled
-                      submittedAt:
-                        type: string
-                        format: date-time
-                        pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                      by:
-                        type: string
-                      counts:
-                        type: object
-                        propertyNames:
-                          type: string
-                        additionalProperties:
-                          type: number
-                        description: how many of its jobs are in which state
-                    required:
-                      - id
-                      - name
-                      - state
-                      - submittedAt
-                      - by
-                      - counts
-                    additionalProperties: {}
+                    anyOf:
+                      - $ref: "#/components/schemas/Flow"
+                      - type: "null"
                   steps:
                     type: array
                     items:
@@ -1551,89 +1319,20 @@ paths:
                           items:
                             type: string
                         job:
-                          type: object
-                          properties:
-                            id:
-                              type: string
-                            name:
-                              type: string
-                            state:
-                              type: string
-                              enum:
-                                - pending
-                                - assigned
-                                - running
-                                - completed
-                                - failed
-                                - cancelled
-                            reason:
-                              type: string
-                            exitCode:
-                              type:
-                                - number
-                                - "null"
-                            signal:
-                              type: string
-                            node:
-                              type:
-                                - string
-                                - "null"
-                            by:
-                              type: string
-                              description: "who submitted it, such as user/alice"
-                            submittedAt:
-                              anyOf:
-                                - type: string
-                                  format: date-time
-                                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                                - type: "null"
-                            startedAt:
-                              anyOf:
-                                - type: string
-                                  format: date-time
-                                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                                - type: "null"
-                            finishedAt:
-                              anyOf:
-                                - type: string
-                                  format: date-time
-                                  pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                                - type: "null"
-                            detail:
-                              type: string
-                            waitingFor:
-                              type: string
-                              description: "of a pending job: why it waits"
-                            spec:
-                              anyOf:
-                                - type: object
-                                  properties: {}
-                                  additionalProperties: {}
-                                - type: "null"
-                          required:
-                            - id
-                            - name
-                            - state
-                            - reason
-                            - exitCode
-                            - signal
-                            - node
-                            - by
-                            - submittedAt
-                            - startedAt
-                            - finishedAt
-                            - detail
-                            - waitingFor
-                            - spec
-                          additionalProperties: {}
+                          anyOf:
+                            - $ref: "#/components/schemas/Job"
+                            - type: "null"
                       required:
                         - name
                         - after
                         - job
                       additionalProperties: {}
+                  index:
+                    type: number
                 required:
                   - flow
                   - steps
+                  - index
                 additionalProperties: {}
         default:
           description: refused or failed
@@ -1773,6 +1472,8 @@ paths:
                       properties:
                         id:
                           type: string
+                        peerId:
+                          type: number
                         roles:
                           type: array
                           items:
@@ -1793,6 +1494,12 @@ paths:
                             - ready
                             - draining
                             - drained
+                        drainDeadlineAt:
+                          type: number
+                        cpuMillis:
+                          type: number
+                        memoryBytes:
+                          type: number
                         slots:
                           type: number
                         running:
@@ -1803,20 +1510,51 @@ paths:
                           type: array
                           items:
                             type: string
+                        labels:
+                          type: object
+                          propertyNames:
+                            type: string
+                          additionalProperties:
+                            type: string
                         version:
                           type: string
+                        lastHeardMillis:
+                          type: number
+                        lowDisk:
+                          type: boolean
+                        drain:
+                          type: object
+                          properties:
+                            startedAt:
+                              type: number
+                            principal:
+                              type: string
+                            message:
+                              type: string
+                          required:
+                            - startedAt
+                            - principal
+                            - message
+                          additionalProperties: {}
                       required:
                         - id
+                        - peerId
                         - roles
                         - rpcAddress
                         - httpAddress
                         - liveness
                         - eligibility
+                        - drainDeadlineAt
+                        - cpuMillis
+                        - memoryBytes
                         - slots
                         - running
                         - assigned
                         - drivers
+                        - labels
                         - version
+                        - lastHeardMillis
+                        - lowDisk
                       additionalProperties: {}
                   index:
                     type: number
@@ -2010,7 +1748,7 @@ paths:
                     type: string
                   nodeId:
                     type: string
-                    description: the node that answered
+                    description: The node that responded
                   leaderId:
                     type: string
                   term:
@@ -2019,14 +1757,10 @@ paths:
                     type: number
                   appliedIndex:
                     type: number
+                  lastIndex:
+                    type: number
                   role:
                     type: string
-                  ready:
-                    type: boolean
-                  warnings:
-                    type: array
-                    items:
-                      type: string
                   peers:
                     type: array
                     items:
@@ -2034,28 +1768,140 @@ paths:
                       properties:
                         nodeId:
                           type: string
+                        peerId:
+                          type: number
+                        address:
+                          type: string
                         role:
                           type: string
                         matchIndex:
                           type: number
+                        nextIndex:
+                          type: number
+                        inflight:
+                          type: number
                         lag:
+                          type: number
+                        active:
+                          type: boolean
+                        known:
+                          type: boolean
+                        progress:
+                          type: string
+                        inflightBytes:
+                          type: number
+                        session:
+                          type: number
+                        applyLag:
+                          type: number
+                        heartbeat:
+                          $ref: "#/components/schemas/Latency"
+                        logWrite:
+                          $ref: "#/components/schemas/Latency"
+                        clockAheadMillis:
                           type: number
                       required:
                         - nodeId
+                        - peerId
+                        - address
                         - role
                         - matchIndex
+                        - nextIndex
+                        - inflight
                         - lag
+                        - active
+                        - known
+                        - progress
+                        - inflightBytes
+                        - session
+                        - applyLag
+                        - clockAheadMillis
                       additionalProperties: {}
                   counts:
                     type: object
                     properties:
                       pending:
                         type: number
+                      assigned:
+                        type: number
                       running:
+                        type: number
+                      completed:
+                        type: number
+                      failed:
+                        type: number
+                      cancelled:
                         type: number
                     required:
                       - pending
+                      - assigned
                       - running
+                      - completed
+                      - failed
+                      - cancelled
+                    additionalProperties: {}
+                  uptimeMillis:
+                    type: number
+                  version:
+                    type: string
+                  featureLevel:
+                    type: number
+                  digestAgeMillis:
+                    type: number
+                  ready:
+                    type: boolean
+                  stateHash:
+                    type: string
+                  warnings:
+                    type: array
+                    items:
+                      type: string
+                  firstIndex:
+                    type: number
+                  durableIndex:
+                    type: number
+                  snapshotIndex:
+                    type: number
+                  votedFor:
+                    type: string
+                  diskStalled:
+                    type: boolean
+                  transferee:
+                    type: string
+                  uncommittedBytes:
+                    type: number
+                  logWrite:
+                    $ref: "#/components/schemas/Latency"
+                  commit:
+                    $ref: "#/components/schemas/Latency"
+                  apply:
+                    $ref: "#/components/schemas/Latency"
+                  loopLag:
+                    $ref: "#/components/schemas/Latency"
+                  webAddress:
+                    type: string
+                  elements:
+                    type: object
+                    properties:
+                      pending:
+                        type: number
+                      assigned:
+                        type: number
+                      running:
+                        type: number
+                      completed:
+                        type: number
+                      failed:
+                        type: number
+                      cancelled:
+                        type: number
+                    required:
+                      - pending
+                      - assigned
+                      - running
+                      - completed
+                      - failed
+                      - cancelled
                     additionalProperties: {}
                 required:
                   - clusterId
@@ -2065,11 +1911,24 @@ paths:
                   - term
                   - commitIndex
                   - appliedIndex
+                  - lastIndex
                   - role
-                  - ready
-                  - warnings
                   - peers
-                  - counts
+                  - uptimeMillis
+                  - version
+                  - featureLevel
+                  - digestAgeMillis
+                  - ready
+                  - stateHash
+                  - warnings
+                  - firstIndex
+                  - durableIndex
+                  - snapshotIndex
+                  - votedFor
+                  - diskStalled
+                  - transferee
+                  - uncommittedBytes
+                  - webAddress
                 additionalProperties: {}
         default:
           description: refused or failed
@@ -2096,6 +1955,8 @@ paths:
                       properties:
                         nodeId:
                           type: string
+                        peerId:
+                          type: number
                         role:
                           type: string
                         seat:
@@ -2104,12 +1965,34 @@ paths:
                           type: string
                         httpAddress:
                           type: string
+                        storeId:
+                          type: string
+                        matchIndex:
+                          type: number
+                        lag:
+                          type: number
+                        known:
+                          type: boolean
+                        active:
+                          type: boolean
+                        liveness:
+                          type: string
+                        running:
+                          type: number
                       required:
                         - nodeId
+                        - peerId
                         - role
                         - seat
                         - rpcAddress
                         - httpAddress
+                        - storeId
+                        - matchIndex
+                        - lag
+                        - known
+                        - active
+                        - liveness
+                        - running
                       additionalProperties: {}
                   tolerates:
                     type: number
@@ -2387,63 +2270,7 @@ paths:
                   schedules:
                     type: array
                     items:
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                        cron:
-                          type:
-                            - string
-                            - "null"
-                        timezone:
-                          type: string
-                        paused:
-                          type: boolean
-                        by:
-                          type: string
-                          description: "whose it is, such as user/alice"
-                        nextAt:
-                          anyOf:
-                            - type: string
-                              format: date-time
-                              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                            - type: "null"
-                        lastAt:
-                          anyOf:
-                            - type: string
-                              format: date-time
-                              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                            - type: "null"
-                        history:
-                          type: array
-                          items:
-                            type: object
-                            properties:
-                              at:
-                                anyOf:
-                                  - type: string
-                                    format: date-time
-                                    pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                                  - type: "null"
-                              outcome:
-                                type: string
-                              detail:
-                                type: string
-                            required:
-                              - at
-                              - outcome
-                              - detail
-                            additionalProperties: {}
-                      required:
-                        - name
-                        - cron
-                        - timezone
-                        - paused
-                        - by
-                        - nextAt
-                        - lastAt
-                        - history
-                      additionalProperties: {}
+                      $ref: "#/components/schemas/Schedule"
                   index:
                     type: number
                 required:
@@ -2485,13 +2312,35 @@ paths:
                     type:
                       - string
                       - "null"
+                  everyMillis:
+                    type:
+                      - number
+                      - "null"
+                  at:
+                    anyOf:
+                      - type: string
+                        format: date-time
+                        pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                      - type: "null"
                   timezone:
                     type: string
+                  overlap:
+                    type: string
+                  catchUpMax:
+                    type: number
+                  jitterMillis:
+                    type: number
                   paused:
                     type: boolean
                   by:
                     type: string
-                    description: "whose it is, such as user/alice"
+                    description: "The owner, such as user/alice"
+                  updatedAt:
+                    anyOf:
+                      - type: string
+                        format: date-time
+                        pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                      - type: "null"
                   nextAt:
                     anyOf:
                       - type: string
@@ -2504,27 +2353,7 @@ paths:
                         format: date-time
                         pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
                       - type: "null"
-                  history:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        at:
-                          anyOf:
-                            - type: string
-                              format: date-time
-                              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                            - type: "null"
-                        outcome:
-                          type: string
-                        detail:
-                          type: string
-                      required:
-                        - at
-                        - outcome
-                        - detail
-                      additionalProperties: {}
-                  next:
+                  waiting:
                     type: array
                     items:
                       anyOf:
@@ -2532,14 +2361,76 @@ paths:
                           format: date-time
                           pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
                         - type: "null"
+                    description: Runs that are queued behind an unfinished run
+                  jobs:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                        spec:
+                          anyOf:
+                            - $ref: "#/components/schemas/JobSpec"
+                            - type: "null"
+                      required:
+                        - name
+                        - spec
+                      additionalProperties: {}
+                  history:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        at:
+                          type: string
+                          format: date-time
+                          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                        outcome:
+                          type: string
+                        detail:
+                          type: string
+                        jobs:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              id:
+                                type: string
+                              state:
+                                type: string
+                            required:
+                              - id
+                              - state
+                            additionalProperties: {}
+                      required:
+                        - at
+                        - outcome
+                        - detail
+                        - jobs
+                      additionalProperties: {}
+                  next:
+                    type: array
+                    items:
+                      type: string
+                      format: date-time
+                      pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
                 required:
                   - name
                   - cron
+                  - everyMillis
+                  - at
                   - timezone
+                  - overlap
+                  - catchUpMax
+                  - jitterMillis
                   - paused
                   - by
+                  - updatedAt
                   - nextAt
                   - lastAt
+                  - waiting
+                  - jobs
                   - history
                   - next
                 additionalProperties: {}
@@ -2574,106 +2465,407 @@ paths:
             schema:
               type: object
               properties:
-                cron:
-                  description: "Cron expression (minute, hour, day, month, weekday), or a shortcut such as `@daily`"
-                every:
-                  description: "Interval between runs, such as 10m; use instead of `cron`"
-                at:
-                  description: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`"
-                timezone:
-                  description: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)"
-                overlap:
-                  description: "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both"
-                catch_up:
-                  description: "Which missed runs to start: `latest`, `all` (up to 100), `none`, or a number of the most recent"
-                jitter:
-                  description: "Maximum delay added to each run, to spread out start times (default 0)"
-                paused:
-                  description: "`true` or `false`; if omitted, the schedule keeps its current state"
-                jobs:
-                  description: "Several jobs, by name; for a single job, put its fields directly in the schedule"
                 name:
-                  description: Display name; does not have to be unique
+                  description: Job name; does not have to be unique
+                  type: string
                 command:
                   description: "Program and arguments, as a list"
+                  type: array
+                  items:
+                    type: string
                 run:
                   description: "Shell script to run instead of `command`"
+                  type: string
                 image:
                   description: "Container image; without one, the node's default image or a process sandbox is used"
+                  type: string
                 driver:
                   description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
+                  type: string
+                  enum:
+                    - auto
+                    - docker
+                    - process
+                    - plain
                 env:
                   description: Environment variables; names that start with NL_ are reserved
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties:
+                    type: string
                 resources:
-                  description: "`cpu` (default 0.5), `memory` (default 256Mi) and `pids` (default 128), reserved and enforced as limits; the smallest CPU limit is 10m"
+                  description: Resources that are reserved for the job and enforced as limits
+                  type: object
+                  properties:
+                    cpu:
+                      description: CPU cores; the smallest enforced limit is 10m (default 0.5)
+                      type:
+                        - string
+                        - number
+                    memory:
+                      description: "Memory to reserve, also the limit (default 256Mi)"
+                      type:
+                        - string
+                        - number
+                    pids:
+                      description: Maximum number of processes (default 128)
+                      type: number
+                  additionalProperties: false
                 timeout:
                   description: Maximum run time of each attempt (default 1h)
+                  type:
+                    - string
+                    - number
                 start_timeout:
                   description: "Maximum time to start an attempt, including the image pull (default 10m)"
+                  type:
+                    - string
+                    - number
                 kill_grace:
                   description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
+                  type:
+                    - string
+                    - number
                 retries:
-                  description: "A number, or `count` (default 0), `backoff` (default 5s, doubled after each failure), `max_backoff` (default 5m, or `backoff` if that is longer), `on_exit` and `not_on_exit`"
+                  description: "Retry policy; a number sets `count`"
+                  anyOf:
+                    - type: number
+                    - type: object
+                      properties:
+                        count:
+                          description: Number of retries if the program fails (default 0)
+                          type: number
+                        backoff:
+                          description: "Delay before the first retry, doubled after each failure (default 5s)"
+                          type:
+                            - string
+                            - number
+                        max_backoff:
+                          description: "Maximum delay; if not set, at least `backoff` (default 5m)"
+                          type:
+                            - string
+                            - number
+                        on_exit:
+                          description: Retry only after these exit codes
+                          type: array
+                          items:
+                            type: number
+                        not_on_exit:
+                          description: Never retry after these exit codes
+                          type: array
+                          items:
+                            type: number
+                      additionalProperties: false
                 on_lost:
                   description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+                  type: string
+                  enum:
+                    - rerun
+                    - fail
+                    - wait
                 once:
-                  description: Start the job at most once
+                  description: Run at most once; never start a second attempt
+                  type: boolean
                 priority:
                   description: 0 to 100; higher priorities start first (default 50)
+                  type: number
                 labels:
                   description: Key-value pairs for selecting and grouping jobs
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties:
+                    type: string
                 output_keep:
                   description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
+                  type:
+                    - string
+                    - number
                 entrypoint:
                   description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
+                  type: array
+                  items:
+                    type: string
                 workdir:
                   description: "Working directory; defaults to the image's, or /tmp"
+                  type: string
                 user:
                   description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
+                  type: string
                 network:
                   description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
+                  type: string
+                  enum:
+                    - none
+                    - bridge
+                    - host
                 tmp:
                   description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+                  type:
+                    - string
+                    - number
                 pull:
                   description: "When to pull the image: `missing`, `always` or `never`"
+                  type: string
+                  enum:
+                    - missing
+                    - always
+                    - never
                 stdin:
                   description: Text to pass on standard input
+                  anyOf:
+                    - type: string
+                    - type: object
+                      properties:
+                        base64:
+                          type: string
+                      required:
+                        - base64
+                      additionalProperties: false
                 files:
                   description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties:
+                    anyOf:
+                      - type: string
+                      - type: object
+                        properties:
+                          text:
+                            type: string
+                          base64:
+                            type: string
+                          executable:
+                            type: boolean
+                        additionalProperties: false
                 upload:
                   description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
+                  type: string
                 volumes:
                   description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
+                  type: array
+                  items:
+                    type: string
                 secrets:
                   description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
+                  type: array
+                  items:
+                    type: string
                 artifacts:
                   description: Glob patterns of files to keep when the job finishes
-                devices:
-                  description: "Devices of the node to expose, such as /dev/fuse"
-                gpus:
-                  description: "Number of GPUs, or `all`"
+                  type: array
+                  items:
+                    type: string
                 result:
                   description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
-                notify:
-                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
+                  type: string
+                devices:
+                  description: "Devices of the node to expose, such as /dev/fuse"
+                  type: array
+                  items:
+                    type: string
+                gpus:
+                  description: "Number of GPUs to reserve, or `all`"
+                  type: string
                 require:
                   description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
+                  anyOf:
+                    - type: array
+                      items:
+                        type: string
+                    - type: object
+                      propertyNames:
+                        type: string
+                      additionalProperties:
+                        type: string
                 prefer:
                   description: Labels of nodes to use first if they have free capacity
+                  anyOf:
+                    - type: array
+                      items:
+                        type: string
+                    - type: object
+                      propertyNames:
+                        type: string
+                      additionalProperties:
+                        type: string
                 placement:
                   description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
+                  type: string
+                  enum:
+                    - ""
+                    - least-loaded
+                    - round-robin
+                    - random
+                    - capacity-aware
+                    - binpack
+                    - spread
+                notify:
+                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
+                  anyOf:
+                    - type: string
+                    - type: object
+                      properties:
+                        to:
+                          type: string
+                        when:
+                          type: string
+                          enum:
+                            - success
+                            - failure
+                            - any
+                        secret:
+                          type: string
+                      required:
+                        - to
+                      additionalProperties: false
+                    - type: array
+                      items:
+                        anyOf:
+                          - type: string
+                          - type: object
+                            properties:
+                              to:
+                                type: string
+                              when:
+                                type: string
+                                enum:
+                                  - success
+                                  - failure
+                                  - any
+                              secret:
+                                type: string
+                            required:
+                              - to
+                            additionalProperties: false
                 after:
                   description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
+                  anyOf:
+                    - type: string
+                    - type: object
+                      properties:
+                        job:
+                          type: string
+                        when:
+                          type: string
+                          enum:
+                            - success
+                            - failure
+                            - any
+                      required:
+                        - job
+                      additionalProperties: false
+                    - type: array
+                      items:
+                        anyOf:
+                          - type: string
+                          - type: object
+                            properties:
+                              job:
+                                type: string
+                              when:
+                                type: string
+                                enum:
+                                  - success
+                                  - failure
+                                  - any
+                            required:
+                              - job
+                            additionalProperties: false
                 array:
                   description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                    - type: object
+                      properties:
+                        count:
+                          type: integer
+                          minimum: -9007199254740991
+                          maximum: 9007199254740991
+                        items:
+                          type: array
+                          items:
+                            type:
+                              - string
+                              - number
+                        max_parallel:
+                          type: integer
+                          minimum: -9007199254740991
+                          maximum: 9007199254740991
+                        only:
+                          type: array
+                          items:
+                            type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
+                      additionalProperties: false
                 concurrency:
                   description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
+                  anyOf:
+                    - type: string
+                    - type: object
+                      properties:
+                        key:
+                          type: string
+                        overlap:
+                          type: string
+                          enum:
+                            - queue
+                            - replace
+                            - refuse
+                      required:
+                        - key
+                      additionalProperties: false
                 type:
                   description: Template that supplies the fields that are not set here
+                  type: string
                 parameters:
                   description: "Template parameter values, by name"
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties: {}
                 payload:
                   description: "Input data for the template's job"
+                cron:
+                  description: "Cron expression (minute, hour, day, month, weekday), or a shortcut such as `@daily`"
+                  type: string
+                every:
+                  description: "Interval between runs, such as 10m; use instead of `cron`"
+                  type: string
+                at:
+                  description: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`"
+                  type: string
+                timezone:
+                  description: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)"
+                  type: string
+                overlap:
+                  description: "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both"
+                  type: string
+                catch_up:
+                  description: "Which missed runs to start: `latest`, `all` (up to 100), `none`, or a number of the most recent"
+                  type:
+                    - string
+                    - number
+                jitter:
+                  description: "Maximum delay added to each run, to spread out start times (default 0)"
+                  type:
+                    - string
+                    - number
+                paused:
+                  description: "`true` or `false`; if omitted, the schedule keeps its current state"
+                  type: boolean
+                jobs:
+                  description: "Several jobs, by name; for a single job, put its fields directly in the schedule"
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties:
+                    $ref: "#/components/schemas/JobDocument"
               additionalProperties: {}
       responses:
         2XX:
@@ -4026,3 +4218,1523 @@ components:
         - hint
       additionalProperties: {}
       description: RFC 9457
+    Job:
+      type: object
+      properties:
+        id:
+          type: string
+        name:
+          type: string
+        state:
+          type: string
+          enum:
+            - pending
+            - assigned
+            - running
+            - completed
+            - failed
+            - cancelled
+        reason:
+          type: string
+        exitCode:
+          type:
+            - number
+            - "null"
+        signal:
+          type: string
+        node:
+          type:
+            - string
+            - "null"
+        by:
+          type: string
+          description: "The submitter, such as user/alice"
+        submittedAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        startedAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        finishedAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        detail:
+          type: string
+        waitingFor:
+          type: string
+          description: Why a pending job is waiting
+        flow:
+          type: string
+          description: The flow that the job belongs to
+        rerunOf:
+          type: string
+          description: The job that this job reruns
+        array:
+          type: string
+          description: The array that the job is an element of
+        arrayIndex:
+          type: number
+        elements:
+          type: object
+          properties:
+            total:
+              type: number
+            created:
+              type: number
+            completed:
+              type: number
+            failed:
+              type: number
+            cancelled:
+              type: number
+          required:
+            - total
+            - created
+            - completed
+            - failed
+            - cancelled
+          additionalProperties: {}
+          description: The progress of an array that has started
+        spec:
+          anyOf:
+            - $ref: "#/components/schemas/JobSpec"
+            - type: "null"
+        definition:
+          anyOf:
+            - $ref: "#/components/schemas/JobDefinition"
+            - type: "null"
+      required:
+        - id
+        - name
+        - state
+        - reason
+        - exitCode
+        - signal
+        - node
+        - by
+        - submittedAt
+        - startedAt
+        - finishedAt
+        - detail
+        - waitingFor
+        - spec
+        - definition
+      additionalProperties: {}
+    JobSpec:
+      type: object
+      properties:
+        name:
+          type: string
+        command:
+          type: array
+          items:
+            type: string
+        image:
+          type: string
+        driver:
+          type: string
+          enum:
+            - auto
+            - docker
+            - process
+            - plain
+        env:
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        cpuMillis:
+          type: number
+        memoryBytes:
+          type: number
+        pids:
+          type: number
+        timeoutMillis:
+          type: number
+        startTimeoutMillis:
+          type: number
+        killGraceMillis:
+          type: number
+        retries:
+          type: object
+          properties:
+            count:
+              type: number
+            backoffMillis:
+              type: number
+            maxBackoffMillis:
+              type: number
+            onExit:
+              type: array
+              items:
+                type: number
+            notOnExit:
+              type: array
+              items:
+                type: number
+          required:
+            - count
+            - backoffMillis
+            - maxBackoffMillis
+            - onExit
+            - notOnExit
+          additionalProperties: {}
+        onLost:
+          type: string
+          enum:
+            - rerun
+            - fail
+            - wait
+        once:
+          type: boolean
+        priority:
+          type: number
+        labels:
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        outputKeepBytes:
+          type: number
+        entrypoint:
+          type: array
+          items:
+            type: string
+        workdir:
+          type: string
+        user:
+          type: string
+        network:
+          type: string
+          enum:
+            - ""
+            - bridge
+            - host
+        tmpBytes:
+          type: number
+        pull:
+          type: string
+          enum:
+            - ""
+            - always
+            - never
+        stdin:
+          type: string
+          description: Base64
+        interactive:
+          type: boolean
+        held:
+          type: boolean
+        files:
+          type: array
+          items:
+            type: object
+            properties:
+              path:
+                type: string
+              content:
+                type: string
+                description: Base64
+              executable:
+                type: boolean
+            required:
+              - path
+              - content
+              - executable
+            additionalProperties: {}
+        upload:
+          type: string
+        volumes:
+          type: array
+          items:
+            type: object
+            properties:
+              source:
+                type: string
+              target:
+                type: string
+              readOnly:
+                type: boolean
+            required:
+              - source
+              - target
+              - readOnly
+            additionalProperties: {}
+        secrets:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              variable:
+                type: string
+            required:
+              - name
+              - variable
+            additionalProperties: {}
+        artifacts:
+          type: array
+          items:
+            type: string
+        result:
+          type: string
+        devices:
+          type: array
+          items:
+            type: string
+        gpus:
+          type: string
+        require:
+          type: array
+          items:
+            type: string
+        prefer:
+          type: array
+          items:
+            type: string
+        placement:
+          type: string
+          enum:
+            - ""
+            - least-loaded
+            - round-robin
+            - random
+            - capacity-aware
+            - binpack
+            - spread
+        notify:
+          type: array
+          items:
+            type: object
+            properties:
+              to:
+                type: string
+              when:
+                type: string
+                enum:
+                  - success
+                  - failure
+                  - any
+              secret:
+                type: string
+            required:
+              - to
+              - when
+              - secret
+            additionalProperties: {}
+        after:
+          type: array
+          items:
+            type: object
+            properties:
+              job:
+                type: string
+              when:
+                type: string
+                enum:
+                  - success
+                  - failure
+                  - any
+            required:
+              - job
+              - when
+            additionalProperties: {}
+        array:
+          type: object
+          properties:
+            count:
+              type: number
+            maxParallel:
+              type: number
+            items:
+              type: array
+              items:
+                type: string
+            only:
+              type: array
+              items:
+                type: number
+          required:
+            - count
+            - maxParallel
+            - items
+            - only
+          additionalProperties: {}
+        concurrency:
+          type: object
+          properties:
+            key:
+              type: string
+            overlap:
+              type: string
+              enum:
+                - queue
+                - replace
+                - refuse
+          required:
+            - key
+            - overlap
+          additionalProperties: {}
+      required:
+        - name
+        - command
+        - image
+        - driver
+        - env
+        - cpuMillis
+        - memoryBytes
+        - pids
+        - timeoutMillis
+        - startTimeoutMillis
+        - killGraceMillis
+        - retries
+        - onLost
+        - once
+        - priority
+        - labels
+        - outputKeepBytes
+        - entrypoint
+        - workdir
+        - user
+        - network
+        - tmpBytes
+        - pull
+        - stdin
+        - interactive
+        - held
+        - files
+        - upload
+        - volumes
+        - secrets
+        - artifacts
+        - result
+        - devices
+        - gpus
+        - require
+        - prefer
+        - placement
+        - notify
+        - after
+      additionalProperties: {}
+      description: "A job's fields as in the gRPC API"
+    JobDefinition:
+      type: object
+      properties:
+        name:
+          description: Job name; does not have to be unique
+          type: string
+        command:
+          description: "Program and arguments, as a list"
+          type: array
+          items:
+            type: string
+        run:
+          description: "Shell script to run instead of `command`"
+          type: string
+        image:
+          description: "Container image; without one, the node's default image or a process sandbox is used"
+          type: string
+        driver:
+          description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
+          type: string
+          enum:
+            - auto
+            - docker
+            - process
+            - plain
+        env:
+          description: Environment variables; names that start with NL_ are reserved
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        resources:
+          description: Resources that are reserved for the job and enforced as limits
+          type: object
+          properties:
+            cpu:
+              description: CPU cores; the smallest enforced limit is 10m (default 0.5)
+              type:
+                - string
+                - number
+            memory:
+              description: "Memory to reserve, also the limit (default 256Mi)"
+              type:
+                - string
+                - number
+            pids:
+              description: Maximum number of processes (default 128)
+              type: number
+          additionalProperties: {}
+        timeout:
+          description: Maximum run time of each attempt (default 1h)
+          type:
+            - string
+            - number
+        start_timeout:
+          description: "Maximum time to start an attempt, including the image pull (default 10m)"
+          type:
+            - string
+            - number
+        kill_grace:
+          description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
+          type:
+            - string
+            - number
+        retries:
+          description: "Retry policy; a number sets `count`"
+          anyOf:
+            - type: number
+            - type: object
+              properties:
+                count:
+                  description: Number of retries if the program fails (default 0)
+                  type: number
+                backoff:
+                  description: "Delay before the first retry, doubled after each failure (default 5s)"
+                  type:
+                    - string
+                    - number
+                max_backoff:
+                  description: "Maximum delay; if not set, at least `backoff` (default 5m)"
+                  type:
+                    - string
+                    - number
+                on_exit:
+                  description: Retry only after these exit codes
+                  type: array
+                  items:
+                    type: number
+                not_on_exit:
+                  description: Never retry after these exit codes
+                  type: array
+                  items:
+                    type: number
+              additionalProperties: {}
+        on_lost:
+          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+          type: string
+          enum:
+            - rerun
+            - fail
+            - wait
+        once:
+          description: Run at most once; never start a second attempt
+          type: boolean
+        priority:
+          description: 0 to 100; higher priorities start first (default 50)
+          type: number
+        labels:
+          description: Key-value pairs for selecting and grouping jobs
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        output_keep:
+          description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
+          type:
+            - string
+            - number
+        entrypoint:
+          description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
+          type: array
+          items:
+            type: string
+        workdir:
+          description: "Working directory; defaults to the image's, or /tmp"
+          type: string
+        user:
+          description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
+          type: string
+        network:
+          description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
+          type: string
+          enum:
+            - none
+            - bridge
+            - host
+        tmp:
+          description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+          type:
+            - string
+            - number
+        pull:
+          description: "When to pull the image: `missing`, `always` or `never`"
+          type: string
+          enum:
+            - missing
+            - always
+            - never
+        stdin:
+          description: Text to pass on standard input
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                base64:
+                  type: string
+              required:
+                - base64
+              additionalProperties: {}
+        files:
+          description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            anyOf:
+              - type: string
+              - type: object
+                properties:
+                  text:
+                    type: string
+                  base64:
+                    type: string
+                  executable:
+                    type: boolean
+                additionalProperties: {}
+        upload:
+          description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
+          type: string
+        volumes:
+          description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
+          type: array
+          items:
+            type: string
+        secrets:
+          description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
+          type: array
+          items:
+            type: string
+        artifacts:
+          description: Glob patterns of files to keep when the job finishes
+          type: array
+          items:
+            type: string
+        result:
+          description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
+          type: string
+        devices:
+          description: "Devices of the node to expose, such as /dev/fuse"
+          type: array
+          items:
+            type: string
+        gpus:
+          description: "Number of GPUs to reserve, or `all`"
+          type: string
+        require:
+          description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+        prefer:
+          description: Labels of nodes to use first if they have free capacity
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+        placement:
+          description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
+          type: string
+          enum:
+            - ""
+            - least-loaded
+            - round-robin
+            - random
+            - capacity-aware
+            - binpack
+            - spread
+        notify:
+          description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                to:
+                  type: string
+                when:
+                  type: string
+                  enum:
+                    - success
+                    - failure
+                    - any
+                secret:
+                  type: string
+              required:
+                - to
+              additionalProperties: {}
+            - type: array
+              items:
+                anyOf:
+                  - type: string
+                  - type: object
+                    properties:
+                      to:
+                        type: string
+                      when:
+                        type: string
+                        enum:
+                          - success
+                          - failure
+                          - any
+                      secret:
+                        type: string
+                    required:
+                      - to
+                    additionalProperties: {}
+        after:
+          description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                job:
+                  type: string
+                when:
+                  type: string
+                  enum:
+                    - success
+                    - failure
+                    - any
+              required:
+                - job
+              additionalProperties: {}
+            - type: array
+              items:
+                anyOf:
+                  - type: string
+                  - type: object
+                    properties:
+                      job:
+                        type: string
+                      when:
+                        type: string
+                        enum:
+                          - success
+                          - failure
+                          - any
+                    required:
+                      - job
+                    additionalProperties: {}
+        array:
+          description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
+          anyOf:
+            - type: integer
+              minimum: -9007199254740991
+              maximum: 9007199254740991
+            - type: object
+              properties:
+                count:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                items:
+                  type: array
+                  items:
+                    type:
+                      - string
+                      - number
+                max_parallel:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                only:
+                  type: array
+                  items:
+                    type: integer
+                    minimum: -9007199254740991
+                    maximum: 9007199254740991
+              additionalProperties: {}
+        concurrency:
+          description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                key:
+                  type: string
+                overlap:
+                  type: string
+                  enum:
+                    - queue
+                    - replace
+                    - refuse
+              required:
+                - key
+              additionalProperties: {}
+      additionalProperties: {}
+      description: "The job as a job file, without default values"
+    JobWithAttempts:
+      type: object
+      properties:
+        id:
+          type: string
+        name:
+          type: string
+        state:
+          type: string
+          enum:
+            - pending
+            - assigned
+            - running
+            - completed
+            - failed
+            - cancelled
+        reason:
+          type: string
+        exitCode:
+          type:
+            - number
+            - "null"
+        signal:
+          type: string
+        node:
+          type:
+            - string
+            - "null"
+        by:
+          type: string
+          description: "The submitter, such as user/alice"
+        submittedAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        startedAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        finishedAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        detail:
+          type: string
+        waitingFor:
+          type: string
+          description: Why a pending job is waiting
+        flow:
+          type: string
+          description: The flow that the job belongs to
+        rerunOf:
+          type: string
+          description: The job that this job reruns
+        array:
+          type: string
+          description: The array that the job is an element of
+        arrayIndex:
+          type: number
+        elements:
+          type: object
+          properties:
+            total:
+              type: number
+            created:
+              type: number
+            completed:
+              type: number
+            failed:
+              type: number
+            cancelled:
+              type: number
+          required:
+            - total
+            - created
+            - completed
+            - failed
+            - cancelled
+          additionalProperties: {}
+          description: The progress of an array that has started
+        spec:
+          anyOf:
+            - $ref: "#/components/schemas/JobSpec"
+            - type: "null"
+        definition:
+          anyOf:
+            - $ref: "#/components/schemas/JobDefinition"
+            - type: "null"
+        attempts:
+          type: array
+          items:
+            $ref: "#/components/schemas/Attempt"
+      required:
+        - id
+        - name
+        - state
+        - reason
+        - exitCode
+        - signal
+        - node
+        - by
+        - submittedAt
+        - startedAt
+        - finishedAt
+        - detail
+        - waitingFor
+        - spec
+        - definition
+        - attempts
+      additionalProperties: {}
+    Attempt:
+      type: object
+      properties:
+        id:
+          type: string
+        number:
+          type: number
+        nodeId:
+          type: string
+        fence:
+          type: number
+        state:
+          type: string
+          enum:
+            - assigned
+            - starting
+            - running
+            - exited
+            - declined
+            - lost
+        cause:
+          type: string
+          description: Why the attempt was started
+        end:
+          type: string
+          description: How the attempt ended
+        exitCode:
+          type:
+            - number
+            - "null"
+        signal:
+          type: string
+        detail:
+          type: string
+        assignedAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        startedAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        finishedAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        stdoutBytes:
+          type: number
+        stderrBytes:
+          type: number
+        outputAtLeast:
+          type: boolean
+          description: The byte counts are lower bounds
+        driver:
+          type: string
+        peakMemoryBytes:
+          type: number
+      required:
+        - id
+        - number
+        - nodeId
+        - fence
+        - state
+        - cause
+        - end
+        - exitCode
+        - signal
+        - detail
+        - assignedAt
+        - startedAt
+        - finishedAt
+        - stdoutBytes
+        - stderrBytes
+        - outputAtLeast
+        - driver
+        - peakMemoryBytes
+      additionalProperties: {}
+    JobDocument:
+      type: object
+      properties:
+        name:
+          description: Job name; does not have to be unique
+          type: string
+        command:
+          description: "Program and arguments, as a list"
+          type: array
+          items:
+            type: string
+        run:
+          description: "Shell script to run instead of `command`"
+          type: string
+        image:
+          description: "Container image; without one, the node's default image or a process sandbox is used"
+          type: string
+        driver:
+          description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
+          type: string
+          enum:
+            - auto
+            - docker
+            - process
+            - plain
+        env:
+          description: Environment variables; names that start with NL_ are reserved
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        resources:
+          description: Resources that are reserved for the job and enforced as limits
+          type: object
+          properties:
+            cpu:
+              description: CPU cores; the smallest enforced limit is 10m (default 0.5)
+              type:
+                - string
+                - number
+            memory:
+              description: "Memory to reserve, also the limit (default 256Mi)"
+              type:
+                - string
+                - number
+            pids:
+              description: Maximum number of processes (default 128)
+              type: number
+          additionalProperties: false
+        timeout:
+          description: Maximum run time of each attempt (default 1h)
+          type:
+            - string
+            - number
+        start_timeout:
+          description: "Maximum time to start an attempt, including the image pull (default 10m)"
+          type:
+            - string
+            - number
+        kill_grace:
+          description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
+          type:
+            - string
+            - number
+        retries:
+          description: "Retry policy; a number sets `count`"
+          anyOf:
+            - type: number
+            - type: object
+              properties:
+                count:
+                  description: Number of retries if the program fails (default 0)
+                  type: number
+                backoff:
+                  description: "Delay before the first retry, doubled after each failure (default 5s)"
+                  type:
+                    - string
+                    - number
+                max_backoff:
+                  description: "Maximum delay; if not set, at least `backoff` (default 5m)"
+                  type:
+                    - string
+                    - number
+                on_exit:
+                  description: Retry only after these exit codes
+                  type: array
+                  items:
+                    type: number
+                not_on_exit:
+                  description: Never retry after these exit codes
+                  type: array
+                  items:
+                    type: number
+              additionalProperties: false
+        on_lost:
+          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+          type: string
+          enum:
+            - rerun
+            - fail
+            - wait
+        once:
+          description: Run at most once; never start a second attempt
+          type: boolean
+        priority:
+          description: 0 to 100; higher priorities start first (default 50)
+          type: number
+        labels:
+          description: Key-value pairs for selecting and grouping jobs
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        output_keep:
+          description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
+          type:
+            - string
+            - number
+        entrypoint:
+          description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
+          type: array
+          items:
+            type: string
+        workdir:
+          description: "Working directory; defaults to the image's, or /tmp"
+          type: string
+        user:
+          description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
+          type: string
+        network:
+          description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
+          type: string
+          enum:
+            - none
+            - bridge
+            - host
+        tmp:
+          description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+          type:
+            - string
+            - number
+        pull:
+          description: "When to pull the image: `missing`, `always` or `never`"
+          type: string
+          enum:
+            - missing
+            - always
+            - never
+        stdin:
+          description: Text to pass on standard input
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                base64:
+                  type: string
+              required:
+                - base64
+              additionalProperties: false
+        files:
+          description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            anyOf:
+              - type: string
+              - type: object
+                properties:
+                  text:
+                    type: string
+                  base64:
+                    type: string
+                  executable:
+                    type: boolean
+                additionalProperties: false
+        upload:
+          description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
+          type: string
+        volumes:
+          description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
+          type: array
+          items:
+            type: string
+        secrets:
+          description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
+          type: array
+          items:
+            type: string
+        artifacts:
+          description: Glob patterns of files to keep when the job finishes
+          type: array
+          items:
+            type: string
+        result:
+          description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
+          type: string
+        devices:
+          description: "Devices of the node to expose, such as /dev/fuse"
+          type: array
+          items:
+            type: string
+        gpus:
+          description: "Number of GPUs to reserve, or `all`"
+          type: string
+        require:
+          description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+        prefer:
+          description: Labels of nodes to use first if they have free capacity
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+        placement:
+          description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
+          type: string
+          enum:
+            - ""
+            - least-loaded
+            - round-robin
+            - random
+            - capacity-aware
+            - binpack
+            - spread
+        notify:
+          description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                to:
+                  type: string
+                when:
+                  type: string
+                  enum:
+                    - success
+                    - failure
+                    - any
+                secret:
+                  type: string
+              required:
+                - to
+              additionalProperties: false
+            - type: array
+              items:
+                anyOf:
+                  - type: string
+                  - type: object
+                    properties:
+                      to:
+                        type: string
+                      when:
+                        type: string
+                        enum:
+                          - success
+                          - failure
+                          - any
+                      secret:
+                        type: string
+                    required:
+                      - to
+                    additionalProperties: false
+        after:
+          description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                job:
+                  type: string
+                when:
+                  type: string
+                  enum:
+                    - success
+                    - failure
+                    - any
+              required:
+                - job
+              additionalProperties: false
+            - type: array
+              items:
+                anyOf:
+                  - type: string
+                  - type: object
+                    properties:
+                      job:
+                        type: string
+                      when:
+                        type: string
+                        enum:
+                          - success
+                          - failure
+                          - any
+                    required:
+                      - job
+                    additionalProperties: false
+        array:
+          description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
+          anyOf:
+            - type: integer
+              minimum: -9007199254740991
+              maximum: 9007199254740991
+            - type: object
+              properties:
+                count:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                items:
+                  type: array
+                  items:
+                    type:
+                      - string
+                      - number
+                max_parallel:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                only:
+                  type: array
+                  items:
+                    type: integer
+                    minimum: -9007199254740991
+                    maximum: 9007199254740991
+              additionalProperties: false
+        concurrency:
+          description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                key:
+                  type: string
+                overlap:
+                  type: string
+                  enum:
+                    - queue
+                    - replace
+                    - refuse
+              required:
+                - key
+              additionalProperties: false
+        type:
+          description: Template that supplies the fields that are not set here
+          type: string
+        parameters:
+          description: "Template parameter values, by name"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties: {}
+        payload:
+          description: "Input data for the template's job"
+      additionalProperties: {}
+    Flow:
+      type: object
+      properties:
+        id:
+          type: string
+        name:
+          type: string
+        schedule:
+          type: string
+          description: "The schedule that started the flow, if any"
+        state:
+          type: string
+          enum:
+            - running
+            - completed
+            - failed
+            - cancelled
+        counts:
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: number
+          description: The number of jobs in each state
+        by:
+          type: string
+        submittedAt:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+      required:
+        - id
+        - name
+        - schedule
+        - state
+        - counts
+        - by
+        - submittedAt
+      additionalProperties: {}
+    Latency:
+      type: object
+      properties:
+        count:
+          type: number
+        p50Micros:
+          type: number
+        p99Micros:
+          type: number
+        maxMicros:
+          type: number
+      required:
+        - count
+        - p50Micros
+        - p99Micros
+        - maxMicros
+      additionalProperties: {}
+    Schedule:
+      type: object
+      properties:
+        name:
+          type: string
+        cron:
+          type:
+            - string
+            - "null"
+        everyMillis:
+          type:
+            - number
+            - "null"
+        at:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        timezone:
+          type: string
+        overlap:
+          type: string
+        catchUpMax:
+          type: number
+        jitterMillis:
+          type: number
+        paused:
+          type: boolean
+        by:
+          type: string
+          description: "The owner, such as user/alice"
+        updatedAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        nextAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        lastAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        waiting:
+          type: array
+          items:
+            anyOf:
+              - type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              - type: "null"
+          description: Runs that are queued behind an unfinished run
+        jobs:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              spec:
+                anyOf:
+                  - $ref: "#/components/schemas/JobSpec"
+                  - type: "null"
+            required:
+              - name
+              - spec
+            additionalProperties: {}
+        history:
+          type: array
+          items:
+            type: object
+            properties:
+              at:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              outcome:
+                type: string
+              detail:
+                type: string
+              jobs:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    id:
+                      type: string
+                    state:
+                      type: string
+                  required:
+                    - id
+                    - state
+                  additionalProperties: {}
+            required:
+              - at
+              - outcome
+              - detail
+              - jobs
+            additionalProperties: {}
+      required:
+        - name
+        - cron
+        - everyMillis
+        - at
+        - timezone
+        - overlap
+        - catchUpMax
+        - jitterMillis
+        - paused
+        - by
+        - updatedAt
+        - nextAt
+        - lastAt
+        - waiting
+        - jobs
+        - history
+      additionalProperties: {}

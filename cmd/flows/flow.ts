@@ -1,5 +1,5 @@
-import type { FlowInfo, FlowStep } from "../../engine/client/client.ts";
-import { jobRecord } from "../../engine/records/job-record.ts";
+import type { FlowInfo } from "../../engine/client/client.ts";
+import { flowRecord, stepRecord } from "../../engine/records/flow-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
@@ -73,7 +73,7 @@ export const flowShow = command({
         world.out(`${lines.join("\n")}\n`);
         return 0;
       }
-      const data = versioned({ ...recordOf(flow), steps: steps.map(stepRecord) });
+      const data = versioned({ ...flowRecord(flow), steps: steps.map(stepRecord) });
       printData(
         data,
         steps.map(({ job }) => job?.id ?? ""),
@@ -121,18 +121,6 @@ export const flowRerun = command({
     }),
 });
 
-const stepRecord = ({ name, after, job }: FlowStep) => ({
-  name,
-  after,
-  job: job === undefined ? null : jobRecord(job),
-});
-
-const recordOf = ({ principal, submittedAt, ...flow }: FlowInfo) => ({
-  ...flow,
-  by: principal,
-  submittedAt: new Date(submittedAt).toISOString(),
-});
-
 const PRINTING: Printing<FlowInfo> = {
   columns: [
     { title: "ID", value: ({ id }) => id },
@@ -147,10 +135,10 @@ const PRINTING: Printing<FlowInfo> = {
     },
     {
       title: "SUBMITTED",
-      value: (flow) => recordOf(flow).submittedAt.slice(0, 16).replace("T", " "),
+      value: (flow) => flowRecord(flow).submittedAt.slice(0, 16).replace("T", " "),
     },
     { title: "BY", value: ({ principal }) => principal, isWide: true },
   ],
-  data: recordOf,
+  data: flowRecord,
   name: ({ id }) => id,
 };

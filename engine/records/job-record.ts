@@ -1,8 +1,9 @@
 import type { Attempt, Job } from "../../proto/gen/nl/v1/jobs.ts";
 import { definitionOf } from "./definition.ts";
+import type { AttemptRecord, JobDetail, JobRecord } from "./job-schema.ts";
 
 /** Stable names, RFC 3339 UTC, exact numbers. */
-export function jobRecord(job: Job) {
+export function jobRecord(job: Job): JobRecord {
   const { spec } = job;
   return {
     id: job.id,
@@ -33,7 +34,7 @@ const linksOf = ({ flow, rerunOf, array, arrayIndex, elements }: Job) => ({
 });
 
 /** The same with every attempt: what one job is asked for. Lists come without attempts. */
-export const jobDetail = (job: Job) => ({
+export const jobDetail = (job: Job): JobDetail => ({
   ...jobRecord(job),
   attempts: job.attempts.map(attemptRecord),
 });
@@ -41,7 +42,7 @@ export const jobDetail = (job: Job) => ({
 const nameOf = ({ spec }: Job): string =>
   spec === undefined || spec.name === "" ? (spec?.command ?? []).join(" ") : spec.name;
 
-const attemptRecord = (attempt: Attempt) => ({
+const attemptRecord = (attempt: Attempt): AttemptRecord => ({
   ...attempt,
   exitCode: attempt.exitCode ?? null,
   assignedAt: timeOrNull(attempt.assignedAt),

@@ -1,8 +1,9 @@
 import type { Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
 import { timeOrNull } from "./job-record.ts";
+import type { FiringRecord, ScheduleRecord } from "./schedule-schema.ts";
 
 /** A schedule in lists and alone; what its jobs do comes with the latter. */
-export function scheduleRecord(schedule: Schedule) {
+export function scheduleRecord(schedule: Schedule): ScheduleRecord {
   const { definition } = schedule;
   return {
     name: definition?.name ?? "",
@@ -24,8 +25,8 @@ export function scheduleRecord(schedule: Schedule) {
   };
 }
 
-export const firingRecord = (firing: ScheduleFiring) => ({
-  at: timeOrNull(firing.instant),
+export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
+  at: new Date(firing.instant).toISOString(),
   outcome: firing.outcome,
   detail: firing.detail,
   jobs: firing.jobs.map(({ id, state }) => ({ id, state })),

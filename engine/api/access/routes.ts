@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
+import { done } from "../../records/cluster-schema.ts";
 import { ROLES } from "../../security/identity.ts";
-import { done } from "../http/records-schema.ts";
 import { type Route, translated } from "../http/route.ts";
 
 const role = z.enum(["", ...ROLES]);

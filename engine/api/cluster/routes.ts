@@ -2,8 +2,8 @@ import { z } from "zod";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { QueueService } from "../../../proto/gen/nl/v1/queue.ts";
+import { done, logEntry, member, node, status } from "../../records/cluster-schema.ts";
 import { count, duration, flag } from "../http/input.ts";
-import { done, logEntry, member, node, status } from "../http/records-schema.ts";
 import { type Route, translated } from "../http/route.ts";
 import { USES_MAX } from "./joining.ts";
 

@@ -1,14 +1,14 @@
 import { z } from "zod";
-import { type FlowInfo, FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
+import { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { parseFlow } from "../../documents/flows/flow-document.ts";
+import { flowDocument } from "../../documents/published-schemas.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
-import { jobRecord } from "../../records/job-record.ts";
+import { flowRecord, stepRecord } from "../../records/flow-record.ts";
+import { type FlowDetail, flow, flowWithSteps } from "../../records/flow-schema.ts";
 import { chosenId } from "../http/chosen-id.ts";
-import { flowDocument } from "../http/documents-schema.ts";
 import { badSpec, flag, ownId, readSpecDocument } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { job } from "../http/records-schema.ts";
 import {
   type Call,
   callApi,
@@ -23,24 +23,9 @@ import { templatesFor, typedDocument } from "../templates/typed-document.ts";
 
 const FLOW_BYTES_MAX = 1024 * 1024;
 
-const info = z.looseObject({
-  id: z.string(),
-  name: z.string(),
-  state: z.enum(["running", "completed", "failed", "cancelled"]),
-  submittedAt: z.iso.datetime(),
-  by: z.string(),
-  counts: z.record(z.string(), z.number()).describe("how many of its jobs are in which state"),
-});
-
 const made = z.looseObject({
   id: z.string(),
   jobs: z.array(z.looseObject({ name: z.string(), jobId: z.string() })),
-});
-
-const infoRecord = ({ principal, submittedAt, ...flow }: FlowInfo) => ({
-  ...flow,
-  by: principal,
-  submittedAt: new Date(submittedAt).toISOString(),
 });
 
 export const FLOW_ROUTES: readonly Route[] = [
@@ -57,22 +42,16 @@ export const FLOW_ROUTES: readonly Route[] = [
     summary: "Flows, newest first",
     query: z.strictObject({ name: z.string().default("").describe("* stands for any text") }),
     request: ({ query }) => ({ name: query.name, stale: false }),
-    answer: z.looseObject({ flows: z.array(info) }),
-    show: ({ flows, index }) => ({ flows: flows.map(infoRecord), index }),
+    answer: z.looseObject({ flows: z.array(flow) }),
+    show: ({ flows, index }) => ({ flows: flows.map(flowRecord), index }),
   }),
   translated(FlowsService.getFlow, {
     summary: "A flow, by id or name, with its jobs",
     request: ({ id }) => ({ flow: id, stale: false }),
-    answer: z.looseObject({
-      flow: info,
-      steps: z.array(z.looseObject({ name: z.string(), after: z.array(z.string()), job })),
-    }),
-    show: ({ flow, steps, index }) => ({
-      flow: flow === undefined ? null : infoRecord(flow),
-      steps: steps.map((step) => ({
-        ...step,
-        job: step.job === undefined ? null : jobRecord(step.job),
-      })),
+    answer: flowWithSteps,
+    show: ({ flow: found, steps, index }): FlowDetail => ({
+      flow: found === undefined ? null : flowRecord(found),
+      steps: steps.map(stepRecord),
       index,
     }),
   }),
@@ -121,12 +100,12 @@ async function submit(call: Call): Promise<Response> {
   if (!document.ok) return problemResponse(document.error);
   const typed = await typedDocument(document.value, templatesFor(call));
   if (!typed.ok) return problemResponse(typed.error);
-  const flow = parseFlow(typed.value.value, typed.value.written);
-  if (!flow.ok) return problemResponse(badSpec(flow.error));
+  const parsed = parseFlow(typed.value.value, typed.value.written);
+  if (!parsed.ok) return problemResponse(badSpec(parsed.error));
   const flowId = chosenId(call, "");
   if (!flowId.ok) return problemResponse(flowId.error);
-  const jobs = flow.value.jobs.map(({ name, spec }) => ({ name, spec: specToMessage(spec) }));
-  const request = { flowId: flowId.value, name: flow.value.name, jobs };
+  const jobs = parsed.value.jobs.map(({ name, spec }) => ({ name, spec: specToMessage(spec) }));
+  const request = { flowId: flowId.value, name: parsed.value.name, jobs };
   const answer = await callApi(call, FlowsService.submitFlow, request);
   if (!answer.ok) return problemResponse(answer.error);
   const { flowId: id, ...rest } = answer.value;

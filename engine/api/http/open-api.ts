@@ -6,8 +6,9 @@ import { ROUTES } from "./routes.ts";
 /** The description of everything under `/v1`, out of the same table that serves it (OpenAPI 3.1). */
 export function openApi() {
   const paths: Record<string, Record<string, object>> = {};
+  const named: Schemas = {};
   for (const route of ROUTES) {
-    paths[route.path] = { ...paths[route.path], [route.verb]: operationOf(route) };
+    paths[route.path] = { ...paths[route.path], [route.verb]: operationOf(route, named) };
   }
   return {
     openapi: "3.1.0",
@@ -16,7 +17,7 @@ export function openApi() {
     paths,
     components: {
       securitySchemes: { token: { type: "http", scheme: "bearer", bearerFormat: "JWT" } },
-      schemas: { Problem: schemaOf(problem, "output") },
+      schemas: { Problem: schemaOf(problem, "output", named), ...named },
     },
   };
 }
@@ -33,7 +34,10 @@ const problem = z
   })
   .describe("RFC 9457");
 
-function operationOf({ summary, path, query, header, body, answer }: Route): object {
+function operationOf(
+  { summary, path, query, header, body, answer }: Route,
+  named: Schemas,
+): object {
   const names = ["id", "path"].filter((name) => path.includes(`{${name}}`));
   const inPath = names.map((name) => ({
     name,
@@ -45,7 +49,7 @@ function operationOf({ summary, path, query, header, body, answer }: Route): obj
     name,
     in: "query",
     required: false,
-    schema: schemaOf(schema as z.ZodType, "input"),
+    schema: schemaOf(schema as z.ZodType, "input", named),
   }));
   const inHeader =
     header === undefined
@@ -56,9 +60,9 @@ function operationOf({ summary, path, query, header, body, answer }: Route): obj
     parameters: [...inPath, ...inQuery, ...inHeader],
     ...(Object.keys(body).length === 0
       ? {}
-      : { requestBody: { content: contentOf(body, "input") } }),
+      : { requestBody: { content: contentOf(body, "input", named) } }),
     responses: {
-      "2XX": { description: "done", content: contentOf(answer, "output") },
+      "2XX": { description: "done", content: contentOf(answer, "output", named) },
       default: {
         description: "refused or failed",
         content: {
@@ -69,12 +73,29 @@ function operationOf({ summary, path, query, header, body, answer }: Route): obj
   };
 }
 
-const contentOf = (contents: Contents, io: "input" | "output"): object =>
+/** Schemas that have an id, collected for `components`. */
+type Schemas = Record<string, unknown>;
+
+const contentOf = (contents: Contents, io: "input" | "output", named: Schemas): object =>
   Object.fromEntries(
-    Object.entries(contents).map(([type, schema]) => [type, { schema: schemaOf(schema, io) }]),
+    Object.entries(contents).map(([type, schema]) => [
+      type,
+      { schema: schemaOf(schema, io, named) },
+    ]),
   );
 
-function schemaOf(schema: z.ZodType, io: "input" | "output"): object {
-  const { $schema: _, ...plain } = z.toJSONSchema(schema, { io, unrepresentable: "any" });
+function schemaOf(schema: z.ZodType, io: "input" | "output", named: Schemas): object {
+  const converted = z.toJSONSchema(schema, {
+    io,
+    unrepresentable: "any",
+    override: ({ jsonSchema }) => {
+      // Later versions add fields to responses, so clients must not reject unknown ones.
+      if (io === "output" && jsonSchema.additionalProperties === false)
+        jsonSchema.additionalProperties = {};
+    },
+  });
+  const text = JSON.stringify(converted).replaceAll('"#/$defs/', '"#/components/schemas/');
+  const { $schema: _, $defs, ...plain } = JSON.parse(text) as z.core.JSONSchema.BaseSchema;
+  Object.assign(named, $defs);
   return plain;
 }

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
+import { done } from "../../records/cluster-schema.ts";
 import { flag, since } from "../http/input.ts";
-import { done } from "../http/records-schema.ts";
 import { type Route, translated } from "../http/route.ts";
 
 const limit = z.int().min(0).max(1_000_000).default(0);

@@ -1,12 +1,14 @@
 import { z } from "zod";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { scheduleDocument } from "../../documents/published-schemas.ts";
 import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { done } from "../../records/cluster-schema.ts";
 import { scheduleRecord } from "../../records/schedule-record.ts";
-import { scheduleDocument } from "../http/documents-schema.ts";
+import { schedule, scheduleWithNextRuns } from "../../records/schedule-schema.ts";
+import { time } from "../../records/schema-parts.ts";
 import { badSpec, count, flag, queryOf, readSpecDocument, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { done } from "../http/records-schema.ts";
 import {
   type Call,
   callApi,
@@ -21,25 +23,12 @@ import { templatesFor, typedDocument } from "../templates/typed-document.ts";
 const DOCUMENT_BYTES_MAX = 256 * 1024;
 const NEXT_MAX = 1_000;
 
-const time = z.iso.datetime().nullable();
-
-const schedule = z.looseObject({
-  name: z.string(),
-  cron: z.string().nullable(),
-  timezone: z.string(),
-  paused: z.boolean(),
-  by: z.string().describe("whose it is, such as user/alice"),
-  nextAt: time,
-  lastAt: time,
-  history: z.array(z.looseObject({ at: time, outcome: z.string(), detail: z.string() })),
-});
-
 const putQuery = z.strictObject({ dryRun: flag.default(false) });
 
 const put = z.looseObject({
   change: z.enum(["created", "changed", "same"]),
   fields: z.array(z.string()).describe("what is different, by its name in the document"),
-  nextAt: time,
+  nextAt: time.nullable(),
 });
 
 export const SCHEDULE_ROUTES: readonly Route[] = [
@@ -53,7 +42,7 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
     summary: "One, with its history and next times",
     query: z.strictObject({ next: count(NEXT_MAX).default(0) }),
     request: ({ id, query }) => ({ name: id, nextCount: query.next, after: 0 }),
-    answer: schedule.extend({ next: z.array(time) }),
+    answer: scheduleWithNextRuns,
     show: ({ schedule: found, next }) => ({
       ...(found === undefined ? {} : scheduleRecord(found)),
       next: next.map((at) => new Date(at).toISOString()),

@@ -1,9 +1,9 @@
 import { z } from "zod";
 import { SecretsService } from "../../../proto/gen/nl/v1/secrets.ts";
 import { SECRET_BYTES_MAX } from "../../model/job-spec.ts";
+import { done } from "../../records/cluster-schema.ts";
 import { queryOf, readBytes, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { done } from "../http/records-schema.ts";
 import { type Call, callApi, json, type Route, routeOf, translated } from "../http/route.ts";
 
 const users = z

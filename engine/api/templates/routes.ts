@@ -1,10 +1,10 @@
 import { z } from "zod";
 import { type Template, TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import { fromFailure } from "../../model/error-code.ts";
+import { done } from "../../records/cluster-schema.ts";
 import { chosenId } from "../http/chosen-id.ts";
 import { queryOf, readBytes, readDocument } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
-import { done } from "../http/records-schema.ts";
 import {
   type Call,
   callApi,

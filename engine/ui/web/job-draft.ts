@@ -23,11 +23,7 @@ export const EMPTY_DRAFT: JobDraft = {
   network: "",
 };
 
-type Value =
-  | (string | number | boolean | null)
-  | readonly Value[]
-  | { readonly [name: string]: Value };
-export type JobDocument = { readonly [name: string]: Value };
+export type JobDocument = Readonly<Record<string, unknown>>;
 
 /** The job in job-file form, used for the YAML, the REST request and the command line. */
 export function documentOf(draft: JobDraft): JobDocument {
@@ -83,13 +79,13 @@ export function yamlOf(document: JobDocument, indent = ""): string {
 const nameIn = (name: string): string => (/^\w[\w./-]*$/.test(name) ? name : JSON.stringify(name));
 
 /** Uses a block scalar for multi-line text when YAML would preserve it exactly. */
-function scalarOf(value: Value, indent: string): string {
+function scalarOf(value: unknown, indent: string): string {
   const isPlain = typeof value === "string" && /^[!-~][ -~\n]*[!-~]$/.test(value);
   if (!isPlain || !value.includes("\n")) return JSON.stringify(value);
   return `|-\n${value.replace(/^(?=.)/gm, `${indent}  `)}`;
 }
 
-const isDocument = (value: Value): value is JobDocument =>
+const isDocument = (value: unknown): value is JobDocument =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
 export function commandOf(draft: JobDraft): string {

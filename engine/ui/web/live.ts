@@ -1,6 +1,6 @@
 import type { ClusterEvent, ClusterStatus, Node } from "../../client/client.ts";
 import { createModel, type Model, reduce } from "../view/model.ts";
-import { type JobRecord, jobOf } from "./records.ts";
+import { type JobRow, jobOf } from "./records.ts";
 import { type Problem, request } from "./request.ts";
 
 /** Maximum finished jobs kept in the page. Older ones must be requested from the cluster. */
@@ -12,13 +12,13 @@ const RETRY_MILLIS = 1_000;
 type Frame = {
   readonly hello: { readonly nodeId: string; readonly clusterName: string };
   readonly snapshot: {
-    readonly jobs: readonly JobRecord[];
+    readonly jobs: readonly JobRow[];
     readonly nodes: readonly Node[];
     readonly done: boolean;
     readonly totalJobs: number;
   };
   readonly delta: {
-    readonly jobs: readonly JobRecord[];
+    readonly jobs: readonly JobRow[];
     readonly nodes: readonly Node[];
     readonly removedJobs: readonly string[];
     readonly removedNodes: readonly string[];

@@ -1,39 +1,22 @@
 import type { Attempt, Job } from "../../client/client.ts";
+import type { AttemptRecord, JobDetail, JobRecord } from "../../records/job-schema.ts";
 
-/** A job as REST and events encode it. The screens use the client's `Job` type instead. */
-export type JobRecord = Omit<
-  Job,
-  | ("nodeId" | "principal" | "exitCode" | "submittedAt" | "startedAt" | "finishedAt")
-  | keyof Links
-  | "attempts"
-> &
-  Partial<Links> & {
-    readonly node: string | null;
-    readonly by: string;
-    readonly exitCode: number | null;
-    readonly submittedAt: string;
-    readonly startedAt: string | null;
-    readonly finishedAt: string | null;
-    readonly attempts?: readonly AttemptRecord[];
-  };
-
-type AttemptRecord = Omit<Attempt, "exitCode" | "assignedAt" | "startedAt" | "finishedAt"> & {
-  readonly exitCode: number | null;
-  readonly assignedAt: string | null;
-  readonly startedAt: string | null;
-  readonly finishedAt: string | null;
-};
+/** Events add the position in the order of submission. */
+export type JobRow = JobRecord & Partial<Pick<Job, "submittedOrder">>;
 
 /** A job's links to other jobs, present only where they apply. */
 type Links = Pick<Job, "flow" | "rerunOf" | "array" | "arrayIndex" | "elements">;
 
 const ALONE: Links = { flow: "", rerunOf: "", array: "", arrayIndex: 0, elements: undefined };
 
-export function jobOf(record: JobRecord): Job {
+/** Converts a job from the REST API or from an event to the type that the screens use. */
+export function jobOf(record: JobRow & Partial<JobDetail>): Job {
   const submittedAt = millisOf(record.submittedAt);
   return {
     ...ALONE,
     ...record,
+    spec: record.spec ?? undefined,
+    submittedOrder: record.submittedOrder ?? 0,
     nodeId: record.node ?? "",
     principal: record.by,
     exitCode: record.exitCode ?? undefined,

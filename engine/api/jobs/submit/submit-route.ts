@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { JobsService } from "../../../../proto/gen/nl/v1/jobs.ts";
+import { jobDocument } from "../../../documents/published-schemas.ts";
 import { fromFailure, nlError } from "../../../model/error-code.ts";
-import { jobDocument } from "../../http/documents-schema.ts";
 import { flag, invalid, queryOf, readText, validate } from "../../http/input.ts";
 import { problemResponse } from "../../http/problem.ts";
 import { type Call, IDEMPOTENCY_KEY, json, type Route, routeOf } from "../../http/route.ts";
@@ -20,9 +20,7 @@ export const submitRoute: Route = {
   header: IDEMPOTENCY_KEY,
   summary: "Submit a job, as a YAML or JSON document; many as JSON lines",
   body: {
-    "application/json": jobDocument.extend({
-      id: z.string().optional().describe("of your own choice: the same again makes no second job"),
-    }),
+    "application/json": jobDocument,
     "application/yaml": z.string(),
     "application/jsonl": z.string().describe("one spec a line, each with an id if you like"),
   },

@@ -1,5 +1,6 @@
 import { useRef } from "react";
-import type { FlowInfo, FlowStep } from "../../../client/client.ts";
+import type { FlowStep } from "../../../client/client.ts";
+import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
 import { flowCounts, flowMark, orderText, type StepRow, stepRows } from "../../view/flow-steps.ts";
 import { stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
@@ -7,24 +8,10 @@ import { cancelFlow, rerunFlow } from "../actions.ts";
 import type { Question } from "../parts/confirm.tsx";
 import { Edges } from "../parts/edges.tsx";
 import { Link } from "../parts/link.tsx";
-import { type JobRecord, jobOf } from "../records.ts";
+import { jobOf } from "../records.ts";
 import { sentenceOf } from "../request.ts";
 import { relativeTime } from "../times.ts";
 import { useRequest } from "../use-request.ts";
-
-type FlowRecord = {
-  readonly flow:
-    | (Omit<FlowInfo, "principal" | "submittedAt"> & {
-        readonly by: string;
-        readonly submittedAt: string;
-      })
-    | null;
-  readonly steps: readonly {
-    readonly name: string;
-    readonly after: readonly string[];
-    readonly job: JobRecord | null;
-  }[];
-};
 
 type FlowPageProps = {
   readonly model: Model;
@@ -86,7 +73,7 @@ export function FlowPage({ model, id, now, onAsk }: FlowPageProps) {
 }
 
 type ActionsProps = Pick<FlowPageProps, "onAsk"> & {
-  readonly flow: NonNullable<FlowRecord["flow"]>;
+  readonly flow: FlowRecord;
   readonly rows: readonly StepRow[];
 };
 
@@ -136,7 +123,7 @@ function useFlow(id: string, { jobs }: Model) {
     jobs,
   );
   const path = `/v1/flows/${encodeURIComponent(id)}`;
-  const { value, problem } = useRequest<FlowRecord>(path, mark);
+  const { value, problem } = useRequest<FlowDetail>(path, mark);
   const steps = (value?.steps ?? []).map(({ job, ...step }) => ({
     ...step,
     after: [...step.after],

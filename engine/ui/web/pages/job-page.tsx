@@ -1,4 +1,5 @@
 import type { Attempt, Job } from "../../../client/client.ts";
+import type { JobDetail } from "../../../records/job-schema.ts";
 import { formatBytes, formatClock } from "../../view/format.ts";
 import { labelsOf } from "../../view/job-columns.ts";
 import { nameOf, timeOf } from "../../view/job-rows.ts";
@@ -16,7 +17,7 @@ import { JobLog } from "../parts/job-log.tsx";
 import { JobState } from "../parts/job-table.tsx";
 import { Link } from "../parts/link.tsx";
 import { WhyWaiting } from "../parts/why-waiting.tsx";
-import { type JobRecord, jobOf } from "../records.ts";
+import { jobOf } from "../records.ts";
 import { sentenceOf } from "../request.ts";
 import type { Route } from "../route.ts";
 import { relativeTime } from "../times.ts";
@@ -92,13 +93,11 @@ function Run({ job, now }: RunProps) {
   );
 }
 
-type WholeRecord = JobRecord & { readonly definition: JobDocument | null };
-
 /** Loads the full job, which list rows omit, and reloads it whenever the row changes. */
 function useWhole(id: string, row: Job | undefined) {
   const change = `${row?.state} ${row?.reason} ${row?.nodeId} ${row?.startedAt}`;
   const path = `/v1/jobs/${encodeURIComponent(id)}`;
-  const { value, problem } = useRequest<{ readonly job: WholeRecord }>(path, change);
+  const { value, problem } = useRequest<{ readonly job: JobDetail }>(path, change);
   const job = value === null ? null : jobOf(value.job);
   return {
     job: job && { ...job, elements: row?.elements ?? job.elements },

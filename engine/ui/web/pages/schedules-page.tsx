@@ -1,5 +1,6 @@
 import { useState } from "react";
 import type { Job } from "../../../client/client.ts";
+import type { FiringRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
 import type { Model } from "../../view/model.ts";
 import { firingMark, firingText, shortestSpan } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
@@ -7,25 +8,6 @@ import { Link } from "../parts/link.tsx";
 import { sentenceOf } from "../request.ts";
 import { relativeTime } from "../times.ts";
 import { useRequest } from "../use-request.ts";
-
-type FiringRecord = {
-  readonly at: string;
-  readonly outcome: string;
-  readonly detail: string;
-  readonly jobs: readonly { readonly id: string; readonly state: string }[];
-};
-
-type ScheduleRecord = {
-  readonly name: string;
-  readonly cron: string | null;
-  readonly everyMillis: number | null;
-  readonly at: string | null;
-  readonly timezone: string;
-  readonly paused: boolean;
-  readonly by: string;
-  readonly nextAt: string | null;
-  readonly history: readonly FiringRecord[];
-};
 
 type SchedulesPageProps = { readonly model: Model; readonly now: number };
 

@@ -1,15 +1,9 @@
 import type { Job } from "../../../client/client.ts";
+import type { FlowRecord } from "../../../records/flow-schema.ts";
 import { stateTone } from "../../view/job-rows.ts";
 import { relativeTime } from "../times.ts";
 import { useRequest } from "../use-request.ts";
 import { Link } from "./link.tsx";
-
-type FlowRow = {
-  readonly id: string;
-  readonly name: string;
-  readonly state: string;
-  readonly submittedAt: string;
-};
 
 const NEWEST = 5;
 
@@ -17,7 +11,10 @@ type FlowListProps = { readonly jobs: ReadonlyMap<string, Job>; readonly now: nu
 
 /** The most recent flow of each name. Renders nothing if there are no flows. */
 export function FlowList({ jobs, now }: FlowListProps) {
-  const { value } = useRequest<{ readonly flows: readonly FlowRow[] }>("/v1/flows", markOf(jobs));
+  const { value } = useRequest<{ readonly flows: readonly FlowRecord[] }>(
+    "/v1/flows",
+    markOf(jobs),
+  );
   const flows = value?.flows ?? [];
   const newest = flows
     .filter(({ name }, at) => flows.findIndex((flow) => flow.name === name) === at)

@@ -1,0 +1,142 @@
+import { z } from "zod";
+import type {
+  ClusterStatus,
+  JobCounts,
+  Latency,
+  LogEntry,
+  Member,
+  PeerStatus,
+} from "../../proto/gen/nl/v1/cluster.ts";
+import type { Drain, Node } from "../../proto/gen/nl/v1/nodes.ts";
+import { boolean, number, oneOf, type ShapeOf, text, texts } from "./schema-parts.ts";
+
+/** These records are the protobuf messages themselves, as JSON. */
+
+const drain = z.strictObject({
+  startedAt: number,
+  principal: text,
+  message: text,
+} satisfies ShapeOf<Drain>);
+
+const latency = z
+  .strictObject({
+    count: number,
+    p50Micros: number,
+    p99Micros: number,
+    maxMicros: number,
+  } satisfies ShapeOf<Latency>)
+  .meta({ id: "Latency" });
+
+const peer = z.strictObject({
+  nodeId: text,
+  peerId: number,
+  address: text,
+  role: text,
+  matchIndex: number,
+  nextIndex: number,
+  inflight: number,
+  lag: number,
+  active: boolean,
+  known: boolean,
+  progress: text,
+  inflightBytes: number,
+  session: number,
+  applyLag: number,
+  heartbeat: latency.optional(),
+  logWrite: latency.optional(),
+  clockAheadMillis: number,
+} satisfies ShapeOf<PeerStatus>);
+
+const counts = z.strictObject({
+  pending: number,
+  assigned: number,
+  running: number,
+  completed: number,
+  failed: number,
+  cancelled: number,
+} satisfies ShapeOf<JobCounts>);
+
+export const node = z.strictObject({
+  id: text,
+  peerId: number,
+  roles: texts,
+  rpcAddress: text,
+  httpAddress: text,
+  liveness: oneOf(["alive", "suspect", "lost"]),
+  eligibility: oneOf(["ready", "draining", "drained"]),
+  drainDeadlineAt: number,
+  cpuMillis: number,
+  memoryBytes: number,
+  slots: number,
+  running: number,
+  assigned: number,
+  drivers: texts,
+  labels: z.record(text, text),
+  version: text,
+  lastHeardMillis: number,
+  lowDisk: boolean,
+  drain: drain.optional(),
+} satisfies ShapeOf<Node>);
+
+export const status = z.strictObject({
+  clusterId: text,
+  clusterName: text,
+  nodeId: text.describe("The node that responded"),
+  leaderId: text,
+  term: number,
+  commitIndex: number,
+  appliedIndex: number,
+  lastIndex: number,
+  role: text,
+  peers: z.array(peer),
+  counts: counts.optional(),
+  uptimeMillis: number,
+  version: text,
+  featureLevel: number,
+  digestAgeMillis: number,
+  ready: boolean,
+  stateHash: text,
+  warnings: texts,
+  firstIndex: number,
+  durableIndex: number,
+  snapshotIndex: number,
+  votedFor: text,
+  diskStalled: boolean,
+  transferee: text,
+  uncommittedBytes: number,
+  logWrite: latency.optional(),
+  commit: latency.optional(),
+  apply: latency.optional(),
+  loopLag: latency.optional(),
+  webAddress: text,
+  elements: counts.optional(),
+} satisfies ShapeOf<ClusterStatus>);
+
+export const member = z.strictObject({
+  nodeId: text,
+  peerId: number,
+  role: text,
+  seat: text,
+  rpcAddress: text,
+  httpAddress: text,
+  storeId: text,
+  matchIndex: number,
+  lag: number,
+  known: boolean,
+  active: boolean,
+  liveness: text,
+  running: number,
+} satisfies ShapeOf<Member>);
+
+export const logEntry = z.strictObject({
+  index: number,
+  term: number,
+  kind: text,
+  bytes: number,
+  committed: boolean,
+  command: text,
+  summary: text,
+} satisfies ShapeOf<LogEntry>);
+
+/** The response to a write: the log index at which it took effect. */
+export const done = z.strictObject({ index: number });

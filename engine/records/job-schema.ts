@@ -1,0 +1,83 @@
+import { z } from "zod";
+import type { ArrayProgress, Attempt } from "../../proto/gen/nl/v1/jobs.ts";
+import { jobFileSchema } from "../documents/jobs/job-file-schema.ts";
+import { boolean, number, oneOf, type ShapeOf, text, time } from "./schema-parts.ts";
+import { spec } from "./spec-schema.ts";
+
+export const JOB_STATES = [
+  "pending",
+  "assigned",
+  "running",
+  "completed",
+  "failed",
+  "cancelled",
+] as const;
+
+const attempt = z
+  .strictObject({
+    id: text,
+    number,
+    nodeId: text,
+    fence: number,
+    state: oneOf(["assigned", "starting", "running", "exited", "declined", "lost"]),
+    cause: text.describe("Why the attempt was started"),
+    end: text.describe("How the attempt ended"),
+    exitCode: number.nullable(),
+    signal: text,
+    detail: text,
+    assignedAt: time.nullable(),
+    startedAt: time.nullable(),
+    finishedAt: time.nullable(),
+    stdoutBytes: number,
+    stderrBytes: number,
+    outputAtLeast: boolean.describe("The byte counts are lower bounds"),
+    driver: text,
+    peakMemoryBytes: number,
+  } satisfies ShapeOf<Attempt>)
+  .meta({ id: "Attempt" });
+
+const elements = z.strictObject({
+  total: number,
+  created: number,
+  completed: number,
+  failed: number,
+  cancelled: number,
+} satisfies ShapeOf<ArrayProgress>);
+
+const definition = jobFileSchema("publish").meta({
+  id: "JobDefinition",
+  description: "The job as a job file, without default values",
+});
+
+const jobFields = z.strictObject({
+  id: text,
+  name: text,
+  state: oneOf(JOB_STATES),
+  reason: text,
+  exitCode: number.nullable(),
+  signal: text,
+  node: text.nullable(),
+  by: text.describe("The submitter, such as user/alice"),
+  submittedAt: time.nullable(),
+  startedAt: time.nullable(),
+  finishedAt: time.nullable(),
+  detail: text,
+  waitingFor: text.describe("Why a pending job is waiting"),
+  flow: text.describe("The flow that the job belongs to").exactOptional(),
+  rerunOf: text.describe("The job that this job reruns").exactOptional(),
+  array: text.describe("The array that the job is an element of").exactOptional(),
+  arrayIndex: number.exactOptional(),
+  elements: elements.describe("The progress of an array that has started").exactOptional(),
+  spec: spec.nullable(),
+  definition: definition.nullable(),
+});
+
+export const job = jobFields.meta({ id: "Job" });
+
+export const jobWithAttempts = jobFields
+  .extend({ attempts: z.array(attempt) })
+  .meta({ id: "JobWithAttempts" });
+
+export type AttemptRecord = z.infer<typeof attempt>;
+export type JobRecord = z.infer<typeof job>;
+export type JobDetail = z.infer<typeof jobWithAttempts>;

@@ -1,0 +1,36 @@
+import { z } from "zod";
+import { boolean, number, text, time } from "./schema-parts.ts";
+import { spec } from "./spec-schema.ts";
+
+const firing = z.strictObject({
+  at: time,
+  outcome: text,
+  detail: text,
+  jobs: z.array(z.strictObject({ id: text, state: text })),
+});
+
+const scheduleFields = z.strictObject({
+  name: text,
+  cron: text.nullable(),
+  everyMillis: number.nullable(),
+  at: time.nullable(),
+  timezone: text,
+  overlap: text,
+  catchUpMax: number,
+  jitterMillis: number,
+  paused: boolean,
+  by: text.describe("The owner, such as user/alice"),
+  updatedAt: time.nullable(),
+  nextAt: time.nullable(),
+  lastAt: time.nullable(),
+  waiting: z.array(time.nullable()).describe("Runs that are queued behind an unfinished run"),
+  jobs: z.array(z.strictObject({ name: text, spec: spec.nullable() })),
+  history: z.array(firing),
+});
+
+export const schedule = scheduleFields.meta({ id: "Schedule" });
+
+export const scheduleWithNextRuns = scheduleFields.extend({ next: z.array(time) });
+
+export type FiringRecord = z.infer<typeof firing>;
+export type ScheduleRecord = z.infer<typeof schedule>;

@@ -1,0 +1,71 @@
+import { z } from "zod";
+import type { JobSpec } from "../../proto/gen/nl/v1/spec.ts";
+import { unreachable } from "../lib/assert.ts";
+import type { Field, Fields } from "../model/job-fields/field.ts";
+import type { CustomKey } from "../model/job-fields/field-list.ts";
+import { JOB_FIELDS } from "../model/job-fields/job-fields.ts";
+import { OVERLAPS, WHENS } from "../model/job-spec.ts";
+import { boolean, number, oneOf, text, texts } from "./schema-parts.ts";
+
+const when = oneOf(WHENS);
+const base64 = text.describe("Base64");
+
+const CUSTOM_SCHEMAS: Readonly<Record<CustomKey, z.ZodType>> = {
+  command: texts,
+  stdin: base64,
+  files: z.array(z.strictObject({ path: text, content: base64, executable: boolean })),
+  volumes: z.array(z.strictObject({ source: text, target: text, readOnly: boolean })),
+  secrets: z.array(z.strictObject({ name: text, variable: text })),
+  notify: z.array(z.strictObject({ to: text, when, secret: text })),
+  after: z.array(z.strictObject({ job: text, when })),
+  array: z
+    .strictObject({ count: number, maxParallel: number, items: texts, only: z.array(number) })
+    .optional(),
+  concurrency: z.strictObject({ key: text, overlap: oneOf(OVERLAPS) }).optional(),
+};
+
+/** The `JobSpec` message as JSON, derived from the table of job fields. */
+export const spec = z.strictObject(shapeOf(JOB_FIELDS)).meta({
+  id: "JobSpec",
+  description: "A job's fields as in the gRPC API",
+}) as z.ZodType as z.ZodType<JobSpec>;
+
+function shapeOf(fields: Fields): Record<string, z.ZodType> {
+  const entries = Object.entries(fields).flatMap(([key, field]) =>
+    field.type === "group" && field.isFlatOnWire
+      ? Object.entries(shapeOf(field.fields))
+      : [[key, schemaOf(key, field)]],
+  );
+  return Object.fromEntries(entries);
+}
+
+function schemaOf(key: string, field: Field): z.ZodType {
+  switch (field.type) {
+    case "text":
+      return text;
+    case "boolean":
+      return boolean;
+    case "number":
+    case "duration":
+    case "size":
+    case "cpu":
+      return number;
+    case "choice":
+      // The default of a newer field is sent as the empty string.
+      return oneOf(
+        field.choices.map((one) => (field.level !== undefined && one === field.default ? "" : one)),
+      );
+    case "list":
+      return texts;
+    case "mapping":
+      return z.record(text, text);
+    case "exit-codes":
+      return z.array(number);
+    case "group":
+      return z.strictObject(shapeOf(field.fields));
+    case "custom":
+      return CUSTOM_SCHEMAS[key as CustomKey];
+    default:
+      return unreachable(field);
+  }
+}
