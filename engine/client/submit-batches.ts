@@ -5,7 +5,7 @@ import { mayPass, outcomeError, withDoubt } from "./call-error.ts";
 import type { Submission } from "./client.ts";
 import { pause } from "./pause.ts";
 import { levelOf, SUBMIT_JOBS, SUBMIT_NEWER, submissionBytes } from "./submission-bytes.ts";
-import { type Traits, type UnaryCalls, WRITE } from "./unary-calls.ts";
+import type { Traits, UnaryCalls } from "./unary-calls.ts";
 
 /** Well below the 4 MiB of a batch. */
 const BATCH_BYTES_MAX = 2 * 1024 * 1024;
@@ -41,7 +41,7 @@ export async function submitBatches(
       const onDoubt = (doubt: NlError): void => {
         for (const slot of batch) slot.doubt = doubt;
       };
-      const answer = await send(calls, batch, { ...WRITE, onDoubt });
+      const answer = await send(calls, batch, { onDoubt });
       if (!answer.ok) return giveUp(answer.error, { slots: encoded.value, batch, outcomes });
       batch.forEach((slot, i) => {
         outcomes[slot.position] = settle(slot, answer.value.outcomes[i] as SubmitOutcome);
@@ -52,7 +52,7 @@ export async function submitBatches(
   return ok(outcomes);
 }
 
-function send(calls: UnaryCalls, batch: readonly Slot[], traits: Traits) {
+function send(calls: UnaryCalls, batch: readonly Slot[], traits: Partial<Traits>) {
   const jobs = batch.map(({ bytes }) => bytes);
   const level = Math.max(...batch.map((slot) => slot.level));
   return level === 1

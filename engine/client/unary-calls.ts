@@ -2,6 +2,7 @@ import type { Client as Channel, ClientUnaryCall, ServiceError } from "@grpc/grp
 import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type ErrorCode, type NlError, nlError } from "../model/error-code.ts";
+import { OPERATIONS_BY_PATH } from "../model/operations.ts";
 import {
   type CallError,
   callError,
@@ -51,11 +52,13 @@ export type Traits = {
   readonly onDoubt?: (doubt: NlError) => void;
 };
 
+// Released exports. Calls within nl take their kind from the table of operations instead.
 export const READ: Traits = { kind: "read", tryMillis: 0, signal: null };
 export const WRITE: Traits = { kind: "write", tryMillis: 0, signal: null };
-/** A change of one job that people make to thousands. */
 export const ONE_OF_MANY: Traits = { ...WRITE, isOneOfMany: true };
 export const ONCE: Traits = { kind: "once", tryMillis: 0, signal: null };
+
+const TRAITS_BY_RETRY = { safe: READ, idempotent: WRITE, never: ONCE };
 
 /** One call with all its tries. `doubt`: a write whose outcome one of them left open. */
 type Effort = {
@@ -81,11 +84,14 @@ export class UnaryCalls {
     this.#timeoutMillis = Math.min(requestTimeoutMillis, RETRY_MILLIS_MAX);
   }
 
+  /** The RPC's row in the table of operations decides whether it is retried, unless `kind` is given. */
   async call<Req, Res>(
     rpc: Rpc<Req, Res>,
     request: Req,
-    traits: Traits,
+    overrides: Partial<Traits> = {},
   ): Promise<Result<Res, NlError>> {
+    const retry = OPERATIONS_BY_PATH.get(rpc.path)?.retry ?? "never";
+    const traits = { ...TRAITS_BY_RETRY[retry], ...overrides };
     const bytes = encode(rpc, request);
     if (!bytes.ok) return bytes;
     const effort: Effort = {
@@ -118,7 +124,7 @@ export class UnaryCalls {
     const now = performance.now();
     if (now - this.#lookedAt < POLL_MILLIS) return;
     this.#lookedAt = now;
-    void this.call(ClusterService.getStatus, {}, READ).then((status) => {
+    void this.call(ClusterService.getStatus, {}).then((status) => {
       if (!status.ok) return;
       this.#pool.learn(status.value.peers.map(({ address }) => address).filter(Boolean));
     });

@@ -8,7 +8,7 @@ import { ok } from "../../lib/result.ts";
 import { EMPTY_EXEC_REQUEST } from "../../model/wire/empty-exec-request.ts";
 import { cancelWith } from "../cancel-with.ts";
 import type { Answer, ProgramBeside } from "../client.ts";
-import { type UnaryCalls, WRITE } from "../unary-calls.ts";
+import type { UnaryCalls } from "../unary-calls.ts";
 
 /** Asked again and again: silence of half a minute ends the program. */
 const WAIT_MILLIS = 2_000;
@@ -25,7 +25,7 @@ export async function runExec(calls: UnaryCalls, program: ProgramBeside): Answer
   const exchange = (request: Partial<ExchangeRequest>) => {
     const size = terminal?.size() ?? {};
     const message = { ...EMPTY_EXEC_REQUEST, jobId, programId, ...size, ...request };
-    return calls.call(ProgramsService.exchange, message, WRITE);
+    return calls.call(ProgramsService.exchange, message);
   };
   const begun = await exchange({ command: [...program.command] });
   if (!begun.ok) return begun;

@@ -1,43 +1,70 @@
-import { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
-import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import {
+  FlowsService,
+  type GetFlowResponse,
+  type ListFlowsResponse,
+  type SubmitFlowResponse,
+} from "../../../proto/gen/nl/v1/flows.ts";
+import {
+  type DropDeadLettersResponse,
+  type HoldJobResponse,
+  JobsService,
+  type SubmitJobResponse,
+} from "../../../proto/gen/nl/v1/jobs.ts";
+import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
-import type { Client } from "../client.ts";
-import { ONE_OF_MANY, READ, type UnaryCalls, WRITE } from "../unary-calls.ts";
+import type { Answer } from "../client.ts";
+import type { UnaryCalls } from "../unary-calls.ts";
 
-export type FlowCalls = Pick<
-  Client,
-  | "holdJob"
-  | "releaseJob"
-  | "rerunJob"
-  | "dropDeadLetters"
-  | "submitFlow"
-  | "listFlows"
-  | "getFlow"
-  | "rerunFlow"
->;
+export type FlowCalls = {
+  /** What waits stays where it is, until it is released. */
+  holdJob(idOrPrefix: string): Answer<HoldJobResponse>;
+  releaseJob(idOrPrefix: string): Answer<HoldJobResponse>;
+  /** The same again, or with another spec; `newJobId` makes repeating it safe. */
+  rerunJob(request: {
+    readonly jobId: string;
+    readonly newJobId: JobId;
+    readonly spec: SubmittedSpec | null;
+    /** Of an array: the elements that did not complete. */
+    readonly onlyFailed: boolean;
+  }): Answer<SubmitJobResponse>;
+  dropDeadLetters(jobIds: readonly string[]): Answer<DropDeadLettersResponse>;
+  /** Jobs that name one another in `after`: all of them or none. */
+  submitFlow(flow: {
+    readonly flowId: JobId;
+    readonly name: string;
+    readonly jobs: readonly { readonly name: string; readonly spec: SubmittedSpec }[];
+  }): Answer<SubmitFlowResponse>;
+  listFlows(name: string): Answer<ListFlowsResponse>;
+  /** By id, its beginning, or name. */
+  getFlow(flow: string): Answer<GetFlowResponse>;
+  rerunFlow(request: {
+    readonly flow: string;
+    readonly newFlowId: JobId;
+    readonly onlyFailed: boolean;
+  }): Answer<SubmitFlowResponse>;
+};
 
 /** What makes jobs wait, begin again, or follow one another. */
 export const flowCalls = (calls: UnaryCalls): FlowCalls => ({
-  holdJob: (jobId) => calls.call(JobsService.holdJob, { jobId }, ONE_OF_MANY),
-  releaseJob: (jobId) => calls.call(JobsService.releaseJob, { jobId }, ONE_OF_MANY),
+  holdJob: (jobId) => calls.call(JobsService.holdJob, { jobId }, { isOneOfMany: true }),
+  releaseJob: (jobId) => calls.call(JobsService.releaseJob, { jobId }, { isOneOfMany: true }),
   rerunJob: ({ spec, ...request }) =>
     calls.call(
       JobsService.rerunJob,
       { ...request, spec: spec === null ? undefined : messageOf(spec) },
-      ONE_OF_MANY,
+      { isOneOfMany: true },
     ),
-  dropDeadLetters: (jobIds) =>
-    calls.call(JobsService.dropDeadLetters, { jobIds: [...jobIds] }, WRITE),
+  dropDeadLetters: (jobIds) => calls.call(JobsService.dropDeadLetters, { jobIds: [...jobIds] }),
   submitFlow: ({ flowId, name, jobs }) =>
-    calls.call(
-      FlowsService.submitFlow,
-      { flowId, name, jobs: jobs.map((job) => ({ ...job, spec: messageOf(job.spec) })) },
-      WRITE,
-    ),
-  listFlows: (name) => calls.call(FlowsService.listFlows, { name, stale: false }, READ),
-  getFlow: (flow) => calls.call(FlowsService.getFlow, { flow, stale: false }, READ),
-  rerunFlow: (request) => calls.call(FlowsService.rerunFlow, request, WRITE),
+    calls.call(FlowsService.submitFlow, {
+      flowId,
+      name,
+      jobs: jobs.map((job) => ({ ...job, spec: messageOf(job.spec) })),
+    }),
+  listFlows: (name) => calls.call(FlowsService.listFlows, { name, stale: false }),
+  getFlow: (flow) => calls.call(FlowsService.getFlow, { flow, stale: false }),
+  rerunFlow: (request) => calls.call(FlowsService.rerunFlow, request),
 });
 
 const messageOf = (spec: SubmittedSpec) => specToMessage(withDefaults(spec));

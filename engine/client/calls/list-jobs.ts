@@ -6,7 +6,7 @@ import {
 import { err } from "../../lib/result.ts";
 import { nlError } from "../../model/error-code.ts";
 import type { Answer } from "../client.ts";
-import { READ, type UnaryCalls } from "../unary-calls.ts";
+import type { UnaryCalls } from "../unary-calls.ts";
 
 /** An older server leaves out what it does not know of a selection: its answer has too many jobs. */
 export async function listJobs(
@@ -14,7 +14,7 @@ export async function listJobs(
   some: Partial<ListJobsRequest>,
 ): Answer<ListJobsResponse> {
   const request = ListJobsRequest.fromPartial(some);
-  const answer = await calls.call(JobsService.listJobs, request, READ);
+  const answer = await calls.call(JobsService.listJobs, request);
   if (!answer.ok || answer.value.filtered || !isNewer(request)) return answer;
   return err(
     nlError(

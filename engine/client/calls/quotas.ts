@@ -1,12 +1,23 @@
-import { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
-import type { Client } from "../client.ts";
-import { READ, type UnaryCalls, WRITE } from "../unary-calls.ts";
+import {
+  type ListQuotasResponse,
+  type ListUsageRequest,
+  type ListUsageResponse,
+  type SetQuotaRequest,
+  type SetQuotaResponse,
+  SharesService,
+} from "../../../proto/gen/nl/v1/shares.ts";
+import type { Answer } from "../client.ts";
+import type { UnaryCalls } from "../unary-calls.ts";
 
-export type QuotaCalls = Pick<Client, "listUsage" | "listQuotas" | "setQuota">;
+export type QuotaCalls = {
+  listUsage(request: ListUsageRequest): Answer<ListUsageResponse>;
+  listQuotas(): Answer<ListQuotasResponse>;
+  setQuota(request: SetQuotaRequest): Answer<SetQuotaResponse>;
+};
 
 /** Who has had how much, and who may have how much. */
 export const quotaCalls = (calls: UnaryCalls): QuotaCalls => ({
-  listUsage: (request) => calls.call(SharesService.listUsage, request, READ),
-  listQuotas: () => calls.call(SharesService.listQuotas, {}, READ),
-  setQuota: (request) => calls.call(SharesService.setQuota, request, WRITE),
+  listUsage: (request) => calls.call(SharesService.listUsage, request),
+  listQuotas: () => calls.call(SharesService.listQuotas, {}),
+  setQuota: (request) => calls.call(SharesService.setQuota, request),
 });

@@ -11,7 +11,7 @@ import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
-import { ONCE, READ, type UnaryCalls, WRITE } from "../unary-calls.ts";
+import type { UnaryCalls } from "../unary-calls.ts";
 
 type Answer<T> = Promise<Result<T, NlError>>;
 
@@ -33,13 +33,12 @@ export interface ScheduleCalls {
 export const scheduleCalls = (calls: UnaryCalls): ScheduleCalls => ({
   putSchedule: (schedule, dryRun) => {
     const request = { schedule: scheduleToMessage(schedule), dryRun };
-    return calls.call(SchedulesService.putSchedule, request, WRITE);
+    return calls.call(SchedulesService.putSchedule, request);
   },
-  listSchedules: () => calls.call(SchedulesService.listSchedules, {}, READ),
+  listSchedules: () => calls.call(SchedulesService.listSchedules, {}),
   getSchedule: (name, next = { nextCount: 0, after: 0 }) =>
-    calls.call(SchedulesService.getSchedule, { name, ...next }, READ),
-  removeSchedule: (name) => calls.call(SchedulesService.removeSchedule, { name }, ONCE),
-  pauseSchedule: (name, paused) =>
-    calls.call(SchedulesService.pauseSchedule, { name, paused }, WRITE),
-  runSchedule: (name, jobId) => calls.call(SchedulesService.runSchedule, { name, jobId }, WRITE),
+    calls.call(SchedulesService.getSchedule, { name, ...next }),
+  removeSchedule: (name) => calls.call(SchedulesService.removeSchedule, { name }),
+  pauseSchedule: (name, paused) => calls.call(SchedulesService.pauseSchedule, { name, paused }),
+  runSchedule: (name, jobId) => calls.call(SchedulesService.runSchedule, { name, jobId }),
 });

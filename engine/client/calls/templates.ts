@@ -7,7 +7,7 @@ import {
 } from "../../../proto/gen/nl/v1/templates.ts";
 import type { Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import { ONCE, READ, type UnaryCalls, WRITE } from "../unary-calls.ts";
+import type { UnaryCalls } from "../unary-calls.ts";
 
 type Answer<T> = Promise<Result<T, NlError>>;
 
@@ -33,14 +33,13 @@ export type TemplateCalls = {
 
 export const templateCalls = (calls: UnaryCalls): TemplateCalls => ({
   putTemplate: (request) =>
-    calls.call(TemplatesService.putTemplate, { onlyCheck: false, ...request }, WRITE),
-  getTemplate: (name) => calls.call(TemplatesService.getTemplate, { name }, READ),
-  listTemplates: () => calls.call(TemplatesService.listTemplates, {}, READ),
-  removeTemplate: (name) => calls.call(TemplatesService.removeTemplate, { name }, ONCE),
+    calls.call(TemplatesService.putTemplate, { onlyCheck: false, ...request }),
+  getTemplate: (name) => calls.call(TemplatesService.getTemplate, { name }),
+  listTemplates: () => calls.call(TemplatesService.listTemplates, {}),
+  removeTemplate: (name) => calls.call(TemplatesService.removeTemplate, { name }),
   renderTemplate: (request) =>
-    calls.call(
-      TemplatesService.renderTemplate,
-      { ...request, parameters: { ...request.parameters } },
-      READ,
-    ),
+    calls.call(TemplatesService.renderTemplate, {
+      ...request,
+      parameters: { ...request.parameters },
+    }),
 });

@@ -18,7 +18,7 @@ export async function waitJob(
     const answer = await calls.call(
       JobsService.waitJob,
       { jobId, stale: false },
-      { kind: "read", tryMillis: TRY_MILLIS, signal },
+      { tryMillis: TRY_MILLIS, signal },
     );
     if (!answer.ok) return answer;
     const { job } = answer.value;

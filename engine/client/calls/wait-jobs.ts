@@ -41,8 +41,11 @@ export async function* waitJobs(
 }
 
 async function askSome(calls: UnaryCalls, jobIds: string[], signal: AbortSignal): Promise<Answer> {
-  const traits = { kind: "read", tryMillis: TRY_MILLIS, signal } as const;
-  const answer = await calls.call(CallsService.waitAny, { jobIds }, traits);
+  const answer = await calls.call(
+    CallsService.waitAny,
+    { jobIds },
+    { tryMillis: TRY_MILLIS, signal },
+  );
   if (answer.ok) return ok(answer.value.jobs);
   if (answer.error.code !== "refused") return answer;
   const jobs: Job[] = [];
