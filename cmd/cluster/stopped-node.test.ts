@@ -77,7 +77,7 @@ test("nobody counts as gone on a machine whose clock is wrong", async () => {
 
   const asked = queryMembers(directory, [{ ...N1, address: `127.0.0.1:${port}` }]);
 
-  await expect(asked).rejects.toThrow("which this machine takes for the time");
+  await expect(asked).rejects.toThrow("the current time on this machine");
   member.close();
 });
 

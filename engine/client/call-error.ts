@@ -5,8 +5,9 @@ import { type ErrorCode, fromFailure, type NlError, nlError } from "../model/err
 const FAILURE_TRAILER = "nl-failure-bin";
 
 /**
- * Why a call failed. `told`: the cluster said so itself, in the trailer; otherwise the error is
- * read from the bare gRPC status: the connection, a proxy, or a node in trouble.
+ * Why a call failed. `told` is true if the server reported the error in the trailer. Otherwise the
+ * error is derived from the gRPC status, which may come from the connection, a proxy or a failing
+ * node.
  */
 export type CallError = { readonly error: NlError; readonly told: boolean };
 
@@ -19,51 +20,59 @@ export function callError(failure: ServiceError, address: string): CallError {
     : { error: told, told: true };
 }
 
-/** The failure that a batch or a stream carries for one job. */
+/** Converts the per-job failure in a batch or stream response. */
 export const outcomeError = (failure: Failure): NlError => fromFailure(failure);
 
 function bareError(failure: ServiceError, address: string): NlError {
   switch (failure.code) {
     case status.RESOURCE_EXHAUSTED:
-      return nlError("too_large", `${address} does not take so large a message`, "send less");
+      return nlError(
+        "too_large",
+        `${address} rejected the message as too large`,
+        "send a smaller request",
+      );
     case status.INVALID_ARGUMENT:
-      return nlError("invalid_argument", `${address} cannot read the request`, "nl version");
+      return nlError(
+        "invalid_argument",
+        `${address} cannot decode the request`,
+        "compare the client and server versions: nl version",
+      );
     case status.UNAUTHENTICATED:
     case status.PERMISSION_DENIED:
       return nlError(
         "forbidden",
-        `${address} refused: ${failure.details}`,
+        `${address} denied the request: ${failure.details}`,
         "nl help authentication",
       );
     case status.UNIMPLEMENTED:
       return nlError(
         "refused",
-        `${address} runs an older nl that does not know this call`,
+        `${address} runs an older nl that does not support this call`,
         "upgrade that node: nl help upgrades",
       );
     case status.DEADLINE_EXCEEDED:
-      return mayHappen(`${address} did not answer in time`);
+      return mayHappen(`${address} did not respond in time`);
     default:
-      return mayHappen(`the connection to ${address} broke before the answer`);
+      return mayHappen(`the connection to ${address} was lost before the response arrived`);
   }
 }
 
 const mayHappen = (what: string): NlError =>
   nlError(
     "indefinite",
-    `${what}: it may still happen`,
-    "ask by id, or repeat it with the same id: that is safe",
+    `${what}: it may still take effect`,
+    "look it up by id, or retry with the same id, which is safe",
   );
 
-/** Nobody could be asked: nothing happened. `why` is what the last connection said. */
+/** No node could be reached, so the call had no effect. `why` is the last connection error. */
 export const unreachable = (addresses: readonly string[], why: string): NlError =>
   nlError(
     "unreachable",
-    `no node answers at ${addresses.join(", ")}${why === "" ? "" : ` (${why})`}`,
-    "start its nodes (nl up, where that made them), or name others with --addr",
+    `cannot reach any node at ${addresses.join(", ")}${why === "" ? "" : ` (${why})`}`,
+    "start the cluster (nl up for a local one), or specify other nodes with --addr",
   );
 
-/** The same call may be made again, here or elsewhere, without the first having had any effect. */
+/** Errors that prove that the call had no effect, so it can be retried on any node. */
 const HAD_NO_EFFECT: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "no_leader",
   "unreachable",
@@ -73,11 +82,14 @@ const HAD_NO_EFFECT: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 
 export const hadNoEffect = (error: NlError): boolean => HAD_NO_EFFECT.has(error.code);
 
-/** The last try had no effect, but an earlier one, left open as `doubt`, may have had (S11). */
+/**
+ * If the last try had no effect but an earlier one may have (`doubt`), reports the earlier error
+ * (S11).
+ */
 export const withDoubt = (doubt: NlError | null, final: NlError): NlError =>
   doubt !== null && (hadNoEffect(final) || final.code === "low_disk") ? doubt : final;
 
-/** Another try may end otherwise, where repeating is safe. */
+/** Whether a retry could succeed. The caller must also check that retrying is safe. */
 export const mayPass = (error: NlError): boolean =>
   hadNoEffect(error) || error.code === "indefinite";
 
@@ -85,7 +97,7 @@ function decode(trailer: Buffer): NlError | null {
   try {
     return fromFailure(Failure.decode(trailer));
   } catch {
-    // A trailer that is no Failure says nothing; the bare status decides.
+    // Ignore a malformed trailer and fall back to the gRPC status.
     return null;
   }
 }

@@ -1,12 +1,15 @@
 import { request as httpsRequest } from "node:https";
 import { err, ok, type Result } from "../lib/result.ts";
 
-/** Whom to believe. All of it is said: else the environment decides to whom a secret is told. */
+/**
+ * TLS verification settings. Always explicit, so that environment variables cannot change which
+ * server receives a secret.
+ */
 export type Trust = {
   readonly rejectUnauthorized: boolean;
-  /** Absent: the authorities that this machine knows. */
+  /** Defaults to the system's trusted CAs. */
   readonly ca?: string;
-  /** Absent: the host's own. */
+  /** Defaults to the host name. */
   readonly servername?: string;
 };
 
@@ -15,7 +18,7 @@ export type Answered = { readonly status: number; readonly text: string };
 const ANSWER_BYTES_MAX = 64 * 1024;
 const TIMEOUT_MILLIS = 15_000;
 
-/** One request to the HTTPS port of a node; `address` is `host:port`. */
+/** Sends one request to a node's HTTPS port. `address` is `host:port`. */
 export function callHttps(
   address: string,
   asked: {
@@ -46,21 +49,22 @@ export function callHttps(
       },
       (response) => {
         let text = "";
-        // A character may stand across two chunks.
+        // A multi-byte character may span two chunks.
         response.setEncoding("utf8");
         response.on("data", (chunk: string) => {
           text += chunk;
-          if (text.length > ANSWER_BYTES_MAX) request.destroy(new Error("the answer is too long"));
+          if (text.length > ANSWER_BYTES_MAX)
+            request.destroy(new Error("the response is too large"));
         });
         response.on("end", () => resolve(ok({ status: response.statusCode ?? 0, text })));
-        // Without an end before it: nobody else says that the rest will not come.
+        // A close without a preceding end is the only sign of a truncated response.
         response.on("close", () => resolve(err(new Error(CUT_OFF))));
       },
     );
-    request.on("timeout", () => request.destroy(new Error("no answer in time")));
+    request.on("timeout", () => request.destroy(new Error("the request timed out")));
     request.on("error", (cause: NodeJS.ErrnoException) => resolve(err(cause)));
     request.end(body ?? undefined);
   });
 }
 
-const CUT_OFF = "the connection broke in the middle of its answer";
+const CUT_OFF = "the connection was lost in the middle of the response";

@@ -9,7 +9,7 @@ const request = (jobId: string): Buffer => cancel.requestSerialize({ jobId });
 const cancelled = (jobId: string): Buffer =>
   cancel.responseSerialize({ jobId, state: "cancelled", index: 1 });
 
-/** A node that cancels every job but "gone"; an older one knows no calls of many. */
+/** A node that cancels every job except "gone". An older node does not support batches. */
 function node(isOlder: boolean) {
   const calls: string[] = [];
   async function send<Res>(rpc: Rpc<never, Res>, bytes: Buffer): Promise<Answer<Res>> {
@@ -31,7 +31,7 @@ function node(isOlder: boolean) {
   return { calls, to: { address: "n1", send } };
 }
 
-test("calls of one turn travel together, and each has its own answer", async () => {
+test("batches the calls of one turn and returns a result for each", async () => {
   const [together, { calls, to }] = [new CallsTogether(), node(false)];
 
   const answers = await Promise.all(
@@ -46,7 +46,7 @@ test("calls of one turn travel together, and each has its own answer", async () 
   expect(calls).toEqual([CallsService.many.path]);
 });
 
-test("one call goes as it always did, and to an older node so do many", async () => {
+test("does not batch a single call, or calls to an older node", async () => {
   const [alone, older, together] = [node(false), node(true), new CallsTogether()];
 
   await together.try(cancel, request("a"), alone.to);

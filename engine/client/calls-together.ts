@@ -4,7 +4,7 @@ import { ok } from "../lib/result.ts";
 import { fromFailure, nlError } from "../model/error-code.ts";
 import type { CallError } from "./call-error.ts";
 
-/** What one call of many may carry; a server takes no more. */
+/** Limits of one batch; the server rejects larger ones. */
 const CALLS_MAX = 1_000;
 const BYTES_MAX = 2 * 1024 * 1024;
 
@@ -14,12 +14,12 @@ export type Rpc<Req, Res> = {
   readonly responseDeserialize: (bytes: Buffer) => Res;
 };
 
-/** Of one try. */
+/** The result of one try. */
 export type Answer<T> =
   | { readonly ok: true; readonly value: T }
   | ({ readonly ok: false } & CallError);
 
-/** Sends one request to the address that it is made for. */
+/** Sends one request to the address that the function is bound to. */
 type Send = <Res>(rpc: Rpc<never, Res>, request: Buffer) => Promise<Answer<Res>>;
 
 type Waiting = {
@@ -29,12 +29,12 @@ type Waiting = {
 };
 
 /**
- * Tries of one method at one node that begin in the same turn travel in one call. Each of them is answered
- * as if it were alone, so whoever asks thousands of times needs to know nothing of it.
+ * Batches the calls to one method on one node that start in the same event-loop turn. Each call
+ * gets its own result, so callers need not know about the batching.
  */
 export class CallsTogether {
   readonly #open = new Map<string, Waiting[]>();
-  /** Nodes of an older nl take calls one by one. */
+  /** Addresses of older nodes that do not support batches. */
   readonly #older = new Set<string>();
 
   async try<Res>(
@@ -85,7 +85,11 @@ function answerAt({ answers }: ManyResponse, at: number): Answer<Buffer> {
   if (answer !== undefined) return ok(asBuffer(answer.response));
   return {
     ok: false,
-    error: nlError("internal", "an answer is missing", "nl version"),
+    error: nlError(
+      "internal",
+      "the batch response is incomplete",
+      "compare the client and server versions: nl version",
+    ),
     told: true,
   };
 }
@@ -99,15 +103,15 @@ const asBytes = (path: string): Rpc<never, Buffer> => ({
 
 function cut(all: readonly Waiting[]): readonly (readonly Waiting[])[] {
   const batches: Waiting[][] = [];
-  let room = 0;
+  let freeBytes = 0;
   for (const one of all) {
     const last = batches.at(-1);
-    if (last === undefined || last.length >= CALLS_MAX || one.request.length > room) {
+    if (last === undefined || last.length >= CALLS_MAX || one.request.length > freeBytes) {
       batches.push([one]);
-      room = BYTES_MAX - one.request.length;
+      freeBytes = BYTES_MAX - one.request.length;
     } else {
       last.push(one);
-      room -= one.request.length;
+      freeBytes -= one.request.length;
     }
   }
   return batches;

@@ -1,6 +1,6 @@
 /**
- * Cancels a call once the signal aborts, also when it did while the connection was still being made.
- * Answers how to let go of the signal.
+ * Cancels a call when the signal aborts, or at once if it aborted while connecting. Returns a
+ * function that removes the listener.
  */
 export function cancelWith(signal: AbortSignal, call: { cancel(): void }): () => void {
   const cancel = (): void => call.cancel();

@@ -47,30 +47,29 @@ export type { Secret };
 
 export type Answer<T> = Promise<Result<T, NlError>>;
 
-/** Which jobs a list has, and which part of it is asked for; what is not said is everything. */
+/** Filters and paging for a job list. An omitted filter matches every job. */
 export type JobSelection = Partial<ListJobsRequest>;
 
 export type Submission = { readonly jobId: JobId; readonly spec: SubmittedSpec };
 
-/** A program that runs in the place of a running job. */
+/** An exec session: a command that runs in the sandbox of a running job. */
 export type ProgramBeside = {
   readonly jobId: string;
   readonly command: readonly string[];
-  /** Null: it has none, and its streams stay apart. */
+  /** Null for no terminal, in which case stdout and stderr stay separate. */
   readonly terminal: {
     readonly size: () => { readonly columns: number; readonly rows: number };
     readonly onResize: (changed: () => void) => void;
   } | null;
   readonly input: AsyncIterable<Uint8Array>;
   readonly onOutput: (stream: "stdout" | "stderr", data: Uint8Array) => void | Promise<void>;
-  /** Ends the program. */
+  /** Stops the command. */
   readonly signal: AbortSignal;
 };
 
 /**
- * The one way to talk to a cluster: knows a list of addresses, remembers who answered, tries the
- * others, and repeats what is safe to repeat (a submission with the same id, a cancel, a read) for
- * at most the request timeout.
+ * A connection to a cluster. It fails over between nodes, and retries the calls that are safe to
+ * retry until the request timeout. Unary calls are declared by feature in `calls/`.
  */
 export interface Client
   extends AccessCalls,
@@ -83,32 +82,32 @@ export interface Client
     ScheduleCalls,
     SecretCalls,
     TemplateCalls {
-  /** Answers once the job is over, however long that takes, or when `signal` aborts. */
+  /** Resolves when the job has finished, however long that takes, or when `signal` aborts. */
   waitJob(idOrPrefix: string, signal: AbortSignal): Answer<Job>;
   /**
-   * Any number of jobs, by their whole ids, as they end: without their specs. Ends when all are over or
-   * `signal` aborts, or with an error.
+   * Yields any number of jobs, given by full id, as they finish, without their specs. Ends when all
+   * have finished, when `signal` aborts, or with an error.
    */
   waitJobs(
     ids: readonly string[],
     signal: AbortSignal,
   ): AsyncIterable<Result<readonly Job[], NlError>>;
   /**
-   * The bytes of an attempt, in order, without gaps or repeats: goes on at the same offset through
-   * another node when one dies. Ends after the last chunk, or with an error.
+   * Streams an attempt's output in order, without gaps or duplicates, and resumes on another node
+   * after a failure. Ends after the last chunk, or with an error.
    */
   readOutput(
     request: Partial<ReadOutputRequest> & { readonly jobId: string },
     signal: AbortSignal,
   ): AsyncIterable<Result<OutputChunk, NlError>>;
-  /** The files that a job has left, each in its chunks. Ends after the last one, or with an error. */
+  /** Streams a job's artifacts in chunks. Ends after the last one, or with an error. */
   readArtifacts(
     request: ReadArtifactsRequest,
     signal: AbortSignal,
   ): AsyncIterable<Result<ArtifactPiece, NlError>>;
   /**
-   * A snapshot of everything that was acked before the call: first what it is, then its bytes. Ends
-   * after the last one, or with an error.
+   * Streams a snapshot of everything acknowledged before the call: first its metadata, then its
+   * bytes. Ends after the last chunk, or with an error.
    */
   saveSnapshot(signal: AbortSignal): AsyncIterable<Result<SavedPiece, NlError>>;
   watch(request: WatchOptions, onEvent: (event: WatchEvent) => void): Watching;
@@ -119,21 +118,21 @@ export type WatchOptions = {
   readonly jobs: boolean;
   readonly nodes: boolean;
   readonly status: boolean;
-  /** Empty = all jobs. */
+  /** Empty to watch all jobs. */
   readonly jobId: string;
   readonly finishedLimit: number;
-  /** True: every change comes as an event of its own as well. */
+  /** Also delivers each change as a separate event. */
   readonly events?: boolean;
-  /** True: an array is one row, and its elements are left out. */
+  /** Reports an array as one row and omits its elements. */
   readonly wholeArrays?: boolean;
   /** Only the elements of this array. */
   readonly array?: string;
 };
 
-/** A running watch. It reconnects to other nodes by itself, and resumes where it was. */
+/** A running watch. It reconnects to other nodes automatically and resumes where it left off. */
 export type Watching = {
   stop(): void;
-  /** Gives up the current connection and tries the next address now. */
+  /** Closes the current connection and tries the next address immediately. */
   reconnect(): void;
 };
 
@@ -144,14 +143,16 @@ export type WatchEvent =
       readonly address: string;
       readonly nodeId: string;
       readonly clusterName: string;
-      /** True: what was shown before still holds, deltas follow. False: a snapshot follows. */
+      /**
+       * True if the previous state is still valid and deltas follow; false if a snapshot follows.
+       */
       readonly resumed: boolean;
     }
   | {
       readonly kind: "snapshot";
       readonly jobs: readonly Job[];
       readonly nodes: readonly Node[];
-      /** The first frame of a snapshot replaces what was known. */
+      /** The first frame of a snapshot replaces the previous state. */
       readonly first: boolean;
       readonly done: boolean;
       readonly totalJobs: number;
@@ -168,5 +169,5 @@ export type WatchEvent =
   /** Round trip of the stream's own ping, in milliseconds. */
   | { readonly kind: "alive"; readonly roundTripMillis: number }
   | { readonly kind: "lost"; readonly reason: string; readonly retryInMillis: number }
-  /** Not allowed, or not the cluster this client belongs to: there is no point in trying again. */
+  /** Access was denied, or the node belongs to another cluster. The watch does not retry. */
   | { readonly kind: "refused"; readonly error: NlError };

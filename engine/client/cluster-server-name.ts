@@ -1,2 +1,2 @@
-/** Every node shows this name beside its own. */
+/** Every node's certificate contains this name in addition to its own. */
 export const CLUSTER_SERVER_NAME = "nl-cluster";

@@ -11,8 +11,8 @@ const GRANT = "urn:ietf:params:oauth:grant-type:device_code";
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Asks the issuer for a token by way of a browser on any machine (RFC 8628): `show` says where to go,
- * and which code to type there.
+ * Obtains a token with the OAuth device authorization flow (RFC 8628). `show` prints the URL to
+ * open and the code to enter.
  */
 export async function deviceToken(
   { issuer, audience: client_id }: LoginPlace,
@@ -28,13 +28,13 @@ export async function deviceToken(
     const begun = await ask(begin, signal, { client_id, scope: "openid profile email" });
     const { device_code, user_code, verification_uri: where } = begun;
     if (typeof device_code !== "string") return err(refused(issuer, begun));
-    show(`${cleanLine(`open ${where} and type ${user_code}`)}\n`);
+    show(`${cleanLine(`open ${where} and enter ${user_code}`)}\n`);
     return await poll(begun, async () =>
       ask(end, signal, { client_id, device_code, grant_type: GRANT }),
     );
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    return err(nlError("unreachable", `no answer of ${issuer}: ${why}`, "try again"));
+    return err(nlError("unreachable", `cannot reach ${issuer}: ${why}`, "try again"));
   }
 
   async function poll(begun: Fields, next: () => Promise<Fields>) {
@@ -61,9 +61,13 @@ async function ask(url: string, signal: AbortSignal, form?: Record<string, strin
 const noDevices = (issuer: string): NlError =>
   nlError(
     "refused",
-    `${issuer} has no login for programs without a browser`,
-    "get a token from it by its own means, then: nl login ADDRESS TOKEN-FILE",
+    `${issuer} does not support the device authorization flow`,
+    "get a token from the issuer another way, then run: nl login ADDRESS TOKEN-FILE",
   );
 
 const refused = (issuer: string, { error, error_description: why }: Fields): NlError =>
-  nlError("unauthenticated", `${issuer} says: ${why ?? error ?? "no token"}`, "log in again");
+  nlError(
+    "unauthenticated",
+    `${issuer} rejected the login: ${why ?? error ?? "no token"}`,
+    "log in again",
+  );

@@ -5,7 +5,7 @@ import type { NodeId, UnixMillis } from "../model/ids.ts";
 import { createAuthority, issueNodeCertificate } from "../security/certificates/certificates.ts";
 import { diagnoseDial } from "./diagnose-dial.ts";
 
-test("a certificate that is not valid yet is about a clock, not about files", async () => {
+test("reports a certificate that is not yet valid as a clock problem", async () => {
   const now = (Date.now() + 7 * 24 * 3_600_000) as UnixMillis;
   const authority = value(await createAuthority({ clusterId: "blue", now }));
   const made = { nodeId: "n1" as NodeId, addresses: [], now };
@@ -21,7 +21,7 @@ test("a certificate that is not valid yet is about a clock, not about files", as
 
   expect(error).toMatchObject({
     code: "refused",
-    message: expect.stringMatching(/not valid at \d{4}-.*, which this machine takes for the time/),
-    hint: expect.stringContaining("set the clock"),
+    message: expect.stringMatching(/not valid at \d{4}-.*, the current time on this machine/),
+    hint: expect.stringContaining("correct the clock"),
   });
 });

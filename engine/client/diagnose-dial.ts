@@ -4,16 +4,16 @@ import { unreachable } from "./call-error.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { outOfTime } from "./out-of-time.ts";
 
-/** PEM texts: who this client is, and whom it trusts. */
+/** The client's certificate and key, and the CA that it trusts, in PEM format. */
 export type Credentials = { readonly ca: string; readonly cert: string; readonly key: string };
 
 const LIMIT_MILLIS = 2_000;
-/** A handshake of somebody else has ended by then. */
+/** Long enough for another client's handshake to finish. */
 const TURNED_AWAY_MILLIS = 200;
 
 /**
- * Why no connection comes about: gRPC does not say whether nobody listens, or whether one side does
- * not accept the other's certificate. So the handshake is made once more, alone.
+ * Finds out why connecting fails by repeating the TLS handshake directly. gRPC does not distinguish
+ * a closed port from a rejected certificate.
  */
 export async function diagnoseDial(
   addresses: readonly string[],
@@ -25,20 +25,20 @@ export async function diagnoseDial(
   const others = faults.filter((fault) => fault.kind !== "refused");
   const closed = others.find(({ kind }) => kind === "turned-away");
   if (closed === undefined) return unreachable(addresses, others.at(-1)?.why ?? "");
-  const hint = "too many come at the same time, or there is no node behind that address";
+  const hint = "too many clients are connecting at once, or the address is not an nl node";
   return nlError("overloaded", closed.why, hint, TURNED_AWAY_MILLIS);
 }
 
 /**
- * `refused`: by the other side, or by us, because of a certificate. `turned-away`: somebody is there
- * and takes others: a node lets only so many make a connection at the same time.
+ * `refused`: one side rejected the other's certificate. `turned-away`: the node is running but has
+ * reached its limit of concurrent handshakes.
  */
 type Fault =
   | { readonly kind: "refused"; readonly error: NlError }
   | { readonly kind: "turned-away" | "no-answer"; readonly why: string };
 
 const distrust = (why: string): NlError =>
-  nlError("unauthenticated", why, "name files of this cluster with --ca-cert, --cert and --key");
+  nlError("unauthenticated", why, "specify this cluster's files with --ca-cert, --cert and --key");
 
 function dial(address: string, credentials: Credentials): Promise<Fault> {
   const colon = address.lastIndexOf(":");
@@ -58,23 +58,23 @@ function fateOf(socket: TLSSocket, address: string): Promise<Fault> {
   return new Promise((resolve) => {
     const noAnswer = (why: string) => resolve({ kind: "no-answer", why });
     const turnedAway = () =>
-      resolve({ kind: "turned-away", why: `${address} takes no new connections at the moment` });
-    const limit = setTimeout(() => noAnswer("it does not answer"), LIMIT_MILLIS);
+      resolve({ kind: "turned-away", why: `${address} is not accepting new connections` });
+    const limit = setTimeout(() => noAnswer("the connection timed out"), LIMIT_MILLIS);
     socket.once("close", () => clearTimeout(limit));
     socket.once("secureConnect", () => {
       isSecure = true;
     });
     socket.once("error", (error: NodeJS.ErrnoException) => {
-      // The system's own errors have a call that failed; those of TLS are about a certificate.
+      // System errors name the failed syscall; TLS errors are about a certificate.
       if (error.syscall !== undefined) return noAnswer(error.message);
       const why = `this client does not trust the certificate of ${address}: ${error.message}`;
       resolve({ kind: "refused", error: outOfTime(address, error) ?? distrust(why) });
     });
-    // The first thing a node says once it has accepted a client's certificate.
+    // A node sends data only after it has accepted the client's certificate.
     socket.once("data", turnedAway);
     socket.once("end", () => {
       if (!isSecure) return turnedAway();
-      const why = `${address} does not accept this client's certificate: made by another CA, or expired`;
+      const why = `${address} rejected this client's certificate: it has expired or was issued by another CA`;
       resolve({ kind: "refused", error: distrust(why) });
     });
   });

@@ -26,14 +26,14 @@ const accepting = (): FakeBehaviour & { readonly seen: unknown[] } => {
   };
 };
 
-/** A port where nobody listens. */
+/** A port with no listener. */
 async function deadAddress(): Promise<string> {
   const server = await servers.start({});
   await server.kill();
   return server.address;
 }
 
-/** Takes connections and never says a word, like a frozen process. */
+/** Accepts connections and never responds, like a frozen process. */
 function frozenAddress(): Promise<string> {
   const server = createServer((socket) => {
     socket.on("error", () => socket.destroy());
@@ -47,9 +47,9 @@ function frozenAddress(): Promise<string> {
   });
 }
 
-/** What waiting for a connection that never comes would take. */
+/** How long a connection attempt takes to time out. */
 const DIAL_MILLIS = 2_000;
-/** How long a caller allows who should be answered much sooner. */
+/** A generous timeout for calls that should finish much sooner. */
 const LONG_MILLIS = 60_000;
 
 async function until(reached: () => boolean): Promise<void> {
@@ -61,7 +61,7 @@ async function until(reached: () => boolean): Promise<void> {
 }
 
 describe("a call", () => {
-  test("passes over an address where nobody listens, at once and only once", async () => {
+  test("skips an address with no listener immediately and does not try it again", async () => {
     const good = await servers.start(accepting());
     const client = await servers.client([await deadAddress(), good.address]);
     const startedAt = performance.now();
@@ -73,7 +73,7 @@ describe("a call", () => {
     expect(performance.now() - startedAt).toBeLessThan(DIAL_MILLIS);
   });
 
-  test("passes over a frozen node", async () => {
+  test("skips a frozen node", async () => {
     const good = await servers.start(accepting());
     const client = await servers.client([await frozenAddress(), good.address]);
 
@@ -82,7 +82,7 @@ describe("a call", () => {
     expect(answer.ok).toBe(true);
   }, 60_000);
 
-  test("to nobody says soon where it looked, and what the connection said", async () => {
+  test("fails quickly with the addresses and the connection error if no node is reachable", async () => {
     const address = await deadAddress();
     const client = await servers.client([address], LONG_MILLIS);
     const startedAt = performance.now();
@@ -94,7 +94,7 @@ describe("a call", () => {
     expect(performance.now() - startedAt).toBeLessThan(LONG_MILLIS / 2);
   });
 
-  test("is made again where a node takes no more connections at the moment", async () => {
+  test("is retried while a node is not accepting new connections", async () => {
     const { address } = await servers.start(accepting());
     const port = Number(address.split(":")[1]);
     let turnedAway = 0;
@@ -118,7 +118,7 @@ describe("a call", () => {
     expect(await client.submitJob({ jobId, spec })).toMatchObject({ ok: true });
   });
 
-  test("to a node of another CA says that its certificate is not trusted", async () => {
+  test("to a node of another CA reports an untrusted certificate", async () => {
     const strangers = new FakeServers();
     const other = await strangers.start(accepting());
     const client = await servers.client([other.address]);
@@ -130,7 +130,7 @@ describe("a call", () => {
     expect(JSON.stringify(answer)).toMatch(/certificate/i);
   });
 
-  test("keeps the refusal as the cluster worded it", async () => {
+  test("returns the server's error unchanged", async () => {
     const refused = nlError("job_conflict", "job a exists", "take another id", 0);
     const node = await servers.start({ unary: () => refused });
     const client = await servers.client([node.address]);
@@ -138,7 +138,7 @@ describe("a call", () => {
     expect(await client.submitJob({ jobId, spec })).toEqual({ ok: false, error: refused });
   });
 
-  test("is repeated with the same id when the outcome is not known", async () => {
+  test("is retried with the same id when the outcome is unknown", async () => {
     const first = accepting();
     let isFirst = true;
     const behaviour: FakeBehaviour = {
@@ -159,7 +159,7 @@ describe("a call", () => {
     expect(first.seen[0]).toEqual(first.seen[1]);
   });
 
-  test("that is given up while the connection is made ends at once", async () => {
+  test("ends immediately if it is aborted while connecting", async () => {
     const node = await servers.start({ ...accepting(), readOutput: () => {} });
     const given = new AbortController();
     const client = await servers.client([node.address]);
@@ -172,7 +172,7 @@ describe("a call", () => {
     expect(await reading).toEqual([]);
   });
 
-  test("that is not safe to repeat is not repeated when the outcome is not known", async () => {
+  test("that is not idempotent is not retried when the outcome is unknown", async () => {
     let count = 0;
     const node = await servers.start({
       unary: () => {
@@ -188,7 +188,7 @@ describe("a call", () => {
     expect(count).toBe(1);
   });
 
-  test("that only reads never warns that it may still happen", async () => {
+  test("that is read-only never fails as indefinite", async () => {
     let passedMillis = 0;
     const clock = spyOn(performance, "now").mockImplementation(() => Date.now() + passedMillis);
     const unary = () => {
@@ -204,10 +204,10 @@ describe("a call", () => {
 
     expect(servers.delays).toEqual(["unreachable"]);
     expect(answer).toMatchObject({ ok: false, error: { code: "unreachable" } });
-    expect(JSON.stringify(answer)).toContain(`${stuck.address} did not answer in time`);
+    expect(JSON.stringify(answer)).toContain(`${stuck.address} did not respond in time`);
   });
 
-  test("waits a while for a leader, and gives up a full cluster soon", async () => {
+  test("waits for a leader, but fails quickly on an overloaded cluster", async () => {
     let left = 3;
     const leaderless = await servers.start({
       unary: () =>
@@ -226,7 +226,7 @@ describe("a call", () => {
     expect(performance.now() - startedAt).toBeLessThan(LONG_MILLIS / 2);
   });
 
-  test("does not say that nothing was done when an earlier try may have worked", async () => {
+  test("fails as indefinite if an earlier try may have succeeded", async () => {
     let tries = 0;
     const node = await servers.start({
       unary: () => nlError(++tries === 1 ? "indefinite" : "low_disk", "nothing was done"),
@@ -238,7 +238,7 @@ describe("a call", () => {
     expect(answer).toMatchObject({ ok: false, error: { code: "indefinite" } });
   });
 
-  test("is made elsewhere when a node refuses it for its full disk", async () => {
+  test("is retried on another node after a low-disk error", async () => {
     const full = await servers.start({ unary: () => nlError("low_disk", "3 MiB are free") });
     const good = await servers.start(accepting());
     const client = await servers.client([full.address, good.address]);
@@ -248,7 +248,7 @@ describe("a call", () => {
     expect(performance.now() - startedAt).toBeLessThan(DIAL_MILLIS);
   });
 
-  test("that only reads finds members that joined after all that it was given have left", async () => {
+  test("that is read-only finds new members after all configured nodes have left", async () => {
     const now = performance.now.bind(performance);
     let passedMillis = 0;
     const clock = spyOn(performance, "now").mockImplementation(() => now() + passedMillis);
@@ -277,7 +277,7 @@ describe("a call", () => {
     expect(answer.ok).toBe(true);
   });
 
-  test("ends with what is certain, not in doubt because its last try was cut short", async () => {
+  test("does not start a last try whose timeout would make the outcome unknown", async () => {
     const now = performance.now.bind(performance);
     let passedMillis = 0;
     const clock = spyOn(performance, "now").mockImplementation(() => now() + passedMillis);
@@ -296,7 +296,7 @@ describe("a call", () => {
     expect(answer).toMatchObject({ ok: false, error: { code: "no_leader" } });
   });
 
-  test("that waits for a job outlasts a time without a leader, as a submission does", async () => {
+  test("that waits for a job survives a leaderless period, like a submission", async () => {
     const now = performance.now.bind(performance);
     let passedMillis = 0;
     const clock = spyOn(performance, "now").mockImplementation(() => now() + passedMillis);
@@ -316,7 +316,7 @@ describe("a call", () => {
     expect(answer).toMatchObject({ ok: true, value: { state: "completed" } });
   });
 
-  test("that is made again says why when that lasts, once, and again the next time", async () => {
+  test("reports the cause of prolonged retries once per outage", async () => {
     const now = performance.now.bind(performance);
     let passedMillis = 0;
     const clock = spyOn(performance, "now").mockImplementation(() => now() + passedMillis);
@@ -339,7 +339,7 @@ describe("a call", () => {
     expect(servers.delays).toEqual(["no_leader", "no_leader"]);
   });
 
-  test("that waits for a job ends at once also when it is given up before it is sent", async () => {
+  test("that waits for a job ends immediately if it is aborted before it is sent", async () => {
     const node = await servers.start({ unary: () => null });
     const client = await servers.client([node.address]);
     const givenUp = new AbortController();
@@ -350,7 +350,7 @@ describe("a call", () => {
     expect(await waiting).toMatchObject({ ok: false, error: { code: "timed_out" } });
   });
 
-  test("and a stream of a closed client end at once, and open no connection again", async () => {
+  test("or stream on a closed client ends immediately without reconnecting", async () => {
     const node = accepting();
     const client = await servers.client([(await servers.start(node)).address]);
     const stream = client.submitStream();
@@ -365,7 +365,7 @@ describe("a call", () => {
     expect(node.seen).toEqual([]);
   });
 
-  test("goes to the leader once there is a connection, when a node says who leads", async () => {
+  test("follows a leader hint once the leader is connected", async () => {
     const leader = accepting();
     const leading = await servers.start(leader);
     let relayedCount = 0;
@@ -404,7 +404,7 @@ describe("a watch", () => {
     },
   });
 
-  test("resumes at its revision on a node that it was not even given", async () => {
+  test("resumes at its revision on a discovered node", async () => {
     const asked: WatchRequest[] = [];
     const other = await servers.start({
       watch: (call) => {
@@ -437,7 +437,7 @@ describe("a watch", () => {
     ]);
   });
 
-  test("leaves a node that falls silent", async () => {
+  test("switches away from a node that stops responding", async () => {
     const mute = await servers.start({ watch: (call) => call.write(hello("n1")) });
     const other = await servers.start({ watch: (call) => call.write(hello("n2")) });
     const client = await servers.client([mute.address, other.address]);
@@ -450,7 +450,7 @@ describe("a watch", () => {
     expect(events.some((event) => event.kind === "lost")).toBe(true);
   }, 60_000);
 
-  test("begins anew after a resync, and says so by a first snapshot frame", async () => {
+  test("restarts with a first snapshot frame after a resync", async () => {
     const node = await servers.start({
       watch: (call) => {
         call.write(hello("n1"));
@@ -472,7 +472,7 @@ describe("a watch", () => {
     ]);
   });
 
-  test("stops trying when it is told that it may not", async () => {
+  test("stops retrying when access is denied", async () => {
     const refused = nlError("forbidden", "not for you");
     const node = await servers.start({ watch: (call) => call.emit("error", statusOf(refused)) });
     const client = await servers.client([node.address]);

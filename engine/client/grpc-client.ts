@@ -22,20 +22,22 @@ import { UnaryCalls } from "./unary-calls.ts";
 import { RunningWatch } from "./watching.ts";
 
 export type ConnectOptions = PoolEvents & {
-  /** `host:port` of any nodes of one cluster; the others are found through them. */
+  /**
+   * `host:port` of one or more nodes of a cluster. The client discovers the others through them.
+   */
   readonly addresses: readonly string[];
   readonly credentials: Credentials;
-  /** How long a call is repeated where that is safe; at most 60 s are used. */
+  /** How long a call is retried, if that is safe. Capped at 60 s. */
   readonly requestTimeoutMillis: number;
 };
 
-/** A client with the means for bulk work. */
+/** A client that also supports bulk submission. */
 export interface GrpcClient extends Client {
-  /** Pipelined submissions over one stream; close it when all are answered. */
+  /** Pipelines submissions over one stream. Close it after all of them have resolved. */
   submitStream(): SubmitStream;
 }
 
-/** Connects lazily: the first call dials. */
+/** Connects lazily, on the first call. */
 export function connect(options: ConnectOptions): GrpcClient {
   const pool = new NodePool(options.addresses, options.credentials, options);
   const patienceMillis = options.requestTimeoutMillis;

@@ -7,7 +7,7 @@ type Known = Readonly<
   Record<string, { readonly after?: readonly string[]; readonly array?: string }>
 >;
 
-/** Names of jobs, as they were given, in the waves in which they run again. */
+/** The names of the given jobs, grouped into the waves in which they are rerun. */
 async function wavesOf(jobs: Known): Promise<readonly (readonly string[])[]> {
   const jobOf = (id: string): Job => {
     const { after = [], array = "" } = jobs[id] ?? {};
@@ -20,7 +20,7 @@ async function wavesOf(jobs: Known): Promise<readonly (readonly string[])[]> {
   return waves.map((wave) => wave.map(({ id }) => id));
 }
 
-test("a job comes after those of them that it waited for", async () => {
+test("orders a job after its dependencies", async () => {
   expect(
     await wavesOf({
       alarm: { after: ["merge"] },
@@ -31,7 +31,7 @@ test("a job comes after those of them that it waited for", async () => {
   ).toEqual([["other", "shards"], ["merge"], ["alarm"]]);
 });
 
-test("and after the elements of an array that it waited for", async () => {
+test("orders a job after the elements of an array that it depends on", async () => {
   expect(await wavesOf({ merge: { after: ["shards"] }, seventh: { array: "shards" } })).toEqual([
     ["seventh"],
     ["merge"],

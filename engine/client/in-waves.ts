@@ -1,13 +1,13 @@
 import type { Client, Job } from "./client.ts";
 
-/** A job to run again; null: only its id is known. */
+/** A job to rerun. `job` is null if only its id is known. */
 type Selected = { readonly id: string; readonly job: Job | null };
 
 const AT_ONCE = 128;
 
 /**
- * Jobs that run again, so that each comes after those of them that it waited for: it then waits for what
- * these do this time. As they were given otherwise.
+ * Groups the jobs to rerun into waves in dependency order, so that each rerun depends on the reruns
+ * of its dependencies. The input order is otherwise preserved.
  */
 export async function inWaves(
   client: Pick<Client, "getJob">,
@@ -16,7 +16,7 @@ export async function inWaves(
   if (selected.length < 2) return [selected];
   const known = await withJobs(client, selected);
   const byId = new Map(known.map((one) => [one.id, one]));
-  // Who waited for an array waits for each element that runs again alone.
+  // A job that depends on an array depends on each element that is rerun individually.
   const elements = Map.groupBy(known, ({ job }) => job?.array ?? "");
   const waves = new Map<string, number>();
   const waveOf = ({ id, job }: Selected): number => {
@@ -35,7 +35,9 @@ export async function inWaves(
   return [...ordered.keys()].sort((a, b) => a - b).map((wave) => ordered.get(wave) ?? []);
 }
 
-/** Of those that were given by their ids nothing is known yet; who is not found says so when asked. */
+/**
+ * Fetches the jobs that were given only by id. A missing job is reported later, by its rerun call.
+ */
 async function withJobs(
   client: Pick<Client, "getJob">,
   selected: readonly Selected[],

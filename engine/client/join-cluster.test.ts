@@ -30,7 +30,7 @@ describe("joining on a machine whose clock is wrong", () => {
   test.each([
     ["behind", 2],
     ["ahead", -4_000],
-  ])("says so when it is %s", async (_, daysLater) => {
+  ])("reports the clock when it is %s", async (_, daysLater) => {
     const now = (Date.now() + daysLater * DAY_MILLIS) as UnixMillis;
     const { address, fingerprint } = await member(now);
 
@@ -39,14 +39,14 @@ describe("joining on a machine whose clock is wrong", () => {
     expect(joined).toMatchObject({
       ok: false,
       error: {
-        message: expect.stringMatching(/certificate .* not valid at \d{4}-.*, which this machine/),
+        message: expect.stringMatching(/certificate .* not valid at \d{4}-.*, the current time/),
         hint: expect.stringContaining("clock"),
       },
     });
   });
 });
 
-test("a member that dies in the middle of its answer is not waited for", async () => {
+test("fails without waiting if the member dies in the middle of its response", async () => {
   const { address, fingerprint } = await member(Date.now() as UnixMillis, (response) => {
     response.writeHead(200, { "content-length": 1_000 });
     response.write("{", () => response.socket?.destroy());
@@ -63,29 +63,32 @@ test("a member that dies in the middle of its answer is not waited for", async (
 test.each([
   ["the CA of another", (theirs: string) => theirs],
   ["it beside an own one", (theirs: string, own: string) => theirs + own],
-])("who shows %s is told no secret, whatever the environment says", async (_, shown) => {
-  const own = await member(Date.now() as UnixMillis);
-  let heard = "";
-  const impostor = await member(
-    Date.now() as UnixMillis,
-    (response) => {
-      response.req.on("data", (bytes: Buffer) => {
-        heard += bytes;
-      });
-      response.req.on("end", () => response.end("{}"));
-    },
-    (caPem) => shown(own.caPem, caPem),
-  );
-  process.env[ANY_CERTIFICATE] = "0";
+])(
+  "never sends the secret to a server that presents %s, regardless of the environment",
+  async (_, shown) => {
+    const own = await member(Date.now() as UnixMillis);
+    let heard = "";
+    const impostor = await member(
+      Date.now() as UnixMillis,
+      (response) => {
+        response.req.on("data", (bytes: Buffer) => {
+          heard += bytes;
+        });
+        response.req.on("end", () => response.end("{}"));
+      },
+      (caPem) => shown(own.caPem, caPem),
+    );
+    process.env[ANY_CERTIFICATE] = "0";
 
-  const joined = await joinCluster(impostor.address, own.fingerprint, WISH);
-  delete process.env[ANY_CERTIFICATE];
+    const joined = await joinCluster(impostor.address, own.fingerprint, WISH);
+    delete process.env[ANY_CERTIFICATE];
 
-  expect(joined.ok).toBe(false);
-  expect(heard).toBe("");
-});
+    expect(joined.ok).toBe(false);
+    expect(heard).toBe("");
+  },
+);
 
-/** What a member shows to who joins, made at another time. */
+/** A member's certificate, issued at a different time. */
 async function member(
   now: UnixMillis,
   join?: (response: ServerResponse) => void,

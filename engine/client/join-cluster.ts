@@ -5,7 +5,7 @@ import { type Answered, callHttps } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { outOfTime } from "./out-of-time.ts";
 
-/** What a node sends to join; its private key stays where it is. */
+/** A node's request to join. The private key never leaves the node. */
 export type JoinWish = {
   readonly tokenId: string;
   readonly secret: string;
@@ -29,13 +29,13 @@ export type Joined = {
   readonly caPem: string;
   /** Servers only. */
   readonly caKeyPem?: string;
-  /** Of the cluster, for a node that only works; an older member does not say them. */
+  /** The servers that a worker node connects to. Older members omit them. */
   readonly servers?: readonly { readonly nodeId: string; readonly rpcAddress: string }[];
 };
 
 /**
- * Asks a member to let this node in. The secret is sent only to who shows a certificate of the very
- * CA that the token names: the CA's certificate is fetched first, and compared.
+ * Joins the cluster through a member. The CA certificate is fetched and checked against the token's
+ * fingerprint first, so the secret is sent only to a server with a certificate from that CA.
  */
 export async function joinCluster(
   address: string,
@@ -49,8 +49,8 @@ export async function joinCluster(
     return err(
       nlError(
         "unauthenticated",
-        `${address} belongs to another cluster than the token: nothing was sent to it`,
-        "check the address; the token names its cluster by the fingerprint of the CA",
+        `${address} belongs to a different cluster than the token, so the token was not sent`,
+        "check the address; the token identifies its cluster by the CA fingerprint",
       ),
     );
   }
@@ -76,8 +76,8 @@ async function call(address: string, asked: Call): Promise<Result<Answered, NlEr
 }
 
 /**
- * The one that the fingerprint names; null: it is not there. Nothing else of the text may be trusted:
- * whoever answers can add an authority of their own.
+ * The CA certificate with this fingerprint, or null. The rest of the text is untrusted, because the
+ * server could have added a CA of its own.
  */
 export const certificateWith = (fingerprint: string, pem: string): string | null =>
   pem
@@ -88,7 +88,7 @@ export function fingerprintOf(caPem: string): string {
   try {
     return createHash("sha256").update(new X509Certificate(caPem).raw).digest("base64url");
   } catch {
-    return ""; // Whatever answers there is no member.
+    return ""; // The server is not a cluster member.
   }
 }
 
@@ -111,21 +111,29 @@ function isJoined(answer: Readonly<Record<string, unknown>>): answer is Joined {
 export function refusalOf(answer: Readonly<Record<string, unknown>>): NlError {
   const { code, message, hint } = answer;
   if (typeof code !== "string" || typeof message !== "string") {
-    return nlError("refused", "the cluster did not let this node in", "nl cluster status there");
+    return nlError(
+      "refused",
+      "the cluster rejected the join request",
+      "run nl cluster status on a member",
+    );
   }
   return fromFailure({ code, message, hint: String(hint ?? ""), retryAfterMillis: 0 });
 }
 
 const strange = (address: string): NlError =>
-  nlError("refused", `${address} gave an answer that this nl does not understand`, "same version?");
+  nlError(
+    "refused",
+    `${address} sent an unexpected response`,
+    "check that it runs the same version of nl",
+  );
 
 function notReached(address: string, cause: NodeJS.ErrnoException): NlError {
   const wrongClock = outOfTime(address, cause);
   if (wrongClock !== null) return wrongClock;
-  const why = cause.code === "ECONNREFUSED" ? "nobody listens there" : cause.message;
+  const why = cause.code === "ECONNREFUSED" ? "connection refused" : cause.message;
   return nlError(
     "unreachable",
     `cannot join at ${address}: ${why}`,
-    "name the web address of a running member (its gRPC port plus ten, as a rule) with --addr",
+    "set --addr to the HTTPS address of a running member (by default its gRPC port plus 10)",
   );
 }

@@ -4,7 +4,7 @@ import { type Answered, callHttps, type Trust } from "./call-https.ts";
 import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { certificateWith, fingerprintOf, parseAnswer, refusalOf } from "./join-cluster.ts";
 
-/** Where the users of a cluster say who they are. */
+/** The identity provider that authenticates a cluster's users. */
 export type LoginPlace = { readonly issuer: string; readonly audience: string };
 
 export type LoggedIn = {
@@ -18,8 +18,8 @@ export type LoggedIn = {
 };
 
 /**
- * How to believe the node at this address: by a certificate that this machine's authorities vouch for,
- * or by the fingerprint of the cluster's own.
+ * Decides how to verify the node at this address: with the system's trusted CAs, or with the
+ * fingerprint of the cluster's CA.
  */
 export async function trustNode(
   address: string,
@@ -35,14 +35,14 @@ export async function trustNode(
   const ca = fingerprint === null ? null : certificateWith(fingerprint, answer.value.text);
   if (ca !== null) return ok({ ...unseen, rejectUnauthorized: true, ca });
   const found = fingerprintOf(answer.value.text);
-  if (found === "") return err(notReached(address, new Error("no node of nl answers")));
+  if (found === "") return err(notReached(address, new Error("the server is not an nl node")));
   return err(
     nlError(
       "unauthenticated",
       fingerprint === null
-        ? `nobody vouches for ${address}: the fingerprint of its authority is ${found}`
-        : `${address} is another cluster: the fingerprint of its authority is ${found}`,
-      "compare it with what nl certs show says to an administrator, then give it: --fingerprint",
+        ? `the certificate of ${address} is not trusted: its CA fingerprint is ${found}`
+        : `${address} belongs to a different cluster: its CA fingerprint is ${found}`,
+      "ask an administrator to confirm it with nl certs show, then pass it with --fingerprint",
     ),
   );
 }
@@ -55,11 +55,13 @@ export async function loginPlace(
   if (!answer.ok) return err(notReached(address, answer.error));
   const { issuer, audience } = parseAnswer(answer.value.text);
   if (typeof issuer === "string" && typeof audience === "string") return ok({ issuer, audience });
-  const sentence = `${address} knows no issuer to log in at`;
-  return err(nlError("refused", sentence, "an administrator makes certificates: nl certs issue"));
+  const sentence = `${address} has no identity provider configured`;
+  return err(
+    nlError("refused", sentence, "ask an administrator for a certificate: nl certs issue"),
+  );
 }
 
-/** Exchanges an issuer's token for a certificate that this node's cluster has made for the key. */
+/** Exchanges an identity provider's token for a certificate that the cluster issues for the key. */
 export async function logIn(
   address: string,
   wish: { readonly trust: Trust; readonly token: string; readonly requestPem: string },
@@ -78,12 +80,12 @@ function loggedIn({ status, text }: Answered, address: string): Result<LoggedIn,
   const texts = [certificatePem, caPem, user, role].filter((one) => typeof one === "string");
   const isWhole = texts.length === 4 && typeof expiresAt === "number" && Array.isArray(addresses);
   if (isWhole) return ok(answer as LoggedIn);
-  return err(nlError("refused", `${address} gave an answer that this nl does not understand`));
+  return err(nlError("refused", `${address} sent an unexpected response`));
 }
 
 const notReached = (address: string, cause: Error): NlError =>
   nlError(
     "unreachable",
     `cannot log in at ${address}: ${cause.message}`,
-    "name the HTTPS address of a running node: its gRPC port plus ten, as a rule",
+    "specify the HTTPS address of a running node (by default its gRPC port plus 10)",
   );

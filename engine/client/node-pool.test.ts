@@ -7,7 +7,7 @@ import { FakeServers } from "./testing/fake-server.ts";
 const servers = new FakeServers();
 afterEach(() => servers.stop());
 
-/** Takes connections and says nothing. */
+/** Accepts connections and never responds. */
 async function startSilent() {
   const sockets: Socket[] = [];
   const server = createServer((socket) => sockets.push(socket));
@@ -22,7 +22,7 @@ async function startSilent() {
 
 const value = ListMembersResponse.fromPartial({});
 
-test("an address that is cut off leaves the others their share of the time", async () => {
+test("an unreachable address does not use up the other addresses' share of the timeout", async () => {
   const silent = await startSilent();
   const well = [
     await servers.start({ unary: () => ({ value }) }),
@@ -39,8 +39,8 @@ test("an address that is cut off leaves the others their share of the time", asy
   expect(listed).toMatchObject({ ok: true });
 });
 
-describe("a leader that has just become known", () => {
-  test("is not asked while there is no connection and another node passes the calls on", async () => {
+describe("a newly discovered leader", () => {
+  test("is not called until it is connected, while another node forwards the calls", async () => {
     const leader = await startSilent();
     const relay = await servers.start({ unary: () => ({ value }) });
     const pool = new NodePool([relay.address], await servers.credentials());
@@ -54,7 +54,7 @@ describe("a leader that has just become known", () => {
     expect(asked).toEqual([relay.address, relay.address]);
   });
 
-  test("is not dialled by everybody at the same time", async () => {
+  test("is not dialled by all clients at once", async () => {
     const leader = await startSilent();
     let hint: { readonly leader?: string } = {};
     const relay = await servers.start({ unary: () => ({ value, ...hint }) });
@@ -73,7 +73,7 @@ describe("a leader that has just become known", () => {
     expect(dialled).toBeLessThan(clients.length);
   });
 
-  test("is given up when it hangs up, and not dialled again at the next hint", async () => {
+  test("is dropped when it closes the connection, and not redialled on the next hint", async () => {
     const leader = await startSilent();
     const relay = await servers.start({ unary: () => ({ value, leader: leader.address }) });
     const client = await servers.client([relay.address]);
@@ -87,7 +87,7 @@ describe("a leader that has just become known", () => {
     leader.stop();
 
     expect(answers.filter(({ ok }) => ok)).toHaveLength(20);
-    // Where a call takes a second, its connection may be tried anew before anybody has seen its end.
+    // On a slow machine gRPC may redial before the pool has noticed the closed connection.
     expect(dialled).toBeLessThan(answers.length / 2);
     expect(servers.leaders).toEqual([leader.address]);
   });

@@ -12,21 +12,21 @@ import { CLUSTER_SERVER_NAME } from "./cluster-server-name.ts";
 import { type Credentials, diagnoseDial } from "./diagnose-dial.ts";
 
 const ADDRESSES_MAX = 256;
-/** Addresses that are asked once more why they cannot be reached. */
+/** How many addresses are probed to diagnose a connection failure. */
 const DIAGNOSED_MAX = 5;
-/** Whoever waits for longer is told what for: a new leader is there before, as a rule. */
+/** A longer delay is reported through `onDelay`. An election usually finishes sooner. */
 const DELAY_MILLIS = 2_000;
-/** From the first SYN to a TLS session; a node that needs longer is passed over. */
+/** Timeout for the TCP and TLS handshakes. A slower node is skipped. */
 const DIAL_MILLIS = 2_000;
 const DIAL_MILLIS_MIN = 250;
 /**
- * When leadership moves, every client wants a connection to the new leader, which has better things
- * to do than so many handshakes: they come within this time, and calls go through other nodes.
+ * After a leader change, clients spread their handshakes over this period so that they do not
+ * overload the new leader. Other nodes forward their calls meanwhile.
  */
 const MOVE_MILLIS = 1_000;
-/** An address that just failed is not preferred again for so long, even when it leads. */
+/** How long a failed address is not preferred, even if it is the leader. */
 const SHUN_MILLIS = 10_000;
-/** A node that is silent for so long with a call under way is about to be deposed if it leads. */
+/** A leader that is silent for this long during a call is about to be replaced. */
 const KEEPALIVE_MILLIS = 500;
 const KEEPALIVE_TIMEOUT_MILLIS = 1_000;
 const RECEIVE_BYTES_MAX = 16 * 1024 * 1024;
@@ -34,7 +34,7 @@ const RECEIVE_BYTES_MAX = 16 * 1024 * 1024;
 const OPTIONS: ClientOptions = {
   "grpc.ssl_target_name_override": CLUSTER_SERVER_NAME,
   "grpc.default_authority": CLUSTER_SERVER_NAME,
-  // A frozen node is noticed after at most the sum of the two.
+  // A frozen node is detected within the sum of these two values.
   "grpc.keepalive_time_ms": KEEPALIVE_MILLIS,
   "grpc.keepalive_timeout_ms": KEEPALIVE_TIMEOUT_MILLIS,
   "grpc.max_receive_message_length": RECEIVE_BYTES_MAX,
@@ -42,15 +42,15 @@ const OPTIONS: ClientOptions = {
   ...DIRECT_CHANNEL,
 };
 
-/** What a client says besides its answers. */
+/** Callbacks for events other than call results. */
 export type PoolEvents = {
-  /** A node that leads, and was not the first to be asked: who remembers it saves itself a hop. */
+  /** Reports a leader other than the first node tried. Caching it saves a hop next time. */
   readonly onLeader?: (address: string) => void;
-  /** Calls wait, and are made again, because of this. Told once until one of them is answered. */
+  /** Reports why calls are being retried. Called at most once until a call succeeds. */
   readonly onDelay?: (why: NlError) => void;
 };
 
-/** The addresses of a cluster, one channel each, and which of them to ask next. */
+/** A cluster's addresses, with one channel each, and the choice of which to call next. */
 export class NodePool {
   readonly #credentials: Credentials;
   readonly #channelCredentials: ChannelCredentials;
@@ -60,13 +60,13 @@ export class NodePool {
   readonly #events: PoolEvents;
   #isDelayTold = false;
   #current = 0;
-  /** Answered last, while there is no connection yet to `current`, which leads. */
+  /** The node that responded last. Used until the leader, `current`, is connected. */
   #known: string | null = null;
   #dialAt = 0;
   #hasConnected = false;
   #isClosed = false;
 
-  /** Throws when a key does not belong to its certificate, or a text is none of the two. */
+  /** Throws if the key does not match the certificate, or if either is not valid PEM. */
   constructor(addresses: readonly string[], credentials: Credentials, events: PoolEvents = {}) {
     assert(addresses.length > 0, "a client knows at least one address");
     this.#addresses = [...new Set(addresses)].slice(0, ADDRESSES_MAX);
@@ -81,15 +81,15 @@ export class NodePool {
     return this.#addresses;
   }
 
-  /** The node to ask: the leader if known, else who answered last. */
+  /** The leader if it is known, otherwise the node that responded last. */
   get current(): string {
     return this.#addresses[this.#current] ?? "";
   }
 
   /**
-   * The node to ask when any would pass the call on: `current` once there is a connection to it,
-   * until then the one that is known. So no call waits for a handshake, nor for a leader that
-   * cannot be reached from here.
+   * The node for a call that any server can forward: `current` once it is connected, and the
+   * previous node until then. Calls therefore never wait for a handshake or for an unreachable
+   * leader.
    */
   nearest(): string {
     const known = this.#known;
@@ -103,7 +103,7 @@ export class NodePool {
     return this.#known ?? this.current;
   }
 
-  /** True once any node has answered the handshake. */
+  /** True once a handshake with any node has succeeded. */
   get hasConnected(): boolean {
     return this.#hasConnected;
   }
@@ -118,14 +118,14 @@ export class NodePool {
     return this.#addresses[(at + 1) % this.#addresses.length] ?? "";
   }
 
-  /** Asks another node from now on, unless that was done already. */
+  /** Switches to the next address, unless another call has already done so. */
   moveOn(from: string): void {
     this.#failedAt.set(from, performance.now());
     if (this.#known === from) this.#known = null;
     if (this.current === from) this.#current = (this.#current + 1) % this.#addresses.length;
   }
 
-  /** Remembers who leads, so that calls need no hop. */
+  /** Records the leader, so that calls need not be forwarded. */
   prefer(address: string): void {
     if (address === this.current) return;
     const failedAt = this.#failedAt.get(address);
@@ -141,7 +141,7 @@ export class NodePool {
     this.#events.onLeader?.(address);
   }
 
-  /** A call that began at `startedAt` is made again. */
+  /** Records that a call that started at `startedAt` is being retried. */
   repeats(why: NlError, startedAt: number): void {
     if (this.#isDelayTold || performance.now() - startedAt < DELAY_MILLIS) return;
     this.#isDelayTold = true;
@@ -152,7 +152,7 @@ export class NodePool {
     this.#isDelayTold = false;
   }
 
-  /** Members that this client was not given. */
+  /** Adds the addresses of discovered members. */
   learn(addresses: readonly string[]): void {
     for (const address of addresses) {
       if (this.#addresses.length >= ADDRESSES_MAX) return;
@@ -161,11 +161,12 @@ export class NodePool {
   }
 
   /**
-   * A channel that is connected, at once when it was; undefined when it cannot be. Of the time that
-   * is left each address gets its share: one that is cut off must not take that of the others.
+   * Returns a connected channel (synchronously if there is one), or undefined if connecting fails.
+   * Each address gets a share of the remaining time, so that an unreachable one cannot use all of
+   * it.
    */
   connected(address: string, leftMillis = Infinity): Client | Promise<Client | undefined> {
-    // Whoever was in the middle of a pause would open a connection that nobody closes.
+    // A call that was backing off during `close` would otherwise leak a connection.
     if (this.#isClosed) return Promise.resolve(undefined);
     const client = this.#clientOf(address);
     if (stateOf(client) === connectivityState.READY) return client;
@@ -173,7 +174,7 @@ export class NodePool {
     return this.#dial(address, client, Math.min(share, DIAL_MILLIS));
   }
 
-  /** Why nobody can be reached, when that is so. */
+  /** Explains why no node can be reached. */
   diagnose(): Promise<NlError> {
     return diagnoseDial(this.#addresses.slice(0, DIAGNOSED_MAX), this.#credentials);
   }
@@ -194,7 +195,9 @@ export class NodePool {
     return undefined;
   }
 
-  /** The leader cannot be reached from here: `known` passes the calls on. */
+  /**
+   * Falls back to `known`, which forwards calls, when the leader is unreachable from this client.
+   */
   #giveUp(leader: Client, known: string): void {
     this.#failedAt.set(this.current, performance.now());
     this.#forget(this.current, leader);
@@ -202,7 +205,9 @@ export class NodePool {
     this.#known = null;
   }
 
-  /** A fresh channel dials at once next time, instead of waiting for its backoff. */
+  /**
+   * Drops the channel, because a new one dials immediately instead of waiting for gRPC's backoff.
+   */
   #forget(address: string, client: Client): void {
     if (this.#clients.get(address) !== client) return;
     this.#clients.delete(address);
@@ -219,7 +224,7 @@ export class NodePool {
   }
 }
 
-/** Dials when nobody did. */
+/** Returns the state of the channel, and starts connecting if it is idle. */
 const stateOf = (client: Client): connectivityState =>
   client.getChannel().getConnectivityState(true);
 

@@ -6,7 +6,7 @@ import { jobId } from "./testing/submission.ts";
 const servers = new FakeServers();
 afterEach(() => servers.stop());
 
-test("a file is asked of each node until one has room on its disk", async () => {
+test("tries each node until one has enough disk space", async () => {
   const asked: string[] = [];
   const full = (name: string) =>
     servers.start({

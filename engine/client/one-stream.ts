@@ -7,7 +7,7 @@ import { cancelWith } from "./cancel-with.ts";
 import type { NodePool } from "./node-pool.ts";
 import { pause } from "./pause.ts";
 
-/** Nobody has begun to answer for so long: given up. */
+/** Timeout for the first chunk. */
 const TIMEOUT_MILLIS = 15_000;
 const RETRY_MILLIS = 300;
 
@@ -22,8 +22,8 @@ export type StreamCall<Req, Res> = {
 };
 
 /**
- * The chunks of a file from whichever node answers first. Once it has begun it ends with that node:
- * another one's may be another file.
+ * Streams a file from the first node that responds. It does not fail over after the first chunk,
+ * because another node may have a different file.
  */
 export async function* oneStream<Req, Res>(
   pool: NodePool,
@@ -37,7 +37,7 @@ export async function* oneStream<Req, Res>(
     const { hasBegun, failure } = yield* wellRead(readOnce(pool, address, call));
     if (failure === null || signal.aborted) return;
     if (failure.code === "low_disk") full.add(address);
-    // A full disk is one node's: the others are asked as well, each once.
+    // A full disk affects only one node, so try each of the others once.
     const isElsewhere = full.has(address) && !full.has(pool.after(address));
     if (hasBegun || !(isElsewhere || mayPass(failure)) || performance.now() > giveUpAt) {
       return yield err(finalError(pool, address, { hasBegun, failure }));
@@ -47,7 +47,7 @@ export async function* oneStream<Req, Res>(
   }
 }
 
-/** Passes the chunks on; answers how it ended. */
+/** Yields the chunks and returns how the stream ended. */
 async function* wellRead<T>(
   reading: AsyncGenerator<T, NlError | null>,
 ): AsyncGenerator<
@@ -94,5 +94,9 @@ function finalError(
 ): NlError {
   if (!hasBegun) return pool.hasConnected ? failure : unreachable(pool.addresses, "");
   if (failure.code !== "indefinite") return failure;
-  return nlError("unreachable", `the connection to ${address} broke in the middle`, "try again");
+  return nlError(
+    "unreachable",
+    `the connection to ${address} was lost in the middle of the transfer`,
+    "try again",
+  );
 }

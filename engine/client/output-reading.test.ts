@@ -24,7 +24,7 @@ describe("output", () => {
     written: [],
   });
 
-  test("goes on at the same offset through another node, without gaps or repeats", async () => {
+  test("resumes at the same offset on another node, without gaps or duplicates", async () => {
     const asked: ReadOutputRequest[] = [];
     const breaking = await servers.start({
       readOutput: (call) => {
@@ -52,7 +52,7 @@ describe("output", () => {
     expect(asked[1]).toMatchObject({ attempt: 1, offset: 8, tailBytes: 0 });
   });
 
-  test("is read through a living node when the first addresses are dead", async () => {
+  test("is read through a running node when the first addresses are unreachable", async () => {
     const dead = [await servers.start({}), await servers.start({})];
     for (const node of dead) await node.kill();
     const living = await servers.start({
@@ -68,7 +68,7 @@ describe("output", () => {
     expect(chunks).toMatchObject([{ ok: true, value: { data: Buffer.from("here") } }]);
   });
 
-  test("is waited for as long as other calls are, when the cluster goes away", async () => {
+  test("is retried for as long as other calls when the cluster becomes unreachable", async () => {
     const node = await servers.start({
       readOutput: (call) => call.write(chunk(0, "one "), () => void node.kill()),
     });
@@ -79,7 +79,7 @@ describe("output", () => {
     expect(chunks.at(-1)).toMatchObject({ ok: false, error: { code: "unreachable" } });
   });
 
-  test("of a job that was silent for longer than any patience goes on elsewhere", async () => {
+  test("resumes on another node after the job was silent for longer than the timeout", async () => {
     const SILENCE_MILLIS = 2_600;
     const breaking = await servers.start({
       readOutput: () => setTimeout(() => void breaking.kill(), SILENCE_MILLIS),
@@ -98,7 +98,7 @@ describe("output", () => {
     expect(first).toMatchObject({ ok: true, value: { data: Buffer.from("at last") } });
   }, 60_000);
 
-  test("that is given up while the client connects is not followed", async () => {
+  test("is not followed if the read is aborted while connecting", async () => {
     const node = await servers.start({ readOutput: () => {} });
     const client = await servers.client([node.address]);
     const givenUp = new AbortController();
@@ -126,7 +126,7 @@ describe("output", () => {
     expect(chunks).toMatchObject([{ ok: true, value: { data: Buffer.from("here") } }]);
   });
 
-  test("ends with the cluster's own words when it refuses", async () => {
+  test("ends with the server's error when the read is rejected", async () => {
     const refused = nlError("not_found", "no such job");
     const node = await servers.start({
       readOutput: (call) => call.emit("error", statusOf(refused)),

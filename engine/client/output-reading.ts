@@ -12,25 +12,25 @@ import type { NodePool } from "./node-pool.ts";
 import { pause } from "./pause.ts";
 import { HEARD_MILLIS } from "./unary-calls.ts";
 
-/** The node that holds the output is away: it may be restarting. */
+/** How long to wait for the node that holds the output, which may be restarting. */
 const SOURCE_TIMEOUT_MILLIS = 10_000;
 const RETRY_MILLIS = 300;
 
 export type Reading = {
   readonly signal: AbortSignal;
   /**
-   * Without a chunk for so long, through all nodes: given up. As long as other calls are repeated,
-   * so that who waits for a job does not lose its output before the job.
+   * How long to retry without receiving a chunk. Matches the request timeout, so that reading a
+   * job's output does not fail before waiting for the job does.
    */
   readonly patienceMillis: number;
 };
 
-/** What to ask for next, when the reading last came further, and how many nodes failed it. */
+/** The next request, the time of the last progress, and the number of failed tries. */
 type Cursor = { readonly next: ReadOutputRequest; progressAt: number; failures: number };
 
 /**
- * The bytes of an attempt in order, without gaps or repeats, through whichever node answers. When
- * a connection breaks the reading goes on at the same offset through another one.
+ * Streams an attempt's output in order, without gaps or duplicates. If a connection is lost,
+ * reading resumes at the same offset on another node.
  */
 export async function* readOutput(
   pool: NodePool,
@@ -54,20 +54,22 @@ export async function* readOutput(
   }
 }
 
-/** Each address was tried and nobody was ever there: waiting would not help. */
+/** Every address was tried and none ever connected, so retrying would not help. */
 const neverConnected = (pool: NodePool, { failures }: Cursor): boolean =>
   !pool.hasConnected && failures >= pool.addresses.length;
 
-/** Milliseconds without progress after which this failure is the last one. */
+/** How many milliseconds without progress make this failure final. */
 function patienceWith({ error, told }: CallError, follows: boolean, millis: number): number {
   if (!isSourceAway({ error, told })) return mayPass(error) ? millis : 0;
   return follows ? SOURCE_TIMEOUT_MILLIS : 0;
 }
 
-/** The node that was asked is well, and another one would have to say the same. */
+/** The called node is healthy but cannot reach the output, so another node would fail too. */
 const isSourceAway = ({ error, told }: CallError): boolean => told && error.code === "unreachable";
 
-/** One stream. Moves the cursor; returns null after the last chunk, else why the stream ended. */
+/**
+ * Reads one stream and advances the cursor. Returns null after the last chunk, otherwise the error.
+ */
 async function* readOnce(
   pool: NodePool,
   address: string,
@@ -95,7 +97,7 @@ async function* readOnce(
   } catch (error) {
     const failure = callError(error as ServiceError, address);
     const now = performance.now();
-    // A job may be silent for hours: until its node left, that was no waiting in vain.
+    // A job may be silent for hours, so time spent connected does not count toward the timeout.
     if (hasNodeLeft(failure) && now - openedAt > HEARD_MILLIS) cursor.progressAt = now;
     return failure;
   } finally {
@@ -104,13 +106,13 @@ async function* readOnce(
   }
 }
 
-/** It was the node that ended the stream, not an answer about the output. */
+/** The stream ended because of the node, not because of the requested output. */
 const hasNodeLeft = ({ error, told }: CallError): boolean => !told || error.code === "draining";
 
 const saysMore = ({ complete, skippedBytes, skippedCause }: OutputChunk): boolean =>
   complete || skippedBytes > 0 || skippedCause !== "";
 
-/** Chunks from the cursor on; what an earlier stream delivered already is cut off. */
+/** Trims the bytes that an earlier stream has already delivered. */
 async function* fresh(
   stream: ClientReadableStream<OutputChunk>,
   cursor: ReadOutputRequest,

@@ -3,7 +3,9 @@ import { backoffMillis } from "../lib/backoff.ts";
 const BASE_MILLIS = 50;
 const MAX_MILLIS = 1_000;
 
-/** Between two rounds over all addresses: full jitter, so that clients do not come back as one. */
+/**
+ * Backoff between rounds over all addresses, with full jitter so that clients do not retry in step.
+ */
 export const roundPause = (round: number): number =>
   backoffMillis({
     attempt: round,

@@ -8,19 +8,22 @@ import { specToMessage } from "../model/wire/spec-message.ts";
 import type { Submission } from "./client.ts";
 
 /**
- * A submission is encoded once, whatever carries it and however often it is repeated: alone, in a
- * batch (`SubmitJobsRequest`) or on a stream (`SubmitStreamRequest`), which hold it as field bytes.
+ * Encodes a submission once for all retries. The same bytes are sent alone or embedded in a batch
+ * (`SubmitJobsRequest`) or a stream message (`SubmitStreamRequest`).
  */
 export function submissionBytes({ jobId, spec }: Submission): Result<Uint8Array, NlError> {
   try {
     return ok(SubmitJobRequest.encode({ jobId, spec: specToMessage(withDefaults(spec)) }).finish());
   } catch (error) {
-    // A number that no message can carry: negative, broken, too large.
-    return err(nlError("invalid_spec", `the spec cannot be sent: ${String(error)}`));
+    // The encoder throws on a number that is negative, fractional or too large.
+    return err(nlError("invalid_spec", `cannot encode the spec: ${String(error)}`));
   }
 }
 
-/** Above 1 only `SUBMIT_NEWER` may carry it: other calls reach servers that would drop fields. */
+/**
+ * The spec's feature level. Above 1 it needs `SUBMIT_NEWER`, because older servers accept the other
+ * calls and drop unknown fields.
+ */
 export const levelOf = ({ spec }: Submission): number => levelOfSpec(withDefaults(spec));
 
 const JOBS_IN_BATCH = 10;

@@ -8,7 +8,7 @@ const servers = new FakeServers();
 afterEach(() => servers.stop());
 
 describe("a batch", () => {
-  test("calls a job indefinite to the end when one of its tries was", async () => {
+  test("reports a job as indefinite if any of its tries was", async () => {
     let round = 0;
     const node = await servers.start({
       unary: () => {
@@ -24,7 +24,7 @@ describe("a batch", () => {
     expect(answer).toMatchObject({ ok: true, value: [{ failure: { code: "indefinite" } }] });
   });
 
-  test("calls a job indefinite also when the whole call was, the first time", async () => {
+  test("reports a job as indefinite if the whole first call was", async () => {
     let tries = 0;
     const node = await servers.start({
       unary: () => {
@@ -41,7 +41,7 @@ describe("a batch", () => {
     expect(answer).toMatchObject({ ok: true, value: [{ failure: { code: "indefinite" } }] });
   });
 
-  test("keeps what its first calls achieved when a later one fails", async () => {
+  test("keeps the outcomes of earlier calls when a later one fails", async () => {
     let round = 0;
     const failure = nlError("no_leader", "not now");
     const other = "bbbbbbbbbbbb" as JobId;

@@ -7,26 +7,26 @@ import { pause } from "./pause.ts";
 import { levelOf, SUBMIT_JOBS, SUBMIT_NEWER, submissionBytes } from "./submission-bytes.ts";
 import type { Traits, UnaryCalls } from "./unary-calls.ts";
 
-/** Well below the 4 MiB of a batch. */
+/** Well below the server's 4 MiB limit for a batch. */
 const BATCH_BYTES_MAX = 2 * 1024 * 1024;
 const BATCH_JOBS_MAX = 10_000;
 const JOB_FRAME_BYTES = 8;
-/** Rounds for jobs that were refused without effect, or whose fate is not known. */
+/** Retry rounds for jobs that were rejected without effect or whose outcome is unknown. */
 const ROUNDS_MAX = 10;
 const ROUND_PAUSE_MILLIS = 200;
 
-/** A job of the whole, with its place among the outcomes. */
+/** One submission and its position in the list of outcomes. */
 type Slot = {
   readonly position: number;
   readonly jobId: string;
   readonly bytes: Uint8Array;
   /** The feature level that its spec needs. */
   readonly level: number;
-  /** Why it may have happened although its last outcome is a failure. */
+  /** Set if an earlier try may have succeeded, even though the last one failed. */
   doubt: NlError | null;
 };
 
-/** Any number of submissions in as many calls as it takes; outcomes in the same order. */
+/** Submits any number of jobs in as many calls as needed. Outcomes are in input order. */
 export async function submitBatches(
   calls: UnaryCalls,
   submissions: readonly Submission[],
@@ -60,7 +60,7 @@ function send(calls: UnaryCalls, batch: readonly Slot[], traits: Partial<Traits>
     : calls.call(SUBMIT_NEWER, { jobs, level }, traits);
 }
 
-/** A job that one of its tries left open stays open until one succeeds. */
+/** A job with an indefinite try stays indefinite until a try succeeds. */
 function settle(slot: Slot, outcome: SubmitOutcome): SubmitOutcome {
   if (outcome.failure === undefined) return outcome;
   const error = outcomeError(outcome.failure);
@@ -68,12 +68,15 @@ function settle(slot: Slot, outcome: SubmitOutcome): SubmitOutcome {
   return { ...outcome, failure: withDoubt(slot.doubt, error) };
 }
 
-/** The first call failed: so did the whole. A later one: what was achieved before is told. */
+/**
+ * If the first call failed, fails as a whole. Otherwise returns the outcomes so far, and failures
+ * for the rest.
+ */
 function giveUp(
   error: NlError,
   work: {
     readonly slots: readonly Slot[];
-    /** What the failed call carried. */
+    /** The jobs in the failed call. */
     readonly batch: readonly Slot[];
     readonly outcomes: SubmitOutcome[];
   },
@@ -103,25 +106,28 @@ function encodeAll(submissions: readonly Submission[]): Result<readonly Slot[], 
   return ok(slots);
 }
 
-/** Repeating such a job with its id is safe, and may end otherwise. */
+/** Whether a retry with the same id could succeed. */
 const isOpen = (outcome: SubmitOutcome | undefined): boolean =>
   outcome?.failure !== undefined && mayPass(outcomeError(outcome.failure));
 
-/** Specs of different levels go apart: an older cluster refuses only those that it does not know. */
+/**
+ * Batches each feature level separately, so that an older cluster rejects only the specs that it
+ * does not support.
+ */
 function cut(slots: readonly Slot[]): readonly (readonly Slot[])[] {
   const batches: Slot[][] = [];
   let batch: Slot[] = [];
-  let room = 0;
+  let freeBytes = 0;
   for (const slot of slots) {
     const bytes = slot.bytes.length + JOB_FRAME_BYTES;
     const isOther = batch[0] !== undefined && batch[0].level !== slot.level;
-    if (isOther || bytes > room || batch.length >= BATCH_JOBS_MAX) {
+    if (isOther || bytes > freeBytes || batch.length >= BATCH_JOBS_MAX) {
       batch = [];
       batches.push(batch);
-      room = BATCH_BYTES_MAX;
+      freeBytes = BATCH_BYTES_MAX;
     }
     batch.push(slot);
-    room -= bytes;
+    freeBytes -= bytes;
   }
   return batches;
 }

@@ -8,7 +8,7 @@ const servers = new FakeServers();
 afterEach(() => servers.stop());
 
 describe("a submit stream", () => {
-  test("sends what was not answered through another node when it breaks", async () => {
+  test("resends unacknowledged submissions to another node when it breaks", async () => {
     const seen: string[] = [];
     const breaking = await servers.start({
       submitStream: (call) => {
@@ -42,7 +42,7 @@ describe("a submit stream", () => {
     expect(seen).toEqual([`first ${jobId}`, `other ${jobId}`]);
   });
 
-  test("does not say that nothing happened when a submission was on its way", async () => {
+  test("reports a submission that was in flight as indefinite", async () => {
     const arrived = Promise.withResolvers<void>();
     const node = await servers.start({
       submitStream: (call) => call.on("data", () => arrived.resolve()),
@@ -57,7 +57,7 @@ describe("a submit stream", () => {
     expect(await open).toMatchObject({ ok: false, error: { code: "indefinite" } });
   });
 
-  test("repeats what a leader refuses for its full disk: it hands over", async () => {
+  test("retries after a low-disk error, because the leader then steps down", async () => {
     let tries = 0;
     const node = await servers.start({
       submitStream: (call) => {
@@ -78,7 +78,7 @@ describe("a submit stream", () => {
     expect(tries).toBe(2);
   });
 
-  test("remembers that an earlier try may have worked", async () => {
+  test("remembers that an earlier try may have succeeded", async () => {
     const repeated = Promise.withResolvers<void>();
     let count = 0;
     const node = await servers.start({
@@ -102,7 +102,7 @@ describe("a submit stream", () => {
     expect(await open).toMatchObject({ ok: false, error: { code: "indefinite" } });
   });
 
-  test("waits as long as a full cluster asks for before it repeats what was refused", async () => {
+  test("honours the retry delay of an overloaded cluster", async () => {
     let asked = 0;
     const arrived = Promise.withResolvers<void>();
     const node = await servers.start({
@@ -127,7 +127,7 @@ describe("a submit stream", () => {
     expect(asked).toBe(1);
   });
 
-  test("answers what is open when it is closed", async () => {
+  test("resolves pending submissions when it is closed", async () => {
     const node = await servers.start({ submitStream: (call) => call.on("data", () => {}) });
     const client = await servers.client([node.address]);
     const stream = client.submitStream();

@@ -9,22 +9,22 @@ import { pause, roundPause } from "./pause.ts";
 import { levelOf, SUBMIT_STREAM, submissionBytes } from "./submission-bytes.ts";
 import { FULL_MILLIS_MAX } from "./unary-calls.ts";
 
-/** Submissions that this side holds, answered or not: more of them are refused at once. */
+/** Maximum submissions that the client holds. Further ones are rejected immediately. */
 const HELD_MAX = 100_000;
-/** Of one message: below the 256 KiB that a call may have. */
+/** Limits of one message, which must stay below the server's 256 KiB. */
 const MESSAGE_JOBS_MAX = 256;
 const MESSAGE_BYTES_MAX = 96 * 1024;
-/** Jobs sent and not answered. */
+/** Maximum jobs in flight. */
 const IN_FLIGHT_MAX = 8_192;
-/** A submission is given up when it was not answered for so long, over all nodes. */
+/** Timeout for one submission, across all nodes. */
 const GIVE_UP_MILLIS = 60_000;
-/** Before a refused submission is repeated, when the cluster advises nothing. */
+/** Minimum delay before a rejected submission is retried. */
 const REFUSED_MILLIS_MIN = 50;
 
 type Held = {
   readonly bytes: Uint8Array;
   readonly heldAt: number;
-  /** Why it may have happened although no answer says so. */
+  /** Set if an earlier try may have succeeded without a response. */
   doubt: NlError | null;
   readonly answer: (result: Result<SubmitOutcome, NlError>) => void;
 };
@@ -35,9 +35,9 @@ type Stream = ClientDuplexStream<
 >;
 
 /**
- * Many submissions over one stream, pipelined. What is handed over within one turn travels in one
- * message. When the stream breaks, whatever was not answered goes over another node: that is safe,
- * because a submission is known by its id.
+ * Pipelines submissions over one stream. Those made in the same event-loop turn share a message. If
+ * the stream breaks, unacknowledged submissions are resent to another node, which is safe because
+ * submitting is idempotent by job id.
  */
 export class SubmitStream {
   readonly #pool: NodePool;
@@ -47,7 +47,7 @@ export class SubmitStream {
   #isConnecting = false;
   #isTurnDue = false;
   #isBlocked = false;
-  /** Nothing is sent meanwhile: the cluster asked for patience, or could not be reached. */
+  /** Sending pauses while the cluster is overloaded or unreachable. */
   #isResting = false;
   #isClosed = false;
   #inFlight = 0;
@@ -58,7 +58,7 @@ export class SubmitStream {
     this.#pool = pool;
   }
 
-  /** Resolves with the job's own outcome, also when that is a refusal; bounded by 60 s. */
+  /** Resolves with the job's outcome, including a rejection, within 60 s. */
   submit(submission: Submission): Promise<Result<SubmitOutcome, NlError>> {
     if (this.#isClosed) return Promise.resolve(err(closed()));
     if (this.#queue.length + this.#inFlight >= HELD_MAX) return Promise.resolve(err(tooMany()));
@@ -72,7 +72,7 @@ export class SubmitStream {
     });
   }
 
-  /** Gives up what is not answered. Await the submissions first. */
+  /** Fails all pending submissions, so await them first. */
   close(): void {
     this.#isClosed = true;
     this.#stream?.cancel();
@@ -83,7 +83,7 @@ export class SubmitStream {
     this.#queue = [];
   }
 
-  /** Everything that was sent and not answered: it may have happened. */
+  /** Takes the submissions in flight, which may have taken effect. */
   #takeSent(): readonly Held[] {
     const sent = [...this.#sent.values()].flat();
     this.#sent.clear();
@@ -148,7 +148,7 @@ export class SubmitStream {
       this.#onBroken(address, error);
     };
     stream.on("error", (failure: ServiceError) => end(callError(failure, address).error));
-    stream.on("end", () => end(unreachable([address], "it ended the stream")));
+    stream.on("end", () => end(unreachable([address], "the node closed the stream")));
     this.#turn();
   }
 
@@ -169,13 +169,13 @@ export class SubmitStream {
     });
   }
 
-  /** Refusals that had no effect, or may have had one, are repeated with the same id. */
+  /** Retries with the same id after an error that had no effect or an unknown one. */
   #settle(held: Held, outcome: SubmitOutcome | undefined): void {
     const failure = outcome?.failure;
     const error = failure === undefined ? null : outcomeError(failure);
     const heldMillis = performance.now() - held.heldAt;
     const isLate = heldMillis >= GIVE_UP_MILLIS;
-    // Who leads with a full disk hands over.
+    // A leader with a full disk transfers its leadership.
     const isFull = error?.code === "low_disk" && heldMillis < FULL_MILLIS_MAX;
     if (error?.code === "indefinite") held.doubt = error;
     if (outcome === undefined) held.answer(err(interrupted()));
@@ -184,11 +184,14 @@ export class SubmitStream {
     else held.answer(ok({ ...outcome, failure: withDoubt(held.doubt, error) }));
   }
 
-  /** Who refused it would do so again at once, and a full cluster by one more entry of its log. */
+  /**
+   * Backs off, because an immediate retry would be rejected again and could add a log entry to a
+   * full cluster.
+   */
   #repeat(held: Held, error: NlError): void {
     this.#queue.push(held);
     if (error.code === "indefinite") return;
-    // It advises when there may be room again, and another leader is there sooner.
+    // Ignore the delay of a low-disk error: a new leader is elected before space is freed.
     const advisedMillis = error.code === "low_disk" ? 0 : error.retryAfterMillis;
     const advised = Math.max(advisedMillis, REFUSED_MILLIS_MIN);
     this.#rest(advised * (0.5 + Math.random()));
@@ -203,7 +206,7 @@ export class SubmitStream {
     });
   }
 
-  /** Everything that was not answered waits for the next stream. */
+  /** Queues the unacknowledged submissions for the next stream. */
   #onBroken(address: string, error: NlError): void {
     this.#pool.moveOn(address);
     const unanswered = this.#takeSent();
@@ -238,20 +241,24 @@ function takeMessage(queue: readonly Held[], from: number): readonly Held[] {
 const interrupted = (): NlError =>
   nlError(
     "indefinite",
-    "the stream ended before the answer: it may still happen",
-    "ask by id, or repeat it with the same id: that is safe",
+    "the stream ended before the response arrived: it may still take effect",
+    "look it up by id, or retry with the same id, which is safe",
   );
 
-const closed = (): NlError => nlError("unreachable", "this client was closed", "open another one");
+const closed = (): NlError => nlError("unreachable", "the client is closed", "create a new client");
 
-/** A server that is older would drop them without a word. */
+/** An older server would silently drop the newer fields. */
 const newerField = (): NlError =>
-  nlError("invalid_spec", "a stream takes no spec with newer fields", "use submitJobs for it");
+  nlError(
+    "invalid_spec",
+    "a submit stream does not support specs with newer fields",
+    "use submitJobs instead",
+  );
 
 const tooMany = (): NlError =>
   nlError(
     "overloaded",
-    `${HELD_MAX} submissions wait for an answer`,
+    `${HELD_MAX} submissions are already pending`,
     "await some of them first",
     50,
   );

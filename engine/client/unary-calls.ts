@@ -16,39 +16,46 @@ import { cancelWith } from "./cancel-with.ts";
 import type { NodePool } from "./node-pool.ts";
 import { pause, roundPause } from "./pause.ts";
 
-/** Ids are remembered longer than any client repeats them. */
+/**
+ * Shorter than the time for which the cluster remembers ids, so a retry cannot create a duplicate.
+ */
 const RETRY_MILLIS_MAX = 60_000;
 /**
- * A cluster without room is not helped by patience: the caller is told soon. Until then a node that
- * is only low on disk itself has given leadership away.
+ * Retrying does not help a cluster that is at capacity, so fail soon. This is still long enough for
+ * a leader that is low on disk to transfer its leadership.
  */
 export const FULL_MILLIS_MAX = 2_000;
 const FULL: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["overloaded", "low_disk"]);
-/** Who only reads hears of no newcomer: so often the members are asked for. */
+/**
+ * How often the member list is refreshed. Reads carry no leader hints, so they discover no new
+ * nodes.
+ */
 const POLL_MILLIS = 30_000;
-/** Many processes that start together have all made their connections by then. */
+/** Long enough for many clients that start together to finish connecting. */
 const CROWD_MILLIS_MAX = 10_000;
 const CROWD_PAUSE_MILLIS = 500;
-/** A read is worth less patience than a write that must not be lost, or than a wait for a job. */
+/** Without a leader, a plain read fails sooner than a write or a wait for a job. */
 const READ_LEADERLESS_MILLIS_MAX = 10_000;
-/** Longer than a commit may take (5 s), shorter than anybody's patience with a frozen node. */
+/** Longer than the commit timeout (5 s), but short enough to move on from a frozen node. */
 const TRY_MILLIS_MAX = 7_000;
-/** A call that lasted so long had a living node: a silent one is noticed before. */
+/**
+ * A call that lasted this long reached a live node, because keepalives detect a frozen one sooner.
+ */
 export const HEARD_MILLIS = 2_500;
-/** Says who leads, in the trailer of a call that needed a hop. */
+/** The trailer that carries the leader's address when a call was forwarded. */
 const LEADER_TRAILER = "nl-leader";
 
 export type { Rpc };
 
 export type Traits = {
-  /** `read`, `write` (idempotent by its id) or `once`: never repeated when it may have happened. */
+  /** `read`, `write` (idempotent) or `once` (never retried if it may have taken effect). */
   readonly kind: "read" | "write" | "once";
-  /** Of one try; 0 = the usual. */
+  /** Timeout of one try; 0 for the default. */
   readonly tryMillis: number;
   readonly signal: AbortSignal | null;
-  /** True: made thousands of times at once, of a method that the leader answers. */
+  /** Batch this call with others to the same method. Only for methods that run on the leader. */
   readonly isOneOfMany?: boolean;
-  /** Told when a try of a write was left open, also if a later one is answered. */
+  /** Called when the outcome of a write's try is unknown, even if a later try succeeds. */
   readonly onDoubt?: (doubt: NlError) => void;
 };
 
@@ -60,23 +67,25 @@ export const ONCE: Traits = { kind: "once", tryMillis: 0, signal: null };
 
 const TRAITS_BY_RETRY = { safe: READ, idempotent: WRITE, never: ONCE };
 
-/** One call with all its tries. `doubt`: a write whose outcome one of them left open. */
-type Effort = {
+/**
+ * The state of one call across its tries. `doubt` is the error of a try whose outcome is unknown.
+ */
+type CallState = {
   readonly traits: Traits;
   startedAt: number;
   tries: number;
   doubt: NlError | null;
   /** How long the last try took. */
   lastedMillis: number;
-  /** Nodes are there, and take no more connections at the moment. */
+  /** The nodes are running but are not accepting new connections. */
   isCrowded: boolean;
 };
 
-/** Calls with one answer, repeated on other nodes for as long as that is safe and useful. */
+/** Makes unary calls, and retries them on other nodes while that is safe and may succeed. */
 export class UnaryCalls {
   readonly #pool: NodePool;
   readonly #timeoutMillis: number;
-  #lookedAt = performance.now();
+  #refreshedAt = performance.now();
   readonly #together = new CallsTogether();
 
   constructor(pool: NodePool, requestTimeoutMillis: number) {
@@ -94,7 +103,7 @@ export class UnaryCalls {
     const traits = { ...TRAITS_BY_RETRY[retry], ...overrides };
     const bytes = encode(rpc, request);
     if (!bytes.ok) return bytes;
-    const effort: Effort = {
+    const state: CallState = {
       traits,
       startedAt: performance.now(),
       tries: 0,
@@ -105,52 +114,58 @@ export class UnaryCalls {
     for (;;) {
       const address = this.#pool.nearest();
       const triedAt = performance.now();
-      const left = this.#timeoutMillis - (triedAt - effort.startedAt);
+      const left = this.#timeoutMillis - (triedAt - state.startedAt);
       const answer = await this.#tryOnce(rpc, bytes.value, { traits, address, left });
       if (answer.ok) {
         this.#pool.answered();
-        this.#lookAround();
+        this.#refreshMembers();
         return answer;
       }
-      count(effort, answer.error, performance.now() - triedAt);
-      const final = await this.#prepareNext(answer, address, effort);
+      count(state, answer.error, performance.now() - triedAt);
+      const final = await this.#prepareNext(answer, address, state);
       if (final === null) continue;
-      return err(withDoubt(effort.doubt, asMeant(final, traits, address)));
+      return err(withDoubt(state.doubt, forCaller(final, traits, address)));
     }
   }
 
-  /** Learns of nodes that have joined: one day they may be all that is left. */
-  #lookAround(): void {
+  /** Discovers new members, which may eventually replace all the configured ones. */
+  #refreshMembers(): void {
     const now = performance.now();
-    if (now - this.#lookedAt < POLL_MILLIS) return;
-    this.#lookedAt = now;
+    if (now - this.#refreshedAt < POLL_MILLIS) return;
+    this.#refreshedAt = now;
     void this.call(ClusterService.getStatus, {}).then((status) => {
       if (!status.ok) return;
       this.#pool.learn(status.value.peers.map(({ address }) => address).filter(Boolean));
     });
   }
 
-  /** Null when the call is to be made again, after whatever pause is due. */
-  async #prepareNext(failure: CallError, address: string, effort: Effort): Promise<NlError | null> {
-    const { traits, tries } = effort;
+  /** Returns the final error, or backs off and returns null if the call should be retried. */
+  async #prepareNext(
+    failure: CallError,
+    address: string,
+    state: CallState,
+  ): Promise<NlError | null> {
+    const { traits, tries } = state;
     if (traits.signal?.aborted === true) return stopped();
-    if (!this.#mayRepeat(failure, effort)) return this.#explained(failure);
-    this.#pool.repeats(asMeant(failure.error, traits, address), effort.startedAt);
+    if (!this.#mayRetry(failure, state)) return this.#diagnose(failure);
+    this.#pool.repeats(forCaller(failure.error, traits, address), state.startedAt);
     if (failure.error.code !== "overloaded") this.#pool.moveOn(address);
-    if (this.#neverConnected(tries)) return this.#standInLine(failure, effort);
-    await this.#breathe(failure.error, tries, traits.signal);
+    if (this.#neverConnected(tries)) return this.#waitToConnect(failure, state);
+    await this.#backOff(failure.error, tries, traits.signal);
     return null;
   }
 
-  /** Null after a pause, when nobody was reached only because too many come at the same time. */
-  async #standInLine(failure: CallError, effort: Effort): Promise<NlError | null> {
-    const isPatient = performance.now() - effort.startedAt < CROWD_MILLIS_MAX;
-    if (!effort.isCrowded || !isPatient) {
-      const why = await this.#explained(failure);
-      effort.isCrowded = why.code === "overloaded";
-      if (!effort.isCrowded || !isPatient) return why;
+  /**
+   * Backs off and returns null if connecting failed only because too many clients are connecting.
+   */
+  async #waitToConnect(failure: CallError, state: CallState): Promise<NlError | null> {
+    const hasTime = performance.now() - state.startedAt < CROWD_MILLIS_MAX;
+    if (!state.isCrowded || !hasTime) {
+      const why = await this.#diagnose(failure);
+      state.isCrowded = why.code === "overloaded";
+      if (!state.isCrowded || !hasTime) return why;
     }
-    await pause(CROWD_PAUSE_MILLIS * effort.tries * Math.random(), effort.traits.signal);
+    await pause(CROWD_PAUSE_MILLIS * state.tries * Math.random(), state.traits.signal);
     return null;
   }
 
@@ -210,32 +225,32 @@ export class UnaryCalls {
     });
   }
 
-  #mayRepeat({ error }: CallError, { traits, startedAt, lastedMillis }: Effort): boolean {
+  #mayRetry({ error }: CallError, { traits, startedAt, lastedMillis }: CallState): boolean {
     const spentMillis = performance.now() - startedAt;
-    // A node waits a while for a leader before it says that there is none. Cut short, the same
-    // question would end in doubt about what is certain now: that nothing has happened.
+    // A node waits for a leader before it returns `no_leader`. A retry that timed out during that
+    // wait would turn a definite failure into an unknown outcome.
     const neededMillis = error.code === "no_leader" ? lastedMillis : 0;
     if (this.#pool.isClosed || spentMillis + neededMillis >= this.#timeoutMillis) return false;
     if (FULL.has(error.code) && spentMillis >= FULL_MILLIS_MAX) return false;
     if (error.code === "low_disk") return true;
     if (traits.kind === "once") return hadNoEffect(error);
     const isLeaderless = error.code === "no_leader" && spentMillis >= READ_LEADERLESS_MILLIS_MAX;
-    if (traits.kind === "read" && !mayLast(traits) && isLeaderless) return false;
+    if (traits.kind === "read" && !isLongPoll(traits) && isLeaderless) return false;
     return mayPass(error);
   }
 
-  /** Each address was tried and nobody was ever there: waiting would not help. */
+  /** Every address was tried and none ever connected, so retrying would not help. */
   #neverConnected(tries: number): boolean {
     return !this.#pool.hasConnected && tries >= this.#pool.addresses.length;
   }
 
-  async #explained({ error, told }: CallError): Promise<NlError> {
+  async #diagnose({ error, told }: CallError): Promise<NlError> {
     if (told || error.code !== "unreachable" || this.#pool.isClosed) return error;
     return this.#pool.diagnose();
   }
 
-  /** The other addresses are tried at once; after each round there is a pause that grows. */
-  #breathe(error: NlError, tries: number, signal: AbortSignal | null): Promise<void> {
+  /** Tries the other addresses immediately, with exponential backoff between rounds. */
+  #backOff(error: NlError, tries: number, signal: AbortSignal | null): Promise<void> {
     if (error.code === "overloaded") {
       const advised = Math.max(error.retryAfterMillis, 1);
       return pause(advised * (0.5 + Math.random()), signal);
@@ -246,39 +261,39 @@ export class UnaryCalls {
   }
 }
 
-function count(effort: Effort, error: NlError, lastedMillis: number): void {
-  effort.tries += 1;
-  effort.lastedMillis = lastedMillis;
-  if (error.code === "indefinite" && effort.traits.kind === "write") {
-    effort.doubt = error;
-    effort.traits.onDoubt?.(error);
+function count(state: CallState, error: NlError, lastedMillis: number): void {
+  state.tries += 1;
+  state.lastedMillis = lastedMillis;
+  if (error.code === "indefinite" && state.traits.kind === "write") {
+    state.doubt = error;
+    state.traits.onDoubt?.(error);
   }
-  // A read that may last was heard and waited on: patience begins anew.
-  const isWait = effort.traits.kind === "read" && mayLast(effort.traits);
-  if (isWait && lastedMillis > HEARD_MILLIS) effort.startedAt = performance.now();
+  // A long poll that reached a live node restarts the timeout.
+  const isWait = state.traits.kind === "read" && isLongPoll(state.traits);
+  if (isWait && lastedMillis > HEARD_MILLIS) state.startedAt = performance.now();
 }
 
-const mayLast = ({ tryMillis }: Traits): boolean => tryMillis > TRY_MILLIS_MAX;
+const isLongPoll = ({ tryMillis }: Traits): boolean => tryMillis > TRY_MILLIS_MAX;
 
-/** Nothing can come of a read that nobody waits for any more. */
-function asMeant(error: NlError, { kind }: Traits, address: string): NlError {
+/** A read has no effect, so its timeout is reported as `unreachable` instead of `indefinite`. */
+function forCaller(error: NlError, { kind }: Traits, address: string): NlError {
   if (kind !== "read" || error.code !== "indefinite") return error;
   return nlError(
     "unreachable",
-    `${address} did not answer in time`,
-    "a majority of the servers must be up and reach each other: nl status",
+    `${address} did not respond in time`,
+    "a majority of the servers must be running and able to reach each other: nl status",
   );
 }
 
-const stopped = (): NlError => nlError("timed_out", "the wait was given up", "ask again");
+const stopped = (): NlError => nlError("timed_out", "the request was aborted", "try again");
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-/** Once for all tries. The codec throws at a number that no message can carry. */
+/** Encodes the request once for all tries. The encoder throws on an out-of-range number. */
 function encode<Req, Res>(rpc: Rpc<Req, Res>, request: Req): Result<Buffer, NlError> {
   try {
     return ok(rpc.requestSerialize(request));
   } catch (error) {
-    return err(nlError("invalid_argument", `the request cannot be sent: ${String(error)}`));
+    return err(nlError("invalid_argument", `cannot encode the request: ${String(error)}`));
   }
 }

@@ -8,11 +8,13 @@ import type { WatchEvent, Watching, WatchOptions } from "./client.ts";
 import type { NodePool } from "./node-pool.ts";
 import { pause, roundPause } from "./pause.ts";
 
-/** The server pings once a second: silence for this long is a frozen node or a dead network. */
+/**
+ * The server pings once a second, so this much silence means a frozen node or a network failure.
+ */
 const SILENCE_MILLIS = 3_500;
 const PROBE_MILLIS = 2_000;
 
-/** Trying again, or elsewhere, would be answered the same. */
+/** Errors that a retry on any node would return again. */
 const FINAL: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "unauthenticated",
   "forbidden",
@@ -29,7 +31,7 @@ type Ended =
   | { readonly kind: "lost"; readonly reason: string }
   | { readonly kind: "refused"; readonly event: WatchEvent };
 
-/** A watch that outlives the nodes it is attached to. */
+/** A watch that reconnects to another node when its node fails. */
 export class RunningWatch implements Watching {
   readonly #pool: NodePool;
   readonly #options: WatchOptions;
@@ -37,7 +39,7 @@ export class RunningWatch implements Watching {
   #address: string;
   #revision = "";
   #isStopped = false;
-  /** Ends the present connection or pause. */
+  /** Interrupts the current connection or backoff. */
   #interrupt = new AbortController();
   #failures = 0;
   #isFirstFrame = true;
@@ -58,7 +60,7 @@ export class RunningWatch implements Watching {
     this.#interrupt.abort();
   }
 
-  /** Goes on until it is stopped or refused. */
+  /** Runs until it is stopped or rejected. */
   async run(): Promise<void> {
     while (!this.#isStopped && !this.#pool.isClosed) {
       this.#interrupt = new AbortController();
@@ -90,7 +92,7 @@ export class RunningWatch implements Watching {
     }
     const stream = this.#open(channel);
     return new Promise((resolve) => {
-      let silence = setTimeout(() => finish(lost("the node fell silent")), SILENCE_MILLIS);
+      let silence = setTimeout(() => finish(lost("the node stopped responding")), SILENCE_MILLIS);
       const finish = (ended: Ended): void => {
         clearTimeout(silence);
         interrupt.removeEventListener("abort", onInterrupt);
@@ -102,7 +104,7 @@ export class RunningWatch implements Watching {
       interrupt.addEventListener("abort", onInterrupt);
       stream.on("data", (frame: WatchFrame) => {
         clearTimeout(silence);
-        silence = setTimeout(() => finish(lost("the node fell silent")), SILENCE_MILLIS);
+        silence = setTimeout(() => finish(lost("the node stopped responding")), SILENCE_MILLIS);
         this.#onFrame(frame, channel);
       });
       stream.on("error", (failure: ServiceError) => finish(this.#endOf(failure)));
@@ -128,7 +130,7 @@ export class RunningWatch implements Watching {
     if (told && FINAL.has(error.code)) {
       return { kind: "refused", event: { kind: "refused", error } };
     }
-    return lost(told ? error.message : `the connection to ${this.#address} broke`);
+    return lost(told ? error.message : `the connection to ${this.#address} was lost`);
   }
 
   #onFrame({ kind, revision }: WatchFrame, channel: Channel): void {
@@ -155,7 +157,7 @@ export class RunningWatch implements Watching {
         this.#emit({ kind: "status", status: kind.value });
         break;
       case "resync":
-        // What is known may be wrong from here on: nothing to resume from before the snapshot.
+        // The client's state may now be stale, so it cannot resume until a new snapshot arrives.
         this.#revision = "";
         this.#isFirstFrame = true;
         break;
@@ -168,7 +170,7 @@ export class RunningWatch implements Watching {
     if (revision !== "") this.#revision = revision;
   }
 
-  /** A round trip on the connection that carries the watch. */
+  /** Measures a round trip on the watch's connection. */
   #measure(channel: Channel): void {
     const sentAt = performance.now();
     const { path, requestSerialize, responseDeserialize } = ClusterService.getStatus;

@@ -59,7 +59,7 @@ describe("a token that does not let in: one sentence, an exit code, and nothing 
     const foreign = [id, secret, print.replace(/^./, (first) => (first === "A" ? "B" : "A"))];
     const [code, sentence] = await refusedWith(foreign.join("."));
     expect(code).toBe(6);
-    expect(sentence).toContain("belongs to another cluster than the token");
+    expect(sentence).toContain("belongs to a different cluster than the token");
   });
 });
 

@@ -68,7 +68,7 @@ describe("this client at an old cluster", () => {
     ]);
 
     expect({ code, stdout }).toEqual({ code: 125, stdout: "" });
-    expect(stderr).toMatch(/^error: \S+ runs an older nl that does not know this call\nhint: /);
+    expect(stderr).toMatch(/^error: \S+ runs an older nl that does not support this call\nhint: /);
   });
 
   test.skipIf(isMissing("tmux"))("shows it live", async () => {

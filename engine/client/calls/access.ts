@@ -12,25 +12,25 @@ import type { Answer } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
 export type AccessCalls = {
-  /** Empty: for who asks, with their own role. `lifetimeMillis` 0: 12 hours. */
+  /** An empty `user` or `role` defaults to the caller's. A `lifetimeMillis` of 0 means 12 hours. */
   createToken(request: {
     readonly user: string;
     readonly role: string;
     readonly lifetimeMillis: number;
     readonly note?: string;
   }): Answer<CreateTokenResponse>;
-  /** Where a browser is let in, once. */
+  /** Creates a single-use login link for a browser. */
   createLogin(): Answer<CreateLoginResponse>;
   whoAmI(): Answer<WhoAmIResponse>;
   issueCertificate(request: IssueCertificateRequest): Answer<IssueCertificateResponse>;
-  /** For who asks, by the certificate that they show. */
+  /** Renews the certificate that the caller presents. */
   renewCertificate(requestPem: string): Answer<IssueCertificateResponse>;
-  /** Tokens and certificates: one's own, an administrator's all. */
+  /** Lists the caller's tokens and certificates, or everyone's for an administrator. */
   listCredentials(): Answer<ListCredentialsResponse>;
   /** `id`: `token/ID` or `certificate/SERIAL`. */
   revokeCredential(id: string): Answer<{ readonly index: number }>;
   listUsers(): Answer<ListUsersResponse>;
-  /** `role` empty, `disabled` absent: as it was. */
+  /** An empty `role` or an omitted `disabled` leaves that field unchanged. */
   setUser(request: {
     readonly name: string;
     readonly role: string;
@@ -39,7 +39,7 @@ export type AccessCalls = {
   removeUser(name: string): Answer<{ readonly index: number }>;
 };
 
-/** Who may come in. A token or a certificate whose answer was lost is of no use to anybody. */
+/** Users and their credentials. */
 export const accessCalls = (calls: UnaryCalls): AccessCalls => ({
   createToken: (request) => calls.call(AccessService.createToken, { note: "", ...request }),
   createLogin: () => calls.call(AccessService.createLogin, {}),

@@ -16,8 +16,8 @@ import type { UnaryCalls } from "../unary-calls.ts";
 
 export type ClusterCalls = {
   /**
-   * What waits, in the order in which it starts; `limit` 0: the first hundred. `cursor`: that of the
-   * page before.
+   * Lists pending jobs in scheduling order. A `limit` of 0 means 100; `cursor` comes from the
+   * previous page.
    */
   listQueue(limit: number, cursor?: string): Answer<ListQueueResponse>;
   explainJob(jobId: string): Answer<ExplainJobResponse>;
@@ -29,17 +29,17 @@ export type ClusterCalls = {
   }): Answer<{ readonly index: number }>;
   undrainNode(nodeId: string): Answer<{ readonly index: number }>;
   getStatus(): Answer<ClusterStatus>;
-  /** `to` empty: the most caught-up follower. */
+  /** An empty `to` selects the most up-to-date follower. */
   transferLeader(to: string): Answer<TransferLeaderResponse>;
   listLog(request: {
     readonly startIndex: number;
     readonly limit: number;
   }): Answer<ListLogResponse>;
-  /** `lifetimeMillis` and `uses` 0: an hour, once. */
+  /** A `lifetimeMillis` of 0 means one hour, and `uses` of 0 means one use. */
   createJoinToken(request: {
     readonly lifetimeMillis: number;
     readonly uses: number;
-    /** `server` when not given. */
+    /** Defaults to `server`. */
     readonly role?: "server" | "worker";
   }): Answer<CreateJoinTokenResponse>;
   revokeJoinToken(tokenId: string): Answer<{ readonly index: number }>;
@@ -64,5 +64,5 @@ export function clusterCalls(calls: UnaryCalls): ClusterCalls {
   };
 }
 
-/** A target that has to catch up first. */
+/** Allows for a target that has to catch up first. */
 const TRANSFER_MILLIS = 15_000;

@@ -4,7 +4,7 @@ import { ok } from "../../lib/result.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 import { runExec } from "./exec.ts";
 
-test("who gives up while the program begins has it ended", async () => {
+test("stops the command if the caller aborts while it is starting", async () => {
   const givesUp = new AbortController();
   let exitCode: number | undefined;
   const call = async (_rpc: unknown, { command, stop }: ExchangeRequest) => {

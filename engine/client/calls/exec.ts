@@ -10,14 +10,14 @@ import { cancelWith } from "../cancel-with.ts";
 import type { Answer, ProgramBeside } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
-/** Asked again and again: silence of half a minute ends the program. */
+/** Length of one poll. The node stops the command after 30 s without a poll. */
 const WAIT_MILLIS = 2_000;
 const CHUNK_BYTES = 256 * 1024;
 const PROGRAM_ID_BYTES = 8;
 
 /**
- * Runs a program beside a job, to its end: what it reads and writes goes through any living node. Throws
- * where its input did.
+ * Runs a command in a job's sandbox and returns its exit code. Input and output pass through any
+ * available node. Throws if reading `input` throws.
  */
 export async function runExec(calls: UnaryCalls, program: ProgramBeside): Answer<number> {
   const programId = crypto.getRandomValues(new Uint8Array(PROGRAM_ID_BYTES)).toHex();
@@ -58,7 +58,7 @@ export async function runExec(calls: UnaryCalls, program: ProgramBeside): Answer
 
 type Typing = Pick<ExchangeRequest, "inputOffset" | "input" | "inputEnd">;
 
-/** Each chunk until it is taken: the program may be slow. */
+/** Resends each chunk until it is accepted, because the command may read slowly. */
 async function type(
   { input }: ProgramBeside,
   ended: AbortSignal,

@@ -17,26 +17,26 @@ import type { Answer } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
 export type FlowCalls = {
-  /** What waits stays where it is, until it is released. */
+  /** Prevents a pending job from starting until it is released. */
   holdJob(idOrPrefix: string): Answer<HoldJobResponse>;
   releaseJob(idOrPrefix: string): Answer<HoldJobResponse>;
-  /** The same again, or with another spec; `newJobId` makes repeating it safe. */
+  /** Reruns a job, optionally with a new spec. `newJobId` makes the call idempotent. */
   rerunJob(request: {
     readonly jobId: string;
     readonly newJobId: JobId;
     readonly spec: SubmittedSpec | null;
-    /** Of an array: the elements that did not complete. */
+    /** For an array, rerun only the elements that did not complete. */
     readonly onlyFailed: boolean;
   }): Answer<SubmitJobResponse>;
   dropDeadLetters(jobIds: readonly string[]): Answer<DropDeadLettersResponse>;
-  /** Jobs that name one another in `after`: all of them or none. */
+  /** Atomically submits jobs that refer to each other in `after`. */
   submitFlow(flow: {
     readonly flowId: JobId;
     readonly name: string;
     readonly jobs: readonly { readonly name: string; readonly spec: SubmittedSpec }[];
   }): Answer<SubmitFlowResponse>;
   listFlows(name: string): Answer<ListFlowsResponse>;
-  /** By id, its beginning, or name. */
+  /** `flow` is an id, an id prefix or a name. */
   getFlow(flow: string): Answer<GetFlowResponse>;
   rerunFlow(request: {
     readonly flow: string;
@@ -45,7 +45,7 @@ export type FlowCalls = {
   }): Answer<SubmitFlowResponse>;
 };
 
-/** What makes jobs wait, begin again, or follow one another. */
+/** Flows, holds, reruns and the dead-letter queue. */
 export const flowCalls = (calls: UnaryCalls): FlowCalls => ({
   holdJob: (jobId) => calls.call(JobsService.holdJob, { jobId }, { isOneOfMany: true }),
   releaseJob: (jobId) => calls.call(JobsService.releaseJob, { jobId }, { isOneOfMany: true }),

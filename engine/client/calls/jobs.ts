@@ -24,24 +24,27 @@ import { listJobs } from "./list-jobs.ts";
 
 export type JobCalls = {
   submitJob(submission: Submission): Answer<SubmitJobResponse>;
-  /** Outcomes in the order of the submissions. */
+  /** Returns the outcomes in the order of the submissions. */
   submitJobs(submissions: readonly Submission[]): Answer<readonly SubmitOutcome[]>;
-  /** `idOrPrefix`: a whole id, or a unique prefix of four or more characters. */
+  /** `idOrPrefix` is a full id, or a unique prefix of at least four characters. */
   getJob(idOrPrefix: string, options?: { readonly stale?: boolean }): Answer<GetJobResponse>;
   listJobs(selection: JobSelection): Answer<ListJobsResponse>;
   cancelJob(idOrPrefix: string): Answer<CancelJobResponse>;
-  /** HUP, USR1 … to the program of a job that runs. Sent once: two are not the same as one. */
+  /**
+   * Sends a signal such as HUP or USR1 to a running job. Never sent twice, because it is not
+   * idempotent.
+   */
   signalJob(idOrPrefix: string, signal: string): Answer<SignalJobResponse>;
-  /** Runs a program beside a running job; answers its exit code. */
+  /** Runs a command in a running job's sandbox and returns its exit code. */
   runProgram(program: ProgramBeside): Answer<number>;
-  /** Of a job that is over, its record and its output. */
+  /** Removes a finished job and its output. */
   removeJob(idOrPrefix: string): Answer<RemoveJobResponse>;
   /**
-   * A chunk of the standard input of an interactive job; at most 1 MiB. The answer says where the next
-   * one begins: the same bytes again when the job was not ready for them.
+   * Writes up to 1 MiB to an interactive job's standard input. The response has the offset of the
+   * next chunk, which is unchanged if the job was not ready to read.
    */
   writeInput(chunk: WriteInputRequest, signal: AbortSignal): Answer<WriteInputResponse>;
-  /** A chunk of a directory that goes along with jobs: the answer says where the next one begins. */
+  /** Sends one chunk of an upload. The response has the offset of the next chunk. */
   putUpload(chunk: PutUploadRequest): Answer<PutUploadResponse>;
 };
 
@@ -71,7 +74,7 @@ export function jobCalls(calls: UnaryCalls): JobCalls {
   };
 }
 
-/** A job whose spec uses newer fields. */
+/** Submits a job whose spec uses newer fields. */
 async function submitOne(calls: UnaryCalls, submission: Submission): Answer<SubmitJobResponse> {
   const answer = await submitBatches(calls, [submission]);
   if (!answer.ok) return answer;
@@ -80,7 +83,7 @@ async function submitOne(calls: UnaryCalls, submission: Submission): Answer<Subm
   return ok({ jobId: submission.jobId, index: 0, existed: false, ...outcome });
 }
 
-/** A repeated cancel may find that the first one, whose answer was lost, has worked. */
+/** A retry may find that the first call succeeded and only its response was lost. */
 async function cancelJob(calls: UnaryCalls, jobId: string): Answer<CancelJobResponse> {
   const cancelled = await calls.call(JobsService.cancelJob, { jobId }, { isOneOfMany: true });
   if (cancelled.ok || cancelled.error.code !== "indefinite") return cancelled;

@@ -8,7 +8,9 @@ import { nlError } from "../../model/error-code.ts";
 import type { Answer } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
-/** An older server leaves out what it does not know of a selection: its answer has too many jobs. */
+/**
+ * Fails if an older server ignored filters that it does not support, and so returned too many jobs.
+ */
 export async function listJobs(
   calls: UnaryCalls,
   some: Partial<ListJobsRequest>,
@@ -19,7 +21,7 @@ export async function listJobs(
   return err(
     nlError(
       "refused",
-      "the node that answered runs an older nl, which cannot select jobs so",
+      "the node runs an older nl that does not support these filters",
       "upgrade that node: nl help upgrades",
     ),
   );
@@ -27,6 +29,6 @@ export async function listJobs(
 
 const isNewer = (request: ListJobsRequest): boolean => {
   const { name, labels, flow, array, command, deadLetters } = request;
-  const isSaid = name.includes("*") || labels.length > 0 || flow + array + command !== "";
-  return isSaid || request.submittedSince > 0 || request.submittedBefore > 0 || deadLetters;
+  const hasFilter = name.includes("*") || labels.length > 0 || flow + array + command !== "";
+  return hasFilter || request.submittedSince > 0 || request.submittedBefore > 0 || deadLetters;
 };

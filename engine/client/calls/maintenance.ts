@@ -8,18 +8,18 @@ import type { Answer } from "../client.ts";
 import type { Traits, UnaryCalls } from "../unary-calls.ts";
 
 export type MaintenanceCalls = {
-  /** It has a new key and certificate, and goes on serving. */
+  /** Gives a node a new key and certificate without a restart. */
   renewNode(nodeId: string): Answer<RenewNodeResponse>;
-  /** It reads its file again. What is wrong there is said, and changes nothing. */
+  /** Reloads a node's configuration file. An invalid file is reported and changes nothing. */
   reloadSettings(nodeId: string): Answer<ReloadSettingsResponse>;
-  /** First without, later with `finish`: the old authority is dropped then. */
+  /** Call it once without `finish` to add the new CA, and later with it to drop the old one. */
   rotateAuthority(request: { readonly finish: boolean }): Answer<RotateAuthorityResponse>;
 };
 
-/** Several nodes are asked, one step after the other, and write to their disks. */
+/** These calls contact several nodes in turn, and each writes to its disk. */
 const LONG: Partial<Traits> = { tryMillis: 60_000 };
 
-/** To do the same again is safe: a node has a newer certificate then. */
+/** Certificate rotation and configuration reloads. */
 export const maintenanceCalls = (calls: UnaryCalls): MaintenanceCalls => ({
   renewNode: (nodeId) => calls.call(UpkeepService.renewNode, { nodeId }, LONG),
   reloadSettings: (nodeId) => calls.call(UpkeepService.reloadSettings, { nodeId }, LONG),

@@ -6,7 +6,7 @@ import { FakeServers } from "../testing/fake-server.ts";
 const servers = new FakeServers();
 afterEach(() => servers.stop());
 
-test("who removes the only node that was named finds out through the others", async () => {
+test("confirms the removal of the only configured node through the other members", async () => {
   const members = (address: string) => ({
     value: ListMembersResponse.fromPartial({ members: [{ nodeId: "n2", rpcAddress: address }] }),
   });
@@ -24,7 +24,7 @@ test("who removes the only node that was named finds out through the others", as
   expect(await client.listMembers()).toMatchObject({ ok: true });
 });
 
-test("a node that has left before a lost answer was asked for again has left", async () => {
+test("reports success if a retried removal finds the node already removed", async () => {
   const gone = nlError("not_found", "it has left this cluster already");
   const answers = [nlError("indefinite", "not confirmed in time"), gone, gone];
   const members = [{ nodeId: "n3", rpcAddress: "127.0.0.1:1" }];

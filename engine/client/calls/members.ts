@@ -12,7 +12,10 @@ export type MemberCalls = {
   }): Answer<{ readonly index: number }>;
 };
 
-/** Who leaves may be the only node that this client was given: it learns of the others before. */
+/**
+ * The node being removed may be the only one that this client knows, so it discovers the others
+ * first.
+ */
 export function memberCalls(calls: UnaryCalls, pool: NodePool): MemberCalls {
   const listMembers = async () => {
     const listed = await calls.call(ClusterService.listMembers, {});
@@ -30,7 +33,7 @@ export function memberCalls(calls: UnaryCalls, pool: NodePool): MemberCalls {
       };
       const removed = await calls.call(ClusterService.removeMember, request, { onDoubt });
       if (removed.ok || removed.error.code !== "not_found" || !isInDoubt) return removed;
-      // It was there: the try whose answer was lost has worked, and it has left by now.
+      // If the node was a member before the call, the try whose response was lost removed it.
       const { members, index } = listed.value;
       return members.some(({ nodeId }) => nodeId === request.nodeId) ? ok({ index }) : removed;
     },

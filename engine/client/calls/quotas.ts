@@ -15,7 +15,7 @@ export type QuotaCalls = {
   setQuota(request: SetQuotaRequest): Answer<SetQuotaResponse>;
 };
 
-/** Who has had how much, and who may have how much. */
+/** Resource usage and quotas. */
 export const quotaCalls = (calls: UnaryCalls): QuotaCalls => ({
   listUsage: (request) => calls.call(SharesService.listUsage, request),
   listQuotas: () => calls.call(SharesService.listQuotas, {}),

@@ -16,17 +16,17 @@ import type { UnaryCalls } from "../unary-calls.ts";
 type Answer<T> = Promise<Result<T, NlError>>;
 
 export interface ScheduleCalls {
-  /** Creates or changes one; `dryRun`: only says what would change. */
+  /** Creates or updates a schedule. `dryRun` only reports what would change. */
   putSchedule(schedule: ScheduleDefinition, dryRun: boolean): Answer<PutScheduleResponse>;
   listSchedules(): Answer<ListSchedulesResponse>;
-  /** With `nextCount` of its times after `after`, Unix milliseconds; 0: from now on. */
+  /** Includes the next `nextCount` run times after `after` (Unix milliseconds; 0 means now). */
   getSchedule(
     name: string,
     next?: { readonly nextCount: number; readonly after: number },
   ): Answer<GetScheduleResponse>;
   removeSchedule(name: string): Answer<{ readonly index: number }>;
   pauseSchedule(name: string, paused: boolean): Answer<PauseScheduleResponse>;
-  /** Its jobs now; the first one gets `jobId`, so that asking again starts nothing twice. */
+  /** Runs a schedule now. Its first job gets `jobId`, which makes the call idempotent. */
   runSchedule(name: string, jobId: JobId): Answer<RunScheduleResponse>;
 }
 

@@ -8,7 +8,7 @@ import type { Answer } from "../client.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
 export type SecretCalls = {
-  /** `users` empty: as before, or who asks. */
+  /** Empty `users` keeps the current list, or defaults to the caller for a new secret. */
   setSecret(request: {
     readonly name: string;
     readonly value: Uint8Array;

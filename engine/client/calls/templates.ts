@@ -11,19 +11,19 @@ import type { UnaryCalls } from "../unary-calls.ts";
 
 type Answer<T> = Promise<Result<T, NlError>>;
 
-/** Job files with parameters. A name may be `NAME@VERSION` where something is read. */
+/** Templates are job files with parameters. Reads accept `NAME@VERSION` as the name. */
 export type TemplateCalls = {
-  /** `definition`: JSON. The same again changes nothing. */
+  /** `definition` is JSON. Putting an identical definition changes nothing. */
   putTemplate(request: {
     readonly name: string;
     readonly definition: string;
-    /** Only says what would come of it. */
+    /** Only reports what would change. */
     readonly onlyCheck?: boolean;
   }): Answer<PutTemplateResponse>;
   getTemplate(name: string): Answer<Template>;
   listTemplates(): Answer<ListTemplatesResponse>;
   removeTemplate(name: string): Answer<{ readonly index: number }>;
-  /** The job that comes of it; nothing is submitted. */
+  /** Returns the rendered job without submitting it. */
   renderTemplate(request: {
     readonly name: string;
     readonly parameters: Readonly<Record<string, string>>;

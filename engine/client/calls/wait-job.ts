@@ -3,11 +3,11 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
-/** A node answers after 30 s at the latest; the rest is for a slow one. */
+/** A node responds within 30 s; the remainder allows for a slow one. */
 export const TRY_MILLIS = 40_000;
-const OVER: ReadonlySet<string> = new Set(["completed", "failed", "cancelled"]);
+const FINISHED: ReadonlySet<string> = new Set(["completed", "failed", "cancelled"]);
 
-/** Asks again until the job is over, through whichever node answers. */
+/** Long-polls any available node until the job has finished. */
 export async function waitJob(
   calls: UnaryCalls,
   idOrPrefix: string,
@@ -22,10 +22,19 @@ export async function waitJob(
     );
     if (!answer.ok) return answer;
     const { job } = answer.value;
-    if (job === undefined) return err(nlError("internal", "the answer has no job", "nl version"));
-    if (OVER.has(job.state)) return ok(job);
+    if (job === undefined)
+      return err(
+        nlError(
+          "internal",
+          "the response contains no job",
+          "compare the client and server versions: nl version",
+        ),
+      );
+    if (FINISHED.has(job.state)) return ok(job);
     // A prefix may stop being unique while the job runs.
     jobId = job.id;
   }
-  return err(nlError("timed_out", `job ${jobId} is not over yet`, "wait longer: nl wait"));
+  return err(
+    nlError("timed_out", `job ${jobId} has not finished yet`, "keep waiting with nl wait"),
+  );
 }

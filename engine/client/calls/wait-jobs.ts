@@ -5,16 +5,16 @@ import type { NlError } from "../../model/error-code.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 import { TRY_MILLIS, waitJob } from "./wait-job.ts";
 
-/** What one call may name. */
+/** Maximum job ids in one call. */
 const IDS_MAX = 5_000;
-/** Waits for one job each, for a node of an older nl. */
+/** Maximum concurrent single-job waits, the fallback for an older node. */
 const SINGLE_MAX = 256;
 
 type Answer = Result<readonly Job[], NlError>;
-/** Ids of jobs that one call waits for; those that are over go. */
+/** The unfinished jobs that one call waits for. */
 type Open = Set<string>;
 
-/** Jobs as they end, without their specs, until all are over. Ends with the first error. */
+/** Yields jobs, without their specs, as they finish. Stops at the first error. */
 export async function* waitJobs(
   calls: UnaryCalls,
   ids: readonly string[],

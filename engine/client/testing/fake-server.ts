@@ -34,12 +34,12 @@ import { connect, type GrpcClient } from "../grpc-client.ts";
 
 const now = Date.now() as UnixMillis;
 
-/** Null: there is no answer. */
+/** Null: the server never responds. */
 type Unary = (
   request: unknown,
 ) => { readonly value: object; readonly leader?: string } | NlError | null;
 
-/** What a fake node does; calls that are not given are refused as `internal`. */
+/** A fake node's handlers. Calls without a handler fail as `internal`. */
 export type FakeBehaviour = {
   readonly unary?: Unary;
   readonly readOutput?: (call: ServerWritableStream<ReadOutputRequest, OutputChunk>) => void;
@@ -50,16 +50,18 @@ export type FakeBehaviour = {
   ) => void;
 };
 
-/** Servers that misbehave on purpose, with certificates of one cluster, and clients for them. */
+/**
+ * Fake servers with scripted failures, sharing one cluster's certificates, and clients for them.
+ */
 export class FakeServers {
   readonly #authority: Promise<Authority> = createAuthority({ clusterId: "fake", now }).then(must);
-  /** What clients were told about who leads. */
+  /** The leaders that clients reported through `onLeader`. */
   readonly leaders: string[] = [];
-  /** Why clients said that they wait. */
+  /** The errors that clients reported through `onDelay`. */
   readonly delays: string[] = [];
   readonly #closing: (() => unknown)[] = [];
 
-  /** The address of a new server. */
+  /** Starts a server and returns its address. */
   async start(
     behaviour: FakeBehaviour,
   ): Promise<{ readonly address: string; kill(): Promise<void> }> {
@@ -111,7 +113,7 @@ export class FakeServers {
   }
 }
 
-/** What grpc-js calls with whatever kind of call the service defines. */
+/** A handler that grpc-js can call for unary and streaming methods alike. */
 const handler = <Call>(handle: (call: Call) => void): UntypedHandleCall =>
   handle as unknown as UntypedHandleCall;
 
