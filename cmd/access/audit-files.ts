@@ -15,13 +15,13 @@ export const DIR_FLAG = {
 
 export type NodeAudit = {
   readonly node: string;
-  /** What the cluster did: the same on every node. */
+  /** Applied log entries; the same on every node. */
   readonly applied: string;
-  /** Whom this node has refused. */
+  /** Requests that this node rejected. */
   readonly refused: string;
 };
 
-/** Where the nodes of this machine write down what happens. */
+/** The audit log files of the nodes on this machine. */
 export function auditFiles(invocation: Invocation, world: World): readonly NodeAudit[] {
   const directory = invocation.text("dir");
   const root = dataRoot(invocation.text("data"), world.env);
@@ -38,6 +38,10 @@ export function auditFiles(invocation: Invocation, world: World): readonly NodeA
     .filter(({ applied }) => existsSync(applied));
   if (found.length > 0) return found;
   throw new NlFailure(
-    nlError("not_found", "no node has an audit here", "name the directory of one: --dir DIR"),
+    nlError(
+      "not_found",
+      "no audit log found on this machine",
+      "specify a node's data directory with --dir DIR",
+    ),
   );
 }

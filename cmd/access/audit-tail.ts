@@ -115,7 +115,7 @@ const PRINTING: Printing<AuditRecord> = {
     { title: "TIME", value: (one) => timeOf(one).slice(0, 19).replace("T", " ") },
     { title: "INDEX", value: (one) => textOf(one, "index"), alignRight: true },
     { title: "BY", value: (one) => textOf(one, "by").replace("user/", "") },
-    { title: "WHAT", value: whatOf, givesWay: true },
+    { title: "WHAT", value: whatOf, shrinks: true },
     { title: "OUTCOME", value: outcomeOf },
   ],
   data: (one) => one,

@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(directory, { recursive: true }));
 
-test("each line comes once and whole, also when another file takes the place of the first", async () => {
+test("each line is read once and complete, also across a rotation", async () => {
   const path = join(directory, "applied.jsonl");
   const lines = new GrowingLines(path);
 
@@ -19,7 +19,7 @@ test("each line comes once and whole, also when another file takes the place of 
   expect(await lines.next()).toEqual(["1", "2"]);
   await appendFile(path, "f\n");
   await rename(path, `${path}.1`);
-  // Between the two there is none.
+  // During the rotation the file does not exist.
   expect(await lines.next()).toEqual(["half"]);
   await appendFile(path, "3\n");
   expect(await lines.next()).toEqual(["3"]);

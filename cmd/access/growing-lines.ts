@@ -2,24 +2,24 @@ import { type FileHandle, open } from "node:fs/promises";
 
 const CHUNK_BYTES = 1024 * 1024;
 
-/** The whole lines of a file that grows, and of the one that takes its place when it is moved away. */
+/** Reads complete lines from a growing file and follows it across rotations. */
 export class GrowingLines {
   readonly #path: string;
   readonly #before: string;
   #file: FileHandle | null = null;
   #at = 0;
 
-  /** `before`: where the one is whose place it has taken. */
+  /** `before` is the path of the previous, rotated file. */
   constructor(path: string, before = path) {
     this.#path = path;
     this.#before = before;
   }
 
-  /** Those that came since the last call; the first has all of both files. */
+  /** Returns the lines added since the last call. The first call reads both files in full. */
   async next(): Promise<readonly string[]> {
     this.#file ??= (await openedOrNull(this.#before)) ?? (await openedOrNull(this.#path));
     if (this.#file === null) return [];
-    // Asked first: nothing is written to a file that was moved away, so the rest of it is all.
+    // Check for rotation first: a rotated file gets no more writes, so the read below is complete.
     const successor = await this.#successorOf(this.#file);
     const lines = await this.#rest(this.#file);
     if (successor === null) return lines;
@@ -50,7 +50,7 @@ export class GrowingLines {
       at += bytesRead;
     }
     const bytes = Buffer.concat(chunks);
-    // Half a line is read again when it is whole.
+    // A partial line is read again once it is complete.
     const length = bytes.lastIndexOf("\n") + 1;
     this.#at += length;
     return bytes.toString("utf8", 0, length).split("\n").slice(0, -1);

@@ -4,7 +4,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { type Printing, printRows } from "../print/print.ts";
 
-/** The tokens, or the certificates, that were given out and have not expired. */
+/** Prints the unexpired tokens or certificates. */
 export async function printCredentials(
   client: Client,
   kind: "token" | "certificate",
@@ -28,7 +28,7 @@ const PRINTING: Printing<Credential> = {
     { title: "UNTIL", value: ({ expiresAt }) => shortTime(expiresAt) },
     { title: "MADE", value: ({ createdAt }) => shortTime(createdAt), isWide: true },
     { title: "BY", value: ({ principal }) => principal.replace("user/", ""), isWide: true },
-    { title: "NOTE", value: ({ note }) => note, givesWay: true },
+    { title: "NOTE", value: ({ note }) => note, shrinks: true },
   ],
   data: (one) => ({
     id: nameOf(one),

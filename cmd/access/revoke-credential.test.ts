@@ -5,7 +5,7 @@ import { nlError } from "../../engine/model/error-code.ts";
 import type { World } from "../cli/world.ts";
 import { revokeCredential } from "./revoke-credential.ts";
 
-test("what is revoked stays so, and is said, when the list cannot be had afterwards", async () => {
+test("a revocation is reported even if listing credentials fails afterwards", async () => {
   const said: string[] = [];
   const world = { err: (text: string) => void said.push(text) } as unknown as World;
   const client = {

@@ -10,10 +10,10 @@ test.each([
   ["", "user"],
   ["日本", "user"],
   ["a".repeat(80), "a".repeat(60)],
-])("%p stands in a certificate as %p", (name, safe) => {
+])("%p becomes the certificate name %p", (name, safe) => {
   expect(safeName(name)).toBe(safe);
 });
 
-test("an environment without a name does not make an unknown user", () => {
+test("an empty environment does not produce the user name unknown", () => {
   expect(certificateUser({})).not.toBe("unknown");
 });

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import type { World } from "../cli/world.ts";
 
-/** The login name, reduced to what may stand in a certificate. */
+/** The login name, reduced to the characters that a certificate allows. */
 export const certificateUser = (env: World["env"]): string =>
   safeName(loginNames(env).find(isName) ?? `uid-${process.getuid?.() ?? 0}`);
 
@@ -18,7 +18,7 @@ export function safeName(name: string): string {
 
 const LENGTH_MAX = 60;
 
-/** An empty environment makes the runtime answer "unknown". */
+/** With an empty environment the runtime returns "unknown". */
 const isName = (name: string): boolean => name !== "" && name !== "unknown";
 
 function loginNames(env: World["env"]): readonly string[] {

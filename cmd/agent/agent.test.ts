@@ -24,7 +24,7 @@ test("a process started without a node's runtime options re-executes itself firs
 
   const starting = agent.start(new Invocation({ flags, positionals: [], command: [] }), {
     env: { HOME: "/h" },
-    beginAgain(env: World["env"]) {
+    restart(env: World["env"]) {
       throw env;
     },
   } as unknown as World);

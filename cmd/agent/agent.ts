@@ -74,7 +74,7 @@ async function runAgent(typed: Invocation, world: World): Promise<number> {
   const roles = rolesOf(invocation);
   const logger = bunLogger({ level: () => config.logLevel, write: writeLog, fields: {} });
   // The runtime reads its options only at startup. `nl up` sets them; systemd and users do not.
-  if (!isNodeEnvironment(world.env)) world.beginAgain(nodeEnvironment(world.env));
+  if (!isNodeEnvironment(world.env)) world.restart(nodeEnvironment(world.env));
   if (given !== null) await joinOrMove(given, invocation, world);
   hideJoinSecret(invocation, world);
   for (const warning of warnings) logger.log("warn", warning);

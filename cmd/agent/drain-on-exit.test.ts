@@ -13,7 +13,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const HOUR = 3_600_000;
 const MINUTE = 60_000;
 
-/** One node of a cluster that knows nothing but its drain. */
+/** A fake single-node cluster that only tracks its drain. */
 function createNode(name: string) {
   const said: string[] = [];
   const drains: { readonly deadlineMillis: number; readonly message: string }[] = [];
@@ -32,7 +32,7 @@ function createNode(name: string) {
     drainNode: async ({ message, deadlineMillis }) => {
       drains.push({ deadlineMillis, message });
       drain(message, deadlineMillis);
-      // Its work ends once it has been asked for.
+      // The node's jobs finish after the first poll.
       state.running = 0;
       return ok({ index: 1 });
     },
@@ -48,7 +48,7 @@ function createNode(name: string) {
   return { own, client, state, drain, drains, said };
 }
 
-/** From its start to its end, where `running` is what happens between. */
+/** Runs a node from startup to shutdown, calling `running` in between. */
 async function live(own: OwnNode, drainOnExitMillis: number | null, running = async () => {}) {
   const stopping = new AbortController();
   const ended = untilShutdown(own, { config: { drainOnExitMillis }, stopping: stopping.signal });
@@ -61,7 +61,7 @@ async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await Bun.sleep(1);
 }
 
-test("drains before it ends, and takes that back at its next start, whatever it is set to then", async () => {
+test("drains on exit and undrains at the next start, whatever the setting is then", async () => {
   const { own, state, drains, said } = createNode("own");
 
   await live(own, 2 * MINUTE);
@@ -70,10 +70,10 @@ test("drains before it ends, and takes that back at its next start, whatever it 
 
   expect(drains).toEqual([{ deadlineMillis: 105_000, message: left ?? "" }]);
   expect(left).toContain("--drain-on-exit");
-  expect(said).toEqual(["drained", "undrained: it had drained before its last end"]);
+  expect(said).toEqual(["drained", "undrained: the node was drained by --drain-on-exit"]);
 });
 
-test("without the setting nobody is asked, neither at the end nor at the start", async () => {
+test("without the setting no request is made, on exit or at startup", async () => {
   const { own } = createNode("off");
   let asked = 0;
   const connect: OwnNode["connect"] = (patience) => {
@@ -87,7 +87,7 @@ test("without the setting nobody is asked, neither at the end nor at the start",
   expect(asked).toBe(0);
 });
 
-test("a drain that somebody else has begun stays theirs, and only ends sooner", async () => {
+test("another user's drain keeps its message and only gets an earlier deadline", async () => {
   const { own, state, drain, drains } = createNode("other");
   drain("new kernel", HOUR);
 
@@ -98,7 +98,7 @@ test("a drain that somebody else has begun stays theirs, and only ends sooner", 
   expect(state.drain?.message).toBe("new kernel");
 });
 
-test("a drain that was given another reason while the node was away is not taken back", async () => {
+test("a drain whose message changed while the node was down is not undone", async () => {
   const { own, state, drain } = createNode("renamed");
   await live(own, MINUTE);
 
@@ -108,16 +108,16 @@ test("a drain that was given another reason while the node was away is not taken
   expect(state.drain?.message).toBe("new kernel");
 });
 
-test("the end waits no longer than it was told to, also for a cluster that is silent", async () => {
+test("shutdown respects the drain timeout even if the cluster does not respond", async () => {
   const { own, client, said } = createNode("silent");
   const silence = () => new Promise<never>(() => {});
 
   await live({ ...own, connect: async () => ({ ...client, listNodes: silence }) }, 20);
 
-  expect(said).toEqual(["the time to drain is over, and the node is not empty"]);
+  expect(said).toEqual(["drain timed out with jobs still on the node"]);
 });
 
-test("jobs may finish also while one leader follows another", async () => {
+test("jobs can finish during a leader change", async () => {
   const { own, client, said } = createNode("election");
   let asked = 0;
   const listNodes: typeof client.listNodes = async () => {
@@ -130,11 +130,11 @@ test("jobs may finish also while one leader follows another", async () => {
   expect([asked, said]).toEqual([3, ["drained"]]);
 });
 
-test("a node that nobody can drain says why, and ends", async () => {
+test("a node that cannot be drained logs the reason and exits", async () => {
   const { own, client, said } = createNode("leaderless");
   const listNodes = async () => err(nlError("no_leader", "the cluster has no leader"));
 
   await live({ ...own, connect: async () => ({ ...client, listNodes }) }, HOUR);
 
-  expect(said).toEqual(["no drain: the cluster has no leader"]);
+  expect(said).toEqual(["drain or undrain failed: the cluster has no leader"]);
 });

@@ -15,29 +15,29 @@ import { orFail } from "../cli/nl-failure.ts";
 import { connectWith } from "../connection/connect.ts";
 import { becomesDrained, findNode } from "../nodes/drain.ts";
 
-/** By this the next agent of the node knows the drain that it may take back. */
+/** Marks a drain that the node's next agent may undo. Stored in the log, so do not reword it. */
 const EXIT_MESSAGE = "its agent was told to end (--drain-on-exit)";
 
-/** At the end of the time: for jobs that are ended, which have 10 s for it, and for their reports. */
+/** Time reserved at the end of the drain for jobs to stop (they get 10 s) and be reported. */
 const ENDING_MILLIS = 15_000;
-/** Longer than an election: a cluster without a leader for so long drains nobody. */
+/** Longer than an election: a cluster that has no leader for this long cannot drain a node. */
 const TIMEOUT_MILLIS = 15_000;
-/** By then the tasks of a node that hears of no leader have lost their lease, and have ended. */
+/** After this long without a leader, the node's tasks have lost their lease and stopped. */
 const LEADERLESS_MILLIS = 30_000;
 const AGAIN_MILLIS = 500;
 
 type Draining = Pick<Client, "listNodes" | "drainNode" | "undrainNode" | "close">;
 
-/** A node as its own agent sees it. */
+/** The agent's view of its own node. */
 export type OwnNode = {
   readonly nodeId: string;
   readonly directory: string;
-  /** A client that shows the node's own certificate. */
+  /** Creates a client that presents the node's own certificate. */
   readonly connect: (patienceMillis: number) => Promise<Draining>;
   readonly logger: NodeLogger;
 };
 
-/** A server asks itself, where it listens; a node that only works asks the servers that it knows. */
+/** A server connects to its own listener; a worker node connects to the servers it knows. */
 export const connectAsNode =
   (
     { directory, rpcAddress }: { readonly directory: string; readonly rpcAddress: string },
@@ -53,7 +53,7 @@ export const connectAsNode =
     return connectWith(addresses, { ca, cert, key }, { timeout });
   };
 
-/** Resolves when the node may stop. While it drains it is still whole, and may fail. */
+/** Resolves when the node may stop. While draining, the node runs fully and can still fail. */
 export async function untilShutdown(
   node: OwnNode,
   how: {
@@ -67,7 +67,7 @@ export async function untilShutdown(
   if (drainOnExitMillis !== null) await drainBeforeEnd(node, drainOnExitMillis, undrained);
 }
 
-/** Until the node is empty, cannot be drained, or `millis` have passed. */
+/** Waits until the node is empty, the drain fails, or `millis` have passed. */
 async function drainBeforeEnd(
   node: OwnNode,
   millis: number,
@@ -75,19 +75,19 @@ async function drainBeforeEnd(
 ): Promise<void> {
   const { nodeId, logger } = node;
   const limit = limitOf(AbortSignal.timeout(millis));
-  // Else an undrain that is under way could come after the drain.
+  // Otherwise an undrain in progress could be applied after the drain.
   await limit.within(undrained);
-  const onLeft = (left: string) => logger.log("info", `draining before the end: ${left}`);
+  const onLeft = (left: string) => logger.log("info", `draining before shutdown: ${left}`);
   await asNode(node, Math.min(millis, TIMEOUT_MILLIS), async (client) => {
     await limit.within(startDrain(client, node, millis));
     const watched = patiently(client, limit.signal);
     const isEmpty = await becomesDrained(watched, { nodeId, limit, onLeft });
     if (isEmpty) logger.log("info", "drained");
-    else logger.log("warn", "the time to drain is over, and the node is not empty");
+    else logger.log("warn", "drain timed out with jobs still on the node");
   });
 }
 
-/** Jobs that may finish are not given up while one leader follows another. */
+/** Retries through leader changes, so that an election does not cut running jobs short. */
 const patiently = (client: Draining, over: AbortSignal): Pick<Client, "listNodes"> => ({
   listNodes: async () => {
     const giveUpAt = performance.now() + LEADERLESS_MILLIS;
@@ -105,12 +105,12 @@ async function startDrain(client: Draining, node: OwnNode, millis: number): Prom
   const deadlineMillis = Math.ceil(millis - Math.min(ENDING_MILLIS, millis / 2));
   if (drain === undefined) writeFileSync(markOf(directory), "", { mode: 0o600 });
   else if (drainDeadlineAt <= Date.now() + deadlineMillis) return;
-  // That of somebody else stays theirs, also after the next start.
+  // Another user's drain keeps its message, so the next start does not undo it.
   const message = drain?.message ?? EXIT_MESSAGE;
   orFail(await client.drainNode({ nodeId, deadlineMillis, message }));
 }
 
-/** Takes back the drain of the exit before, and no other: as soon as somebody leads. */
+/** Undoes the drain of the previous exit, and no other, as soon as there is a leader. */
 async function undrainAfterStart(node: OwnNode, stopping: AbortSignal): Promise<void> {
   const mark = markOf(node.directory);
   if (!existsSync(mark)) return;
@@ -123,21 +123,21 @@ async function undrainAfterStart(node: OwnNode, stopping: AbortSignal): Promise<
   });
 }
 
-/** Also true when it drains for another reason. */
+/** Also returns true if the node is draining for another reason. */
 async function takesWork(client: Draining, { nodeId, logger }: OwnNode): Promise<boolean> {
   const listed = await client.listNodes();
   if (!listed.ok) return false;
   const own = listed.value.nodes.find(({ id }) => id === nodeId);
   if (own?.drain?.message !== EXIT_MESSAGE) return true;
   const undrained = await client.undrainNode(nodeId);
-  if (undrained.ok) logger.log("info", "undrained: it had drained before its last end");
+  if (undrained.ok) logger.log("info", "undrained: the node was drained by --drain-on-exit");
   return undrained.ok;
 }
 
-/** That the node has drained at its end: others need not ask the cluster at each start. */
+/** Marker file of a drain on exit. Nodes without it need not query the cluster at each start. */
 const markOf = (directory: string): string => join(directory, "drained-on-exit");
 
-/** What fails here is said, and keeps no node from its start or its end. */
+/** Failures are logged and never block the node's startup or shutdown. */
 async function asNode(
   { connect, logger }: OwnNode,
   patienceMillis: number,
@@ -151,6 +151,9 @@ async function asNode(
       client.close();
     }
   } catch (cause) {
-    logger.log("warn", `no drain: ${cause instanceof Error ? cause.message : String(cause)}`);
+    logger.log(
+      "warn",
+      `drain or undrain failed: ${cause instanceof Error ? cause.message : String(cause)}`,
+    );
   }
 }

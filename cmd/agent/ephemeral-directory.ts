@@ -8,18 +8,18 @@ import { orFail } from "../cli/nl-failure.ts";
 import { shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import { DEFAULT_PORT } from "../dev-cluster/create-cluster.ts";
-import { findFreeRow } from "../dev-cluster/processes/ports.ts";
+import { findFreePorts } from "../dev-cluster/processes/ports.ts";
 import { stopCluster } from "../dev-cluster/stop-cluster.ts";
 
 /**
- * A cluster of one node whose log and state stay in memory. Clients still need certificates and an
- * address: they stand in a temporary directory that is removed with the node and its tasks.
+ * A single-node cluster whose log and state are in memory. Clients still need certificates and an
+ * address; these are in a temporary directory that is removed with the node and its tasks.
  */
 export async function ephemeralDirectory(
   world: World,
 ): Promise<{ readonly nodeDirectory: string; remove(): Promise<void> }> {
   const root = join(await mkdtemp(join(tmpdir(), "nl-ephemeral-")), "dev");
-  const port = (await findFreeRow(DEFAULT_PORT, 1, 1)) ?? DEFAULT_PORT;
+  const port = (await findFreePorts(DEFAULT_PORT, 1, 1)) ?? DEFAULT_PORT;
   const node = { id: "n1", rpcPort: port, httpPort: port + 10 };
   orFail(
     await createCluster({
@@ -40,12 +40,13 @@ export async function ephemeralDirectory(
     }),
   );
   world.err(
-    `everything is in memory and ends with this process. Use it with: --data ${shellWord(root)}\n`,
+    "all state is in memory and is lost when this process exits. Connect with: --data " +
+      `${shellWord(root)}\n`,
   );
   return {
     nodeDirectory: join(root, node.id),
     async remove() {
-      // A task host outlives its agent, which here takes the record of every task with it.
+      // Task hosts normally outlive their agent, but here all task records are lost with the agent.
       await stopCluster(root, { graceMillis: 0, except: new Set([process.pid]) });
       await rm(join(root, ".."), { recursive: true, force: true });
     },

@@ -9,20 +9,20 @@ import { dataRoot } from "../dev-cluster/data-root.ts";
 import { isFree } from "../dev-cluster/processes/ports.ts";
 import { HTTP_OFFSET } from "./settings/listen-addresses.ts";
 
-/** What a node that joins need not be told: where its data is, and where the others reach it. */
+/** Defaults for a joining node: its data directory and the addresses that it advertises. */
 
 const PORT = 7171;
-/** So many nodes of one machine find a place by themselves. */
+/** The number of nodes on one machine that can find a port automatically. */
 const PORTS_MAX = 100;
 const CONNECT_MILLIS = 3_000;
 
-/** Beside the local cluster's, or in the directory that was named for nl's data. */
+/** Next to the local cluster's directory, or inside NL_DATA_DIR if that is set. */
 export function joinedDirectory(env: World["env"]): string {
   const root = dataRoot(null, env);
   return join(env["NL_DATA_DIR"] ? root : dirname(root), "node");
 }
 
-/** The address from which this machine reaches a member is one where that member reaches it. */
+/** Uses the local address of a connection to a member, which that member can connect back to. */
 export async function ownAddresses(members: readonly string[]): Promise<NodeAddresses> {
   for (const member of members) {
     const host = await hostTowards(splitAddress(member));
@@ -31,8 +31,8 @@ export async function ownAddresses(members: readonly string[]): Promise<NodeAddr
     const shown = host.includes(":") ? `[${host}]` : host;
     return { rpcAddress: `${shown}:${port}`, httpAddress: `${shown}:${port + HTTP_OFFSET}` };
   }
-  const sentence = `cannot join at ${members.join(", ")}: nobody answers there`;
-  const hint = "name the web address of a running member (its gRPC port plus ten, as a rule)";
+  const sentence = `cannot join at ${members.join(", ")}: no member is reachable`;
+  const hint = "specify the HTTPS address of a running member (usually its gRPC port + 10)";
   throw new NlFailure(nlError("unreachable", sentence, `${hint} with --addr`));
 }
 
@@ -53,6 +53,6 @@ async function freePort(host: string): Promise<number> {
   for (let port = PORT; port < PORT + PORTS_MAX; port++) {
     if ((await isFree(port, host)) && (await isFree(port + HTTP_OFFSET, host))) return port;
   }
-  const sentence = `no port from ${PORT} on is free at ${host}`;
-  throw new NlFailure(nlError("refused", sentence, "choose one: --listen HOST:PORT"));
+  const sentence = `no free port on ${host}, starting from ${PORT}`;
+  throw new NlFailure(nlError("refused", sentence, "specify one with --listen HOST:PORT"));
 }

@@ -29,7 +29,7 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(parent, { recursive: true }));
 
-test("a node that runs is not moved behind its back", async () => {
+test("the address of a running node cannot be changed", async () => {
   writeProcessFile(join(directory, "agent.json"), process.ppid);
   const flags = new Map([["listen", "127.0.0.1:5"]]);
   const invocation = new Invocation({ flags, positionals: [], command: [] });
@@ -40,13 +40,13 @@ test("a node that runs is not moved behind its back", async () => {
   expect(readNodeAddresses(directory)).toEqual({ ok: true, value: here });
 });
 
-test("the line that joined starts a node also when its cluster has another authority", async () => {
+test("the original join command still starts the node after a CA rotation", async () => {
   const token = `01234567.${"0".repeat(40)}.${"A".repeat(43)}`;
   const flags = new Map([["join", token]]);
   const invocation = new Invocation({ flags, positionals: [], command: [] });
   const again = () => joinOrMove(directory, invocation, {} as World);
 
-  await expect(again()).rejects.toThrow("the token is another cluster's");
+  await expect(again()).rejects.toThrow("the token is for another cluster");
   writeFileSync(join(directory, "joined-by"), "01234567\n");
 
   await again();

@@ -37,9 +37,9 @@ export const JOIN_ARGS = {
 } as const;
 
 /**
- * Makes `directory` the directory of a node that has joined, or moves the node that is there. With a
- * token and a node that is there already, as after a restart, the token is not needed any more: only
- * a node that moves before any member has reached it must tell the cluster.
+ * Joins a cluster as a new node in `directory`, or changes the address of the node already there.
+ * An existing node, as after a restart, needs the token only if its address changes before any
+ * member has reached it.
  */
 export async function joinOrMove(
   directory: string,
@@ -71,7 +71,7 @@ export function hideJoinSecret(invocation: Invocation, world: World): void {
   const zeros = "0".repeat(secret.length);
   // A restart would forget a signal that has already arrived.
   if (secret === zeros || world.interrupted.aborted) return;
-  world.beginAgain(world.env, (word) => word.replace(secret, zeros));
+  world.restart(world.env, (word) => word.replace(secret, zeros));
 }
 
 async function planOf(directory: string, token: string, invocation: Invocation): Promise<JoinPlan> {
@@ -90,28 +90,29 @@ async function planOf(directory: string, token: string, invocation: Invocation):
   };
 }
 
-/** Else the node of an old cluster would come back to life where a new one was meant to join. */
+/** Prevents starting a node of an old cluster where a new node was meant to join. */
 async function requireSameCluster(directory: string, text: string): Promise<void> {
   const { ownerOf } = await import("../../engine/node/open-node.ts");
   const token = parseJoinToken(text);
   const owner = ownerOf(directory);
   const tls = await loadNodeIdentity(certificateDirectory(directory), bunClock().now());
-  // What cannot be read is said when the node is opened.
+  // Unreadable files are reported when the node is opened.
   if (token === null || !owner.ok || !tls.ok) return;
   if (token.caFingerprint === caFingerprint(tls.value.caPem)) return;
-  // Since then the cluster may have got another authority, and the line that starts the node has not.
+  // The CA may have been rotated since the join, while the command line still has the old token.
   if (joinedBy(directory) === token.id) return;
   const { clusterId, nodeId } = owner.value;
   throw new NlFailure(
     nlError(
       "refused",
-      `${directory} holds ${nodeId} of cluster ${clusterId}, and the token is another cluster's`,
-      "nothing was changed: to join, name an empty directory; to start that node, leave --join out",
+      `${directory} contains node ${nodeId} of cluster ${clusterId}, but the token is for ` +
+        "another cluster",
+      "nothing was changed; to join, use an empty directory; to start that node, omit --join",
     ),
   );
 }
 
-/** The id of the token that made this node, which opens nothing without its secret. */
+/** File with the id of the token that this node joined with. The id alone grants no access. */
 const JOINED_BY = "joined-by";
 
 function joinedBy(directory: string): string | null {
@@ -122,7 +123,7 @@ function joinedBy(directory: string): string | null {
 async function move(directory: string, invocation: Invocation): Promise<void> {
   const addresses = listenAddresses(invocation);
   if (addresses === null) return;
-  // It would go on where it is, and be elsewhere after its next start, whenever that is.
+  // A running node would keep its address and change it unexpectedly at its next start.
   const { requireStopped } = await import("../cluster/stopped-node.ts");
   requireStopped(directory);
   const token = invocation.text("join");

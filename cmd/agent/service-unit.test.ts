@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { serviceUnit } from "./service-unit.ts";
 
-test("is the unit that comes with the sources", async () => {
+test("matches the unit file in the repository", async () => {
   const command = ["/usr/local/bin/nl", "agent", "--dir", "/var/lib/nl/n1"];
   const file = await Bun.file(join(import.meta.dir, "../../scripts/nl.service")).text();
 
@@ -11,13 +11,13 @@ test("is the unit that comes with the sources", async () => {
   expect(file.replace(/^#.*\n#.*\n/, "")).toBe(unit);
 });
 
-test("gives a node that drains at its end the time for it", () => {
+test("extends the stop timeout for --drain-on-exit", () => {
   const unit = serviceUnit({ command: ["nl", "agent"], user: null, drainMillis: 600_000 });
 
   expect(unit).toContain("\nTimeoutStopSec=630\n");
 });
 
-test("names the user, and words that systemd would take apart or fill in", () => {
+test("sets the user, and quotes words that systemd would split or expand", () => {
   const command = ["/opt/my nl/nl", "agent", "--name", 'a"b', "100%", "$HOME"];
 
   const unit = serviceUnit({ command, user: "nl" });

@@ -3,14 +3,14 @@ export type ServiceUnit = {
   readonly command: readonly string[];
   /** Null = root. */
   readonly user: string | null;
-  /** How long the node may drain when it is told to end; null = it does not. */
+  /** Maximum drain time on shutdown; null = no drain. */
   readonly drainMillis?: number | null;
 };
 
-/** For what an agent does after its drain. */
+/** Time for the agent to shut down after its drain. */
 const STOP_SECONDS = 30;
 
-/** The unit of systemd with which a node is restarted and upgraded without its tasks noticing. */
+/** A systemd unit that lets a node restart and upgrade without affecting its tasks. */
 export const serviceUnit = ({ command, user, drainMillis = null }: ServiceUnit): string => `[Unit]
 Description=nl, a distributed job scheduler
 Wants=network-online.target
@@ -20,9 +20,9 @@ After=network-online.target docker.service
 ${user === null ? "" : `User=${user}\n`}ExecStart=${command.map(quoted).join(" ")}
 ExecReload=/bin/kill -HUP $MAINPID
 Restart=on-failure
-${drainMillis === null ? "" : stopTimeout(drainMillis)}# Tasks outlive the agent: a restart or an upgrade ends the agent alone.
+${drainMillis === null ? "" : stopTimeout(drainMillis)}# Tasks outlive the agent: a restart or an upgrade stops only the agent.
 KillMode=process
-# The control groups below this one are left to nl.
+# nl manages the cgroups below this one.
 Delegate=yes
 LimitNOFILE=65536
 
@@ -30,11 +30,11 @@ LimitNOFILE=65536
 WantedBy=multi-user.target
 `;
 
-/** systemd ends by force what has not ended by then: after 90 s, unless it is told. */
+/** systemd kills a service that has not stopped by then; its default is 90 s. */
 const stopTimeout = (drainMillis: number): string =>
   `TimeoutStopSec=${Math.ceil(drainMillis / 1_000) + STOP_SECONDS}\n`;
 
-/** As systemd splits a command line: % and $ stand for themselves when they are doubled. */
+/** Quotes a word for a systemd command line, where a literal % or $ is doubled. */
 function quoted(word: string): string {
   const plain = word.replaceAll("%", "%%").replaceAll("$", "$$$$");
   if (/^[\w%$@:,./=+-]+$/.test(plain)) return plain;

@@ -17,7 +17,7 @@ const client = {
 
 const complete = (...words: string[]) => completions(tree, words, (work) => work(client));
 
-test("a word becomes a command, a flag, a state, a node or the id of a job", async () => {
+test("completes commands, flags, states, nodes and job ids", async () => {
   expect(await complete("can")).toEqual(["cancel"]);
   expect(await complete("node", "ki")).toEqual(["kill"]);
   expect(await complete("ps", "--sta")).toEqual(["--state", "--stale"]);
@@ -30,14 +30,14 @@ test("a word becomes a command, a flag, a state, a node or the id of a job", asy
   expect(await complete("signal", "-s", "US")).toEqual(["USR1", "USR2"]);
 });
 
-test("flows, schedules and templates are completed where one of them is meant", async () => {
+test("completes flows, schedules and templates where they are expected", async () => {
   expect(await complete("flow", "show", "")).toEqual(["f1owf1owf1ow"]);
   expect(await complete("schedule", "run", "ni")).toEqual(["nightly"]);
   expect(await complete("template", "get", "")).toEqual(["web_scraping"]);
   expect(await complete("submit", "--type", "w")).toEqual(["web_scraping"]);
 });
 
-test("what is hidden or makes no sense is not completed, and is no error", async () => {
+test("hidden commands and invalid lines give no candidates and no error", async () => {
   expect(await complete("task-")).toEqual([]);
   expect(await complete("nonsense", "")).toEqual([]);
   expect(await complete("ps", "--name", "")).toEqual([]);

@@ -39,11 +39,11 @@ async function parse(...words: string[]) {
   return found.invocation;
 }
 
-test("repeated flags repeat", async () => {
+test("a repeatable flag collects all values", async () => {
   expect((await parse("logs", "-e", "A=1", "--env=B=2")).list("env")).toEqual(["A=1", "B=2"]);
 });
 
-test("letters share a dash, and the last of them may take a value", async () => {
+test("short flags can be bundled, and the last may take a value", async () => {
   const invocation = await parse("logs", "-fqe", "A=1", "x");
 
   expect([invocation.isSet("follow"), invocation.isSet("quiet")]).toEqual([true, true]);
@@ -51,14 +51,14 @@ test("letters share a dash, and the last of them may take a value", async () => 
   await expect(parse("logs", "-ef")).rejects.toThrow("unknown flag -ef");
 });
 
-test("words after -- belong to the job, dashes and all", async () => {
+test("words after -- belong to the job, even if they look like flags", async () => {
   const invocation = await parse("run", "--image", "alpine", "--", "ls", "-l", "--", "x");
 
   expect(invocation.text("image")).toBe("alpine");
   expect(invocation.command).toEqual(["ls", "-l", "--", "x"]);
 });
 
-test("the first word that is no flag starts the command, as with docker run", async () => {
+test("the first non-flag word starts the command, as with docker run", async () => {
   expect((await parse("run", "sh", "-c", "exit 7")).command).toEqual(["sh", "-c", "exit 7"]);
 });
 
@@ -66,7 +66,7 @@ test("global flags are accepted before the command, too", async () => {
   expect((await parse("-o", "json", "cluster", "status")).text("output")).toBe("json");
 });
 
-test("-a of ps lists all, and is an address where one follows", async () => {
+test("-a of ps means --all unless an address follows", async () => {
   const { ps } = await import("../jobs/ps.ts");
   const parsePs = async (...words: string[]) => {
     const found = await dispatch(group({ subCommands: { ps: () => ps } }), ["ps", ...words]);
@@ -138,16 +138,16 @@ test.each([
   [["run", "--imgae", "x", "--", "ls"], "unknown flag --imgae", "did you mean --image?"],
   [["run", "-n", "x"], "unknown flag -n", "flags of your command go after --"],
   [["run", "--rm", "x"], "unknown flag --rm", "leave it out"],
-  [["help", "jbos"], 'there is no page "jbos"', "nl help jobs"],
+  [["help", "jbos"], 'unknown help page "jbos"', "nl help jobs"],
   [["help", "lgos"], 'unknown command "lgos"', 'did you mean "logs"?'],
   [["logs", "a\0b"], "an argument contains a NUL byte", ""],
-])("refuses %p in one sentence", async (words, message, hint) => {
+])("rejects %p with a one-line message", async (words, message, hint) => {
   const rejection = await dispatch(root, words).catch((error: unknown) => error);
 
   expect(rejection).toMatchObject({ message, hint });
 });
 
-test("help on a command, a group, a topic and nothing is help", async () => {
+test("help works for a command, a group, a topic and no argument", async () => {
   expect(await dispatch(root, ["help", "logs"])).toMatchObject({
     kind: "help",
     path: ["nl", "logs"],
@@ -160,7 +160,7 @@ test("help on a command, a group, a topic and nothing is help", async () => {
   });
 });
 
-test("another word for a command is that command", async () => {
+test("an alias resolves to its command", async () => {
   const found = await dispatch(root, ["output", "-f"]);
 
   expect(found).toMatchObject({ kind: "run", command: { meta: { name: "logs" } } });

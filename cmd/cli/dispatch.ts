@@ -82,7 +82,7 @@ async function helpOn(root: CommandDef, words: readonly string[]): Promise<Dispa
     const topic = TOPIC_ALIASES.get(name) ?? name;
     if (TOPICS.has(topic)) return { kind: "topic", name: topic };
     const page = await pageMeant(root, name);
-    if (page !== null) throw new UsageError(`there is no page "${name}"`, `nl help ${page}`);
+    if (page !== null) throw new UsageError(`unknown help page "${name}"`, `nl help ${page}`);
   }
   const { command, path } = await findCommand(root, words);
   return { kind: "help", command, path };

@@ -10,7 +10,7 @@ function caught(work: () => unknown): unknown {
   }
 }
 
-test("an error of the system becomes a sentence with its path and a hint", () => {
+test("a system error becomes a message with its path and a hint", () => {
   const missing = fsFailure(caught(() => readFileSync("/nowhere/at-all")));
   const file = fsFailure(caught(() => mkdirSync("/etc/passwd/x")));
 
@@ -19,10 +19,12 @@ test("an error of the system becomes a sentence with its path and a hint", () =>
     message: "/nowhere/at-all: it does not exist (ENOENT)",
     hint: "check the path",
   });
-  expect(file?.error.message).toBe("/etc/passwd/x: a part of the path is a file (ENOTDIR)");
+  expect(file?.error.message).toBe(
+    "/etc/passwd/x: a component of the path is not a directory (ENOTDIR)",
+  );
 });
 
-test("a bug stays a bug", () => {
+test("other errors are not converted", () => {
   expect(fsFailure(new TypeError("undefined is not a function"))).toBeNull();
   expect(fsFailure("text")).toBeNull();
   expect(fsFailure(Object.assign(new Error("x"), { code: "EWHATEVER" }))).toBeNull();

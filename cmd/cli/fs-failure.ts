@@ -1,33 +1,33 @@
 import { nlError } from "../../engine/model/error-code.ts";
 import { NlFailure } from "./nl-failure.ts";
 
-/** What the system's error codes mean, and what helps. */
+/** A description and a hint for each system error code. */
 const MEANINGS: Readonly<Record<string, readonly [what: string, hint: string]>> = {
-  EACCES: ["permission denied", "check who owns it, or name another place"],
-  EPERM: ["not permitted", "check who owns it, or name another place"],
-  EROFS: ["the file system is read-only", "name another place"],
-  ENOSPC: ["no space left on the device", "make room, then try again"],
-  EDQUOT: ["the disk quota is used up", "make room, then try again"],
-  ENOTDIR: ["a part of the path is a file", "name another place"],
-  EISDIR: ["it is a directory", "name a file"],
-  EEXIST: ["something is there already", "name another place"],
+  EACCES: ["permission denied", "check its owner and permissions, or use another path"],
+  EPERM: ["operation not permitted", "check its owner and permissions, or use another path"],
+  EROFS: ["the file system is read-only", "use another path"],
+  ENOSPC: ["no space left on device", "free disk space, then try again"],
+  EDQUOT: ["disk quota exceeded", "free disk space, then try again"],
+  ENOTDIR: ["a component of the path is not a directory", "use another path"],
+  EISDIR: ["it is a directory", "specify a file"],
+  EEXIST: ["it already exists", "use another path"],
   ENOENT: ["it does not exist", "check the path"],
   ELOOP: ["too many symbolic links", "check the path"],
-  ENAMETOOLONG: ["the name is too long", "choose a shorter one"],
+  ENAMETOOLONG: ["the name is too long", "use a shorter name"],
   EMFILE: ["too many open files", "raise the limit: ulimit -n"],
-  ENFILE: ["too many open files on this machine", "end what holds them"],
-  ENOMEM: ["not enough memory", "end what holds it, then try again"],
+  ENFILE: ["too many open files on this machine", "stop the processes that hold them"],
+  ENOMEM: ["not enough memory", "free memory, then try again"],
   EAGAIN: ["too many processes", "raise the limit: ulimit -u"],
-  EIO: ["the disk failed", "check it before anything else"],
+  EIO: ["input/output error", "check the disk before you continue"],
 };
 
-/** What an error of the system means, in a few words. */
+/** A short description of a system error. */
 export function describeSystemError(cause: unknown): string {
   const { code = "" } = cause as NodeJS.ErrnoException;
   return MEANINGS[code]?.[0] ?? (code === "" ? String(cause) : code);
 }
 
-/** A refusal when this is an error of the system that has a meaning for people; else null. */
+/** Converts a known system error to an `NlFailure`; returns null for anything else. */
 export function fsFailure(cause: unknown): NlFailure | null {
   if (!(cause instanceof Error)) return null;
   const {

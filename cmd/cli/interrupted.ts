@@ -1,21 +1,21 @@
 import type { World } from "./world.ts";
 
-/** The person pressed Ctrl-C and the work was given up: exit 130, after one line of what is left. */
+/** The user pressed Ctrl-C and the work was abandoned: print what remains and exit with 130. */
 export class Interrupted extends Error {}
 
-/** Why work is given up without a person who wants to hear of it: `nl run … | head -1` has its line. */
-export const UNREAD = new Interrupted("nobody reads the output any more");
+/** The abort reason for a closed output pipe, as in `nl run … | head -1`. It is not printed. */
+export const UNREAD = new Interrupted("the output pipe was closed");
 
 /**
- * For work that is wanted whether its report is read or not: `nl up 2>&1 | head -1` starts a cluster. A
- * person interrupts it all the same.
+ * For work that must finish even if its output pipe closes: `nl up 2>&1 | head -1` starts a
+ * cluster. Ctrl-C still interrupts it.
  */
-export function alsoUnread(world: World): World {
+export function ignoringClosedPipe(world: World): World {
   const { interrupted } = world;
   const controller = new AbortController();
-  const tell = (): void => {
+  const forward = (): void => {
     if (interrupted.reason !== UNREAD) controller.abort(interrupted.reason);
   };
-  interrupted.addEventListener("abort", tell, { once: true });
+  interrupted.addEventListener("abort", forward, { once: true });
   return { ...world, interrupted: controller.signal };
 }

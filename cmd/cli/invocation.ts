@@ -66,7 +66,7 @@ export class Invocation {
     if (text === null) return null;
     const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
     if (!(value >= min && value <= max)) {
-      throw new UsageError(`--${name} takes a whole number from ${min} to ${max}, not "${text}"`);
+      throw new UsageError(`--${name} must be an integer from ${min} to ${max}, not "${text}"`);
     }
     return value;
   }
@@ -74,7 +74,7 @@ export class Invocation {
   /** The argument of a command that takes exactly one. */
   first(): string {
     const [first] = this.positionals;
-    if (first === undefined) throw new UsageError("one argument is missing");
+    if (first === undefined) throw new UsageError("missing argument");
     return first;
   }
 }

@@ -1,7 +1,7 @@
 import type { Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 
-/** Carries an expected failure up to the one place that reports it and picks the exit code. */
+/** Carries an expected failure to `report`, which prints it and picks the exit code. */
 export class NlFailure extends Error {
   readonly error: NlError;
 
@@ -11,7 +11,7 @@ export class NlFailure extends Error {
   }
 }
 
-/** The value, or the failure thrown: for commands, where every failure ends the same way. */
+/** Returns the value or throws the error, for commands, which handle every failure alike. */
 export function orFail<T>(result: Result<T, NlError>): T {
   if (!result.ok) throw new NlFailure(result.error);
   return result.value;

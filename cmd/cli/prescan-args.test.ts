@@ -10,7 +10,7 @@ test.each([
   [["ps", "run"], false],
   [["up", "--", "run"], false],
   [[], false],
-])("%p exits as its job: %p", (words, exitsAsJob) => {
+])("%p exits with the job's code: %p", (words, exitsAsJob) => {
   expect(prescanArgs(words).exitsAsJob).toBe(exitsAsJob);
 });
 

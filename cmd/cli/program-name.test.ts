@@ -13,7 +13,7 @@ test.each([
   expect(asTyped(hint, {})).toBe(hint);
 });
 
-test("a path in a command that is printed stays one word when it is pasted", async () => {
+test("a printed path stays one shell word when pasted", async () => {
   expect(shellWord("/var/lib/nl-1/n1")).toBe("/var/lib/nl-1/n1");
   for (const path of ["/home/a b/é", "/it's $HOME/`x`", "/a;b&c"]) {
     const shell = Bun.spawn(["sh", "-c", `printf %s ${shellWord(path)}`]);

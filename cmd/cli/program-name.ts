@@ -2,8 +2,8 @@ import { basename } from "node:path";
 import type { World } from "./world.ts";
 
 /**
- * How to type nl again: `scripts/nl` tells how it was typed, so that what is printed as a command
- * works when it is pasted.
+ * The name to print in suggested commands. `scripts/nl` passes on how it was invoked, so that the
+ * commands work when pasted.
  */
 export function programName(env: World["env"]): string {
   const typed = env["NL_PROGRAM"];
@@ -11,13 +11,13 @@ export function programName(env: World["env"]): string {
   return basename(typed) === "nl" && Bun.which("nl") === typed ? "nl" : shellWord(typed);
 }
 
-/** A path as one word of a shell: what is printed as a command is pasted as it stands. */
+/** Quotes text as one shell word, so that a printed command can be pasted. */
 export const shellWord = (text: string): string =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 
 /**
- * The commands in a hint as they can be typed here. In hints "nl" before another word is always a
- * command; what a cluster answers has them, too, and it cannot know how this nl was started.
+ * Replaces `nl` in a hint with the program name. In hints, "nl" before another word is always a
+ * command; this includes hints from the cluster, which cannot know how the client was started.
  */
 export const asTyped = (hint: string, env: World["env"]): string =>
   hint.replace(/(?<![\w/.-])nl(?= (?:--)?[A-Za-z])/g, () => programName(env));

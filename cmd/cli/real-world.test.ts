@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 
 const REAL_WORLD = fileURLToPath(import.meta.resolve("./real-world.ts"));
 
-/** More than a pipe holds: it is written only when somebody reads, or fails when nobody does. */
+/** Writes more than a pipe holds, so it blocks until it is read and fails if the pipe closes. */
 const PROGRAM = `
   const { leave, realWorld } = await import("${REAL_WORLD}");
   const world = realWorld();
@@ -21,7 +21,7 @@ const PROGRAM = `
 test.each([
   ["is no success when nobody reads what it says", [], 141],
   ["dies of its signal, also when its reader died of it first", ["SIGTERM"], 143],
-])("a command that was cut short %s", async (_, words, code) => {
+])("an interrupted command %s", async (_, words, code) => {
   const script = '{ "$@"; echo $? >&2; } | :';
   const program = [process.execPath, "-e", PROGRAM, ...words];
 
@@ -36,7 +36,7 @@ const inWorld = (code: string): readonly string[] => [
   `const { leave, realWorld } = await import("${REAL_WORLD}"); const world = realWorld(); ${code}`,
 ];
 
-test.each(["out", "err"])("a failure keeps its exit code when nobody reads std%s", async (name) => {
+test.each(["out", "err"])("a failure keeps its exit code when std%s is closed", async (name) => {
   const program = inWorld(`world.${name}("y".repeat(1 << 17)); leave(3);`);
   const script = '{ "$@" 2>&1; echo $? >&2; } | :';
 
@@ -45,7 +45,7 @@ test.each(["out", "err"])("a failure keeps its exit code when nobody reads std%s
   expect(await shell.stderr.text()).toBe("3\n");
 });
 
-test("an endless listing ends successfully when nobody reads it", async () => {
+test("an endless listing exits with 0 when its pipe is closed", async () => {
   const program = inWorld('for (;;) world.out("y".repeat(1 << 16));');
   const script = '{ "$@"; echo $? >&2; } | :';
 
@@ -67,7 +67,7 @@ test("text is written with control characters escaped, bytes unchanged", async (
   expect(err).toBe(`\\u001b[2J\\u000d\\u009b\\u202e\\u2066 👩‍💻\t\n${text}`);
 });
 
-test("what does not end when it is told to ends with a later signal", async () => {
+test("a second signal ends a command that ignores the first", async () => {
   const program = `
     const { realWorld } = await import("${REAL_WORLD}");
     realWorld().interrupted.addEventListener("abort", () => console.log("told"));
@@ -76,7 +76,7 @@ test("what does not end when it is told to ends with a later signal", async () =
   `;
   const stubborn = Bun.spawn([process.execPath, "-e", program], {
     stdout: "pipe",
-    // Else it would outlive a test that fails.
+    // Otherwise the process would outlive a failed test.
     timeout: 30_000,
     killSignal: "SIGKILL",
   });

@@ -9,7 +9,7 @@ import { UNREAD } from "./interrupted.ts";
 import { NlFailure } from "./nl-failure.ts";
 import { reexec } from "./process/self-command.ts";
 import { EXIT_INTERRUPTED, EXIT_UNREAD } from "./report-error.ts";
-import type { PassedKeys, World } from "./world.ts";
+import type { ForwardedKeys, World } from "./world.ts";
 
 const STDIN = 0;
 const STDOUT = 1;
@@ -19,8 +19,8 @@ const COLUMNS_DEFAULT = 80;
 const ROWS_DEFAULT = 24;
 
 /**
- * The terminal and the environment of this process. What costs a millisecond is looked up when it
- * is asked for: `process.stdout` alone takes longer to make than Bun takes to start.
+ * The terminal and environment of this process. Slow lookups are lazy: creating `process.stdout`
+ * alone takes longer than starting Bun.
  */
 export function realWorld(): World {
   leaveMissingDirectory();
@@ -53,27 +53,27 @@ export function realWorld(): World {
     readInput,
     input: () => process.stdin,
     inputLines: () => linesOf(process.stdin),
-    passKeysOn,
+    forwardKeys,
     now: () => Date.now(),
     get interrupted() {
       return interruption();
     },
-    beginAgain: reexec,
-    atForcedEnd(work) {
+    restart: reexec,
+    onForcedExit(work) {
       forcedEnd.add(work);
       return () => forcedEnd.delete(work);
     },
   };
 }
 
-/** Standard input can be read on afterwards: to iterate it would end it. */
-function passKeysOn(onResize: () => void): PassedKeys {
+/** Leaves standard input readable afterwards; iterating over it would close it. */
+function forwardKeys(onResize: () => void): ForwardedKeys {
   const { stdin } = process;
   const { readable: keys, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const writer = writable.getWriter();
   const take = (): void => {
     for (let data = stdin.read(); data !== null; data = stdin.read()) {
-      // Nobody reads them any more.
+      // The write fails if the reader has stopped.
       writer.write(typeof data === "string" ? Buffer.from(data) : data).catch(() => {});
     }
   };
@@ -93,7 +93,7 @@ function passKeysOn(onResize: () => void): PassedKeys {
   };
 }
 
-/** Descriptors whose reader is gone. */
+/** Descriptors whose reader has closed the pipe. */
 const unread = new Set<number>();
 
 /**
@@ -118,10 +118,10 @@ function tryWrite(fd: number, bytes: Buffer): number {
   }
 }
 
-/** A non-blocking terminal that is full waits for its reader. */
+/** Retry delay when a non-blocking terminal is full. */
 const FULL_MILLIS = 1;
 
-/** False: nobody reads it any more. */
+/** False if the reader has closed the pipe. */
 function isFull(fd: number, error: unknown): boolean {
   const { code } = error as NodeJS.ErrnoException;
   if (code === "EPIPE") stopUnread(fd);
@@ -130,11 +130,11 @@ function isFull(fd: number, error: unknown): boolean {
 }
 
 function targetOf(fd: number): OutputTarget {
-  // A file has no reader who could be slow, and to hand each chunk to another thread costs more.
+  // A file has no slow reader, and a synchronous write costs less than a hop to another thread.
   const isFile = fstatSync(fd).isFile();
   return {
     write: async (bytes) => (isFile ? write(fd, bytes) : writeAll(fd, bytes)),
-    cutBack: positionInFile(fd),
+    truncate: positionInFile(fd),
   };
 }
 
@@ -155,7 +155,7 @@ const writeSome = (fd: number, bytes: Uint8Array): Promise<number> =>
     writeLater(fd, bytes, (error, written) => (error === null ? resolve(written) : reject(error)));
   });
 
-/** As SIGPIPE would: but what a command follows or has begun is ended first, as by Ctrl-C. */
+/** Acts like SIGPIPE, but first lets the command clean up as it would on Ctrl-C. */
 function stopUnread(fd: number): void {
   if (controller === null) return;
   unread.add(fd);
@@ -177,7 +177,7 @@ function discard(bytes: number): number {
   return bytes;
 }
 
-/** A TMPDIR that is gone, as after a session has ended: the system's own directory serves as well. */
+/** Falls back to the system's temporary directory if TMPDIR was removed, as after a logout. */
 function leaveMissingDirectory(): void {
   const directory = process.env["TMPDIR"];
   if (directory !== undefined && !existsSync(directory)) delete process.env["TMPDIR"];
@@ -187,7 +187,7 @@ function isTerminal(fd: number): boolean {
   try {
     return fstatSync(fd).isCharacterDevice() && process.getBuiltinModule("node:tty").isatty(fd);
   } catch {
-    return false; // A closed descriptor is no terminal.
+    return false; // A closed descriptor is not a terminal.
   }
 }
 
@@ -201,7 +201,7 @@ async function readInput(maxBytes: number): Promise<string> {
         nlError(
           "too_large",
           `standard input is larger than ${maxBytes} bytes`,
-          "send less at once",
+          "split the input into smaller parts",
         ),
       );
     }
@@ -210,14 +210,14 @@ async function readInput(maxBytes: number): Promise<string> {
   return textOf(Buffer.concat(parts));
 }
 
-/** timeout(1) signals a process and its group, so the same signal may come twice: that is one. */
+/** timeout(1) signals a process and its group, so two signals within this time count as one. */
 const ONE_INTERRUPT_MILLIS = 250;
 
 let controller: AbortController | null = null;
 let interruptedBy: NodeJS.Signals | null = null;
 const forcedEnd = new Set<() => void>();
 
-/** Installed on first use, so that commands that do not care are ended by the signal itself. */
+/** Installs the handlers on first use, so that other commands keep the default signal action. */
 function interruption(): AbortSignal {
   if (controller !== null) return controller.signal;
   const created = new AbortController();
@@ -239,8 +239,8 @@ function interruption(): AbortSignal {
 }
 
 /**
- * Ends this process; idle connections must not keep a finished command alive. What was interrupted
- * dies of that signal: only then does a shell also leave the loop or script it stands in.
+ * Exits even if idle connections remain. An interrupted process dies from its signal, because only
+ * then does a shell also abort the enclosing loop or script.
  */
 export function leave(code: number): never {
   if (code !== EXIT_INTERRUPTED) process.exit(code);

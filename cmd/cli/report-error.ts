@@ -15,20 +15,20 @@ export const EXIT_BUG = 70;
 export const EXIT_DISK = 74;
 export const EXIT_NL_ERROR = 125;
 export const EXIT_INTERRUPTED = 130;
-/** What a shell says of a program that SIGPIPE ended. */
+/** The shell's exit code for a program killed by SIGPIPE. */
 export const EXIT_UNREAD = 141;
 
 export type Reporting = {
-  /** nl's own trouble is 125 where the job's exit code would stand, so that they differ. */
+  /** The command exits with the job's code, so nl's own errors use 125 to be distinguishable. */
   readonly exitsAsJob: boolean;
   readonly format: string | null;
 };
 
-/** Says what ended a command and answers its exit code. Never a stack trace, unless asked for. */
+/** Prints the error that ended a command and returns the exit code. No stack trace by default. */
 export function report(error: unknown, world: World, reporting: Reporting): number {
   const { exitsAsJob, format } = reporting;
   if (error instanceof UsageError) {
-    say({ code: "usage", message: error.message, hint: error.hint }, world, format);
+    printError({ code: "usage", message: error.message, hint: error.hint }, world, format);
     return exitsAsJob ? EXIT_NL_ERROR : EXIT_USAGE;
   }
   if (error instanceof Interrupted) {
@@ -37,22 +37,26 @@ export function report(error: unknown, world: World, reporting: Reporting): numb
   }
   const failure = error instanceof NlFailure ? error : fsFailure(error);
   if (failure === null) {
-    sayBug(error, world);
+    printBug(error, world);
     return exitsAsJob ? EXIT_NL_ERROR : EXIT_BUG;
   }
   reportError(failure.error, world, format);
   return exitsAsJob ? EXIT_NL_ERROR : ERROR_CODES[failure.error.code].exit;
 }
 
-/** Three lines on stderr: what failed, what to do, the stable code. With `-o json` one object. */
+/** Prints the message, the hint and the stable code on stderr; with `-o json`, one object. */
 export function reportError(error: NlError, world: World, format: string | null): void {
-  say(error, world, format);
+  printError(error, world, format);
 }
 
-type Said = { readonly code: string; readonly message: string; readonly hint: string };
+type ErrorText = { readonly code: string; readonly message: string; readonly hint: string };
 
-function say({ code, message, ...said }: Said, world: World, format: string | null): void {
-  const hint = asTyped(said.hint, world.env);
+function printError(
+  { code, message, ...rest }: ErrorText,
+  world: World,
+  format: string | null,
+): void {
+  const hint = asTyped(rest.hint, world.env);
   if (format === "json" || format === "jsonl") {
     world.err(`${JSON.stringify({ error: { code, message, hint } })}\n`);
     return;
@@ -62,9 +66,9 @@ function say({ code, message, ...said }: Said, world: World, format: string | nu
   world.err(`code: ${code}\n`);
 }
 
-function sayBug(error: unknown, world: World): void {
+function printBug(error: unknown, world: World): void {
   const text = error instanceof Error ? error.message : String(error);
-  world.err(`nl: a bug in nl, please report it: ${cleanLine(text)}\n`);
+  world.err(`nl: internal error, please report it: ${cleanLine(text)}\n`);
   if (world.env["NL_DEBUG"] === "1" && error instanceof Error) world.err(`${error.stack ?? ""}\n`);
-  else world.err("hint: NL_DEBUG=1 shows where\n");
+  else world.err("hint: set NL_DEBUG=1 to print the stack trace\n");
 }

@@ -1,4 +1,4 @@
-/** The command line itself is wrong: exit 2, one sentence, nothing was done. */
+/** The command line is invalid: nothing was done, and the exit code is 2. */
 export class UsageError extends Error {
   readonly hint: string;
 

@@ -1,4 +1,4 @@
-/** Verbs that tools have for the same thing; the first that a noun has is the one to suggest. */
+/** Groups of synonymous verbs. The first one that a command group has is suggested. */
 const SAME = [
   ["create", "add", "set", "issue", "apply", "save", "run", "join", "new", "make", "put", "submit"],
   ["rm", "revoke", "drop", "leave", "delete", "remove", "del"],
@@ -6,7 +6,7 @@ const SAME = [
   ["get", "show", "inspect", "ls", "describe", "status", "info"],
 ] as const;
 
-/** What `word` is called among `known`; null where nothing there means the same. */
+/** The synonym of `word` among `known`, or null. */
 export function verbSynonyms(word: string, known: readonly string[]): string | null {
   const verbs = SAME.find((same) => same.some((verb) => verb === word));
   return verbs?.find((verb) => known.includes(verb)) ?? null;

@@ -1,41 +1,43 @@
 import type { OutputTarget } from "../print/output-target.ts";
 
-export type PassedKeys = {
+export type ForwardedKeys = {
   readonly keys: AsyncIterable<Uint8Array>;
   readonly giveBack: () => void;
 };
 
-/** What a command may touch besides the cluster: injected, so that it is tested without a terminal. */
+/** A command's access to its process and terminal, injected so that tests need no terminal. */
 export type World = {
   /** Data. Control characters in a string are escaped; bytes are written unchanged. */
   readonly out: (text: string | Uint8Array) => void;
-  /** Talk. */
+  /** Messages, progress and errors. */
   readonly err: (text: string | Uint8Array) => void;
-  /** Where a job's output goes, from the place on that it has then. */
+  /** Opens a target for a job's output, starting at the stream's current position. */
   readonly target: (stream: "stdout" | "stderr") => OutputTarget;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly outIsTerminal: boolean;
   readonly errIsTerminal: boolean;
   readonly inIsTerminal: boolean;
   readonly columns: number;
-  /** Lines of the terminal that stdout is, if it is one. */
+  /** Height of the terminal on stdout, if there is one. */
   readonly rows: number;
-  /** Width of the terminal that stderr is, if it is one. */
+  /** Width of the terminal on stderr, if there is one. */
   readonly errColumns: number;
   readonly useColor: boolean;
   /** The text of standard input, at most `maxBytes`. */
   readonly readInput: (maxBytes: number) => Promise<string>;
-  /** Standard input as it comes, in bytes. */
+  /** Standard input as a byte stream. */
   readonly input: () => AsyncIterable<Uint8Array>;
   /** Standard input line by line, without loading it whole. */
   readonly inputLines: () => AsyncIterable<string>;
-  /** Every key is for somebody else, Ctrl-C too, until they are given back. */
-  readonly passKeysOn: (onResize: () => void) => PassedKeys;
+  /** Puts the terminal in raw mode and forwards every key, including Ctrl-C, until `giveBack`. */
+  readonly forwardKeys: (onResize: () => void) => ForwardedKeys;
   readonly now: () => number;
   /** Aborted at the first interrupt; a second one ends the process at once. */
   readonly interrupted: AbortSignal;
-  /** Runs the whole command again with this environment: nothing after the call happens. */
-  readonly beginAgain: (env: World["env"], rewrite?: (word: string) => string) => void;
-  /** Runs when a second interrupt ends the process; answers how to take that back. */
-  readonly atForcedEnd: (work: () => void) => () => void;
+  /** Restarts the command with this environment; does not return. */
+  readonly restart: (env: World["env"], rewrite?: (word: string) => string) => void;
+  /**
+   * Registers work to run when a second interrupt ends the process. Returns the unregister call.
+   */
+  readonly onForcedExit: (work: () => void) => () => void;
 };

@@ -13,7 +13,7 @@ import { withClient } from "../connection/with-client.ts";
 import { readClusterFile } from "../dev-cluster/cluster-file.ts";
 import { dataRoot, forPeople } from "../dev-cluster/data-root.ts";
 import { agentPid } from "../dev-cluster/processes/node-process.ts";
-import { nodesHere, restartHint } from "../dev-cluster/restart-hint.ts";
+import { localNodeIds, restartHint } from "../dev-cluster/restart-hint.ts";
 import { formatOf, printRecord } from "../print/print.ts";
 
 export const status = command({
@@ -41,7 +41,7 @@ export const status = command({
       );
       if (format === "table" || format === "wide") {
         const notes = nodeNotes(nodes, world.now());
-        sayMore({ found, down, notes, here: nodesHere(invocation, world), world });
+        sayMore({ found, down, notes, here: localNodeIds(invocation, world), world });
       }
       return isHealthy ? 0 : EXIT_FAILED;
     }),

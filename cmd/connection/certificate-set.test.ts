@@ -17,7 +17,7 @@ const setIn = (directory: string, nodeId: string) =>
     nodes: [{ id: nodeId as NodeId, host: "10.0.0.1" }],
   });
 
-test("a name that no certificate can carry leaves nothing in the way of the next try", async () => {
+test("an invalid certificate name leaves no files that block the next attempt", async () => {
   const directory = join(parent, "typo");
 
   const refused = await setIn(directory, "N1");
@@ -26,7 +26,7 @@ test("a name that no certificate can carry leaves nothing in the way of the next
   expect(existsSync(directory)).toBe(false);
 });
 
-test("says so when a file could not be written", async () => {
+test("reports a file that cannot be written", async () => {
   const directory = join(parent, "blocked");
   mkdirSync(join(directory, "ca-key.pem"), { recursive: true });
 

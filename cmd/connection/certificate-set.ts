@@ -18,13 +18,13 @@ import {
 
 type Leaf = KeyedCertificate & {
   readonly holder: "node" | "client";
-  /** Of its directory. */
+  /** The name of its directory. */
   readonly name: string;
 };
 
 /**
- * `DIR/ca*.pem`, `DIR/<node>/node*.pem`, `DIR/client/client*.pem`. All are made before the first is
- * written: a name that cannot be leaves no authority that would be in the way of the next try.
+ * Writes `DIR/ca*.pem`, `DIR/<node>/node*.pem` and `DIR/client/client*.pem`. All are created
+ * before any is written, so an invalid name leaves no CA behind that would block the next attempt.
  */
 export async function certificateSet(options: {
   readonly directory: string;
@@ -59,9 +59,9 @@ async function write(
   if (!kept.ok) return unwritten(kept.error);
   const caPem = authority.certificatePem;
   for (const { holder, name, ...pair } of leaves) {
-    const place = join(directory, name);
-    await mkdir(place, { mode: 0o700 });
-    const saved = await saveIdentity(place, holder, { ...pair, caPem });
+    const leafDirectory = join(directory, name);
+    await mkdir(leafDirectory, { mode: 0o700 });
+    const saved = await saveIdentity(leafDirectory, holder, { ...pair, caPem });
     if (!saved.ok) return unwritten(saved.error);
   }
   return ok(undefined);
@@ -71,9 +71,9 @@ const badName = (name: string): Result<never, NlError> =>
   err(
     nlError(
       "invalid_argument",
-      `"${name}" cannot stand in a certificate: use a-z, 0-9, dot, dash, at most 63 characters`,
+      `"${name}" is not a valid certificate name: use a-z, 0-9, dot, dash, at most 63 characters`,
     ),
   );
 
 const unwritten = ({ path }: CertificateFileError): Result<never, NlError> =>
-  err(nlError("refused", `cannot write ${path}`, "make room, or name another directory"));
+  err(nlError("refused", `cannot write ${path}`, "free disk space, or use another directory"));

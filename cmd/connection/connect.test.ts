@@ -5,14 +5,14 @@ import { join } from "node:path";
 import { UsageError } from "../cli/usage-error.ts";
 import { parseAddresses, readPem } from "./connect.ts";
 
-test("an address that cannot be one is refused, not called a bug in nl", () => {
+test("a malformed address is a usage error, not an internal error", () => {
   expect(parseAddresses("10.0.0.1:7171, [::1]:65535")).toEqual(["10.0.0.1:7171", "[::1]:65535"]);
   for (const wrong of ["10.0.0.1:65536", "10.0.0.1:0", "10.0.0.1"]) {
     expect(() => parseAddresses(wrong)).toThrow(UsageError);
   }
 });
 
-test("a certificate is read as editors on Windows save it", async () => {
+test("reads a certificate saved by a Windows editor", async () => {
   const directory = await mkdtemp(join(tmpdir(), "nl-pem-"));
   const [pem, path] = ["-----BEGIN CERTIFICATE-----\n", join(directory, "me.pem")];
   const read = async (bytes: Buffer): Promise<string> => {

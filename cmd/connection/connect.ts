@@ -22,7 +22,7 @@ const ADDRESSES_MAX = 64;
 
 type Credentials = { readonly ca: string; readonly cert: string; readonly key: string };
 
-/** A client for the cluster the command line names, else for the local one. */
+/** A client for the cluster that the command line specifies, or else the local one. */
 export async function openClient(
   invocation: Invocation,
   world: World,
@@ -38,11 +38,11 @@ export async function openClient(
   return connectWith(addresses, paths, { timeout, onDelay, onLeader });
 }
 
-/** True: the command line or the environment names a cluster; false: it is the local one. */
+/** Whether the command line or the environment specifies a cluster instead of the local one. */
 export const addressesNamed = (invocation: Invocation, world: World): boolean =>
   namedAddresses(invocation, world) !== "";
 
-/** Where the command line or the environment says that nodes are; empty = it does not. */
+/** Node addresses from the command line or the environment; empty if there are none. */
 export function givenAddresses(invocation: Invocation, world: World): readonly string[] {
   const given = namedAddresses(invocation, world);
   return given === "" ? [] : parseAddresses(given);
@@ -58,14 +58,14 @@ export const connectTo = (
   timeout: number,
 ): Promise<Client> => connectWith(addresses, pathsIn(directory), { timeout });
 
-/** The same with files that are named one by one. */
+/** A client for these addresses with individually specified certificate files. */
 export async function connectWith(
   addresses: readonly string[],
   paths: Credentials,
   { timeout, ...events }: PoolEvents & { readonly timeout: number },
 ): Promise<Client> {
   const loading = import("../../engine/client/grpc-client.ts");
-  // One after the other: of several that are missing the first is named.
+  // Read in sequence, so that the first missing file is the one reported.
   const ca = await readPem(paths.ca);
   const cert = await readPem(paths.cert);
   const credentials = { ca, cert, key: await readPem(paths.key) };
@@ -77,21 +77,21 @@ export async function connectWith(
   }
 }
 
-/** What the TLS library says is for experts: the files are named, and what they must be. */
+/** Explains the TLS library's obscure error by naming the files and what they must contain. */
 const unusable = ({ cert, key }: Credentials, cause: unknown): NlError =>
   nlError(
     "unauthenticated",
-    `${cert} and ${key} are no certificate and its key (${String(cause)})`,
-    "name a pair that belongs together with --cert and --key",
+    `${cert} and ${key} are not a valid certificate and key pair (${String(cause)})`,
+    "specify a matching pair with --cert and --key",
   );
 
-/** Nodes that run, first those that may answer at once; then those that have joined them. */
+/** The addresses of the running local nodes, then those of members that joined them. */
 export function localAddresses(root: string, now: number): readonly string[] {
   const cluster = orFail(readClusterFile(root));
   const remote = cluster === null ? readRemote(root, now) : null;
   if (remote !== null) return remote;
   if (cluster === null) {
-    const hint = "start one: nl up; to use one elsewhere: nl help authentication";
+    const hint = "start one: nl up; to connect to a remote cluster: nl help authentication";
     throw new NlFailure(nlError("no_cluster", "no cluster is running here", hint));
   }
   const running = cluster.nodes.filter(({ id }) => agentPid(root, id) !== null);
@@ -139,8 +139,9 @@ export async function readPem(path: string): Promise<string> {
     throw new NlFailure(
       nlError(
         "unauthenticated",
-        `there is no certificate file ${path}`,
-        "an administrator makes them: nl certs issue; --ca-cert, --cert and --key name them",
+        `certificate file ${path} not found`,
+        "specify the files with --ca-cert, --cert and --key; an admin can create them: nl " +
+          "certs issue",
       ),
     );
   }

@@ -39,7 +39,7 @@ async function nl(line: string, env: World["env"] = {}): Promise<string> {
   return printed;
 }
 
-/** Where `nl ps` would go. */
+/** The cluster that `nl ps` would connect to. */
 async function target(line = "ps", env: World["env"] = {}) {
   const found = await dispatch(tree, line.split(" "));
   if (found.kind !== "run") throw new Error("no command");
@@ -52,7 +52,7 @@ async function target(line = "ps", env: World["env"] = {}) {
 const certificate = (): string =>
   `--ca-cert ${directory}/ca.pem --cert ${directory}/me.pem --key ${directory}/me-key.pem`;
 
-test("a command goes to the cluster of its context, and names of clusters in a line come first", async () => {
+test("a command uses its context's cluster unless its flags specify another", async () => {
   const local = { at: "", data: null, cert: "/local/client/client.pem" };
   expect(await target()).toEqual(local);
   await nl(`context add prod --addr 10.0.0.1:7171 ${certificate()}`);
@@ -78,19 +78,19 @@ test("a command goes to the cluster of its context, and names of clusters in a l
   expect(await target()).toEqual(local);
 });
 
-test("a context that is not there, a certificate and a list that cannot be read are named", async () => {
-  await expect(target("ps --context nope")).rejects.toThrow('there is no context "nope"');
-  await expect(nl("context use nope")).rejects.toThrow('there is no context "nope"');
+test("reports a missing context, a missing certificate and an invalid contexts file", async () => {
+  await expect(target("ps --context nope")).rejects.toThrow('context "nope" not found');
+  await expect(nl("context use nope")).rejects.toThrow('context "nope" not found');
   const missing = `context add x --addr 10.0.0.1:7171 --ca-cert ${directory}/no.pem`;
-  await expect(nl(missing)).rejects.toThrow(`there is no certificate file ${directory}/no.pem`);
+  await expect(nl(missing)).rejects.toThrow(`certificate file ${directory}/no.pem not found`);
   mkdirSync(join(directory, ".config/nl"), { recursive: true });
   writeFileSync(join(directory, ".config/nl/contexts.json"), "{");
 
-  await expect(target()).rejects.toThrow("contexts.json cannot be read as a list of contexts");
+  await expect(target()).rejects.toThrow("contexts.json is not a valid contexts file");
   expect(await nl("context current")).toBe("");
 });
 
-test("of two commands that change the list at a time the second waits for the first", async () => {
+test("concurrent changes to the contexts are serialised", async () => {
   const world = worldOf({});
   let adding: Promise<unknown> = Promise.resolve();
 

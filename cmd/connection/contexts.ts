@@ -6,14 +6,14 @@ import { NlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { withRootLock } from "../dev-cluster/processes/root-lock.ts";
 
-/** The flags that lead to one cluster, by their names: `addr` with its certificate, or `data`. */
+/** The flags that select a cluster: `addr` with its certificate files, or `data`. */
 const FLAGS = ["addr", "data", "ca-cert", "cert", "key"] as const;
 
 export type Context = Partial<Readonly<Record<(typeof FLAGS)[number], string>>>;
 
 export type Contexts = {
   readonly format: 1;
-  /** Of commands that name no cluster; empty = the one of this machine. */
+  /** Used by commands that specify no cluster; empty = the local cluster. */
   readonly current: string;
   readonly contexts: Readonly<Record<string, Context>>;
 };
@@ -22,19 +22,22 @@ const NONE: Contexts = { format: 1, current: "", contexts: {} };
 
 type Env = World["env"];
 
-/** A command line as if the flags of its context had been typed; those that were typed hold. */
+/** Adds the context's flags to the invocation. Explicit flags take precedence. */
 export function inContext(invocation: Invocation, env: Env): Invocation {
   const name = contextName(invocation, env);
   if (name === "") return invocation;
   const { contexts } = readContexts(env);
   const context = Object.hasOwn(contexts, name) ? contexts[name] : undefined;
   if (context === undefined) throw unknownContext(name);
-  // The address of the environment is another cluster's.
+  // NL_ADDR refers to another cluster, so it is masked.
   const flags = Object.entries({ ...(env["NL_ADDR"] ? { addr: "" } : {}), ...context });
   return invocation.with(new Map(flags.filter(([flag]) => !invocation.isGiven(flag))));
 }
 
-/** Who names a cluster in another way means that one, but for `--context` and NL_CONTEXT. */
+/**
+ * An explicit address or directory overrides the current context, but not `--context` or
+ * NL_CONTEXT.
+ */
 export function contextName(invocation: Invocation, env: Env): string {
   const named = invocation.text("context") ?? env["NL_CONTEXT"] ?? "";
   if (named !== "") return named;
@@ -49,21 +52,25 @@ export function readContexts(env: Env): Contexts {
     const read = Object(JSON.parse(readFileSync(path, "utf8"))) as Partial<Contexts>;
     if (read.format === 1 && Object(read.contexts) === read.contexts) return { ...NONE, ...read };
   } catch {
-    // The same sentence: whoever wrote there, it is no list of nl's.
+    // Invalid JSON gets the same error as an invalid structure.
   }
   throw new NlFailure(
-    nlError("refused", `${path} cannot be read as a list of contexts`, `mend it, or: rm ${path}`),
+    nlError(
+      "refused",
+      `${path} is not a valid contexts file`,
+      `fix the file, or remove it: rm ${path}`,
+    ),
   );
 }
 
-/** One command at a time: else two would each keep only their own change. */
+/** Takes a lock, so that concurrent commands do not overwrite each other's change. */
 export function changeContexts(
   world: World,
   change: (known: Contexts) => Contexts | Promise<Contexts>,
 ): Promise<void> {
   const path = fileOf(world.env);
   if (path === null) {
-    const sentence = "there is no home directory to keep contexts in";
+    const sentence = "cannot save contexts: no home directory";
     throw new NlFailure(nlError("refused", sentence, "set HOME or XDG_CONFIG_HOME"));
   }
   return withRootLock(path, world, async () => write(path, await change(readContexts(world.env))));
@@ -76,7 +83,7 @@ function write(path: string, contexts: Contexts): void {
 }
 
 export const unknownContext = (name: string): NlFailure =>
-  new NlFailure(nlError("not_found", `there is no context "${name}"`, "nl context ls"));
+  new NlFailure(nlError("not_found", `context "${name}" not found`, "nl context ls"));
 
 function fileOf(env: Env): string | null {
   const { XDG_CONFIG_HOME: config = "", HOME: home = "" } = env;

@@ -3,14 +3,14 @@ import { join } from "node:path";
 import type { Client } from "../../engine/client/client.ts";
 import { clientDirectory } from "../dev-cluster/cluster-file.ts";
 
-/** Members come and go seldom: a command that finds older news asks again. */
+/** Membership rarely changes, so the cached list is refreshed only when it is older than this. */
 const NEWS_MILLIS = 10 * 60_000;
-/** Nobody waits for longer after a command has done its work. */
+/** The longest delay that a refresh may add to a finished command. */
 const ASK_MILLIS = 500;
 
 const fileOf = (root: string): string => join(clientDirectory(root), "members");
 
-/** Best effort: keeps the addresses of all members, for the day when none of `nl up` is left. */
+/** Best effort: caches all member addresses, in case none of the `nl up` nodes remains. */
 export async function noteMembers(root: string, client: Client, now: number): Promise<void> {
   const path = fileOf(root);
   try {
@@ -26,11 +26,11 @@ export async function noteMembers(root: string, client: Client, now: number): Pr
     writeFileSync(temporary, addresses.join("\n"), { mode: 0o600 });
     renameSync(temporary, path);
   } catch {
-    // A full or foreign disk: then only the nodes of `nl up` are known.
+    // The disk is full or not writable: only the nodes of `nl up` will be known.
   }
 }
 
-/** Members that joined the cluster, and are none of `own`. */
+/** Addresses of the members that joined the cluster and are not in `own`. */
 export function joinedMembers(root: string, own: readonly string[]): readonly string[] {
   try {
     const noted = readFileSync(fileOf(root), "utf8").split("\n").filter(Boolean);

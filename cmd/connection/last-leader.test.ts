@@ -13,12 +13,12 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-test("without a memory, or a place for it, the order stays as it is", () => {
+test("the order is unchanged if no leader is cached or the cache is not writable", () => {
   rememberLeader(root, "127.0.0.1:3");
   expect(leaderFirst(root, ADDRESSES)).toEqual(ADDRESSES);
 });
 
-test("who led last is asked first, unless it does not run", () => {
+test("the last leader is tried first unless it is not running", () => {
   mkdirSync(clientDirectory(root));
   rememberLeader(root, "127.0.0.1:2");
   rememberLeader(root, "127.0.0.1:3");

@@ -4,7 +4,7 @@ import { clientDirectory } from "../dev-cluster/cluster-file.ts";
 
 const fileOf = (root: string): string => join(clientDirectory(root), "leader");
 
-/** Best effort: the next command asks it first, and needs neither a hop nor a second connection. */
+/** Best effort: the next command tries the leader first, saving a hop and a second connection. */
 export function rememberLeader(root: string, address: string): void {
   const path = fileOf(root);
   const temporary = `${path}.${process.pid}`;
@@ -12,11 +12,11 @@ export function rememberLeader(root: string, address: string): void {
     writeFileSync(temporary, address, { mode: 0o600 });
     renameSync(temporary, path);
   } catch {
-    // A full or foreign disk: then any node is asked first.
+    // The disk is full or not writable: the next command starts with any node.
   }
 }
 
-/** The addresses, and first of them the one that led when this machine last heard of it. */
+/** The addresses, with the last known leader first. */
 export function leaderFirst(root: string, addresses: readonly string[]): readonly string[] {
   const leader = lastLeader(root);
   if (!addresses.includes(leader)) return addresses;

@@ -4,7 +4,7 @@ import { nodesUp } from "./nodes-up.ts";
 
 const server = ["server", "worker"];
 
-test("a lost node is down, also one that only works", () => {
+test("a lost node is down, including a worker", () => {
   const found = sampleStatus();
   const nodes = [
     sampleNode("n1", { roles: server, liveness: "lost" }),
@@ -14,11 +14,11 @@ test("a lost node is down, also one that only works", () => {
 
   const known = { found, nodes, ended: ["n3"], isLocal: true };
 
-  // Of a server the Raft group knows more than the list of nodes does.
+  // For a server, the Raft status takes precedence over the node list.
   expect(nodesUp(known)).toEqual({ up: "3 of 5 up", down: ["n3", "w2"] });
 });
 
-test("a node that only works, and was drained before it went away, is not missed", () => {
+test("a worker that was drained before it disappeared is not down", () => {
   const gone = { roles: ["worker"], liveness: "lost", eligibility: "drained" };
   const nodes = [sampleNode("w1", gone), sampleNode("w2", { ...gone, liveness: "alive" })];
 
@@ -27,7 +27,7 @@ test("a node that only works, and was drained before it went away, is not missed
   expect(nodesUp(known)).toEqual({ up: "4 of 4 up", down: [] });
 });
 
-test("what another cluster does not know of its servers is said", () => {
+test("servers of a remote cluster in an unknown state are counted as unknown", () => {
   const { peers } = sampleStatus();
   const found = sampleStatus({ peers: peers.map((peer) => ({ ...peer, role: "unknown" })) });
 

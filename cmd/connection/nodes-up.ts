@@ -3,20 +3,20 @@ import type { ClusterStatus, Node } from "../../engine/client/client.ts";
 type Known = {
   readonly found: ClusterStatus;
   readonly nodes: readonly Node[];
-  /** Those whose process is seen to be over: the leader notices an end a little later. */
+  /** Nodes whose process is known to have exited; the leader notices slightly later. */
   readonly ended: readonly string[];
-  /** Of another cluster, and without a leader, nobody can tell whether a server is there. */
+  /** For a remote cluster without a leader, the state of a server cannot be determined. */
   readonly isLocal: boolean;
 };
 
-/** How many nodes are up, in words, and which are not: servers, and those that only work. */
+/** A summary of how many servers and workers are up, and the names of those that are down. */
 export function nodesUp({ found, nodes, ended, isLocal }: Known): {
   readonly up: string;
   readonly down: readonly string[];
 } {
   const { peers } = found;
   const servers = peers.filter(({ role, nodeId }) => role === "down" || ended.includes(nodeId));
-  // One that was emptied before it went away is not missed.
+  // A worker that was drained before it disappeared does not count as down.
   const workers = nodes.filter(
     ({ roles, liveness, eligibility }) =>
       !roles.includes("server") && !(liveness === "lost" && eligibility === "drained"),

@@ -4,21 +4,21 @@ import { nlError } from "../../engine/model/error-code.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { clientDirectory, clusterFile } from "../dev-cluster/cluster-file.ts";
 
-/** A cluster of other machines that `nl login` has let this user into. */
+/** A remote cluster that the user logged in to with `nl login`. */
 export type RemoteCluster = {
   readonly format: 1;
-  /** Where the user has logged in, as they typed it. */
+  /** The login address, as the user typed it. */
   readonly at: string;
   readonly addresses: readonly string[];
   readonly expiresAt: number;
 };
 
-/** Beside the directory of a local cluster: `nl up` still finds that one free. */
+/** Next to the local cluster's directory, which must stay free for `nl up`. */
 export const loginDirectory = (root: string): string => `${root}.login`;
 
 const fileOf = (root: string): string => join(loginDirectory(root), "login.json");
 
-/** Where the certificate lies that commands use: a local cluster's comes before a login's. */
+/** The directory of the client certificate. A local cluster takes precedence over a login. */
 export function credentialDirectory(root: string): string {
   const isRemote = !existsSync(clusterFile(root)) && existsSync(fileOf(root));
   return isRemote ? loginDirectory(root) : clientDirectory(root);
@@ -30,7 +30,7 @@ export function rememberRemote(root: string, remote: RemoteCluster): void {
   renameSync(`${path}.new`, path);
 }
 
-/** Null: nobody has logged in here. Throws when that was too long ago. */
+/** Returns null if there is no login, and throws if it has expired. */
 export function readRemote(root: string, now: number): readonly string[] | null {
   const remote = parse(fileOf(root));
   if (remote === null) return null;
@@ -38,7 +38,7 @@ export function readRemote(root: string, now: number): readonly string[] | null 
   if (expiresAt > now) return addresses;
   const end = new Date(expiresAt).toISOString().slice(0, 16).replace("T", " ");
   throw new NlFailure(
-    nlError("unauthenticated", `the login at ${at} ended at ${end} UTC`, `nl login ${at}`),
+    nlError("unauthenticated", `the login to ${at} expired at ${end} UTC`, `nl login ${at}`),
   );
 }
 
@@ -47,6 +47,6 @@ function parse(path: string): RemoteCluster | null {
     const read = Object(JSON.parse(readFileSync(path, "utf8"))) as Partial<RemoteCluster>;
     return read.format === 1 && Array.isArray(read.addresses) ? (read as RemoteCluster) : null;
   } catch {
-    return null; // None, or no file of nl's: the caller says that there is no cluster.
+    return null; // Missing or invalid: the caller reports that there is no cluster.
   }
 }

@@ -5,7 +5,7 @@ import { dataRoot } from "../dev-cluster/data-root.ts";
 import { addressesNamed, openClient } from "./connect.ts";
 import { noteMembers } from "./known-members.ts";
 
-/** Runs a command's work with a client that is closed afterwards, whatever happens. */
+/** Runs a command's work with a client, and always closes the client afterwards. */
 export async function withClient<T>(
   { invocation, world }: { readonly invocation: Invocation; readonly world: World },
   work: (client: Client) => Promise<T>,

@@ -10,31 +10,31 @@ import { rememberLeader } from "../connection/last-leader.ts";
 import { addressOf, clientDirectory, type LocalNode } from "./cluster-file.ts";
 import { missingQuorum } from "./missing-quorum.ts";
 import { agentPid, logSince } from "./processes/node-process.ts";
-import { letPortsGo } from "./processes/ports.ts";
+import { releasePorts } from "./processes/ports.ts";
 import { type StartedNode, type Starting, startMissing } from "./start-nodes.ts";
-import { counted, mergedWarnings, whyEnded } from "./start-report.ts";
+import { counted, exitReason, mergedWarnings } from "./start-report.ts";
 import { stopWhatStarted } from "./stop-what-started.ts";
 
-/** Only a busy machine needs it: who ends, or cannot have a leader, is noticed at once. */
+/** Only matters on a busy machine: an exited node or a missing quorum is detected immediately. */
 const START_LIMIT_MILLIS = 60_000;
 const ASK_LIMIT_MILLIS = 2_000;
 const POLL_MILLIS = 25;
-/** A node serves without its task host: so long after there is a leader, its absence is a warning. */
+/** A node can serve without its task host. This long after the election, that is only a warning. */
 const HOST_TIMEOUT_MILLIS = 12_000;
 
 export type BringUp = Starting & { readonly world: World };
 
 export type Up = {
   readonly leaderId: string;
-  /** Nodes that do not run. */
+  /** Nodes that are not running. */
   readonly missing: readonly string[];
-  /** Of the first node that was started, so that it stays the same; empty = it has none. */
+  /** Taken from the first started node, so that it is stable; empty if it has none. */
   readonly webAddress: string;
 };
 
 /**
- * Starts the nodes that do not run, and waits until a leader leads and each started node has caught
- * up and takes work. A node that does not start is named; without a quorum that is a failure.
+ * Starts the stopped nodes, then waits until there is a leader and each started node has caught up
+ * and accepts jobs. A node that fails to start is reported; it is an error only without a quorum.
  */
 export async function bringUp(options: BringUp): Promise<Up> {
   const { root, cluster, world } = options;
@@ -63,7 +63,7 @@ export async function bringUp(options: BringUp): Promise<Up> {
     undo.forget();
     interrupted.removeEventListener("abort", closeNow);
     client.close();
-    letPortsGo();
+    releasePorts();
   }
 }
 
@@ -77,50 +77,50 @@ async function untilUp(waiting: Waiting): Promise<ClusterStatus> {
   let { webAddress } = leader;
   if (waiting.live.length > 0) {
     const { statuses, nodes } = await steps.step(
-      "waiting for the nodes to catch up and take work",
+      "waiting for the nodes to catch up and accept jobs",
       () => waiting.caughtUp(leader),
-      (ready) => whatCaughtUp(waiting, ready),
+      (ready) => syncSummary(waiting, ready),
     );
     webAddress = statuses[0]?.webAddress ?? webAddress;
     const warnings = mergedWarnings(statuses);
     for (const warning of warnings) steps.warn(warning);
-    if (warnings.length === 0) sayDrivers(waiting, nodes);
+    if (warnings.length === 0) printDrivers(waiting, nodes);
   }
   const { isNew, only } = waiting.options;
-  if (!isNew && only === undefined && waiting.live.length > 0) await sayWhatResumed(waiting);
+  if (!isNew && only === undefined && waiting.live.length > 0) await printResumed(waiting);
   return { ...leader, webAddress };
 }
 
 type Ready = { readonly statuses: readonly ClusterStatus[]; readonly nodes: readonly Node[] };
 
-function whatCaughtUp({ live, options }: Waiting, { statuses }: Ready): string {
-  if (live.length === 0) return "the others serve on";
+function syncSummary({ live, options }: Waiting, { statuses }: Ready): string {
+  if (live.length === 0) return "the other nodes keep running";
   const index = Math.max(...statuses.map(({ appliedIndex }) => appliedIndex));
   const names = live.map(({ node }) => node.id).join(" ");
   const all = options.cluster.nodes.length;
-  const who = live.length === all ? `${all} of ${all}` : names;
-  return `${who} in sync at index ${index}, ready for work`;
+  const subject = live.length === all ? `${all} of ${all}` : names;
+  return `${subject} in sync at index ${index}, ready for jobs`;
 }
 
-function sayDrivers({ options }: Waiting, nodes: readonly Node[]): void {
+function printDrivers({ options }: Waiting, nodes: readonly Node[]): void {
   const [best, ...others] = nodes[0]?.drivers ?? [];
   if (best === undefined) return;
-  const also = others.length === 0 ? "" : ` (on request: ${others.join(", ")})`;
+  const also = others.length === 0 ? "" : ` (also available: ${others.join(", ")})`;
   options.steps.line(`  ✓ jobs run in ${best}${also}`);
 }
 
-async function sayWhatResumed({ options, client }: Waiting): Promise<void> {
+async function printResumed({ options, client }: Waiting): Promise<void> {
   const status = orFail(await client.getStatus());
   const counts = wholeJobs(status);
   if (counts === null) return;
   const jobs = sumOf(counts);
   if (jobs === 0) return;
   const open = counts.pending + counts.assigned + counts.running;
-  const rest = open === 0 ? "" : `, ${open} not over yet`;
+  const rest = open === 0 ? "" : `, ${open} unfinished`;
   options.steps.line(`  ✓ resumed: ${counted(jobs, "job")}, index ${status.appliedIndex}${rest}`);
 }
 
-/** What `nl up` waits for, and the nodes that ended meanwhile. */
+/** The conditions that `nl up` waits for, and the nodes that exit in the meantime. */
 class Waiting {
   readonly options: BringUp;
   readonly client: Client;
@@ -135,13 +135,13 @@ class Waiting {
     this.client = client;
   }
 
-  /** The nodes that were started and did not end since. */
+  /** The started nodes that are still running. */
   get live(): readonly StartedNode[] {
     return this.#started.filter(({ node }) => !this.#ended.has(node.id));
   }
 
   leader(): Promise<ClusterStatus> {
-    return this.#poll("there was no leader", async () => {
+    return this.#poll("no leader was elected", async () => {
       const status = await this.client.getStatus();
       if (!status.ok) return null;
       const { leaderId, ready, peers } = status.value;
@@ -150,15 +150,15 @@ class Waiting {
     });
   }
 
-  /** Each started node was asked itself, and the cluster knows that it takes work. */
+  /** Waits until each started node reports itself in sync and the cluster lists it as ready. */
   async caughtUp(leader: ClusterStatus): Promise<Ready> {
     this.#ledSince = performance.now();
-    const asking = new Map<string, Client>();
-    for (const { node } of this.live) asking.set(node.id, await this.#clientOf(node));
+    const clients = new Map<string, Client>();
+    for (const { node } of this.live) clients.set(node.id, await this.#clientOf(node));
     try {
-      return await this.#poll("some nodes were not ready", () => this.#ready(leader, asking));
+      return await this.#poll("some nodes were not ready", () => this.#ready(leader, clients));
     } finally {
-      for (const client of asking.values()) client.close();
+      for (const client of clients.values()) client.close();
     }
   }
 
@@ -167,9 +167,9 @@ class Waiting {
     return connectTo([addressOf(node)], directory, ASK_LIMIT_MILLIS);
   }
 
-  async #ready(leader: ClusterStatus, asking: ReadonlyMap<string, Client>): Promise<Ready | null> {
+  async #ready(leader: ClusterStatus, clients: ReadonlyMap<string, Client>): Promise<Ready | null> {
     const ids = this.live.map(({ node }) => node.id);
-    const asked = ids.flatMap((id) => asking.get(id)?.getStatus() ?? []);
+    const asked = ids.flatMap((id) => clients.get(id)?.getStatus() ?? []);
     const [listed, ...answers] = await Promise.all([this.client.listNodes(), ...asked]);
     const statuses = answers.flatMap((answer) => (answer.ok ? [answer.value] : []));
     const isPatient = performance.now() - this.#ledSince < HOST_TIMEOUT_MILLIS;
@@ -189,21 +189,22 @@ class Waiting {
     for (;;) {
       const answer = await ask();
       if (this.options.world.interrupted.aborted) throw new Interrupted("");
-      this.#notificationEnded();
+      this.#checkExitedNodes();
       if (answer !== null) return answer;
       if (performance.now() > deadline) throw this.#tooSlow(late);
       await Bun.sleep(POLL_MILLIS);
     }
   }
 
-  #notificationEnded(): void {
+  #checkExitedNodes(): void {
     const { root, cluster, only, steps } = this.options;
     for (const { node, logFrom } of this.live) {
       if (agentPid(root, node.id) !== null) continue;
       this.#ended.add(node.id);
-      // It may be who has said so, and counted members that have left since: one that runs says it anew.
+      // The count may have come from this node and include former members; get it again from a
+      // running node.
       this.#voterCount = null;
-      const sentence = `${node.id} did not start: ${whyEnded(logSince(root, node.id, logFrom))}`;
+      const sentence = `${node.id} did not start: ${exitReason(logSince(root, node.id, logFrom))}`;
       if (only !== undefined) throw new NlFailure(nlError("refused", sentence, SEE_STATUS));
       steps.warn(sentence);
     }
@@ -213,15 +214,15 @@ class Waiting {
     if (missing === null) return;
     const { quorum, all } = missing;
     if (only !== undefined) {
-      const sentence = `${only} runs, but ${quorum} of ${all} nodes must run to have a leader`;
-      throw new NlFailure(nlError("no_leader", sentence, "start the others, too: nl up"));
+      const sentence = `${only} is running, but an election requires ${quorum} of ${all} nodes`;
+      throw new NlFailure(nlError("no_leader", sentence, "start the other nodes: nl up"));
     }
     if (this.#ended.size === 0) return;
     throw new NlFailure(
       nlError(
         "refused",
-        `${running} of ${all} nodes run, and a quorum needs ${quorum}`,
-        "nothing is lost: mend what is said above, then nl up goes on from here",
+        `${running} of ${all} nodes are running, but a quorum requires ${quorum}`,
+        "no data was lost; fix the errors above, then run nl up again",
       ),
     );
   }
@@ -229,7 +230,7 @@ class Waiting {
   #tooSlow(late: string): NlFailure {
     const { root } = this.options;
     for (const { node, logFrom } of this.live) {
-      this.options.steps.warn(`${node.id} last said:`);
+      this.options.steps.warn(`last log lines of ${node.id}:`);
       for (const line of logSince(root, node.id, logFrom).slice(-3)) {
         this.options.world.err(`      ${line}\n`);
       }

@@ -8,7 +8,7 @@ import { clusterFile, clusterText, readClusterFile, rememberChoices } from "./cl
 const root = mkdtempSync(join(tmpdir(), "nl-cluster-file-"));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-test("a cluster that may not be looked at is not said to be none", () => {
+test("an unreadable cluster directory is not reported as missing", () => {
   symlinkSync(clusterFile(root), clusterFile(root));
 
   expect(readClusterFile(root)).toMatchObject({
@@ -18,7 +18,7 @@ test("a cluster that may not be looked at is not said to be none", () => {
   rmSync(clusterFile(root));
 });
 
-test.skipIf(isMissing("root"))("a cluster that another user put there is not this user's", () => {
+test.skipIf(isMissing("root"))("another user's cluster file is rejected", () => {
   const [self, other] = [1234, 5678];
   writeFileSync(
     clusterFile(root),
@@ -38,7 +38,7 @@ test.skipIf(isMissing("root"))("a cluster that another user put there is not thi
   });
 });
 
-test("a file that somebody has edited is read, or refused by what is wrong in it", () => {
+test("a hand-edited file is read, or rejected with the reason", () => {
   const start = '\uFEFF{ // mine\n"format": 1, "name": "dev", "clusterId": "dev-1", "nodes": [';
   const read = (node: string) => {
     writeFileSync(clusterFile(root), `${start}${node},],\n}\n`);
@@ -50,11 +50,11 @@ test("a file that somebody has edited is read, or refused by what is wrong in it
     value: { nodes: [{ id: "n1", rpcPort: 7171 }] },
   });
   expect(read('{"id": "n1", "rpcPort": "7171", "httpPort": 7181}')).toMatchObject({
-    error: { message: expect.stringContaining("as numbers") },
+    error: { message: expect.stringContaining("numeric ports") },
   });
 });
 
-test("what was asked for last holds for nodes that start later", () => {
+test("the most recent options apply to nodes that start later", () => {
   const made = { format: 1, name: "dev", clusterId: "dev-1", nodes: [] } as const;
   const allowing = rememberChoices(root, made, { allow: ["gpus"], driver: "process" });
 

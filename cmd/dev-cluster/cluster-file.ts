@@ -7,23 +7,23 @@ import { fsFailure } from "../cli/fs-failure.ts";
 import { textOf } from "../cli/input/decode-text.ts";
 import type { SavedSettings } from "./saved-settings.ts";
 
-/** A cluster that `nl up` made on this machine: `cluster.json` in its directory. */
+/** A cluster that `nl up` created on this machine: `cluster.json` in its directory. */
 export type LocalCluster = {
   readonly format: 1;
   readonly name: string;
   readonly clusterId: string;
   readonly nodes: readonly LocalNode[];
-  /** What `--driver` said when it was made; absent = auto. */
+  /** The `--driver` value at creation; absent = auto. */
   readonly driver?: string;
-  /** What `--allow` said last; absent = nothing. */
+  /** The most recent `--allow` value; absent = nothing. */
   readonly allow?: readonly string[];
   /** The variables with settings that `nl up` was given; absent = none. */
   readonly settings?: SavedSettings;
-  /** The log may still say where the nodes were before: they are told of one another. */
+  /** The log may still hold the old addresses, so each node is given the others' at startup. */
   readonly hasMoved?: true;
 };
 
-/** What nodes that are started later are to have like the others. */
+/** Options that also apply to nodes that are started later. */
 export type Choices = Pick<LocalCluster, "driver" | "allow" | "settings">;
 
 export type LocalNode = {
@@ -51,15 +51,15 @@ export function readClusterFile(root: string): Result<LocalCluster | null, NlErr
     return err(fsFailure(cause)?.error ?? unreadable(path, String(cause)));
   }
   if (isForeign(path)) return err(unreadable(path, "it belongs to another user"));
-  // People edit it: then it may have comments, last commas and a mark at its beginning.
+  // The file may be edited by hand: allow comments, trailing commas and a byte order mark.
   const read = readJson(textOf(readFileSync(path)));
-  if (read === null || !read.ok) return err(unreadable(path, "it is not the JSON that nl wrote"));
+  if (read === null || !read.ok) return err(unreadable(path, "it is not valid JSON"));
   const parsed = Object(read.value.value) as Partial<LocalCluster>;
   if (parsed.format !== 1 || typeof parsed.clusterId !== "string" || !Array.isArray(parsed.nodes)) {
     return err(unreadable(path, "it was written by another version of nl"));
   }
   if (!parsed.nodes.every(isLocalNode)) {
-    return err(unreadable(path, "a node in it lacks its id or one of its ports, as numbers"));
+    return err(unreadable(path, "each node must have an id and numeric ports"));
   }
   return ok(parsed as LocalCluster);
 }
@@ -70,8 +70,8 @@ const isLocalNode = (node: unknown): boolean => {
 };
 
 /**
- * Without a home a cluster is looked for in /tmp, where anybody may have put one first: its jobs
- * would run as this user.
+ * Without a home directory the cluster is in /tmp, where another user may have created one first.
+ * Its jobs would run as this user.
  */
 function isForeign(path: string): boolean {
   const self = process.getuid?.() ?? ROOT;
@@ -80,7 +80,7 @@ function isForeign(path: string): boolean {
 
 const ROOT = 0;
 
-/** Nodes that are started later get what was asked for last. */
+/** Saves the options, so that nodes started later get the most recent ones. */
 export function rememberChoices(
   root: string,
   cluster: LocalCluster,
@@ -101,5 +101,5 @@ const unreadable = (path: string, why: string): NlError =>
   nlError(
     "refused",
     `cannot use ${path}: ${why}`,
-    "nothing was changed; the node directories beside it still hold the data",
+    "nothing was changed; the data is still in the node directories next to it",
   );

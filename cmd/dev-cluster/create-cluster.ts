@@ -13,21 +13,21 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import type { Steps } from "../print/steps.ts";
 import { clusterText, type LocalCluster, type LocalNode } from "./cluster-file.ts";
-import { claimFreeRow, claimRow, PORT_STEP } from "./processes/ports.ts";
+import { PORT_STEP, reserveFreePorts, reservePorts } from "./processes/ports.ts";
 
 export const DEFAULT_PORT = 7171;
 
-/** What a new cluster begins with; the key opens its secrets (`createCluster`). */
+/** The initial state of a restored cluster; the key decrypts its secrets (`createCluster`). */
 export type RestoredSnapshot = SavedSnapshot & { readonly caKeyPem: string | null };
 
-/** Chooses ports and makes the directories of a new local cluster: all of them or none. */
+/** Chooses ports and atomically creates the directories of a new local cluster. */
 export async function createLocalCluster(options: {
   readonly root: string;
   readonly count: number;
   readonly invocation: Invocation;
   readonly steps: Steps;
   readonly world: World;
-  /** What it begins with, and its name: else it is empty, and "dev". */
+  /** The initial state and name. Without it the cluster is empty and named "dev". */
   readonly saved?: RestoredSnapshot;
 }): Promise<LocalCluster> {
   const { root, count, invocation, steps, world, saved } = options;
@@ -40,26 +40,24 @@ export async function createLocalCluster(options: {
   }));
   const user = certificateUser(world.env);
   return steps.step(
-    "making certificates and data directories",
+    "creating certificates and data directories",
     () => create({ root, nodes, driver: invocation.text("driver"), user, saved: saved ?? null }),
-    () => "made certificates and data directories, mutual TLS on",
+    () => "created certificates and data directories, mutual TLS on",
   );
 }
 
-/** A new cluster takes a place of its own: nothing that is there is touched or mixed with it. */
+/** A new cluster needs a new or empty directory, so that no existing file is affected. */
 export function checkNewDirectory(root: string): void {
   const found = statSync(root, { throwIfNoEntry: false });
   if (found === undefined) {
-    // Said before anything is made: why nothing can be.
+    // Report a permission problem before anything is created.
     accessSync(nearestExisting(dirname(root)), constants.W_OK | constants.X_OK);
     return;
   }
   const isDirectory = found.isDirectory();
   if (isDirectory && readdirSync(root).length === 0) return;
-  const what = isDirectory ? "holds other files" : "is not a directory";
-  throw new NlFailure(
-    nlError("refused", `${root} ${what}`, "name another place, or an empty directory"),
-  );
+  const what = isDirectory ? "is not empty" : "is not a directory";
+  throw new NlFailure(nlError("refused", `${root} ${what}`, "use a new or empty directory"));
 }
 
 const nearestExisting = (path: string): string =>
@@ -100,19 +98,20 @@ async function create(plan: {
   return describe(clusterId);
 }
 
-/** What `--port-base` says; null when it was not given. */
+/** The value of `--port-base`, or null. */
 export const portBase = (invocation: Invocation): number | null =>
   invocation.integer("port-base", 1024, 32_700);
 
 async function choosePorts(count: number, invocation: Invocation, steps: Steps): Promise<number> {
   const asked = portBase(invocation);
   const first = asked ?? DEFAULT_PORT;
-  const obstacle = await claimRow(first, count);
+  const obstacle = await reservePorts(first, count);
   if (obstacle === null) return first;
   const { port, holder } = obstacle;
-  const free = await claimFreeRow(first + PORT_STEP, count);
+  const free = await reserveFreePorts(first + PORT_STEP, count);
   if (asked !== null || free === null) {
-    const hint = free === null ? "end what holds it" : `try: nl up --port-base ${free}`;
+    const hint =
+      free === null ? "stop the process that uses the port" : `try: nl up --port-base ${free}`;
     throw new NlFailure(nlError("refused", `port ${port} is used by ${holder}`, hint));
   }
   steps.warn(

@@ -7,7 +7,7 @@ import { dataRoot, forPeople } from "./data-root.ts";
 const directory = realpathSync(mkdtempSync(join(tmpdir(), "nl-data-root-")));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-test("a cluster has one place, and so one lock, also where a link leads to it", () => {
+test("a cluster has one path and one lock, also through a symbolic link", () => {
   const [big, link] = [join(directory, "big"), join(directory, "link")];
   mkdirSync(big);
   symlinkSync(big, link);
@@ -21,6 +21,6 @@ test("a cluster has one place, and so one lock, also where a link leads to it", 
   expect(forPeople(after, { HOME: link })).toBe("~/nl/dev");
 });
 
-test("~ is the home also where no shell has read it", () => {
+test("~ is expanded without a shell", () => {
   expect(dataRoot(null, { NL_DATA_DIR: "~/nl", HOME: directory })).toBe(join(directory, "nl"));
 });

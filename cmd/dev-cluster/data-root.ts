@@ -3,8 +3,8 @@ import { basename, dirname, join, resolve } from "node:path";
 import type { World } from "../cli/world.ts";
 
 /**
- * Where the local cluster lives: --data, NL_DATA_DIR, the XDG data directory, the home, /var/lib. Without
- * the links on the way there: by this name its lock and its processes are found.
+ * The local cluster's directory: --data, NL_DATA_DIR, the XDG data directory, the home directory
+ * or /var/lib. Symbolic links are resolved, because its lock and processes are found by this path.
  */
 export const dataRoot = (flag: string | null, env: World["env"]): string =>
   withoutLinks(resolve(namedRoot(flag, env)));
@@ -13,7 +13,7 @@ function namedRoot(flag: string | null, env: World["env"]): string {
   const named = flag ?? env["NL_DATA_DIR"];
   const home = env["HOME"];
   if (named !== undefined && named !== null && named !== "") {
-    // In quotes and in files of services no shell has replaced it.
+    // No shell expands `~` in quotes or in service files.
     return home !== undefined && /^~(?:\/|$)/.test(named) ? join(home, named.slice(1)) : named;
   }
   const xdg = env["XDG_DATA_HOME"];
@@ -24,14 +24,14 @@ function namedRoot(flag: string | null, env: World["env"]): string {
   return process.getuid?.() === 0 ? "/var/lib/nl/dev" : "/tmp/nl-dev";
 }
 
-/** What does not exist yet will be where the links of its parents lead. */
+/** Resolves symbolic links, also in the parents of a path that does not exist yet. */
 export function withoutLinks(path: string): string {
   if (existsSync(path)) return realpathSync(path);
   const parent = dirname(path);
   return parent === path ? path : join(withoutLinks(parent), basename(path));
 }
 
-/** The same path, shortened for people. */
+/** Abbreviates the home directory as `~`, for display. */
 export function forPeople(path: string, env: World["env"]): string {
   const home = env["HOME"] ?? "";
   const start = home === "" ? "" : `${withoutLinks(resolve(home))}/`;

@@ -2,21 +2,25 @@ import { nlError } from "../../engine/model/error-code.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { type LocalCluster, type LocalNode, readClusterFile } from "./cluster-file.ts";
 
-/** A node of the local cluster by its name, or a sentence that names the ones there are. */
+/** Finds a node of the local cluster, or throws an error that lists the existing ones. */
 export function requireLocalNode(
   root: string,
   id: string,
 ): LocalNode & { readonly cluster: LocalCluster } {
   const cluster = orFail(readClusterFile(root));
   if (cluster === null) {
-    throw new NlFailure(
-      nlError("no_cluster", "there is no local cluster here", "start one: nl up"),
-    );
+    throw new NlFailure(nlError("no_cluster", "no local cluster found", "start one: nl up"));
   }
   const node = cluster.nodes.find((candidate) => candidate.id === id);
   if (node === undefined) {
     const known = cluster.nodes.map((candidate) => candidate.id).join(", ");
-    throw new NlFailure(nlError("not_found", `no node "${id}" here`, `there are: ${known}`));
+    throw new NlFailure(
+      nlError(
+        "not_found",
+        `node "${id}" not found in the local cluster`,
+        `its nodes are: ${known}`,
+      ),
+    );
   }
   return { ...node, cluster };
 }

@@ -1,18 +1,18 @@
 export type Running = {
   /** Nodes that have a directory here. */
   readonly nodes: number;
-  /** As a node says it, since who has left the cluster still has its directory; null = none did yet. */
+  /** As reported by a node, since former members keep their directories; null = not known yet. */
   readonly voters: number | null;
   readonly running: number;
 };
 
-/** `quorum` of `all` nodes must run to have a leader, and fewer do; null = enough, or nobody can say yet. */
+/** The quorum size if too few nodes are running; null if enough are or it is not known yet. */
 export function missingQuorum({
   nodes,
   voters,
   running,
 }: Running): { readonly quorum: number; readonly all: number } | null {
-  // A node that runs will say how many voters there are: after `recover` it may be the only one.
+  // Wait for a running node to report the voter count: after `recover` it may be the only voter.
   if (voters === null && running > 0) return null;
   const all = Math.min(nodes, voters ?? nodes);
   const quorum = Math.floor(all / 2) + 1;

@@ -7,7 +7,7 @@ import { clusterFile } from "./cluster-file.ts";
 import { forPeople } from "./data-root.ts";
 import { stopCluster } from "./stop-cluster.ts";
 
-/** Stops the cluster in `root` and keeps its data under another name. Only what nl made is moved. */
+/** Stops the cluster in `root` and renames its directory. Only nl's own directories are moved. */
 export async function moveAside(root: string, world: World): Promise<void> {
   if (!existsSync(root)) return;
   if (!existsSync(clusterFile(root))) {
@@ -15,15 +15,15 @@ export async function moveAside(root: string, world: World): Promise<void> {
     throw new NlFailure(
       nlError(
         "refused",
-        `${root} is not a cluster of nl: it was not moved`,
-        "name another: --data DIR",
+        `${root} is not an nl cluster directory and was not moved`,
+        "use another directory: --data DIR",
       ),
     );
   }
   const { stuck } = await stopCluster(root, { graceMillis: 0 });
   if (stuck.length > 0) {
     throw new NlFailure(
-      nlError("refused", `a process of ${stuck.join(", ")} did not end`, "nothing was moved"),
+      nlError("refused", `a process of ${stuck.join(", ")} did not stop`, "nothing was moved"),
     );
   }
   const aside = `${root}.${stampOf(world.now())}`;

@@ -10,9 +10,9 @@ import {
   rememberChoices,
 } from "./cluster-file.ts";
 import { agentPid } from "./processes/node-process.ts";
-import { claimRow } from "./processes/ports.ts";
+import { reservePorts } from "./processes/ports.ts";
 
-/** Gives a cluster that does not run another row of ports; its nodes go there when they start. */
+/** Assigns a new port range to a stopped cluster; the nodes use it at their next start. */
 export async function moveCluster(
   root: string,
   cluster: LocalCluster,
@@ -23,12 +23,13 @@ export async function moveCluster(
     throw new NlFailure(
       nlError(
         "wrong_state",
-        `${running.map(({ id }) => id).join(" ")} of the cluster here run, at ${running.map(addressOf).join(" ")}`,
-        `nl down first, then nl up --port-base ${first} moves it; another one: nl up --data DIR`,
+        `cannot change ports while nodes are running: ${running.map(({ id }) => id).join(" ")} ` +
+          `at ${running.map(addressOf).join(" ")}`,
+        `run nl down, then nl up --port-base ${first}; for a second cluster: nl up --data DIR`,
       ),
     );
   }
-  const obstacle = await claimRow(first, cluster.nodes.length);
+  const obstacle = await reservePorts(first, cluster.nodes.length);
   if (obstacle !== null) {
     const { port, holder } = obstacle;
     throw new NlFailure(nlError("refused", `port ${port} is used by ${holder}`));
@@ -41,7 +42,7 @@ export async function moveCluster(
   return rememberChoices(root, cluster, { nodes, hasMoved: true });
 }
 
-/** What a node of a moved cluster is told at its start: its own place, and where it finds the others. */
+/** For a node of a moved cluster: saves its new address and returns flags with the others'. */
 export function movedFlags(
   root: string,
   { nodes, hasMoved }: LocalCluster,

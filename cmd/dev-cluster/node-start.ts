@@ -1,6 +1,6 @@
 import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
-import { alsoUnread } from "../cli/interrupted.ts";
+import { ignoringClosedPipe } from "../cli/interrupted.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import { Steps } from "../print/steps.ts";
 import { bringUp } from "./bring-up.ts";
@@ -15,7 +15,7 @@ export const nodeStart = command({
   examples: ["nl node start n2"],
   positionals: { name: "NODE", min: 1, max: 1 },
   async run(invocation, asked) {
-    const world = alsoUnread(asked);
+    const world = ignoringClosedPipe(asked);
     const root = dataRoot(invocation.text("data"), world.env);
     const node = requireLocalNode(root, invocation.first());
     if (agentPid(root, node.id) !== null) {

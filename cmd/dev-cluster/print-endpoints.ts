@@ -6,14 +6,14 @@ import { forPeople } from "./data-root.ts";
 
 type Printing = {
   readonly root: string;
-  /** The directory was named on the command line: the next commands must find it as well. */
+  /** The directory was given as a flag, so the suggested commands need it too. */
   readonly isNamed: boolean;
   readonly cluster: LocalCluster;
   readonly up: Up;
   readonly world: World;
 };
 
-/** Where the cluster is and what to try next: on stderr, as everything but a job's own output. */
+/** Prints the endpoints and suggested commands on stderr; stdout is for a job's output. */
 export function printEndpoints(printing: Printing): void {
   const { root, cluster, up, world } = printing;
   const { nodes } = cluster;
@@ -32,11 +32,12 @@ ${tries(printing).join("\n")}
 const webLine = ({ webAddress }: Up): string =>
   webAddress === "" ? "" : `\n  web    ${webAddress}`;
 
-/** Names alone: a value may be long. */
+/** Prints only names, because values may be long. */
 function settingsLine({ settings = {} }: LocalCluster, { env }: World): string {
   const names = Object.keys(settings);
   if (names.length === 0) return "";
-  return `\n  set    ${names.join(" ")}, for all nodes (${names[0]}= ${programName(env)} up forgets it)`;
+  const unset = `${names[0]}= ${programName(env)} up`;
+  return `\n  set    ${names.join(" ")}, for all nodes (to unset: ${unset})`;
 }
 
 function tries({ root, isNamed, cluster, up, world }: Printing): readonly string[] {
@@ -46,11 +47,14 @@ function tries({ root, isNamed, cluster, up, world }: Printing): readonly string
     [`${nl} top`, "watch it live"],
   ];
   if (isNamed)
-    rows.unshift([`export NL_DATA_DIR=${shellWord(root)}`, "where the commands below look"]);
+    rows.unshift([
+      `export NL_DATA_DIR=${shellWord(root)}`,
+      "use this cluster in the commands below",
+    ]);
   if (cluster.nodes.length > 1) {
     rows.push([`${nl} node kill ${up.leaderId}`, "kill the leader, watch another take over"]);
   }
-  rows.push([`${nl} down`, `stop (data stays; ${nl} up resumes)`]);
+  rows.push([`${nl} down`, "stop the cluster and keep its data"]);
   const width = Math.max(30, ...rows.map(([words]) => words.length));
   return rows.map(([words, what]) => `  ${words.padEnd(width)}   ${what}`);
 }

@@ -2,12 +2,12 @@ import { expect, test } from "bun:test";
 import { toleranceOf } from "../cluster/cluster-members.ts";
 import { restartHint } from "./restart-hint.ts";
 
-test("only a node of this machine is started by a command that is typed here", () => {
+test("nl node start is suggested only for local nodes", () => {
   expect(restartHint("n2", ["n1", "n2"])).toBe("nl node start n2");
-  expect(restartHint("n4", ["n1", "n2"])).toBe("start its agent on the machine of n4");
+  expect(restartHint("n4", ["n1", "n2"])).toBe("start the agent on the machine of n4");
 });
 
-test("how many may fail is counted from now: who does not answer has failed already", () => {
+test("fault tolerance counts unresponsive nodes as already failed", () => {
   expect(toleranceOf(3)).toBe("3 voters: 1 may fail");
   expect(toleranceOf(3, 1)).toBe("! 3 voters, 1 not responding: no other may fail");
   expect(toleranceOf(5, 1)).toContain("1 more may fail");

@@ -7,8 +7,8 @@ const ASK_MILLIS = 1_000;
 const SHOWN_MAX = 20;
 
 /**
- * Ids of jobs that run in the local cluster, as far as one of its nodes knows, the newest first.
- * Empty as well when nobody answers soon: it is asked for before everything is stopped anyway.
+ * Ids of the running jobs of the local cluster from a stale read, newest first. Empty if no node
+ * responds quickly, since the cluster is about to be stopped anyway.
  */
 export async function runningJobs(
   root: string,

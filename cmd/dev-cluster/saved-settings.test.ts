@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { resolve } from "node:path";
 import { changedSettings, requireFile, savedSettings, settingsOfNode } from "./saved-settings.ts";
 
-test("what one shell has said holds for the next, until that says otherwise", () => {
+test("saved settings persist until another shell overrides them", () => {
   const first = savedSettings({ NL_SLOTS: "3", NL_NOTIFY_HOST: "a.example", HOME: "/h" });
   const next = savedSettings({ NL_NOTIFY_HOST: "", NL_CONFIG: "node.yaml" }, first);
 
@@ -11,19 +11,19 @@ test("what one shell has said holds for the next, until that says otherwise", ()
   expect(changedSettings(next, first)).toEqual(["NL_NOTIFY_HOST", "NL_CONFIG"]);
 });
 
-test("a file that is gone says how to go on without it", () => {
+test("a missing config file is reported with a way to start without it", () => {
   const kept = { NL_CONFIG: "/nowhere/node.yaml" };
 
-  expect(() => requireFile(kept, {})).toThrow("/nowhere/node.yaml is gone");
-  // Who names it now is told by its reader.
+  expect(() => requireFile(kept, {})).toThrow("/nowhere/node.yaml no longer exists");
+  // A file that is specified now is reported when it is read.
   expect(() => requireFile(kept, { NL_CONFIG: "/nowhere/node.yaml" })).not.toThrow();
 });
 
-test("what one node has alone is not kept for all of them", () => {
+test("per-node settings are not saved for all nodes", () => {
   expect(savedSettings({ NL_DIR: "/d", NL_RECORD: "/r", NL_DATA_DIR: "/c" })).toEqual({});
 });
 
-test("nodes of one machine have a port for other clients each", () => {
+test("each local node gets its own compatibility port", () => {
   const settings = { NL_COMPAT: "conductor", NL_COMPAT_PORT: "9000" };
 
   expect(settingsOfNode(settings, 0)).toEqual(settings);

@@ -5,10 +5,10 @@ import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import type { LocalCluster } from "./cluster-file.ts";
 
-/** Variables with settings of nodes, by their names. */
+/** Node settings by environment variable name. */
 export type SavedSettings = Readonly<Record<string, string>>;
 
-/** Of one node, of one start, or kept as what `nl up --driver --allow` says. */
+/** Settings that apply to one node or one start, or are saved as flags of `nl up`. */
 const NOT_KEPT: readonly string[] = ["dir", "record", "record-bytes", "driver", "allow"];
 const FILE = "NL_CONFIG";
 const VARIABLES = [
@@ -19,8 +19,8 @@ const VARIABLES = [
 ];
 
 /**
- * What the shell of `nl up` says, over what one before it has said: a node that is started later, from
- * another shell, is set like the others. An empty variable forgets what was kept.
+ * Merges the environment of `nl up` over the saved settings, so that a node started later from
+ * another shell gets the same ones. An empty variable removes a saved setting.
  */
 export function savedSettings(env: World["env"], before: SavedSettings = {}): SavedSettings {
   const given = VARIABLES.flatMap((name) => {
@@ -32,32 +32,32 @@ export function savedSettings(env: World["env"], before: SavedSettings = {}): Sa
   return Object.fromEntries(all.filter(([, value]) => value !== ""));
 }
 
-/** All that `nl up` has kept for the nodes of a cluster, also what it was told by flags. */
+/** All settings that `nl up` saved for a cluster, including those from flags. */
 export const savedChoices = ({ settings, driver, allow }: LocalCluster): SavedSettings => ({
   ...settings,
   ...(driver === undefined ? {} : { [variableOf("driver")]: driver }),
-  // Who edits the file may have written one word without a list.
+  // A hand-edited file may have a single string instead of a list.
   ...(allow === undefined ? {} : { [variableOf("allow")]: String(allow) }),
 });
 
 const PLAIN_PORT = variableOf("compat-port");
 
-/** The nodes of one machine cannot share a port: the first has the one that was named, and so on. */
+/** Nodes on one machine cannot share a port, so they get consecutive ones. */
 export function settingsOfNode(settings: SavedSettings, at: number): SavedSettings {
   const first = settings[PLAIN_PORT];
   return first === undefined ? settings : { ...settings, [PLAIN_PORT]: `${Number(first) + at}` };
 }
 
-/** A file that was named to another shell, and may be gone since. */
+/** Checks that a config file saved by an earlier `nl up` still exists. */
 export function requireFile({ [FILE]: file }: SavedSettings, env: World["env"]): void {
   if (file === undefined || env[FILE] !== undefined || existsSync(file)) return;
   throw new UsageError(
-    `${file} is gone: the nodes here were started with ${FILE}=${file}`,
-    `without it: ${FILE}= nl up`,
+    `${file} no longer exists, but the nodes were started with ${FILE}=${file}`,
+    `to start without it: ${FILE}= nl up`,
   );
 }
 
-/** The names of those that are not the same in both. */
+/** The names of the settings that differ. */
 export const changedSettings = (
   now: SavedSettings,
   before: SavedSettings = {},

@@ -7,25 +7,25 @@ import type { Steps } from "../print/steps.ts";
 import { type LocalCluster, type LocalNode, nodeDirectory } from "./cluster-file.ts";
 import { movedFlags } from "./move-cluster.ts";
 import { agentPid, logBytes, startAgent } from "./processes/node-process.ts";
-import { claimFreeRow, claimRow, PORT_STEP } from "./processes/ports.ts";
+import { PORT_STEP, reserveFreePorts, reservePorts } from "./processes/ports.ts";
 import { savedSettings, settingsOfNode } from "./saved-settings.ts";
 
 export type Starting = {
   readonly root: string;
   readonly cluster: LocalCluster;
   readonly isNew: boolean;
-  /** Start just this one, or refuse. */
+  /** Start only this node, and fail if it cannot start. */
   readonly only?: string;
   readonly steps: Steps;
 };
 
 export type StartedNode = {
   readonly node: LocalNode;
-  /** The length its log had before: what it says from here on is about this start. */
+  /** The size of its log before this start. */
   readonly logFrom: number;
 };
 
-/** Starts the nodes that do not run. Those that may not come back are named and left out. */
+/** Starts the stopped nodes. Nodes that must not restart are reported and skipped. */
 export async function startMissing(options: Starting): Promise<readonly StartedNode[]> {
   const { root, cluster, only, steps } = options;
   const wanted = cluster.nodes.filter(({ id }) => only === undefined || id === only);
@@ -52,7 +52,7 @@ function start(
   const started = nodes.map((node) => ({ node, logFrom: logBytes(root, node.id) }));
   const { driver, allow = [] } = cluster;
   const settings = savedSettings(process.env, cluster.settings);
-  // Who edits the file may have written one word without a list.
+  // A hand-edited file may have a single string instead of a list.
   const allowed = allow.length === 0 ? [] : ["--allow", String(allow)];
   const chosen = driver === undefined ? [] : ["--driver", driver];
   const flags = [...chosen, ...allowed, ...ownerFlag(root, cluster)];
@@ -68,43 +68,45 @@ function start(
   return started;
 }
 
-/** Members know each other by their ports: only all of them together can move. */
+/** Members identify each other by port, so ports can only be changed for all nodes together. */
 async function checkPorts(nodes: readonly LocalNode[], isWhole: boolean): Promise<void> {
   for (const { rpcPort } of nodes) {
-    const obstacle = await claimRow(rpcPort, 1);
+    const obstacle = await reservePorts(rpcPort, 1);
     if (obstacle === null) continue;
-    const free = isWhole ? await claimFreeRow(rpcPort + PORT_STEP, nodes.length) : null;
-    const end = "end what holds it, then run nl up again";
+    const free = isWhole ? await reserveFreePorts(rpcPort + PORT_STEP, nodes.length) : null;
+    const end = "stop that process, then run nl up again";
     throw new NlFailure(
       nlError(
         "refused",
-        `port ${rpcPort} is used by ${obstacle.holder}, and this cluster's nodes know each other by it`,
+        `port ${rpcPort} is used by ${obstacle.holder}, but a node of this cluster needs it`,
         free === null ? end : `${end}; or move the cluster: nl up --port-base ${free}`,
       ),
     );
   }
 }
 
-/** Null: this node may be started from what its directory holds. */
+/** Why this node must not be started from its directory, or null. */
 async function rejectionOf({ root, cluster, isNew }: Starting, id: string) {
   const directory = nodeDirectory(root, id);
   if (!existsSync(directory)) {
     return nlError(
       "refused",
-      `${id} is gone: its data directory was deleted. A node without its log may not come back as itself (it could vote twice)`,
-      `the others go on without it; remove it: nl cluster leave ${id}, and let a new one join: nl cluster join; or begin anew: nl up --fresh`,
+      `${id} cannot start: its data directory was deleted. A node that lost its log cannot ` +
+        "rejoin under the same name (it could vote twice)",
+      `the other nodes continue without it; remove it with nl cluster leave ${id} and add a ` +
+        "new node with nl cluster join, or start over with nl up --fresh",
     );
   }
   if (isNew) return null;
   const { ownerOf } = await import("../../engine/node/open-node.ts");
   const owner = ownerOf(directory);
-  // What cannot be read is the agent's to explain: it knows what is safe.
+  // The agent reports an unreadable directory, because it knows which repair is safe.
   if (!owner.ok) return null;
   const { clusterId, nodeId } = owner.value;
   if (clusterId === cluster.clusterId && nodeId === id) return null;
   return nlError(
     "refused",
-    `${id} is not started: ${directory} is the directory of ${nodeId} in cluster ${clusterId}`,
-    "nothing in it was changed: move it back to where it belongs",
+    `${id} was not started: ${directory} belongs to ${nodeId} of cluster ${clusterId}`,
+    "the directory was not changed; move it back to its original location",
   );
 }

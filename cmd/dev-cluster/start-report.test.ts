@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { counted, mergedWarnings, whyEnded } from "./start-report.ts";
+import { counted, exitReason, mergedWarnings } from "./start-report.ts";
 
-test("a node that refused to start is quoted with its own sentence and hint", () => {
+test("a node that failed to start is reported with its own error and hint", () => {
   const said = [
     '{"message":"serving"}',
     "error: the log is gone",
@@ -9,21 +9,21 @@ test("a node that refused to start is quoted with its own sentence and hint", ()
     "code: refused",
   ];
 
-  expect(whyEnded(said)).toBe("the log is gone (keep it)");
+  expect(exitReason(said)).toBe("the log is gone (keep it)");
 });
 
-test("a node that ended without a refusal is quoted with its last lines", () => {
+test("a node that exited without an error is reported with its last log lines", () => {
   const said = Array.from({ length: 12 }, (_, at) => `line ${at}`);
 
-  expect(whyEnded(said)).toStartWith("its last lines:\n    line 2\n");
-  expect(whyEnded([])).toBe("it said nothing");
+  expect(exitReason(said)).toStartWith("last log lines:\n    line 2\n");
+  expect(exitReason([])).toBe("it logged nothing");
 });
 
-test("what a node said cannot move the cursor", () => {
-  expect(whyEnded(["error: \u001b[2J gone"])).not.toContain("\u001b");
+test("control characters in a node's log are escaped", () => {
+  expect(exitReason(["error: \u001b[2J gone"])).not.toContain("\u001b");
 });
 
-test("a warning that every node has is said once, others with their nodes", () => {
+test("a warning of all nodes is printed once, others with their node names", () => {
   const merged = mergedWarnings([
     { nodeId: "n1", warnings: ["no Docker", "damaged"] },
     { nodeId: "n2", warnings: ["no Docker"] },
@@ -32,7 +32,7 @@ test("a warning that every node has is said once, others with their nodes", () =
   expect(merged).toEqual(["no Docker", "n1: damaged"]);
 });
 
-test("counts have a unit that fits", () => {
+test("counts use the singular or plural", () => {
   expect([counted(1, "job"), counted(0, "job"), counted(4812, "job")]).toEqual([
     "1 job",
     "0 jobs",

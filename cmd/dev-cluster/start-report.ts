@@ -3,24 +3,23 @@ import { cleanLine } from "../../engine/lib/clean-text.ts";
 const LINES_SHOWN = 10;
 
 /**
- * Why a node ended, from what it said since it was started: the sentence and the hint of its own
- * refusal, else its last lines as they are.
+ * Why a node exited, from its log since the start: its own error and hint, or else its last lines.
  */
-export function whyEnded(said: readonly string[]): string {
-  const at = said.findLastIndex((line) => line.startsWith(ERROR));
+export function exitReason(logLines: readonly string[]): string {
+  const at = logLines.findLastIndex((line) => line.startsWith(ERROR));
   if (at < 0) {
-    if (said.length === 0) return "it said nothing";
-    return ["its last lines:", ...said.slice(-LINES_SHOWN).map(cleanLine)].join("\n    ");
+    if (logLines.length === 0) return "it logged nothing";
+    return ["last log lines:", ...logLines.slice(-LINES_SHOWN).map(cleanLine)].join("\n    ");
   }
-  const sentence = cleanLine(said[at] ?? "").slice(ERROR.length);
-  const next = said[at + 1] ?? "";
+  const sentence = cleanLine(logLines[at] ?? "").slice(ERROR.length);
+  const next = logLines[at + 1] ?? "";
   return next.startsWith(HINT) ? `${sentence} (${cleanLine(next).slice(HINT.length)})` : sentence;
 }
 
 const ERROR = "error: ";
 const HINT = "hint: ";
 
-/** Each warning once, with the nodes that have it when that is not all of them. */
+/** Deduplicates warnings, and names the affected nodes unless all are affected. */
 export function mergedWarnings(
   nodes: readonly { readonly nodeId: string; readonly warnings: readonly string[] }[],
 ): readonly string[] {

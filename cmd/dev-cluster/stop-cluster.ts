@@ -4,28 +4,28 @@ import { waitForExit } from "./processes/process-file.ts";
 import { type NodeProcess, processesUnder } from "./processes/process-scan.ts";
 
 const AGENT_LIMIT_MILLIS = 8_000;
-/** A task host that was asked a second time kills its tasks and ends within this. */
+/** After a second SIGTERM, a task host kills its tasks and exits within this time. */
 const HOST_LIMIT_MILLIS = 3_000;
 
 export type Stopped = {
   /** Nodes that ran and were stopped. */
   readonly nodes: readonly string[];
-  /** Nodes of which some process could not be ended. */
+  /** Nodes with a process that could not be stopped. */
   readonly stuck: readonly string[];
 };
 
 type Stopping = {
-  /** What tasks get between TERM and KILL, at most. */
+  /** The maximum time that tasks get between TERM and KILL. */
   readonly graceMillis: number;
   /** Only these nodes; default all. */
   readonly only?: readonly string[];
-  /** Processes that go on. */
+  /** Processes to leave running. */
   readonly except?: ReadonlySet<number>;
 };
 
 /**
- * Ends every process `nl up` started: the agents hand over and stop, then the task hosts end their
- * tasks. Data stays.
+ * Stops every process that `nl up` started: the agents transfer leadership and exit, then the task
+ * hosts stop their tasks. Data is kept.
  */
 export async function stopCluster(root: string, options: Stopping): Promise<Stopped> {
   // The task hosts come second: an agent that is about to stop may still be starting one.
@@ -51,7 +51,7 @@ function running(
 ): readonly NodeProcess[] {
   const found = new Map<number, NodeProcess>();
   const cluster = readClusterFile(root);
-  // A file that is damaged does not keep processes alive: they are found by themselves.
+  // If cluster.json is damaged, the process scan below still finds the processes.
   for (const { id: nodeId } of cluster.ok ? (cluster.value?.nodes ?? []) : []) {
     for (const pid of pidsOf(root, kind, nodeId)) found.set(pid, { pid, kind, nodeId });
   }
@@ -67,7 +67,7 @@ function pidsOf(root: string, kind: NodeProcess["kind"], nodeId: string): readon
   return pid === null ? [] : [pid];
 }
 
-/** TERM, and a second one when the grace is over: then the host gives its tasks no more time. */
+/** Sends TERM, and again after the grace period, which makes the host kill its tasks. */
 async function stopTaskHost(pid: number, graceMillis: number): Promise<boolean> {
   signal(pid, "SIGTERM");
   if (await waitForExit(pid, graceMillis)) return true;

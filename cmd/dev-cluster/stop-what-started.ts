@@ -5,20 +5,20 @@ import { processesUnder } from "./processes/process-scan.ts";
 import { stopCluster } from "./stop-cluster.ts";
 
 /**
- * What Ctrl-C does while nodes are being started: ends them and their task hosts, and leaves alone
- * what ran before. A second Ctrl-C kills them at once.
+ * Handles Ctrl-C during startup: stops the newly started nodes and their task hosts, and leaves
+ * the others running. A second Ctrl-C kills them immediately.
  */
 export function stopWhatStarted(root: string, world: World) {
   const before = new Set(processesUnder(root).map(({ pid }) => pid));
-  const forget = world.atForcedEnd(() => {
+  const forget = world.onForcedExit(() => {
     for (const { pid } of processesUnder(root)) if (!before.has(pid)) signal(pid, "SIGKILL");
   });
   return {
     forget,
     async now(only: readonly string[]): Promise<void> {
-      world.err("stopping what was started… (Ctrl-C again: kill) ");
+      world.err("stopping the started nodes… (press Ctrl-C again to kill them) ");
       await stopCluster(root, { graceMillis: 0, only, except: before });
-      world.err(`done; ${programName(world.env)} up goes on from here\n`);
+      world.err(`done; to resume: ${programName(world.env)} up\n`);
     },
   };
 }

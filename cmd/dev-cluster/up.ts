@@ -4,7 +4,7 @@ import { mergeSettings } from "../agent/settings/merge-settings.ts";
 import { nodeSettings } from "../agent/settings/node-settings.ts";
 import { allowFlag, PERMISSION_ARGS } from "../agent/settings/permission-flags.ts";
 import { command } from "../cli/command.ts";
-import { alsoUnread, Interrupted } from "../cli/interrupted.ts";
+import { Interrupted, ignoringClosedPipe } from "../cli/interrupted.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import { requireLinux } from "../cli/process/require-linux.ts";
@@ -61,7 +61,7 @@ async function runUp(invocation: Invocation, world: World): Promise<number> {
   requireLinux();
   checkFlags(invocation);
   const root = dataRoot(invocation.text("data"), world.env);
-  const starting = alsoUnread(world);
+  const starting = ignoringClosedPipe(world);
   await withRootLock(root, starting, async () => {
     if (invocation.isSet("fresh")) await moveAside(root, starting);
     const known = orFail(readClusterFile(root));

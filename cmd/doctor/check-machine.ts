@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { defaultNodeConfig } from "../../engine/model/node/node-config.ts";
 import { formatBytes } from "../../engine/ui/view/format.ts";
 import { describeSystemError } from "../cli/fs-failure.ts";
-import { findFreeRow, firstTaken, holderOf } from "../dev-cluster/processes/ports.ts";
+import { findFreePorts, firstTaken, holderOf } from "../dev-cluster/processes/ports.ts";
 import { type Finding, failure, fine, warning } from "./finding.ts";
 import { asRoot, installCommand } from "./install-command.ts";
 
@@ -80,7 +80,7 @@ async function portsFinding(): Promise<Finding> {
   const { first, count, step } = PORTS;
   const taken = await firstTaken(first, count);
   if (taken === null) return fine("ports", `${first}-${first + count - 1} are free`);
-  const free = await findFreeRow(first + step, count, step);
+  const free = await findFreePorts(first + step, count, step);
   const detail = `${taken} is used by ${holderOf(taken)}`;
   return free === null
     ? failure("ports", detail)

@@ -7,7 +7,7 @@ import { EXIT_FAILED } from "../cli/report-error.ts";
 import type { World } from "../cli/world.ts";
 import { readClusterFile } from "../dev-cluster/cluster-file.ts";
 import { dataRoot } from "../dev-cluster/data-root.ts";
-import { nodesHere } from "../dev-cluster/restart-hint.ts";
+import { localNodeIds } from "../dev-cluster/restart-hint.ts";
 import { formatOf, isForPeople, printRecord } from "../print/print.ts";
 import { findCluster, queryCluster } from "./check-cluster.ts";
 import { findDrivers } from "./check-drivers.ts";
@@ -32,7 +32,7 @@ export const doctor = command({
     const cluster = readClusterFile(root);
     const findings = [
       ...(await findHere(root, cluster.ok && cluster.value !== null)),
-      ...findCluster(answer, nodesHere(invocation, world)),
+      ...findCluster(answer, localNodeIds(invocation, world)),
     ];
     const canRunJobs = findings.every(({ state }) => state !== "failure");
     print({ canRunJobs, findings }, { invocation, world });

@@ -124,7 +124,7 @@ export const flowRerun = command({
 const PRINTING: Printing<FlowInfo> = {
   columns: [
     { title: "ID", value: ({ id }) => id },
-    { title: "NAME", value: ({ name }) => name, givesWay: true },
+    { title: "NAME", value: ({ name }) => name, shrinks: true },
     { title: "STATE", value: ({ state }) => state },
     {
       title: "JOBS",

@@ -1,7 +1,7 @@
 import type { Answer, Client, ProgramBeside } from "../../engine/client/client.ts";
 import type { World } from "../cli/world.ts";
 
-/** The better one, where there are two. */
+/** Prefers bash and falls back to sh. */
 export const SHELL = ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"];
 
 type Wanted = Pick<ProgramBeside, "jobId" | "command"> & {
@@ -9,7 +9,7 @@ type Wanted = Pick<ProgramBeside, "jobId" | "command"> & {
   readonly wantsTerminal: boolean;
 };
 
-/** Runs a program beside a job; where this command has a terminal, the program has it meanwhile. */
+/** Runs a program inside a job and attaches this command's terminal to it, if there is one. */
 export async function runExecSession(
   client: Client,
   world: World,
@@ -19,11 +19,11 @@ export async function runExecSession(
   let changed = (): void => {};
   const terminal: ProgramBeside["terminal"] = {
     size: () => ({ columns: world.columns, rows: world.rows }),
-    onResize: (tell) => {
-      changed = tell;
+    onResize: (listener) => {
+      changed = listener;
     },
   };
-  const passed = isTerminal ? world.passKeysOn(() => changed()) : null;
+  const passed = isTerminal ? world.forwardKeys(() => changed()) : null;
   const input = passed?.keys ?? (reads ? world.input() : nothing());
   try {
     return await client.runProgram({
@@ -39,5 +39,5 @@ export async function runExecSession(
   }
 }
 
-/** A loop over a list of jobs reads that list itself. */
+/** Empty input, so that a shell loop that reads job ids from standard input keeps them. */
 async function* nothing(): AsyncGenerator<Uint8Array> {}

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import type { Job } from "../../engine/client/client.ts";
 import { endSentence } from "./job-exit-code.ts";
 
-test("a job that could not run names its node: what is missing there may be here", () => {
+test("a job that could not run names its node, since the cause may be specific to it", () => {
   const job = { id: "01j9xk5aaaaa", state: "failed", reason: "no-image", nodeId: "n2" };
 
   expect(endSentence({ ...job, detail: "the image is not there" } as Job)).toBe(

@@ -17,14 +17,14 @@ export function jobExitCode(job: Job): number {
   });
 }
 
-/** The stable code of a job that never ran, for scripts; null when there was an attempt to speak of. */
+/** The stable error code of a job that never ran, for scripts; null if it had an attempt. */
 export function failureCode(job: Job): string | null {
   const neverRan = job.state === "failed" && job.exitCode === undefined && job.signal === "";
   const isNls = neverRan && jobExitCode(job) === EXIT_NL_ERROR;
   return isNls && job.reason !== "" ? job.reason.replaceAll("-", "_") : null;
 }
 
-/** One sentence on how a job ended when its code alone does not say it; empty otherwise. */
+/** Describes how a job finished if its exit code does not; otherwise empty. */
 export function endSentence(job: Job): string {
   const why = job.detail === "" ? "" : `: ${cleanLine(job.detail)}`;
   const isSilent = why === "" && job.state === "completed";
@@ -35,7 +35,7 @@ function sentenceWith(why: string, job: Job): string {
   if (job.state === "completed") return `${job.id} completed${why}`;
   if (job.reason === "exit-code") return why === "" ? "" : `${job.id} failed${why}`;
   const bySignal = job.reason === "signal" || job.reason === "killed";
-  if (bySignal && job.signal !== "") return `${job.id} was ended by ${job.signal}${why}`;
+  if (bySignal && job.signal !== "") return `${job.id} was terminated by ${job.signal}${why}`;
   if (job.state === "cancelled") return `${job.id} was cancelled${why}`;
   const reason = job.reason === "" ? "failed" : job.reason;
   const where = job.nodeId === "" ? "" : ` on ${cleanLine(job.nodeId)}`;

@@ -14,7 +14,7 @@ test.each([
   ["timeout", 143, "failed (timeout)", "failed timeout"],
   ["oom-killed", 137, "failed (oom-killed)", "failed oom-killed"],
   ["no-image", undefined, "failed (no-image)", "failed no-image"],
-])("a job that failed by %s with %p says what matters, in ps and in top", (...row) => {
+])("a job that failed by %s with %p shows the cause in ps and top", (...row) => {
   const [reason, exitCode, listed, live] = row;
   const job = { state: "failed", reason, exitCode } as Job;
 

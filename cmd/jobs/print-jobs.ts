@@ -8,7 +8,7 @@ import type { Printing } from "../print/print.ts";
 export const jobPrinting = (now: number): Printing<Job> => ({
   columns: [
     { title: "ID", value: ({ id }) => id },
-    { title: "NAME", value: (job) => cut(nameOf(job)), givesWay: true },
+    { title: "NAME", value: (job) => cut(nameOf(job)), shrinks: true },
     { title: "STATE", value: stateOf },
     { title: "NODE", value: ({ nodeId }) => (nodeId === "" ? "-" : nodeId) },
     {
@@ -43,7 +43,7 @@ function stateOf(job: Job): string {
   return reason === "" || reason === "queued" ? state : `${state} (${reason})`;
 }
 
-/** Why it waits, or what went wrong. */
+/** Why the job is waiting, or what went wrong. */
 const waitReason = ({ waitingFor, detail }: Job): string => detail || waitingFor;
 
 const labelsOf = ({ spec }: Job): string =>

@@ -59,7 +59,7 @@ const queuePrinting = (now: number): Printing<QueuedJob> => ({
       alignRight: true,
     },
     { title: "ID", value: ({ id }) => id },
-    { title: "NAME", value: ({ name }) => name, givesWay: true },
+    { title: "NAME", value: ({ name }) => name, shrinks: true },
     { title: "PRIORITY", value: ({ priority }) => `${priority}`, alignRight: true },
     {
       title: "AGE",

@@ -20,7 +20,7 @@ const client: Pick<Client, "getJob" | "getFlow" | "listJobs"> = {
   },
 };
 
-test("the output of an array is that of its elements, in their order and by their indexes", async () => {
+test("an array expands to its elements in index order", async () => {
   const given = await expandArrays(client, { id: array.id, job: null }, []);
   const listed = await expandArrays(client, { id: array.id, job: array }, []);
 
@@ -33,7 +33,7 @@ test("the output of an array is that of its elements, in their order and by thei
   ]);
 });
 
-test("what is not known is left to the answer about its output", async () => {
+test("an unknown job is left for the output request to report", async () => {
   expect(await expandArrays(client, { id: "gone", job: null }, [])).toEqual([
     { id: "gone", job: null },
   ]);

@@ -4,7 +4,7 @@ import type { Selected } from "../jobs/select/selection.ts";
 
 type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
-/** The jobs whose output is meant: an array has none, its elements have, in the order of their indexes. */
+/** Expands an array, which has no output of its own, to its elements in index order. */
 export async function expandArrays(
   client: Finder,
   one: Selected,

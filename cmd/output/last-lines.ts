@@ -3,33 +3,33 @@ import { ok, type Result } from "../../engine/lib/result.ts";
 import type { NlError } from "../../engine/model/error-code.ts";
 
 const NEWLINE = 0x0a;
-/** Most lines are shorter. */
+/** A generous estimate of the line length. */
 const LINE_BYTES = 256;
 const GUESS_BYTES_MIN = 64 * 1024;
 const EVERYTHING = 0;
 
 export type OutputPosition = { readonly attempt: number; readonly offset: number };
 
-/** Where the last `count` lines of what a job has written so far begin. */
+/** The position of the last `count` lines of a job's output so far. */
 export async function positionOfLastLines(
   client: Pick<Client, "readOutput">,
   { jobId, attempt }: { readonly jobId: string; readonly attempt: number },
   count: number,
 ): Promise<Result<OutputPosition, NlError>> {
   const guess = Math.max(GUESS_BYTES_MIN, count * LINE_BYTES);
-  const near = await look(client, { jobId, attempt, tailBytes: guess }, count);
-  if (!near.ok || near.value.isEnough) return near.ok ? ok(near.value.place) : near;
-  const all = await look(client, { jobId, attempt, tailBytes: EVERYTHING }, count);
-  return all.ok ? ok(all.value.place) : all;
+  const near = await scan(client, { jobId, attempt, tailBytes: guess }, count);
+  if (!near.ok || near.value.isEnough) return near.ok ? ok(near.value.position) : near;
+  const all = await scan(client, { jobId, attempt, tailBytes: EVERYTHING }, count);
+  return all.ok ? ok(all.value.position) : all;
 }
 
-type Looked = { readonly place: OutputPosition; readonly isEnough: boolean };
+type ScanResult = { readonly position: OutputPosition; readonly isEnough: boolean };
 
-async function look(
+async function scan(
   client: Pick<Client, "readOutput">,
   request: { readonly jobId: string; readonly attempt: number; readonly tailBytes: number },
   count: number,
-): Promise<Result<Looked, NlError>> {
+): Promise<Result<ScanResult, NlError>> {
   const begins = new LineBegins(count);
   let { attempt } = request;
   for await (const chunk of client.readOutput(request, new AbortController().signal)) {
@@ -38,14 +38,14 @@ async function look(
     attempt = chunk.value.attempt;
     begins.take(chunk.value);
   }
-  return ok({ place: { attempt, offset: begins.offset }, isEnough: begins.isEnough });
+  return ok({ position: { attempt, offset: begins.offset }, isEnough: begins.isEnough });
 }
 
-/** Where lines begin in the bytes that come by: the last ones are remembered. */
+/** Tracks the start offsets of the most recent lines in a stream. */
 class LineBegins {
   readonly #count: number;
   #begins: number[] = [];
-  /** Of all that was asked for, kept or not. */
+  /** The start of the requested range, including bytes that were not kept. */
   #first: number | null = null;
   #end = 0;
 
@@ -60,7 +60,7 @@ class LineBegins {
     for (let at = data.indexOf(NEWLINE); at >= 0; at = data.indexOf(NEWLINE, at + 1)) {
       this.#begins.push(offset + at + 1);
     }
-    // One more than is needed: behind the last end of a line none has begun yet.
+    // Keep one extra: the offset after the final newline does not start a line yet.
     if (this.#begins.length > 2 * this.#count + 2) {
       this.#begins = this.#begins.slice(-this.#count - 1);
     }
@@ -71,7 +71,7 @@ class LineBegins {
     return lines.at(-this.#count) ?? lines[0] ?? 0;
   }
 
-  /** What was asked for may have begun within a line: that one does not count. */
+  /** The range may start mid-line, so its first line counts only at offset 0. */
   get isEnough(): boolean {
     return this.#lines().length > this.#count || (this.#first ?? 0) === 0;
   }

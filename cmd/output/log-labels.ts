@@ -4,8 +4,8 @@ import type { Selected } from "../jobs/select/selection.ts";
 import type { LoggedJob } from "./read-logs.ts";
 
 /**
- * What stands before each line of a job: nothing when there is only one, its name when each has one of
- * its own, else its id.
+ * Chooses each job's line prefix: none for a single job, its name if all names are distinct,
+ * otherwise its id.
  */
 export function withLabels(jobs: readonly Selected[]): readonly LoggedJob[] {
   if (jobs.length === 1) return jobs.map(({ id }) => ({ id, label: "" }));

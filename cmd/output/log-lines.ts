@@ -4,29 +4,29 @@ import type { OutputTarget } from "../print/output-target.ts";
 const STDERR_STREAM = 2;
 const NEWLINE = 0x0a;
 const END_OF_LINE = Buffer.from([NEWLINE]);
-/** A longer line is cut into several: the output may be one line without an end. */
+/** Longer lines are split, because the output may contain no newline at all. */
 const LINE_BYTES_MAX = 1024 * 1024;
-/** As wide as a time, so that lines stay below each other. */
+/** Padded to the width of a timestamp, so that lines stay aligned. */
 const UNKNOWN_TIME = "-".padEnd("2026-12-24T10:00:00.000Z".length);
 
 export type Targets = { readonly stdout: OutputTarget; readonly stderr: OutputTarget };
 
 export type LineOptions = {
-  /** Before every line; empty where there is only one job. */
+  /** The prefix of every line; empty for a single job. */
   readonly label: string;
   readonly showsTimes: boolean;
-  /** Unix milliseconds; lines that were begun earlier are left out, but none of an unknown time. */
+  /** Unix milliseconds. Lines that started earlier are omitted; lines without a time are kept. */
   readonly since: number;
 };
 
 type Part = { readonly target: OutputTarget; chunks: Uint8Array[]; size: number; at: number };
 
 /**
- * A job's output line by line, each with the job and the time in front of it. A line is written at
- * once, so that those of several jobs never mix.
+ * Prints a job's output line by line with label and timestamp. Each line is written in one call,
+ * so that lines of different jobs never interleave.
  */
 export class LogLines {
-  /** The time of some line is not known. */
+  /** Some line had no timestamp. */
   hasUnknownTimes = false;
   readonly #options: LineOptions;
   readonly #stdout: Part;
@@ -55,7 +55,7 @@ export class LogLines {
     if (ready.length > 0) await part.target.write(Buffer.concat(ready));
   }
 
-  /** A last line may have no end. */
+  /** Flushes a final line that has no newline. */
   async end(): Promise<void> {
     for (const part of [this.#stdout, this.#stderr]) {
       const line = this.#lineOf(part);
@@ -73,7 +73,7 @@ export class LogLines {
     else if (at < this.#options.since) return [];
     const front = this.#frontOf(at);
     const hasEnd = chunks.at(-1)?.at(-1) === NEWLINE;
-    // What comes next may be another job's.
+    // Terminate the line, because the next one may be another job's.
     return [Buffer.from(front), ...chunks, ...(hasEnd || front === "" ? [] : [END_OF_LINE])];
   }
 
@@ -84,7 +84,7 @@ export class LogLines {
   }
 }
 
-/** When the byte at a position was written; asked in order, since there may be a time for each line. */
+/** Maps a byte position to its write time. Call in ascending order: each line may have a mark. */
 function timesOf(written: OutputChunk["written"]): (position: number) => number {
   let [at, next] = [0, 0];
   return (position) => {

@@ -9,20 +9,20 @@ const STDERR_STREAM = 2;
 
 type PrinterOptions = LineOptions & {
   readonly jobId: string;
-  /** Somebody asked for this very attempt, and needs not be told of others. */
+  /** The user requested this attempt, so other attempts are not mentioned. */
   readonly isChosen: boolean;
 };
 
 /**
- * A job's output, as the job wrote it unless more was asked for, and a line on stderr wherever
- * something is missing or another attempt begins: it may well write the same again.
+ * Prints a job's output, unchanged unless options add to it. Notes on stderr where output is
+ * missing or a new attempt starts, since that may repeat earlier output.
  */
 export class LogPrinter {
   readonly #id: string;
   readonly #options: PrinterOptions;
   readonly #world: World;
   readonly #targets: Targets;
-  /** Null: bytes pass as they are. */
+  /** Null if bytes are passed through unchanged. */
   readonly #lines: LogLines | null;
   #attempt = 0;
 
@@ -37,11 +37,11 @@ export class LogPrinter {
   }
 
   async print(chunk: OutputChunk): Promise<void> {
-    if (hasGap(chunk)) this.#say(`${this.#options.label}here ${gapSentence(chunk)}`);
+    if (hasGap(chunk)) this.#note(`${this.#options.label}at this point, ${gapSentence(chunk)}`);
     if (chunk.data.length === 0) return;
     if (chunk.attempt > this.#attempt) {
       await this.#lines?.end();
-      this.#tellAttempt(chunk.attempt);
+      this.#noteAttempt(chunk.attempt);
     }
     const { stdout, stderr } = this.#targets;
     if (this.#lines !== null) await this.#lines.take(chunk);
@@ -51,20 +51,20 @@ export class LogPrinter {
   async end(): Promise<void> {
     await this.#lines?.end();
     if (this.#lines?.hasUnknownTimes !== true) return;
-    this.#say(`${this.#id}: when some of it was written is not known: an older nl ran it`);
+    this.#note(`${this.#id}: some lines have no timestamp because an older nl version ran the job`);
   }
 
-  #tellAttempt(attempt: number): void {
+  #noteAttempt(attempt: number): void {
     const isFirst = this.#attempt === 0;
     this.#attempt = attempt;
-    if (!isFirst) this.#say(`${this.#id} was started again: this is attempt ${attempt}`);
+    if (!isFirst) this.#note(`${this.#id} was restarted: this is attempt ${attempt}`);
     else if (attempt > 1 && !this.#options.isChosen) {
       const before = `${programName(this.#world.env)} logs --attempt ${attempt - 1} ${this.#id}`;
-      this.#say(`${this.#id}: this is attempt ${attempt}; the one before: ${before}`);
+      this.#note(`${this.#id}: this is attempt ${attempt}; for the previous one: ${before}`);
     }
   }
 
-  #say(sentence: string): void {
+  #note(sentence: string): void {
     this.#world.err(`nl: ${sentence}\n`);
   }
 }

@@ -17,15 +17,15 @@ function causeOf({ skippedCause, nodeId }: Gap): string {
   const node = cleanLine(nodeId);
   switch (skippedCause) {
     case "limit":
-      return ": it is more than is kept of a job (--output-keep keeps more)";
+      return ": the job exceeded its output limit (raise it with --output-keep)";
     case "disk-full":
       return `: the disk of ${node} was full`;
     case "quota":
-      return `: ${node} needed the room`;
+      return `: ${node} deleted output to free disk space`;
     case "damaged":
-      return `: the files on ${node} are damaged`;
+      return `: the output files on ${node} are damaged`;
     case "cut-off":
-      return `: ${node} was cut off`;
+      return `: ${node} was disconnected`;
     default:
       return "";
   }

@@ -17,7 +17,7 @@ const ALL: LogOptions = {
 
 type Wrote = { readonly text: string; readonly at?: number; readonly attempt?: number };
 
-/** A job whose chunks are served as a node does: from an offset, or only the last bytes. */
+/** Serves a job's chunks as a node does: from an offset, or only the last bytes. */
 function clientOf(jobs: Readonly<Record<string, readonly Wrote[]>>): Pick<Client, "readOutput"> {
   return {
     async *readOutput({ jobId, offset = 0, tailBytes = 0 }) {
@@ -69,7 +69,7 @@ async function printed(
   return { ...seen, code };
 }
 
-test("only the last lines, however long they are, and a last one without its end counts", async () => {
+test("prints the last lines, of any length, including one without a newline", async () => {
   const long = "x".repeat(200_000);
   const jobs = { a: [{ text: `one\n${long}\n` }, { text: "three\nfo" }, { text: "ur" }] };
 
@@ -79,20 +79,22 @@ test("only the last lines, however long they are, and a last one without its end
   expect((await printed({ a: [{ text: "one\ntwo\n" }] }, { lines: 1 })).out).toBe("two\n");
 });
 
-describe("times", () => {
+describe("timestamps", () => {
   const jobs = {
     a: [{ text: "old\nha" }, { text: "lf\n", at: NOW }, { text: "new\n", at: NOW + 60_000 }],
   };
 
-  test("stand before each line, and where none is known it says so", async () => {
+  test("prefix each line, and missing ones are reported", async () => {
     const { out, err: said } = await printed(jobs, { showsTimes: true });
 
     const unknown = "-".padEnd(24);
     expect(out).toBe(`${unknown} old\n${unknown} half\n2026-12-24T10:01:00.000Z new\n`);
-    expect(said).toBe("nl: a: when some of it was written is not known: an older nl ran it\n");
+    expect(said).toBe(
+      "nl: a: some lines have no timestamp because an older nl version ran the job\n",
+    );
   });
 
-  test("leave out what is older, but nothing of which the age is not known", async () => {
+  test("filter out older lines, but not those without a time", async () => {
     const known = { a: jobs.a.slice(1) };
 
     expect((await printed(known, { since: NOW + 1 })).out).toBe("new\n");
@@ -100,7 +102,7 @@ describe("times", () => {
   });
 });
 
-test("of several jobs each line says whose it is, and one that fails is told beside them", async () => {
+test("lines of several jobs are labelled, and a failed read does not stop the rest", async () => {
   const jobs = { a: [{ text: "1\n2" }], b: [{ text: "3\n" }] };
   const asked = ["a", "gone", "b"].map((id) => ({ id, label: `${id} | ` }));
 
@@ -111,11 +113,11 @@ test("of several jobs each line says whose it is, and one that fails is told bes
   expect(code).toBe(8);
 });
 
-test("what another attempt writes again does not come without a word", async () => {
+test("the start of another attempt is reported", async () => {
   const jobs = { a: [{ text: "same\n" }, { text: "same\n", attempt: 2 }] };
 
-  expect((await printed(jobs)).err).toBe("nl: a was started again: this is attempt 2\n");
+  expect((await printed(jobs)).err).toBe("nl: a was restarted: this is attempt 2\n");
   const later = await printed({ a: [{ text: "x", attempt: 3 }] });
-  expect(later.err).toBe("nl: a: this is attempt 3; the one before: nl logs --attempt 2 a\n");
+  expect(later.err).toBe("nl: a: this is attempt 3; for the previous one: nl logs --attempt 2 a\n");
   expect((await printed({ a: [{ text: "x", attempt: 3 }] }, { attempt: 3 })).err).toBe("");
 });

@@ -11,29 +11,29 @@ import { LogPrinter } from "./log-printer.ts";
 
 export type LogOptions = {
   readonly follow: boolean;
-  /** Null: the newest, and with `follow` those after it. */
+  /** Null selects the latest attempt and, with `follow`, later ones. */
   readonly attempt: number | null;
-  /** 0: all of them. */
+  /** 0: no limit. */
   readonly tailBytes: number;
-  /** Null: all of them. */
+  /** Null: no limit. */
   readonly lines: number | null;
   readonly showsTimes: boolean;
   /** Unix milliseconds; 0: from the beginning. */
   readonly since: number;
 };
 
-/** `label` stands before each of its lines. */
+/** `label` is the prefix of each line. */
 export type LoggedJob = { readonly id: string; readonly label: string };
 
 type Reader = Pick<Client, "readOutput">;
 type Reading = { readonly options: LogOptions; readonly format: Format; readonly world: World };
 
-/** Each is a stream of its own on one connection. */
+/** Each followed job uses one stream of a single connection. */
 const FOLLOWED_MAX = 100;
-/** So many are asked for while one is printed. */
+/** The number of jobs to prefetch while one is printed. */
 const AHEAD_MAX = 16;
 
-/** Prints the output of these jobs: one after the other, or with `follow` as it comes. Answers the exit code. */
+/** Prints the output of these jobs in sequence, or live with `follow`. Returns the exit code. */
 export async function readLogs(
   client: Reader,
   jobs: readonly LoggedJob[],
@@ -41,8 +41,8 @@ export async function readLogs(
 ): Promise<number> {
   const { options, format, world } = reading;
   const targets = {
-    stdout: inTurn(world.target("stdout")),
-    stderr: inTurn(world.target("stderr")),
+    stdout: serialised(world.target("stdout")),
+    stderr: serialised(world.target("stderr")),
   };
   const codes = new Set<number>();
   const isChosen = options.attempt !== null;
@@ -52,7 +52,7 @@ export async function readLogs(
     if (error !== null) reportError(error, world, format);
     codes.add(error === null ? 0 : ERROR_CODES[error.code].exit);
   };
-  const open = ({ id }: LoggedJob): Chunks => begun(chunksOf(client, id, options));
+  const open = ({ id }: LoggedJob): Chunks => prefetched(chunksOf(client, id, options));
   if (options.follow) await followed(jobs, (job) => print(job, open(job)), world);
   else await inOrder(jobs, open, print);
   const [only = 0] = codes;
@@ -91,8 +91,8 @@ async function inOrder(
 
 type Chunks = AsyncIterable<Result<OutputChunk, NlError>>;
 
-/** Asks at once; what comes first waits until somebody wants it. */
-function begun<T>(items: AsyncGenerator<T>): AsyncIterable<T> {
+/** Starts the generator immediately and buffers its first item. */
+function prefetched<T>(items: AsyncGenerator<T>): AsyncIterable<T> {
   const first = items.next();
   return {
     async *[Symbol.asyncIterator]() {
@@ -109,16 +109,16 @@ async function* chunksOf(
   const { follow, tailBytes, lines } = options;
   const attempt = options.attempt ?? 0;
   const start = ok({ attempt, offset: 0 });
-  const place =
+  const position =
     lines === null ? start : await positionOfLastLines(client, { jobId, attempt }, lines);
-  if (!place.ok) return yield place;
+  if (!position.ok) return yield position;
   const untilJobOver = options.attempt === null;
-  const request = { jobId, follow, untilJobOver, tailBytes, ...place.value };
-  // Who only reads has nothing to end: an interrupt or a closed pipe may end the process itself.
+  const request = { jobId, follow, untilJobOver, tailBytes, ...position.value };
+  // Reading needs no cleanup, so an interrupt or a closed pipe may simply end the process.
   yield* client.readOutput(request, new AbortController().signal);
 }
 
-/** Null: all of it was printed. */
+/** Returns null if everything was printed. */
 async function printAll(chunks: Chunks, printer: LogPrinter): Promise<NlError | null> {
   for await (const chunk of chunks) {
     if (!chunk.ok) return chunk.error;
@@ -128,11 +128,11 @@ async function printAll(chunks: Chunks, printer: LogPrinter): Promise<NlError | 
   return null;
 }
 
-/** A pipe may take half of what is written: the rest comes before the next job's turn. */
-function inTurn({ write, cutBack }: OutputTarget): OutputTarget {
+/** Serialises writes: a pipe may accept half of one, and the rest must precede the next job's. */
+function serialised({ write, truncate }: OutputTarget): OutputTarget {
   let last = Promise.resolve();
   return {
-    cutBack,
+    truncate,
     write: (bytes) => {
       last = last.then(() => write(bytes));
       return last;

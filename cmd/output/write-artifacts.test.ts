@@ -36,7 +36,7 @@ const files = (): readonly string[] =>
     .map(({ parentPath, name }) => join(parentPath, name).slice(directory.length + 1))
     .sort();
 
-test("a file goes into a directory, or under a name", async () => {
+test("a file is written into a directory or under a new name", async () => {
   mkdirSync(join(directory, "there"));
 
   await write(["out/x"], "out/x", "there");
@@ -48,21 +48,21 @@ test("a file goes into a directory, or under a name", async () => {
   expect(statSync(join(directory, "name")).mode & 0o100).toBe(0o100);
 });
 
-test("a directory, and all there is, keep their names below the target", async () => {
+test("a directory, or all artifacts, keep their paths under the target", async () => {
   await write(["a/out/x", "a/out/deep/y"], "a/out", "one/");
   await write(["out/x", "/tmp/z"], "", "all");
 
   expect(files()).toEqual(["all/out/x", "all/tmp/z", "one/out/deep/y", "one/out/x"]);
 });
 
-test("a name that leads out of the directory is refused", async () => {
+test("a path that escapes the directory is rejected", async () => {
   const writing = write(["../../x"], "", "all");
 
-  await expect(writing).rejects.toThrow("outside of the directory");
+  await expect(writing).rejects.toThrow("outside the destination directory");
   expect(files()).toEqual([]);
 });
 
-test("a file that is cut short does not appear", async () => {
+test("a truncated file is not written", async () => {
   const world = { out: () => {}, err: () => {} };
   const writing = writeArtifacts(chunks(["x"], 5), { path: "x", target: `${directory}/x`, world });
 

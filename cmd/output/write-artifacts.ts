@@ -7,7 +7,7 @@ import { NlFailure, orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 
 type Wanted = {
-  /** What was asked for; empty = everything. */
+  /** The requested path; empty = everything. */
   readonly path: string;
   /** A file, a directory, or `-`. */
   readonly target: string;
@@ -16,7 +16,7 @@ type Wanted = {
 
 type Chunks = AsyncIterable<Result<ArtifactPiece, NlError>>;
 
-/** Writes files as `cp -r` would; each appears under its name once it is whole. */
+/** Writes files as `cp -r` would. Each gets its final name only when it is complete. */
 export async function writeArtifacts(chunks: Chunks, wanted: Wanted): Promise<void> {
   let file: OpenFile | null = null;
   let count = 0;
@@ -37,7 +37,7 @@ export async function writeArtifacts(chunks: Chunks, wanted: Wanted): Promise<vo
     file?.giveUp();
     throw error;
   }
-  if (count === 0) throw new NlFailure(nothing());
+  if (count === 0) throw new NlFailure(noArtifacts());
 }
 
 type OpenFile = Pick<WrittenFile, "write" | "finish" | "giveUp">;
@@ -64,7 +64,7 @@ class WrittenFile {
 
   constructor(chunk: ArtifactPiece, wanted: Wanted) {
     this.#chunk = chunk;
-    this.#path = placeOf(chunk.path, wanted);
+    this.#path = destinationOf(chunk.path, wanted);
     this.#part = `${this.#path}.nl-part`;
     mkdirSync(dirname(this.#path), { recursive: true });
     this.#file = openSync(this.#part, "w", chunk.executable ? 0o777 : 0o666);
@@ -86,10 +86,10 @@ class WrittenFile {
   }
 }
 
-/** Below a directory that was asked for, names go on as they are there. */
-function placeOf(found: string, { path, target }: Wanted): string {
-  // They come from another machine.
-  if (found.split("/").includes("..")) throw new NlFailure(strange(found));
+/** The destination path; files in a requested directory keep their relative paths. */
+function destinationOf(found: string, { path, target }: Wanted): string {
+  // Paths come from another machine and are not trusted.
+  if (found.split("/").includes("..")) throw new NlFailure(unsafePath(found));
   const isDirectory = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true;
   if (found === path)
     return isDirectory || target.endsWith("/") ? join(target, basename(path)) : target;
@@ -99,23 +99,27 @@ function placeOf(found: string, { path, target }: Wanted): string {
 
 function checkWhole(path: string, bytes: number, sizeBytes: number): void {
   if (bytes === sizeBytes) return;
-  const sentence = `of ${path} only ${bytes} of ${sizeBytes} bytes came`;
+  const sentence = `received only ${bytes} of ${sizeBytes} bytes of ${path}`;
   throw new NlFailure(nlError("output_incomplete", sentence, "try again"));
 }
 
 const notOneFile = (path: string): NlError =>
   nlError(
     "invalid_argument",
-    `${path || "that"} is not one file`,
-    "name a directory to write into",
+    `${path || "the selection"} is not a single file`,
+    "specify a destination directory",
   );
 
-const strange = (path: string): NlError =>
+const unsafePath = (path: string): NlError =>
   nlError(
     "refused",
-    `${path} would be written outside of the directory`,
-    "nl cp --ls shows the names",
+    `${path} would be written outside the destination directory`,
+    "to list the artifacts: nl cp --ls",
   );
 
-const nothing = (): NlError =>
-  nlError("not_found", "the job has left no artifacts", "nl run --artifact 'out/*.csv' keeps some");
+const noArtifacts = (): NlError =>
+  nlError(
+    "not_found",
+    "the job has no artifacts",
+    "to keep files as artifacts: nl run --artifact 'out/*.csv'",
+  );

@@ -6,13 +6,13 @@ import type { World } from "../cli/world.ts";
 import { printRecord, printRows } from "./print.ts";
 import { yamlText } from "./yaml-text.ts";
 
-/** Clears the screen of who lists jobs, and writes what follows from right to left. */
+/** Clears the reader's screen and reverses the direction of the following text. */
 const HOSTILE = "\u001b[2J\u202ename";
 
 const given = (format: string) =>
   new Invocation({ flags: new Map([["output", format]]), positionals: [], command: [] });
 
-test.each(["table", "wide", "name"])("text from outside cannot move the cursor: %s", (format) => {
+test.each(["table", "wide", "name"])("untrusted text cannot move the cursor: %s", (format) => {
   let text = "";
   const take = (more: string | Uint8Array): void => {
     text += more;

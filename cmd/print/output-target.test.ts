@@ -16,16 +16,16 @@ test.each([
   ["from its beginning, as with >", "w", "", "second\n"],
   ["behind what was there, as with >>", "a", "before\n", "before\nsecond\n"],
   ["from the middle, as in a script's own >", "r+", "before\n", "early\nsecond\n"],
-])("a file is written again %s", (_how, flags, before, after) => {
+])("a file is rewritten %s", (_how, flags, before, after) => {
   const directory = mkdtempSync(join(tmpdir(), "nl-target-"));
   const path = join(directory, "out");
   writeFileSync(path, before);
   const fd = openSync(path, flags);
   if (flags === "r+") writeSync(fd, "early\n");
-  const cutBack = positionInFile(fd);
+  const truncate = positionInFile(fd);
   writeSync(fd, "first, and longer\n");
 
-  const isCut = cutBack();
+  const isCut = truncate();
   writeSync(fd, "second\n");
 
   closeSync(fd);

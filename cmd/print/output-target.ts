@@ -1,21 +1,23 @@
 import { dlopen, FFIType } from "bun:ffi";
 import { fstatSync, ftruncateSync, readFileSync } from "node:fs";
 
-/** Where the output of a job is passed on to: stdout or stderr of this process. */
+/** The destination of a job's output: stdout or stderr of this process. */
 export type OutputTarget = {
-  /** Resolves once the bytes are written: a slow reader holds up nothing else of this process. */
+  /** Resolves once the bytes are written; a slow reader does not block the process. */
   readonly write: (bytes: Uint8Array) => Promise<void>;
-  /** Takes back all that was written since the target was opened: false where that cannot be. */
-  readonly cutBack: () => boolean;
+  /**
+   * Discards everything written since the target was opened; returns false if that is impossible.
+   */
+  readonly truncate: () => boolean;
 };
 
 const O_APPEND = 0o2000;
 const SEEK_SET = 0;
 
-/** A regular file is cut back to where it ended, and written on from there, by whoever shares it. */
+/** Truncates a regular file to its original end and rewinds the offset that its writers share. */
 export function positionInFile(fd: number): () => boolean {
   const stats = fstatSync(fd);
-  // What goes to /dev/null is not there to be taken back.
+  // Output to /dev/null leaves nothing to discard.
   if (stats.isCharacterDevice()) return () => true;
   if (!stats.isFile()) return () => false;
   const info = readFileSync(`/proc/self/fdinfo/${fd}`, "utf8");
@@ -30,7 +32,7 @@ export function positionInFile(fd: number): () => boolean {
 const fieldOf = (info: string, name: string): string =>
   new RegExp(`^${name}:\\s*(\\d+)$`, "m").exec(info)?.[1] ?? "0";
 
-/** Bun offers no way to move the place that a descriptor shares with those it was inherited from. */
+/** Bun has no API to move the file offset that an inherited descriptor shares. */
 function seek(fd: number, position: number): boolean {
   const symbols = {
     lseek: { args: [FFIType.i32, FFIType.i64, FFIType.i32], returns: FFIType.i64 },
@@ -39,7 +41,7 @@ function seek(fd: number, position: number): boolean {
     try {
       return Number(dlopen(name, symbols).symbols.lseek(fd, position, SEEK_SET)) === position;
     } catch {
-      // Another C library: the next name.
+      // A different C library: try the next name.
     }
   }
   return false;

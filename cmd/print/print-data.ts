@@ -3,7 +3,7 @@ import type { World } from "../cli/world.ts";
 import { type Format, formatOf } from "./print.ts";
 import { yamlText } from "./yaml-text.ts";
 
-/** One thing with all that is known of it, for programs; `ids` are what `-o name` prints. */
+/** Prints one full record in a machine-readable format; `ids` are what `-o name` prints. */
 export function printData(
   data: object | null,
   ids: readonly string[],

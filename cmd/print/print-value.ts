@@ -2,7 +2,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { formatOf, printRecord } from "./print.ts";
 
-/** One word that people paste and scripts take as it is; with its record for other programs. */
+/** Prints a bare value for pasting and scripts, or its record in machine-readable formats. */
 export function printValue(
   word: string,
   data: object,

@@ -23,7 +23,7 @@ function table(columns: number, outIsTerminal: boolean): readonly string[] {
   return text.trimEnd().split("\n");
 }
 
-test("on a terminal a long name gives way to the columns after it", () => {
+test("on a terminal a long name is truncated to fit the later columns", () => {
   const [header = "", row = ""] = table(80, true);
 
   expect(header).toMatch(/TOOK {2}WHY$/);
@@ -31,11 +31,11 @@ test("on a terminal a long name gives way to the columns after it", () => {
   expect(Bun.stringWidth(row)).toBeLessThanOrEqual(80);
 });
 
-test("in a pipe nothing gives way", () => {
+test("in a pipe nothing is truncated", () => {
   expect(table(80, false)[1]).toContain("a-name-that-is-as-long-as-it-ge");
 });
 
-test("every record that a program reads says which form it has", () => {
+test("every machine-readable record has a schema version", () => {
   for (const output of ["json", "jsonl", "yaml"]) {
     let text = "";
     const world = {
@@ -54,7 +54,7 @@ test("every record that a program reads says which form it has", () => {
   }
 });
 
-test("a value that stands in two places is written out twice: not every reader of YAML knows links", () => {
+test("a shared value is written twice, because not every YAML parser supports aliases", () => {
   const command = ["echo", "hello"];
   let text = "";
   const world = { out: (more: string) => (text += more) } as unknown as World;

@@ -12,13 +12,13 @@ export type Column<Row> = {
   /** Shown only with `-o wide`. */
   readonly isWide?: boolean;
   readonly alignRight?: boolean;
-  /** Gives way on a terminal where the table has no room, so that the columns after it are seen. */
-  readonly givesWay?: boolean;
+  /** Truncated first on a narrow terminal, so that later columns stay visible. */
+  readonly shrinks?: boolean;
 };
 
 export type Printing<Row> = {
   readonly columns: readonly Column<Row>[];
-  /** What json, jsonl and yaml show, after the version of its form: plain data with stable names. */
+  /** The fields of json, jsonl and yaml after the schema version: plain data with stable names. */
   readonly data: (row: Row) => object;
   readonly name: (row: Row) => string;
 };
@@ -40,7 +40,7 @@ export function formatOf(invocation: Invocation): Format {
 
 export const isForPeople = (format: Format): boolean => format === "table" || format === "wide";
 
-/** A list in the format that was asked for. An empty list is a result, not an error. */
+/** Prints a list in the requested format. An empty list is a result, not an error. */
 export function printRows<Row>(
   rows: readonly Row[],
   printing: Printing<Row>,
@@ -51,7 +51,7 @@ export function printRows<Row>(
   list.end();
 }
 
-/** A list printed as it comes: however long it is, it is never held. */
+/** Prints a list incrementally, without holding it in memory. */
 export class PrintedList<Row> {
   readonly #printing: Printing<Row>;
   readonly #format: Format;
@@ -74,7 +74,7 @@ export class PrintedList<Row> {
     this.#isEmpty = false;
   }
 
-  /** What closes the list. */
+  /** Prints the end of the list. */
   end(): void {
     if (this.#isEmpty) this.#table?.add([]);
     if (this.#format === "json") this.#world.out(this.#isEmpty ? "[]\n" : "\n]\n");
@@ -87,7 +87,7 @@ export class PrintedList<Row> {
     const records = rows.map((row) => versioned(data(row)));
     if (this.#format === "yaml") return yamlText(records);
     if (this.#format === "jsonl") return records.map((one) => `${JSON.stringify(one)}\n`).join("");
-    // Without its own brackets: they stand around the whole list.
+    // Strip this page's brackets: one pair encloses the whole list.
     const items = JSON.stringify(records, null, 2).slice("[\n".length, -"\n]".length);
     return `${this.#isEmpty ? "[" : ","}\n${items}`;
   }
@@ -116,10 +116,10 @@ export function printRecord(
   }
 }
 
-/** What is left of a column that gives way. */
+/** The minimum width of a truncated column. */
 const NARROWEST = 8;
 
-/** A table printed as it comes: a page that needs wider columns widens them from there on. */
+/** Prints a table incrementally. A page that needs wider columns widens them from there on. */
 class PrintedTable<Row> {
   readonly #columns: readonly Column<Row>[];
   readonly #world: World;
@@ -145,10 +145,10 @@ class PrintedTable<Row> {
   }
 
   #draw(lines: readonly (readonly string[])[]): void {
-    const { columns: room, outIsTerminal } = this.#world;
+    const { columns: terminalWidth, outIsTerminal } = this.#world;
     const widths = [...this.#widths];
-    const excess = widths.reduce((sum, width) => sum + width + 2, -2) - room;
-    const narrow = this.#columns.findIndex(({ givesWay }) => givesWay === true);
+    const excess = widths.reduce((sum, width) => sum + width + 2, -2) - terminalWidth;
+    const narrow = this.#columns.findIndex(({ shrinks }) => shrinks === true);
     const left = (widths[narrow] ?? 0) - Math.max(0, excess);
     if (outIsTerminal && left >= NARROWEST) widths[narrow] = left;
     const fitted = (cell: string, at: number) =>
@@ -161,7 +161,9 @@ class PrintedTable<Row> {
         .join("  ")
         .trimEnd(),
     );
-    this.#world.out(texts.map((text) => `${outIsTerminal ? cut(text, room) : text}\n`).join(""));
+    this.#world.out(
+      texts.map((text) => `${outIsTerminal ? cut(text, terminalWidth) : text}\n`).join(""),
+    );
   }
 }
 

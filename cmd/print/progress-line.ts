@@ -5,7 +5,7 @@ import { afterControl, CLEAR_LINE } from "./terminal-controls.ts";
 const REDRAW_MILLIS = 100;
 const BAR_CELLS = 24;
 
-/** One line on stderr that is drawn over; nothing where stderr is no terminal. */
+/** A status line on stderr that is redrawn in place; silent if stderr is not a terminal. */
 export class ProgressLine {
   readonly #world: World;
   #shownAt = Number.NEGATIVE_INFINITY;
@@ -15,7 +15,7 @@ export class ProgressLine {
     this.#world = world;
   }
 
-  /** At most ten times a second. `fraction` of 0 to 1; null: how much there is is not known. */
+  /** Redraws at most ten times a second. `fraction` is 0 to 1, or null if the total is unknown. */
   show(fraction: number | null, text: string): void {
     const now = performance.now();
     if (!this.#world.errIsTerminal || now - this.#shownAt < REDRAW_MILLIS) return;
@@ -25,7 +25,7 @@ export class ProgressLine {
     this.#world.err(afterControl(CLEAR_LINE, cut(line, this.#world.errColumns - 1)));
   }
 
-  /** Makes room for another line; the next `show` draws below it. */
+  /** Clears the line for other output; the next `show` draws below that. */
   clear(): void {
     if (this.#isShown) this.#world.err(CLEAR_LINE);
     this.#isShown = false;

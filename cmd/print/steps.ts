@@ -10,8 +10,8 @@ const TIME_COLUMNS = 8;
 const SPINNER_COLUMNS = 5;
 
 /**
- * Ticked steps on stderr with the time since the start: a spinner until the tick on a terminal,
- * one line when done on a pipe.
+ * Prints progress steps on stderr with the elapsed time: a spinner and then a tick on a terminal,
+ * one line per finished step on a pipe.
  */
 export class Steps {
   readonly #world: World;
@@ -22,13 +22,13 @@ export class Steps {
     this.#world = world;
   }
 
-  /** A line of its own with the elapsed time at its end. */
+  /** Prints a line followed by the elapsed time. */
   line(text: string): void {
-    const room = this.#world.errIsTerminal ? this.#world.errColumns - TIME_COLUMNS : TEXT_COLUMNS;
-    this.#world.err(`${text.padEnd(Math.min(TEXT_COLUMNS, room))}  ${this.#elapsed()}\n`);
+    const width = this.#world.errIsTerminal ? this.#world.errColumns - TIME_COLUMNS : TEXT_COLUMNS;
+    this.#world.err(`${text.padEnd(Math.min(TEXT_COLUMNS, width))}  ${this.#elapsed()}\n`);
   }
 
-  /** Shows `doing` until `work` is over; then its result as a ticked line. Failures go through. */
+  /** Shows `doing` until `work` finishes, then its result with a tick. Errors are rethrown. */
   async step<T>(doing: string, work: () => Promise<T>, done: (value: T) => string): Promise<T> {
     this.#spin(doing);
     try {
@@ -51,7 +51,7 @@ export class Steps {
   #spin(doing: string): void {
     if (!this.#world.errIsTerminal) return;
     let frame = 0;
-    // A line that wraps could not be drawn over.
+    // A wrapped line cannot be redrawn.
     const text = cut(doing, this.#world.errColumns - SPINNER_COLUMNS);
     this.#timer = setInterval(() => {
       this.#world.err(

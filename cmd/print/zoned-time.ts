@@ -1,4 +1,4 @@
-/** `2026-12-25 02:15 GMT+1`: what clocks show there. */
+/** `2026-12-25 02:15 GMT+1`: the local time in that zone. */
 export function zonedTime(at: number, timeZone: string): string {
   const format = new Intl.DateTimeFormat("sv", {
     timeZone,
@@ -8,7 +8,7 @@ export function zonedTime(at: number, timeZone: string): string {
     hour: "2-digit",
     minute: "2-digit",
     timeZoneName: "shortOffset",
-    // Most schedules know no seconds.
+    // Most schedules fire on the minute.
     ...(at % 60_000 === 0 ? {} : { second: "2-digit" }),
   });
   return format.format(at);

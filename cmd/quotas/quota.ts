@@ -100,7 +100,7 @@ const used = ({ user }: QuotaInfo, now: number, limit: number): string =>
 
 const PRINTING: Printing<QuotaInfo> = {
   columns: [
-    { title: "USER", value: ({ user }) => user, givesWay: true },
+    { title: "USER", value: ({ user }) => user, shrinks: true },
     {
       title: "RUNNING",
       value: (quota) => used(quota, quota.runningNow, quota.running),

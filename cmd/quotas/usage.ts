@@ -42,7 +42,7 @@ const gibibyteHours = ({ mebibyteSeconds }: UsageOfDay): number =>
 const PRINTING: Printing<UsageOfDay> = {
   columns: [
     { title: "DAY", value: dayOf },
-    { title: "WHO", value: ({ subject }) => subject.replace(/^user\//, ""), givesWay: true },
+    { title: "WHO", value: ({ subject }) => subject.replace(/^user\//, ""), shrinks: true },
     { title: "RUNS", value: ({ attempts }) => `${attempts}`, alignRight: true },
     { title: "FAILED", value: ({ failures }) => `${failures}`, alignRight: true },
     { title: "CORE HOURS", value: (one) => coreHours(one).toFixed(2), alignRight: true },

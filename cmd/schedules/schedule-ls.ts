@@ -33,7 +33,7 @@ const PRINTING: Printing<Schedule> = {
     {
       title: "LAST",
       value: ({ history }) => history.map(firingText).at(-1) ?? "-",
-      givesWay: true,
+      shrinks: true,
     },
     { title: "ZONE", value: ({ definition }) => definition?.timezone ?? "", isWide: true },
     { title: "BY", value: ({ principal }) => principal.replace("user/", "") },

@@ -2,7 +2,7 @@ import type { Schedule } from "../../engine/client/client.ts";
 import { shortestSpan } from "../../engine/ui/view/schedule-text.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 
-/** `15 2 * * *`, `every 10m`, or the one time. */
+/** `15 2 * * *`, `every 10m`, or the time of a one-off schedule. */
 export function whenText({ definition }: Schedule): string {
   if (definition === undefined) return "";
   const { cron, everyMillis, at, timezone } = definition;

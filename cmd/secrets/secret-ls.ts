@@ -21,7 +21,7 @@ const timeOf = ({ updatedAt }: Secret): string => new Date(updatedAt).toISOStrin
 const PRINTING: Printing<Secret> = {
   columns: [
     { title: "NAME", value: ({ name }) => name },
-    { title: "USERS", value: ({ users }) => users.join(","), givesWay: true },
+    { title: "USERS", value: ({ users }) => users.join(","), shrinks: true },
     { title: "SET", value: (secret) => timeOf(secret).slice(0, 16).replace("T", " ") },
     { title: "BY", value: ({ principal }) => principal.replace("user/", "") },
   ],

@@ -28,7 +28,7 @@ const PRINTING: Printing<Template> = {
       value: ({ parameters }) => namesOf(parameters.filter(({ required }) => required)),
     },
     { title: "TAKES", value: ({ parameters }) => namesOf(parameters), isWide: true },
-    { title: "DESCRIPTION", value: ({ description }) => description, givesWay: true },
+    { title: "DESCRIPTION", value: ({ description }) => description, shrinks: true },
   ],
   data: ({ definition: _, updatedAt, principal, ...template }) => ({
     ...template,

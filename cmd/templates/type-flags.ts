@@ -12,7 +12,7 @@ import type { World } from "../cli/world.ts";
 import { specFlags } from "../jobs/submit/spec-flags.ts";
 import type { Uploads } from "../uploads/uploads.ts";
 
-/** Flags of a job that a template describes. */
+/** Flags that create a job from a template. */
 export const TYPE_ARGS = {
   type: {
     type: "string",
@@ -40,18 +40,18 @@ export type TypedJob = {
   readonly payload: string | null;
 };
 
-/** Null: the job is of no type. */
+/** Returns null if the job does not use a template. */
 export function readType(invocation: Invocation): TypedJob | null {
   const name = invocation.text("type");
   if (name !== null) {
     if (invocation.isGiven("file")) {
-      throw new UsageError("--type and --file exclude each other", "nl template apply FILE");
+      throw new UsageError("--type cannot be used with --file", "nl template apply FILE");
     }
     const parameters = readParameters(invocation.list("param"));
     return { name, parameters, payload: invocation.text("payload") };
   }
   const stray = ["param", "payload"].find((flag) => invocation.isGiven(flag));
-  if (stray !== undefined) throw new UsageError(`--${stray} belongs to --type`, "nl template ls");
+  if (stray !== undefined) throw new UsageError(`--${stray} requires --type`, "nl template ls");
   return null;
 }
 
@@ -67,8 +67,8 @@ export function readParameters(pairs: readonly string[]): Readonly<Record<string
 type Asked = { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads };
 
 /**
- * What is to run, with what the flags say. `own`, for a job of no type, is read and checked before
- * anybody is asked.
+ * The spec to run, with the flags applied. `own`, the spec of a job without a template, is read
+ * and validated before any request.
  */
 export async function wantedSpec(
   asked: Asked & { readonly own: () => JobSpec | Promise<JobSpec> },
@@ -81,7 +81,7 @@ export async function wantedSpec(
   return () => Promise.resolve(spec);
 }
 
-/** The job that the cluster makes of a template; a command after `--` takes the place of its own. */
+/** The job that the cluster renders from a template; a command after `--` replaces its own. */
 export async function specOfType(
   client: Client,
   typed: TypedJob,
@@ -94,8 +94,8 @@ export async function specOfType(
   const rendered = orFail(await client.renderTemplate({ name, parameters, ...request }));
   const spec = rendered.spec === undefined ? null : specFromMessage(rendered.spec);
   if (spec?.ok !== true) {
-    const sentence = spec?.error ?? "the cluster has sent no job";
-    throw new NlFailure(nlError("refused", sentence, "use an nl of the cluster's version"));
+    const sentence = spec?.error ?? "the cluster returned no job spec";
+    throw new NlFailure(nlError("refused", sentence, "use the same nl version as the cluster"));
   }
   const { command } = invocation;
   const whole = {
@@ -105,14 +105,17 @@ export async function specOfType(
   };
   if (payload === null || !isLarge) return whole;
   if (invocation.isGiven("upload")) {
-    throw new UsageError("so large a payload is an upload itself", "put it into the directory");
+    throw new UsageError(
+      "a payload of this size is sent as an upload and cannot be combined with --upload",
+      "put the payload in the uploaded directory",
+    );
   }
   const { withLargePayload } = await import("../uploads/upload-payload.ts");
   const place = rendered.payloadPlace;
   return withLargePayload({ payload, place, spec: whole }, uploads);
 }
 
-/** What looks like the name of a file is one: a slip of the finger is no text. */
+/** A value that looks like a file name must be a file, so that a typo is not sent as text. */
 const FILE_NAME = /^[^\s{["]*(?:\/[^\s{["]*|\.[A-Za-z]\w{0,4})$/;
 
 async function readPayload(given: string, world: World): Promise<Uint8Array> {
@@ -125,12 +128,18 @@ async function readPayload(given: string, world: World): Promise<Uint8Array> {
     const found = given.includes("\0") ? undefined : statSync(given, { throwIfNoEntry: false });
     if (found !== undefined) return await Bun.file(given).bytes();
   } catch (cause) {
-    // A long text is no name that a file could have.
+    // A long text fails as a file name.
     if (!FILE_NAME.test(given)) return Buffer.from(given);
     const sentence = `cannot read ${given}: ${describeSystemError(cause)}`;
     throw new NlFailure(nlError("invalid_argument", sentence, "check the path"));
   }
   if (!FILE_NAME.test(given)) return Buffer.from(given);
-  const sentence = `--payload: there is no file ${given}`;
-  throw new NlFailure(nlError("invalid_argument", sentence, "a text like that: printf TEXT | … -"));
+  const sentence = `--payload: file ${given} not found`;
+  throw new NlFailure(
+    nlError(
+      "invalid_argument",
+      sentence,
+      "to pass this as literal text: printf TEXT | … --payload -",
+    ),
+  );
 }

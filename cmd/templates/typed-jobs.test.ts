@@ -13,7 +13,7 @@ templates:
 schedules:
 `;
 
-/** The schedules of a file, whose templates stand in it: no cluster is asked. */
+/** The schedules of a file that defines its own templates, so no cluster is needed. */
 async function schedulesOf(text: string): Promise<unknown> {
   return ((await typed(`${TEMPLATES}${text}`)) as { schedules: unknown }).schedules;
 }
@@ -27,7 +27,7 @@ async function typed(text: string): Promise<unknown> {
 
 const GIVEN = { NL_PARAM_who: "it's", NL_PARAM_version: "3.10" };
 
-test("a job of a type has what the template gives it, and its own fields before that", async () => {
+test("a job gets its template's fields, and its own take precedence", async () => {
   const parameters = `parameters: {who: "it's", version: 3.10}`;
 
   expect(
@@ -46,7 +46,7 @@ test("a job of a type has what the template gives it, and its own fields before 
   ).toMatchObject({ a: { jobs: { b: { run: "date", env: GIVEN } } } });
 });
 
-test("what is wrong in a template of the file is told where the template stands", async () => {
+test("an error in a file's template is reported at the template's line", async () => {
   const schedules =
     "  a: {every: 1h, type: bad}\ntemplates:\n  bad: {parameters: {who: x}, run: date}";
   const rejection: unknown = await typed(`schedules:\n${schedules}`).catch(
@@ -60,7 +60,7 @@ test.each([
   ["{who: a, woh: b}", "schedules.a.parameters.woh: is no parameter"],
   ["{version: 2}", "schedules.a.parameters.who: is missing"],
   ["[who]", "schedules.a.parameters: must be a mapping"],
-])("parameters %s are refused by their line", async (parameters, sentence) => {
+])("parameters %s are rejected with their line", async (parameters, sentence) => {
   const rejection: unknown = await schedulesOf(
     `  a:\n    every: 1h\n    type: greet\n    parameters: ${parameters}`,
   ).catch((error: unknown) => error);

@@ -11,7 +11,7 @@ import { rejection } from "../jobs/submit/spec-values.ts";
 
 type Asked = { readonly invocation: Invocation; readonly world: World; readonly where: string };
 
-/** A document whose jobs that say `type: NAME` have what the template gives them. */
+/** Applies the template to each job of the document that has `type: NAME`. */
 export async function withTypes(document: SpecDocument, asked: Asked): Promise<SpecDocument> {
   const find = templatesBy((name) => withClient(asked, (client) => client.getTemplate(name)));
   const { where } = asked;
@@ -20,7 +20,7 @@ export async function withTypes(document: SpecDocument, asked: Asked): Promise<S
   );
 }
 
-/** The same for the lines of a file: of each template the cluster is asked once. */
+/** Like `withTypes` for the lines of a file; each template is fetched once. */
 export function typesOfLines(
   client: Pick<Client, "getTemplate">,
 ): (document: SpecDocument) => Promise<SpecDocument> {

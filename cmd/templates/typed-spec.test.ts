@@ -10,12 +10,12 @@ beforeAll(async () => {
 });
 afterAll(() => rm(directory, { recursive: true }));
 
-test("a job file without its flag is no command, and a program with such a name is one", async () => {
+test("a job file without -f is rejected, but an executable with such a name is not", async () => {
   const file = join(directory, "job.yaml");
   await writeFile(file, "#!/bin/sh\n");
 
-  expect(() => typedSpec([file])).toThrow(`${file} is no program`);
-  // Another machine may have it.
+  expect(() => typedSpec([file])).toThrow(`${file} is a job file, not a program`);
+  // The file may exist on the node.
   expect(typedSpec(["elsewhere.yaml"]).command).toEqual(["elsewhere.yaml"]);
   expect(typedSpec(["cat", file]).command).toEqual(["cat", file]);
   await chmod(file, 0o755);

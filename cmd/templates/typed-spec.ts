@@ -4,17 +4,20 @@ import type { JobSpec } from "../../engine/model/job-spec.ts";
 import { shellWord } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 
-/** The job of a command line. A job file in the place of a program would only fail on its node. */
+/** The job of a command line. Rejects a job file given as the program, which would fail later. */
 export function typedSpec(words: readonly string[]): JobSpec {
   const [file = ""] = words;
   if (words.length === 1 && isJobFile(file)) {
     const lines = file.endsWith(".jsonl") ? "--jsonl " : "";
-    throw new UsageError(`${file} is no program`, `nl submit ${lines}-f ${shellWord(file)}`);
+    throw new UsageError(
+      `${file} is a job file, not a program`,
+      `nl submit ${lines}-f ${shellWord(file)}`,
+    );
   }
   return plainSpec(words);
 }
 
-/** Programs may have such names, too: those can be executed. */
+/** An executable file is a program, whatever its extension. */
 function isJobFile(path: string): boolean {
   if (!/\.(?:ya?ml|jsonl?)$/.test(path)) return false;
   const found = statSync(path, { throwIfNoEntry: false });

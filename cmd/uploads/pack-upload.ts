@@ -19,7 +19,7 @@ const MAGIC_OFFSET = 257;
 export type PackedUpload = {
   /** As the user wrote it. */
   readonly path: string;
-  /** By which a spec names it. */
+  /** The hash that a spec refers to. */
   readonly hash: string;
   readonly totalBytes: number;
   /** Null for an archive. */
@@ -28,7 +28,7 @@ export type PackedUpload = {
 };
 
 type PackOptions = ListOptions & {
-  /** The time that each file of a directory gets in place of its own. */
+  /** A fixed modification time for every file of a directory. */
   readonly modifiedMillis?: number;
 };
 
@@ -38,7 +38,7 @@ export async function packUpload(path: string, options: PackOptions): Promise<Pa
     const real = realpathSync.native(path);
     const data = lineage(join(real, "/")).find(isDataDirectory);
     if (data !== undefined) {
-      const sentence = `${path} is never sent: ${data} holds nl's own data`;
+      const sentence = `${path} cannot be sent: ${data} contains nl's own data`;
       throw invalid(sentence, "move what the job needs to another directory");
     }
     const isDirectory = statSync(real).isDirectory();
@@ -55,7 +55,7 @@ async function packDirectory(path: string, real: string, options: PackOptions) {
   const listing = directoryFiles(real, options);
   const source = { path: real, names: listing.names, modifiedMillis: options.modifiedMillis };
   const totalBytes = tarLength(source);
-  if (totalBytes > UPLOAD_BYTES_MAX) throw tooLarge(`${path} has ${formatBytes(totalBytes)}`);
+  if (totalBytes > UPLOAD_BYTES_MAX) throw tooLarge(`${path} is ${formatBytes(totalBytes)}`);
   const hasher = new Bun.CryptoHasher("sha256");
   for await (const part of tarBytes(source)) hasher.update(part);
   return { path, hash: hasher.digest("hex"), totalBytes, listing, bytes: () => tarBytes(source) };
@@ -82,8 +82,8 @@ async function packArchive(path: string, real: string, { certificates }: PackOpt
   }
   if (totalBytes < HEADER_BYTES) throw notAnArchive(path);
   if (credentials.own().length > 0) {
-    const sentence = `${path} is never sent: it holds a key or certificate of nl`;
-    throw invalid(sentence, "unpack it and upload the directory, which leaves those out");
+    const sentence = `${path} cannot be sent: it contains an nl key or certificate`;
+    throw invalid(sentence, "unpack it and upload the directory, which excludes these files");
   }
   return { path, hash: hasher.digest("hex"), totalBytes, listing: null, bytes };
 }
@@ -92,13 +92,16 @@ const invalid = (sentence: string, hint: string): NlFailure =>
   new NlFailure(nlError("invalid_argument", `upload: ${sentence}`, hint));
 
 const notAnArchive = (path: string): NlFailure =>
-  invalid(`${path} is not a directory, .tar or .tar.gz`, "--copy FILE:PATH takes a small file");
+  invalid(
+    `${path} is not a directory, .tar or .tar.gz`,
+    "for a single small file, use --copy FILE:PATH",
+  );
 
 const tooLarge = (fact: string): NlFailure =>
   new NlFailure(
     nlError(
       "too_large",
       `upload: ${fact}, and the limit is 1 GiB`,
-      "list what the job does not need in a .gitignore",
+      "add files that the job does not need to a .gitignore",
     ),
   );

@@ -19,10 +19,12 @@ export async function sendUpload(
 ): Promise<void> {
   reportUpload(packed, world);
   const sending = { ...packed, client, world };
-  // A node that takes over, or began anew, has less than the last one: all of it goes once more.
-  for (let round = 1; round <= ROUNDS_MAX; round++) if (await isThere(sending)) return;
-  const sentence = `${packed.path} could not be sent: node after node went away`;
-  throw new NlFailure(nlError("unreachable", sentence, "try again: nl status"));
+  // After a failover or restart the node has less than was sent, so everything is sent again.
+  for (let round = 1; round <= ROUNDS_MAX; round++) if (await trySend(sending)) return;
+  const sentence = `failed to send ${packed.path}: the receiving node was lost on every attempt`;
+  throw new NlFailure(
+    nlError("unreachable", sentence, "check the cluster with nl status, then try again"),
+  );
 }
 
 type Sending = PackedUpload & {
@@ -30,8 +32,8 @@ type Sending = PackedUpload & {
   readonly world: World;
 };
 
-/** Sends all of it, if that is needed. False: what was sent before is gone meanwhile. */
-async function isThere(sending: Sending): Promise<boolean> {
+/** Sends the upload if needed. Returns false if the node lost the part already sent. */
+async function trySend(sending: Sending): Promise<boolean> {
   const { client, path, world, hash, totalBytes } = sending;
   const asked = { hash, totalBytes, offset: 0, data: Buffer.alloc(0) };
   if (orFail(await client.putUpload(asked)).complete) return true;
@@ -51,7 +53,7 @@ async function isThere(sending: Sending): Promise<boolean> {
   }
 }
 
-/** The same bytes in chunks of one size, but for the last. */
+/** Regroups the bytes into chunks of equal size, except for the last. */
 async function* chunks(source: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   let parts: Uint8Array[] = [];
   let bytes = 0;

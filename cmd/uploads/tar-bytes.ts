@@ -12,13 +12,13 @@ const READ_BYTES = 256 * 1024;
 export type TarSource = {
   readonly path: string;
   readonly names: readonly string[];
-  /** Of each file; undefined: that of its last change. */
+  /** A fixed time for every file; undefined keeps each file's own. */
   readonly modifiedMillis: number | undefined;
 };
 
 /**
- * The files of a directory as a tar, a chunk after the other. The same files give the same bytes: in the
- * order of their names, without users.
+ * Streams the files of a directory as a tar. The result is reproducible: files are in name order
+ * and have no owners.
  */
 export async function* tarBytes(directory: TarSource): AsyncGenerator<Uint8Array> {
   for (const name of directory.names) {
@@ -29,7 +29,7 @@ export async function* tarBytes(directory: TarSource): AsyncGenerator<Uint8Array
   yield Buffer.alloc(TAR_END_BYTES);
 }
 
-/** How long the tar will be. */
+/** The size of the tar in bytes. */
 export function tarLength(directory: TarSource): number {
   let bytes = TAR_END_BYTES;
   for (const name of directory.names) {
@@ -53,7 +53,7 @@ function entryOf(directory: TarSource, name: string): TarEntry {
   };
 }
 
-/** Exactly as many bytes as the header said: a file that changes meanwhile spoils the hash, not the tar. */
+/** Yields exactly the size in the header: a file that changes breaks the hash, not the tar. */
 async function* contentOf(path: string, size: number): AsyncGenerator<Uint8Array> {
   let left = size;
   if (size > 0) {

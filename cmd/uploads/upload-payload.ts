@@ -6,17 +6,23 @@ import type { Uploads } from "./uploads.ts";
 
 type Payload = {
   readonly payload: Uint8Array;
-  /** Where the template's job looks for it: a path, or `stdin`. */
+  /** Where the template's job reads the payload: a path, or `stdin`. */
   readonly place: string;
   readonly spec: JobSpec;
 };
 
-/** The job with a payload that is too large for the log. */
+/** Moves a payload that is too large for the log into an upload, and returns the new spec. */
 export function withLargePayload({ payload, place, spec }: Payload, uploads: Uploads): JobSpec {
   const carried = carryLargePayload(spec, place);
   if (carried === null) {
-    const sentence = `the payload is larger than the 64 KiB that this template takes at ${place}`;
-    throw new NlFailure(nlError("too_large", sentence, "payload: /work/input in the template"));
+    const sentence = `the payload exceeds this template's limit of 64 KiB for ${place}`;
+    throw new NlFailure(
+      nlError(
+        "too_large",
+        sentence,
+        "for larger payloads, set payload: /work/input in the template",
+      ),
+    );
   }
   const tar = payloadTar(carried, payload);
   const hash = new Bun.CryptoHasher("sha256").update(tar).digest("hex");

@@ -41,7 +41,7 @@ function write(name: string, text: string): void {
   utimesSync(at("source", name), 1_000, 1_000);
 }
 
-/** A node that keeps uploads, and what went there. */
+/** A fake node that stores uploads and records the requests. */
 function node() {
   const files = new UploadFiles(at("uploads"));
   let sentBytes = 0;
@@ -114,7 +114,7 @@ test("a directory arrives as it is, without what git ignores", async () => {
   expect(lstatSync(at("there", long)).mtimeMs).toBe(1_000_000);
 });
 
-test("the same directory again costs nothing, a changed one is another", async () => {
+test("an unchanged directory is not sent again, a changed one gets a new hash", async () => {
   write("a", "one");
   const { client, sentBytes } = node();
 
@@ -130,7 +130,7 @@ test("the same directory again costs nothing, a changed one is another", async (
   expect(sentBytes()).toBe(2 * bytes);
 });
 
-test("what arrives under a hash that is not its own is not kept", async () => {
+test("an upload that does not match its hash is not stored", async () => {
   const files = new UploadFiles(at("uploads"));
   const chunk = { hash: "0".repeat(64), totalBytes: 3, offset: 0, data: Buffer.from("abc") };
 
@@ -266,7 +266,7 @@ test("a path inside a data directory is rejected, also through a link", async ()
   shell("ln -s cluster/client link");
 
   for (const path of ["cluster", "cluster/client", "link"]) {
-    await expect(sent(at("source", path))).rejects.toThrow("holds nl's own data");
+    await expect(sent(at("source", path))).rejects.toThrow("contains nl's own data");
   }
 });
 
@@ -278,6 +278,6 @@ test("an archive is sent as it is, unless it is damaged or holds a key of nl", a
   expect(await sent(at("source/a.tar"))).toEqual(["a"]);
   expect(await sent(at("source/a.tar.gz"))).toEqual(["a"]);
   await expect(sent(at("source/cut.tgz"))).rejects.toThrow("is damaged");
-  await expect(sent(at("source/k.tgz"))).rejects.toThrow("a key or certificate of nl");
+  await expect(sent(at("source/k.tgz"))).rejects.toThrow("an nl key or certificate");
   await expect(sent(at("source/a"))).rejects.toThrow("is not a directory, .tar or .tar.gz");
 });

@@ -12,7 +12,10 @@ type Asked = { readonly invocation: Invocation; readonly world: World };
 
 const HASH = /^[0-9a-f]{64}$/;
 
-/** Schedules and templates get the same hash from every checkout. Zip knows no earlier time. */
+/**
+ * A fixed time gives schedules and templates the same hash in every checkout. Zip cannot store
+ * times before 1980.
+ */
 const FIXED_MILLIS = Date.UTC(1980, 1, 1);
 
 /**

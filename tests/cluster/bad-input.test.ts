@@ -35,7 +35,7 @@ describe("a command line that is wrong", () => {
     { words: ["ps", "--al"], code: 2, says: ["unknown flag --al", "did you mean --all?"] },
     { words: ["stauts"], code: 2, says: ['unknown command "stauts"', 'did you mean "status"?'] },
     { words: ["node", "lss"], code: 2, says: ['unknown command "node lss"', '"ls"'] },
-    { words: ["ps", "surplus"], code: 3, says: ["no job has the name surplus"] },
+    { words: ["ps", "surplus"], code: 3, says: ["no job matches the name or id prefix surplus"] },
     { words: ["ps", "--limit", "many"], code: 2, says: ["limit"] },
     { words: ["ps", "-o", "xml"], code: 2, says: ['unknown output format "xml"', "jsonl"] },
     { words: ["ps", "--state", "done"], code: 2, says: ['unknown state "done"', "completed"] },
@@ -48,7 +48,7 @@ describe("a command line that is wrong", () => {
     {
       words: ["cluster", "init", "--dir", "nowhere", "--listen", "0.0.0.0:7171"],
       code: 2,
-      says: ["--listen 0.0.0.0:7171 is no address that others can reach", "of this machine"],
+      says: ["--listen 0.0.0.0:7171 is not an address that other nodes", "of this machine"],
     },
     {
       words: ["cluster", "init", "--dir", "nowhere", "--listen", "localhost:1", "--name", "Prod"],
@@ -58,7 +58,7 @@ describe("a command line that is wrong", () => {
     {
       words: ["snapshot", "restore", "file", "--dir", "nowhere", "--node", "n1=0.0.0.0:7171"],
       code: 2,
-      says: ["--node 0.0.0.0:7171 is no address that others can reach", "of this machine"],
+      says: ["--node 0.0.0.0:7171 is not an address that other nodes", "of this machine"],
     },
     {
       // The web port of the first is the gRPC port of the second.
@@ -89,7 +89,7 @@ describe("a spec that is wrong", () => {
     { words: [], code: 2, text: "run: x\ntimeout: soon", says: ["timeout"] },
     { words: [], code: 2, text: "run: x\nresources: {memory: -1}", says: ["resources.memory"] },
     { words: [], code: 2, text: "run: [", says: ["job.yaml"] },
-    { words: [], code: 2, text: "- a list", says: ["a job spec is a map"] },
+    { words: [], code: 2, text: "- a list", says: ["a job spec must be a mapping"] },
   ];
 
   test.each(documents)("$text is refused with its field", async ({ text, code, says }) => {
@@ -318,5 +318,5 @@ function holdDefaultPort(): Promise<Server | null> {
 /** No stack trace, no bug report, nothing but the documented three lines in front. */
 function expectDecent({ stderr, stdout }: Outcome): void {
   expect(stderr + stdout).not.toMatch(/^\s+at .+:\d+/m);
-  expect(stderr).not.toMatch(/a bug in nl|internal error/);
+  expect(stderr).not.toContain("internal error");
 }

@@ -95,8 +95,8 @@ describe("nl up", () => {
 
     const up = await cluster.up();
 
-    expect(up.stderr).toContain(`${victim} is not started`);
-    expect(up.stderr).toContain(`is the directory of ${victim} in cluster dev-`);
+    expect(up.stderr).toContain(`${victim} was not started`);
+    expect(up.stderr).toContain(`belongs to ${victim} of cluster dev-`);
     expect(cluster.isUp(victim)).toBe(false);
   });
 });

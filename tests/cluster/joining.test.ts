@@ -73,7 +73,7 @@ describe("a directory that a node cannot join with", () => {
     const { code, stderr } = await cluster.nl(words);
 
     expect(stderr).toMatch(
-      /^error: .* holds n1 of cluster \S+, and the token is another cluster's/,
+      /^error: .* contains node n1 of cluster \S+, but the token is for another cluster/,
     );
     expect(code).toBe(1);
   });

@@ -103,7 +103,7 @@ describe("nl snapshot restore", () => {
       const to = join(lab.directory, "nothing");
       const cases = [
         { words: ["restore", file], code: 2, says: "--dir is missing" },
-        { words: ["restore", file, "--dir", full], code: 1, says: "holds other files" },
+        { words: ["restore", file, "--dir", full], code: 1, says: "is not empty" },
         { words: ["restore", damaged, "--dir", to], code: 1, says: "damaged" },
         { words: ["restore", "nowhere", "--dir", to], code: 1, says: "does not exist" },
         { words: ["restore", file, "--dir", to, "--node", "n1"], code: 2, says: "ID=HOST:PORT" },

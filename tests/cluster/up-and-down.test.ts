@@ -117,7 +117,7 @@ describe("nl up and nl down", () => {
     const run = await cluster.nl(["run", "--retries", "1", "--", "sh", "-c", script]);
 
     expect(run).toMatchObject({ code: 3, stdout: "out\nout\n" });
-    expect(run.stderr).toMatch(/^nl: \w+ was started again: this is attempt 2$/m);
+    expect(run.stderr).toMatch(/^nl: \w+ was restarted: this is attempt 2$/m);
   });
 
   test("logs -f goes on through the attempts until the job is over", async () => {
@@ -130,7 +130,7 @@ describe("nl up and nl down", () => {
     writeFileSync(gate, "");
 
     expect(await child.exited).toBe(0);
-    expect(said()).toBe(`try 1\nnl: ${id} was started again: this is attempt 2\ntry 2\n`);
+    expect(said()).toBe(`try 1\nnl: ${id} was restarted: this is attempt 2\ntry 2\n`);
   });
 
   test("run passes bytes through as they are, and adds none of its own", async () => {
@@ -160,7 +160,7 @@ describe("nl up and nl down", () => {
     const run = await cluster.nl(["run", "printf line | wc -l"]);
 
     expect(run.code).toBe(127);
-    expect(run.stderr).toContain("hint: a line for a shell needs one: nl run -- sh -c LINE\n");
+    expect(run.stderr).toContain("hint: to run a shell command line: nl run -- sh -c LINE\n");
   });
 
   test("down ends every process, also a running job's, and up knows every job again", async () => {
@@ -206,7 +206,7 @@ describe("nl up and nl down", () => {
 
     const up = await cluster.up("--driver", "plain", "--", "echo", "two are enough");
 
-    expect(up.stderr).toContain("n3 is gone");
+    expect(up.stderr).toContain("n3 cannot start");
     expect(up.stderr).toContain("could vote twice");
     expect(up.stdout).toBe("two are enough\n");
     expect(up.code).toBe(0);
@@ -273,8 +273,8 @@ describe("nl up and nl down", () => {
     const nodes = await kept.nl(["node", "ls"]);
 
     expect(wrong.stderr).toContain("NL_KEEP_JOBS");
-    expect(wrong.stderr).toContain("error: 2 settings are wrong");
-    expect(up.stderr).toContain("set    NL_SLOTS, for all nodes (NL_SLOTS= nl up forgets it)");
+    expect(wrong.stderr).toContain("error: 2 settings are invalid");
+    expect(up.stderr).toContain("set    NL_SLOTS, for all nodes (to unset: NL_SLOTS= nl up)");
     expect(nodes.stdout).toMatch(/^n1 .* 0\/3 .* plain /m);
   });
 
@@ -289,7 +289,7 @@ describe("nl up and nl down", () => {
     const alone = await shrunk.up("--driver", "plain");
 
     expect(missing.stderr).toMatch(/n3 did not start: .*removed/);
-    expect(missing.stderr).toContain("✓ the others serve on");
+    expect(missing.stderr).toContain("✓ the other nodes keep running");
     expect(missing.code).toBe(0);
     expect(alone.stderr).toContain("Cluster is up, without n2, n3.");
     expect(alone.code).toBe(0);
@@ -299,7 +299,7 @@ describe("nl up and nl down", () => {
     const started = await cluster.nl(["node", "start", "n1"]);
 
     expect(started.code).toBe(5);
-    expect(started.stderr).toContain("n1 runs, but 2 of 3 nodes must run to have a leader");
+    expect(started.stderr).toContain("n1 is running, but an election requires 2 of 3 nodes");
     expect(cluster.isUp("n1")).toBe(true);
   });
 });

@@ -7,7 +7,7 @@ const read = (flags: Readonly<Record<string, string>>) =>
     new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] }),
   );
 
-test("others' clients are served on demand, without TLS only where a port is named", () => {
+test("compatibility APIs are opt-in, and without TLS only on --compat-port", () => {
   const [one, both] = [["nomad-lite"], ["nomad-lite", "conductor"]] as const;
   expect(read({})).toBeNull();
   expect(read({ compat: "nomad-lite" })).toEqual({
@@ -20,8 +20,8 @@ test("others' clients are served on demand, without TLS only where a port is nam
   ).toEqual({ clients: both, plainPort: 50_051, role: "viewer" });
 });
 
-test("a port or a role without its clients is refused, and so are names nobody knows", () => {
-  expect(() => read({ "compat-port": "50051" })).toThrow("need --compat");
-  expect(() => read({ compat: "nomad-lite,slurm" })).toThrow('--compat does not know "slurm"');
+test("rejects a port or role without --compat, and unknown API names", () => {
+  expect(() => read({ "compat-port": "50051" })).toThrow("require --compat");
+  expect(() => read({ compat: "nomad-lite,slurm" })).toThrow('--compat: unknown API "slurm"');
   expect(() => read({ compat: "nomad-lite", "compat-role": "root" })).toThrow("unknown role");
 });

@@ -3,7 +3,7 @@ import { ROLES } from "../../../engine/security/identity.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
-/** Whose clients a node serves beside nl's own. */
+/** Flags of the compatibility APIs. */
 export const COMPAT_ARGS = {
   compat: {
     type: "string",
@@ -34,11 +34,11 @@ export function compatFlags(invocation: Invocation): CompatSettings | null {
     throw new UsageError(`--compat-role: unknown role "${given}"`, `one of: ${ROLES.join(", ")}`);
   }
   const clients = COMPAT_CLIENTS.filter((known) => names?.includes(known));
-  const strange = names?.find((name) => !clients.some((known) => known === name));
-  if (strange !== undefined) {
-    throw new UsageError(`--compat does not know "${strange}"`, `--compat ${KNOWN}`);
+  const unknown = names?.find((name) => !clients.some((known) => known === name));
+  if (unknown !== undefined) {
+    throw new UsageError(`--compat: unknown API "${unknown}"`, `--compat ${KNOWN}`);
   }
   if (names !== null) return { clients, plainPort, role };
   if (plainPort === null && given === null) return null;
-  throw new UsageError("--compat-port and --compat-role need --compat", `--compat ${KNOWN}`);
+  throw new UsageError("--compat-port and --compat-role require --compat", `--compat ${KNOWN}`);
 }

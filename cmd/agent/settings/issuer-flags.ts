@@ -2,7 +2,7 @@ import type { IssuerSettings } from "../../../engine/model/node/node-config.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
-/** Who else says who a user is. */
+/** Flags of the external identity provider (OIDC). */
 export const ISSUER_ARGS = {
   "oidc-issuer": {
     type: "string",
@@ -38,16 +38,16 @@ export function issuerFlags(given: Invocation): IssuerSettings | null {
   if (url === null) {
     const stray = Object.keys(ISSUER_ARGS).find((name) => given.isGiven(name));
     if (stray === undefined) return null;
-    throw new UsageError(`--${stray} needs --oidc-issuer URL`);
+    throw new UsageError(`--${stray} requires --oidc-issuer URL`);
   }
   const { protocol, search, hash } = URL.parse(url) ?? { protocol: "", search: "", hash: "" };
   if ((protocol !== "https:" && protocol !== "http:") || search !== "" || hash !== "") {
-    const hint = 'as the tokens have it in "iss", such as https://id.example.com/realms/ops';
-    throw new UsageError(`--oidc-issuer takes an address, not "${url}"`, hint);
+    const hint = 'use the "iss" claim of the tokens, such as https://id.example.com/realms/ops';
+    throw new UsageError(`--oidc-issuer must be a URL, not "${url}"`, hint);
   }
   if (audience === null || audience === "") {
-    const hint = "without it, tokens for any other program would open this cluster";
-    throw new UsageError("--oidc-issuer needs --oidc-audience TEXT", hint);
+    const hint = "without an audience, tokens issued for other applications would be accepted";
+    throw new UsageError("--oidc-issuer requires --oidc-audience TEXT", hint);
   }
   return { url, audience, userClaim: userClaim ?? USER_CLAIM, required };
 }
@@ -58,7 +58,7 @@ function requiredClaims(texts: readonly string[]): IssuerSettings["required"] {
     const [, claim, value] = /^([^=\s]+)=(\S.*)$/.exec(text) ?? [];
     if (claim === undefined || value === undefined) {
       const hint = "for example groups=nl-users or repository_owner=my-org";
-      throw new UsageError(`--oidc-require takes CLAIM=VALUE, not "${text}"`, hint);
+      throw new UsageError(`--oidc-require must be CLAIM=VALUE, not "${text}"`, hint);
     }
     claims.set(claim, [...(claims.get(claim) ?? []), value]);
   }

@@ -2,7 +2,7 @@ import { nodeLabelError } from "../../../engine/documents/jobs/sandbox-rules.ts"
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
-/** By themselves every node has them; the others of nl say what jobs may have there. */
+/** Labels that nl sets itself: `node` on every node, and `nl.*` for what jobs may use there. */
 const RESERVED = /^(?:node$|nl\.)/;
 
 /** `KEY=VALUE`, or `KEY` alone. */

@@ -2,7 +2,7 @@ import type { NodeAddresses } from "../../../engine/node/node-addresses.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
-/** The web port stands this far above the gRPC port, unless it is named. */
+/** The default HTTPS port is the gRPC port plus this offset. */
 export const HTTP_OFFSET = 10;
 const ADDRESS = /^(\[[0-9a-fA-F:]+\]|[A-Za-z0-9.-]+):(\d{1,5})$/;
 
@@ -24,7 +24,7 @@ export function listenAddresses(invocation: Invocation): NodeAddresses | null {
   const listen = invocation.text("listen");
   const http = invocation.text("http");
   if (listen === null) {
-    if (http !== null) throw new UsageError("--http needs --listen HOST:PORT");
+    if (http !== null) throw new UsageError("--http requires --listen HOST:PORT");
     return null;
   }
   const { host, port } = reachable("listen", listen);
@@ -35,13 +35,13 @@ export function listenAddresses(invocation: Invocation): NodeAddresses | null {
 
 const ANY_ADDRESS = /^(0\.0\.0\.0|\[[0:]+\])$/;
 
-/** Members dial what stands here, and at "any address" each of them finds itself. */
+/** Members dial this address, and a wildcard address would connect each of them to itself. */
 export function reachable(flag: string, text: string): ReturnType<typeof parseAddress> {
   const address = parseAddress(flag, text);
   if (!ANY_ADDRESS.test(address.host)) return address;
   throw new UsageError(
-    `--${flag} ${text} is no address that others can reach`,
-    "write a name or an address of this machine, where the others look; --bind 0.0.0.0 listens on all",
+    `--${flag} ${text} is not an address that other nodes can connect to`,
+    "use a host name or address of this machine; to listen on all interfaces, add --bind 0.0.0.0",
   );
 }
 
@@ -52,5 +52,5 @@ export function parseAddress(
   const [, host = "", digits = ""] = ADDRESS.exec(text) ?? [];
   const port = Number(digits);
   if (host !== "" && port > 0 && port < 65_536) return { host, port };
-  throw new UsageError(`--${flag} "${text}" is not an address`, "write HOST:PORT");
+  throw new UsageError(`--${flag} "${text}" is not an address`, "use the form HOST:PORT");
 }

@@ -8,27 +8,29 @@ import { SETTINGS, SETTINGS_REPEAT, variableOf } from "./settings.ts";
 
 type Value = string | boolean | readonly string[];
 
-/** A setting, and who said so. */
+/** A setting's value and its source. */
 export type GivenSetting = {
   readonly name: string;
   readonly value: Value;
   /** Such as `--slots`, `NL_SLOTS` or `node.yaml, line 3`. */
   readonly origin: string;
-  /** What the setting is called there. */
+  /** The setting's name in that source. */
   readonly called: string;
 };
 
 export type MergedSettings = {
-  /** All flags, those that are no settings too, with what environment and file add to them. */
+  /**
+   * All flags, including those that are not settings, plus values from the environment and file.
+   */
   readonly invocation: Invocation;
   readonly givens: ReadonlyMap<string, GivenSetting>;
   readonly faults: readonly SettingError[];
 };
 
-/** One thing that is wrong, with its place. */
+/** A validation error; `sentence` includes its location. */
 export type SettingError = { readonly sentence: string; readonly hint: string };
 
-/** Flags win over the environment, and that over the file. */
+/** Flags take precedence over the environment, and the environment over the file. */
 export async function mergeSettings(invocation: Invocation, world: World): Promise<MergedSettings> {
   const flags = flagsOf(invocation);
   const variables = variablesOf(world.env);
@@ -43,20 +45,20 @@ export async function mergeSettings(invocation: Invocation, world: World): Promi
   };
 }
 
-/** Of the file, which comes last; the rest has no line. */
+/** The line of an error in the file. Errors from other sources have line 0 and sort first. */
 const lineIn = ({ sentence }: SettingError): number =>
   Number(/, line (\d+): /.exec(sentence)?.[1] ?? 0);
 
-/** Everything that is wrong is said, then the command ends. */
+/** Prints all errors, then fails the command. */
 export function failOnErrors(faults: readonly SettingError[], world: World): void {
   const [first, ...others] = faults;
   if (first === undefined) return;
   if (others.length === 0) throw new UsageError(first.sentence, first.hint);
   for (const { sentence } of faults) world.err(`${cleanLine(sentence)}\n`);
-  throw new UsageError(`${faults.length} settings are wrong`, HINT);
+  throw new UsageError(`${faults.length} settings are invalid`, HINT);
 }
 
-const HINT = "what can be set: nl help config";
+const HINT = "for all settings, see: nl help config";
 
 const flagsOf = (invocation: Invocation): readonly GivenSetting[] =>
   Object.entries(SETTINGS).flatMap(([name, { type }]) => {
@@ -103,10 +105,10 @@ const NO_FILE: FileFields = { fields: [], faults: [] };
 
 async function fieldsOf(file: string, world: World): Promise<FileFields> {
   const { value, written, lineOf } = await readDocumentFile(file, world, "{}");
-  // Each of its lines may have been made a comment.
+  // Every line of the file may be commented out.
   if (value === null) return NO_FILE;
   if (typeof value !== "object" || Array.isArray(value)) {
-    const sentence = `${file}: must have a line for each setting, such as "slots: 4"`;
+    const sentence = `${file}: expected one setting per line, such as "slots: 4"`;
     return { fields: [], faults: [{ sentence, hint: HINT }] };
   }
   const fields: GivenSetting[] = [];
@@ -129,10 +131,10 @@ type Written = (path: readonly string[]) => string | null;
 type Read = { readonly value: Value } | { readonly fault: string };
 
 const VARIABLE = /\$\{([A-Za-z_]\w*)(?::-([^}]*))?\}/g;
-/** A line for a shell, which has variables of its own. */
+/** This setting is a shell command, so its variables are left for the shell to expand. */
 const SHELL_LINE = "notify-command";
 
-/** `${NAME}` is that variable, and `${NAME:-text}` has a text for when it is not set. */
+/** Expands `${NAME}` and `${NAME:-default}`. */
 function filled(name: string, found: Read, env: World["env"]): Read {
   if ("fault" in found || typeof found.value === "boolean" || name === SHELL_LINE) return found;
   const unset: string[] = [];
@@ -146,18 +148,20 @@ function filled(name: string, found: Read, env: World["env"]): Read {
   return unset.length === 0 ? { value } : { fault: `${name}: ${unset[0]} is not set` };
 }
 
-/** As it would stand on the command line: `08` and `1.10` stay what was written. */
+/** Converts a file value to its command-line form; `08` and `1.10` keep their spelling. */
 function read(name: string, content: unknown, written: Written): Read {
   const setting = Object.hasOwn(SETTINGS, name) ? SETTINGS[name] : undefined;
   if (setting === undefined) {
     const meant = nearest(name, Object.keys(SETTINGS));
-    return { fault: `${name} is not known${meant === null ? "" : `: did you mean ${meant}?`}` };
+    return { fault: `unknown setting ${name}${meant === null ? "" : `: did you mean ${meant}?`}` };
   }
   if (setting.type === "boolean") {
-    return typeof content === "boolean" ? { value: content } : { fault: `${name}: true or false` };
+    return typeof content === "boolean"
+      ? { value: content }
+      : { fault: `${name} must be true or false` };
   }
   const repeats = SETTINGS_REPEAT.includes(name);
-  // On a command line it has commas.
+  // A LIST setting is comma-separated on the command line.
   const isList = repeats || setting.valueHint === "LIST";
   if (Array.isArray(content) && !isList) return { fault: `${name} takes one value` };
   const texts = textsOf(content, written);
@@ -166,7 +170,7 @@ function read(name: string, content: unknown, written: Written): Read {
   return { value: repeats ? values : values.join() };
 }
 
-/** Null: no text, number or the like. */
+/** An item is null if it is not a scalar. */
 function textsOf(content: unknown, written: Written): readonly (string | null)[] {
   const isList = Array.isArray(content);
   const items: readonly unknown[] = isList ? content : [content];
@@ -177,15 +181,15 @@ function textsOf(content: unknown, written: Written): readonly (string | null)[]
   });
 }
 
-/** What its reader says against each of its values, in the words of the place where it was given. */
+/** Validates each value with the setting's reader, and words the errors for the value's source. */
 function faultsOf({ name, value, origin, called }: GivenSetting): readonly SettingError[] {
   const setting = SETTINGS[name];
   if (setting?.type === "boolean" && typeof value !== "boolean") {
-    return [{ sentence: `${origin}: 1 or 0, not "${String(value)}"`, hint: HINT }];
+    return [{ sentence: `${origin} must be 1 or 0, not "${String(value)}"`, hint: HINT }];
   }
   const values: readonly Value[] = Array.isArray(value) ? value.map((one) => [one]) : [value];
   return values.flatMap((one) => {
-    const flags = new Map<string, Value>(Object.entries(setting?.beside ?? {})).set(name, one);
+    const flags = new Map<string, Value>(Object.entries(setting?.companions ?? {})).set(name, one);
     try {
       setting?.read(new Invocation({ flags, positionals: [], command: [] }));
       return [];

@@ -20,7 +20,7 @@ import { notificationFlags } from "./notification-flags.ts";
 import { permissionFlags } from "./permission-flags.ts";
 import { snapshotSettings } from "./snapshot-settings.ts";
 
-/** What was given, wherever, over the defaults of its profile. Each reader throws a UsageError. */
+/** Applies the given settings over the profile's defaults. Each reader throws a UsageError. */
 export function nodeConfigOf(given: Invocation): NodeConfig {
   const base = defaultNodeConfig({ cores: availableParallelism(), profile: profileOf(given) });
   return {
@@ -59,7 +59,10 @@ export const profileOf = (given: Invocation): NodeConfig["profile"] =>
 export const driverOf = (given: Invocation): NodeConfig["drivers"]["choice"] =>
   oneOf("driver", DRIVERS, given.text("driver") ?? "auto");
 
-/** Only by permission, in every profile. `--driver plain` is one, except on a node with an owner. */
+/**
+ * The plain driver needs permission in every profile. `--driver plain` grants it, except on a node
+ * with an owner.
+ */
 function plainAccessOf(given: Invocation): PlainAccess {
   const { plain, plainAsRoot, owner } = permissionFlags(given);
   const isChosen = driverOf(given) === "plain";
@@ -115,10 +118,10 @@ const HOST = /^[A-Za-z0-9.:-]+$/;
 
 export function bindHostOf(given: Invocation): string | null {
   const host = given.text("bind")?.replace(/^\[|\]$/g, "") ?? null;
-  // Ports are those of --listen and --http.
+  // The ports come from --listen and --http.
   const isHost = host === null || (HOST.test(host) && !/^[^:]*:\d+$/.test(host));
   if (isHost) return host;
-  throw new UsageError(`--bind "${host}" is not a host without a port`, "--bind 0.0.0.0");
+  throw new UsageError(`--bind must be a host without a port, not "${host}"`, "--bind 0.0.0.0");
 }
 
 export const webPortOf = (given: Invocation): NodeConfig["webPort"] | null =>
@@ -128,12 +131,12 @@ export function ownCertificateOf(given: Invocation): NodeConfig["ownCertificate"
   const certificate = given.text("https-cert");
   const key = given.text("https-key");
   if (certificate === null && key === null) return null;
-  if (certificate === null) throw new UsageError("--https-key needs --https-cert FILE");
-  if (key === null) throw new UsageError("--https-cert needs --https-key FILE");
+  if (certificate === null) throw new UsageError("--https-key requires --https-cert FILE");
+  if (key === null) throw new UsageError("--https-cert requires --https-key FILE");
   return { certificate: resolve(certificate), key: resolve(key) };
 }
 
-/** Above what any nl knows it holds nothing. */
+/** A level above all known ones is accepted and has no effect. */
 const HOLD_LEVEL_MAX = 1_000;
 export const holdLevelOf = (given: Invocation): number | null =>
   given.integer("hold-level", 1, HOLD_LEVEL_MAX);
@@ -146,15 +149,18 @@ export function minFreeOf(given: Invocation): number | null {
   return size.value;
 }
 
-/** No timer lasts for a month, and no machine waits for a week until it ends. */
+/** Timers overflow before a month, and no machine waits a week to shut down. */
 const DRAIN_MILLIS_MAX = 7 * 24 * 3_600_000;
 
-/** No time at all is that of a node which does not drain. */
+/** A duration of 0 disables the drain. */
 export function drainOnExitOf(given: Invocation): number | null {
   const text = given.text("drain-on-exit");
   const millis = text === null ? 0 : durationFlag("drain-on-exit", text);
   if (millis <= DRAIN_MILLIS_MAX) return millis === 0 ? null : millis;
-  throw new UsageError(`--drain-on-exit "${text}" is too long`, "at most 7d; 0 for no drain");
+  throw new UsageError(
+    `--drain-on-exit "${text}" is too long`,
+    "the maximum is 7d; 0 disables the drain",
+  );
 }
 
 export function keepJobsOf(given: Invocation): number | null {
@@ -162,7 +168,7 @@ export function keepJobsOf(given: Invocation): number | null {
   return text === null ? null : durationFlag("keep-jobs", text);
 }
 
-/** With a token `--addr` is where to join; later it is where the others are, had they all moved. */
+/** With a join token `--addr` is where to join; later it locates the members if they all moved. */
 function membersAtOf(given: Invocation): readonly string[] {
   const text = given.text("addr");
   return text === null || given.isGiven("join") ? [] : parseAddresses(text);
@@ -175,12 +181,12 @@ export function recordOf(given: Invocation): NodeConfig["record"] {
   const path = given.text("record");
   const size = given.text("record-bytes");
   if (path === null) {
-    if (size !== null) throw new UsageError("--record-bytes needs --record FILE");
+    if (size !== null) throw new UsageError("--record-bytes requires --record FILE");
     return null;
   }
   const maxBytes = parseSize(size ?? RECORD_SIZE);
   if (!maxBytes.ok || maxBytes.value < RECORD_BYTES_MIN) {
-    throw new UsageError(`--record-bytes takes a size of at least 1Mi, not "${size}"`);
+    throw new UsageError(`--record-bytes must be a size of at least 1Mi, not "${size}"`);
   }
   return { path: resolve(path), maxBytes: maxBytes.value };
 }

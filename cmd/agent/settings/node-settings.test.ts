@@ -17,7 +17,7 @@ afterAll(() => rm(directory, { recursive: true }));
 
 type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
 
-/** What a node is set to, or all that it says instead. */
+/** A node's settings, or all of its error messages. */
 async function settled(given: { flags?: Flags; env?: World["env"]; file?: string }) {
   const said: string[] = [];
   const config = join(directory, "node.yaml");
@@ -39,7 +39,7 @@ async function settled(given: { flags?: Flags; env?: World["env"]; file?: string
   }
 }
 
-test("a flag wins over the environment, that over the file, and that over the profile", async () => {
+test("precedence is flag, environment, file, profile", async () => {
   const file = "slots: 1\nmin-free: 1Gi\nkeep-jobs: 2h\nprofile: staging\nvolume:\n  - c=/srv/c\n";
   const env = { NL_SLOTS: "2", NL_MIN_FREE: "3Gi", NL_NO_CAMPAIGN: "1" };
 
@@ -59,7 +59,7 @@ test("a flag wins over the environment, that over the file, and that over the pr
   ]);
 });
 
-test("a variable switches on and off in the words of a shell, and in no others", async () => {
+test("a boolean variable accepts only the usual shell words", async () => {
   const campaigns = async (NL_NO_CAMPAIGN: string) => {
     const { config, said } = await settled({ env: { NL_NO_CAMPAIGN } });
     return config?.campaigns ?? said;
@@ -68,10 +68,10 @@ test("a variable switches on and off in the words of a shell, and in no others",
   expect(await Promise.all(["yes", "True", "no", "OFF", ""].map(campaigns))).toEqual([
     ...[false, false, true, true, true],
   ]);
-  expect(await campaigns("maybe")).toContain('NL_NO_CAMPAIGN: 1 or 0, not "maybe"');
+  expect(await campaigns("maybe")).toContain('NL_NO_CAMPAIGN must be 1 or 0, not "maybe"');
 });
 
-test("a file takes values from the environment, and says which one is missing", async () => {
+test("a file expands environment variables and reports a missing one", async () => {
   const file =
     "slots: ${CORES}\nlabel: ['zone=${ZONE:-a}', disk=ssd]\nnotify-command: 'echo ${ID}'\n";
 
@@ -83,7 +83,7 @@ test("a file takes values from the environment, and says which one is missing", 
   expect(said).toBe("Error: F, line 1: slots: CORES is not set");
 });
 
-test("a list may be one, whatever it is on the command line", async () => {
+test("a list setting accepts a YAML list, whatever its command-line form", async () => {
   const { config, givens } = await settled({
     file: "roles: [server]\ncompat: [nomad-lite, conductor]",
   });
@@ -92,7 +92,7 @@ test("a list may be one, whatever it is on the command line", async () => {
   expect(config?.compat?.clients).toEqual(["nomad-lite", "conductor"]);
 });
 
-test("a drain at the end is off by default and by 0, and lasts for a week at most", async () => {
+test("drain on exit is off by default and with 0, and lasts at most a week", async () => {
   const drains = async (text: string) => {
     const { config, said } = await settled({ env: { NL_DRAIN_ON_EXIT: text } });
     return config?.drainOnExitMillis ?? said;
@@ -104,40 +104,40 @@ test("a drain at the end is off by default and by 0, and lasts for a week at mos
   expect(await drains("8d")).toBe('Error: NL_DRAIN_ON_EXIT "8d" is too long');
 });
 
-test("what misses another setting says so in the words of its place", async () => {
+test("a missing dependent setting is reported in the terms of its source", async () => {
   const file = await settled({ file: "slots: 2\noidc-issuer: https://id.example.com" });
   const variable = await settled({ env: { NL_OIDC_ISSUER: "https://id.example.com" } });
 
-  expect(file.said).toBe("Error: F, line 2: oidc-issuer needs oidc-audience TEXT");
-  expect(variable.said).toBe("Error: NL_OIDC_ISSUER needs NL_OIDC_AUDIENCE TEXT");
+  expect(file.said).toBe("Error: F, line 2: oidc-issuer requires oidc-audience TEXT");
+  expect(variable.said).toBe("Error: NL_OIDC_ISSUER requires NL_OIDC_AUDIENCE TEXT");
 });
 
-test("a file in which nothing is set, or all of it is a comment, sets nothing", async () => {
+test("an empty or fully commented file sets nothing", async () => {
   for (const file of ["", "# slots: 4\n", "{}"]) {
     expect(await settled({ file })).toMatchObject({ said: "", config: { profile: "development" } });
   }
 });
 
-test("all that is wrong is said at once, each with its place", async () => {
+test("all errors are reported at once, each with its source", async () => {
   const file =
     "slots: many\nslot: 4\ndriver: dcoker\nallow: [gpus, moon]\nno-campaign: 7\nroles:\n";
 
   const { said } = await settled({ file, env: { NL_SNAPSHOT_BYTES: "1Ki" }, flags: { web: "x" } });
 
   expect(said.split("\n")).toEqual([
-    '--web takes a whole number from 1 to 65535, not "x"',
-    'NL_SNAPSHOT_BYTES takes a size of at least 64Ki, not "1Ki"',
-    'F, line 1: slots takes a whole number from 1 to 10000, not "many"',
-    "F, line 2: slot is not known: did you mean slots?",
+    '--web must be an integer from 1 to 65535, not "x"',
+    'NL_SNAPSHOT_BYTES must be a size of at least 64Ki, not "1Ki"',
+    'F, line 1: slots must be an integer from 1 to 10000, not "many"',
+    "F, line 2: unknown setting slot: did you mean slots?",
     'F, line 3: unknown driver "dcoker"',
-    'F, line 4: allow does not know "moon"',
-    "F, line 5: no-campaign: true or false",
+    'F, line 4: allow: unknown privilege "moon"',
+    "F, line 5: no-campaign must be true or false",
     "F, line 6: roles needs a value",
-    "Error: 8 settings are wrong",
+    "Error: 8 settings are invalid",
   ]);
 });
 
-test("production refuses what is unsafe, staging warns of it, development takes it", async () => {
+test("unsafe settings: production rejects, staging warns, development accepts", async () => {
   const file = (profile: string) =>
     [
       ...[`profile: ${profile}`, "driver: plain", "allow: plain-as-root", "owner: alice"],
@@ -154,7 +154,7 @@ test("production refuses what is unsafe, staging warns of it, development takes 
   expect([taken.said, taken.warnings]).toEqual(["", []]);
 });
 
-test("without a file or a variable a node is set as it always was", async () => {
+test("without a file or variables a node gets the defaults", async () => {
   const { config } = await settled({ env: { NL_SLOTS: "" } });
 
   expect(config).toMatchObject({
@@ -185,7 +185,7 @@ test.each([
   expect(config?.drivers.plainFor).toBe(plainFor);
 });
 
-test("what the manual calls the default is the default", async () => {
+test("the defaults in the manual are the real defaults", async () => {
   const said = Object.entries(SETTINGS).flatMap(([name, { description, fallback }]) => {
     const [, value] = /\(default ([\w.:]+)\)/.exec(description) ?? [];
     return value === undefined || fallback === undefined ? [] : [[name, value] as const];
@@ -198,7 +198,7 @@ test("what the manual calls the default is the default", async () => {
   expect(named.config).toEqual(unsaid.config);
 });
 
-test("a certificate for HTTPS that cannot be used is refused by its cause, before the node starts", async () => {
+test("an unusable HTTPS certificate is rejected with its cause before startup", async () => {
   const certificate = join(directory, "fullchain.pem");
   const key = join(directory, "privkey.pem");
   const flags = { "https-cert": certificate, "https-key": key };
@@ -218,9 +218,9 @@ test("a certificate for HTTPS that cannot be used is refused by its cause, befor
 
   expect([missing, mismatched, swapped, alone].map(({ said }) => said)).toEqual([
     `Error: ${certificate} cannot be read`,
-    `Error: ${key} does not belong to the certificate`,
-    `Error: ${key} is no private key in PEM without a passphrase`,
-    "Error: --https-cert needs --https-key FILE",
+    `Error: ${key} does not match the certificate`,
+    `Error: ${key} is not an unencrypted PEM private key`,
+    "Error: --https-cert requires --https-key FILE",
   ]);
   expect(good.config?.ownCertificate).toEqual({ certificate, key });
 });
@@ -230,6 +230,6 @@ test("a required claim needs a value and an issuer", async () => {
   const noValue = await settled({ env: { ...issuer, NL_OIDC_REQUIRE: "groups=" } });
   const noIssuer = await settled({ env: { NL_OIDC_REQUIRE: "groups=ops" } });
 
-  expect(noValue.said).toContain('takes CLAIM=VALUE, not "groups="');
-  expect(noIssuer.said).toBe("Error: NL_OIDC_REQUIRE needs NL_OIDC_ISSUER URL");
+  expect(noValue.said).toContain('must be CLAIM=VALUE, not "groups="');
+  expect(noIssuer.said).toBe("Error: NL_OIDC_REQUIRE requires NL_OIDC_ISSUER URL");
 });

@@ -19,11 +19,11 @@ import { variableOf } from "./settings.ts";
 
 export type NodeSettings = Pick<MergedSettings, "invocation" | "givens"> & {
   readonly config: NodeConfig;
-  /** What production would refuse, where it is only said. */
+  /** Settings that the production profile would reject and staging only warns about. */
   readonly warnings: readonly string[];
 };
 
-/** What a node is set to by its command line, the environment and its file; or all that is wrong. */
+/** Reads a node's settings from flags, environment and file, or reports all errors. */
 export async function nodeSettings(typed: Invocation, world: World): Promise<NodeSettings> {
   const { invocation, givens, faults } = await mergeSettings(typed, world);
   failOnErrors(faults, world);
@@ -34,7 +34,7 @@ export async function nodeSettings(typed: Invocation, world: World): Promise<Nod
   };
   const valid = validateNodeConfig(config);
   const errors = valid.ok ? [] : valid.error;
-  const hint = "nl config show --origin shows who said what";
+  const hint = "to see where each setting comes from: nl config show --origin";
   failOnErrors(
     errors.map((error) => ({ sentence: sentenceOf(error), hint })),
     world,
@@ -49,7 +49,7 @@ export async function nodeSettings(typed: Invocation, world: World): Promise<Nod
   };
 }
 
-/** Settings that miss one another are refused in the words of the place that has the first of them. */
+/** Rewords an error about dependent settings for the source of the first setting that it names. */
 function together<T>(read: () => T, givens: MergedSettings["givens"]): T {
   try {
     return read();
@@ -66,7 +66,7 @@ function together<T>(read: () => T, givens: MergedSettings["givens"]): T {
   }
 }
 
-/** One that has expired is taken: a node must not stay away for it. */
+/** An expired certificate is accepted, because it must not keep a node from starting. */
 async function certificateErrors({ ownCertificate }: NodeConfig): Promise<readonly SettingError[]> {
   if (ownCertificate === null) return [];
   const pair = await loadKeyedCertificate(ownCertificate);
@@ -75,11 +75,12 @@ async function certificateErrors({ ownCertificate }: NodeConfig): Promise<readon
   const isKey = path === ownCertificate.key;
   const why = {
     unreadable: "cannot be read",
-    malformed: isKey ? "is no private key in PEM without a passphrase" : "is no certificate in PEM",
-    "key-mismatch": "does not belong to the certificate",
+    malformed: isKey ? "is not an unencrypted PEM private key" : "is not a PEM certificate",
+    "key-mismatch": "does not match the certificate",
     expired: "has expired",
-    "other-authority": "is signed by another authority",
+    "other-authority": "is signed by a different CA",
   }[kind];
-  const hint = "--https-cert takes the certificate first, then its chain; --https-key its key";
+  const hint =
+    "--https-cert takes the certificate followed by its chain, --https-key its private key";
   return [{ sentence: `${path} ${why}`, hint }];
 }

@@ -3,7 +3,7 @@ import type { NotificationSettings } from "../../../engine/model/notification-se
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
-/** Who may be told of the ends of jobs. Whoever leads tells them: say it to all nodes. */
+/** Allowed notification targets. The leader sends notifications, so set these on all nodes. */
 export const NOTIFICATION_ARGS = {
   "notify-host": {
     type: "string",
@@ -26,10 +26,7 @@ export function notificationFlags(given: Invocation): NotificationSettings {
   const hosts = given.list("notify-host").flatMap((list) => list.split(","));
   const wrong = hosts.find((host) => !HOST.test(host));
   if (wrong !== undefined) {
-    throw new UsageError(
-      `--notify-host takes the name of a host, not "${wrong}"`,
-      "hooks.example.com",
-    );
+    throw new UsageError(`--notify-host must be a host name, not "${wrong}"`, "hooks.example.com");
   }
   return { hosts: hosts.map((host) => host.toLowerCase()), command: given.text("notify-command") };
 }

@@ -8,7 +8,7 @@ import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import { clientDirectory } from "../../dev-cluster/cluster-file.ts";
 
-/** What jobs may have of this machine. */
+/** Flags that control what jobs may use on this machine. */
 export const PERMISSION_ARGS = {
   allow: {
     type: "string",
@@ -36,10 +36,10 @@ export const PERMISSION_ARGS = {
 
 export const PERMISSION_REPEAT: readonly string[] = ["allow", "volume", "folder"];
 
-/** nobody: what root could do on this machine is not for jobs. */
+/** The user `nobody`: jobs must not get root's privileges on this machine. */
 const NOBODY_ID = 65534;
 
-/** The words of `--allow`, each known. */
+/** The validated words of `--allow`. */
 export function allowFlag(invocation: Invocation): readonly string[] {
   const words = invocation.list("allow").flatMap((list) => list.split(","));
   words.reduce(allow, NO_PERMISSIONS);
@@ -80,8 +80,8 @@ function allow(permissions: Permissions, text: string): Permissions {
       return permissions;
     case undefined:
       throw new UsageError(
-        `--allow does not know "${text}"`,
-        `some of: ${ALLOWED.join(", ")}, device=/dev/NAME`,
+        `--allow: unknown privilege "${text}"`,
+        `one or more of: ${ALLOWED.join(", ")}, device=/dev/NAME`,
       );
     default:
       return unreachable(known);
@@ -98,18 +98,18 @@ function volumeOf(text: string): readonly [string, string] {
 
 function absolute(flag: string, path: string): string {
   if (path.startsWith("/")) return path;
-  throw new UsageError(`--${flag}: ${path} is not an absolute path`, `--${flag} takes /srv/data`);
+  throw new UsageError(`--${flag}: ${path} is not an absolute path`, "for example /srv/data");
 }
 
 function ownerOf(invocation: Invocation): Owner | null {
   const name = invocation.text("owner");
   if (name === null) return null;
-  if (!isName(name)) throw new UsageError(`--owner: "${name}" is not the name of a user`);
+  if (!isName(name)) throw new UsageError(`--owner: "${name}" is not a valid user name`);
   const uid = process.getuid?.() || NOBODY_ID;
   return { principal: `user/${name}`, uid, gid: process.getgid?.() || NOBODY_ID };
 }
 
-/** The node's own directory, and all of a cluster that lives beside it with its certificates. */
+/** Hides the node's directory from jobs, or the whole local cluster with its certificates. */
 export function withSealed(permissions: Permissions, directory: string): Permissions {
   const above = dirname(directory);
   const isClusters = existsSync(clientDirectory(above));

@@ -8,7 +8,7 @@ import type { World } from "../../cli/world.ts";
 import { nodeSettings } from "./node-settings.ts";
 import { runningSettings } from "./running-settings.ts";
 
-test("a running node takes up what it can, says what waits for a start, and refuses all of a wrong file", async () => {
+test("reload applies live settings, lists the others, and rejects a bad file", async () => {
   const directory = await mkdtemp(join(tmpdir(), "nl-reload-"));
   const file = join(directory, "node.yaml");
   const flags = new Map(Object.entries({ config: file, "keep-jobs": "3h" }));
@@ -30,7 +30,7 @@ test("a running node takes up what it can, says what waits for a start, and refu
   expect(JSON.stringify(refused)).toMatch(/line 2.*many.*line 3.*loud/);
   expect(config).toMatchObject(after);
 
-  // The profile would have other defaults: what nobody has said stays as it is until a start.
+  // The profile has other defaults, but unset settings keep their values until a restart.
   await writeFile(file, "profile: production\n");
   expect(await reload()).toMatchObject(
     told(["slots", "call-rate", "log-level"], ["profile", "driver"]),

@@ -15,7 +15,7 @@ export type ReloadSettings = NodeParts["reload"];
 
 type Running = NodeConfig & { logLevel: ReturnType<typeof logLevelOf> };
 
-/** What a node is set to while it runs, and how that is read again, all at once or not at all. */
+/** The settings of a running node, and a reload function that applies all changes or none. */
 export function runningSettings(
   typed: Invocation,
   world: World,
@@ -24,8 +24,11 @@ export function runningSettings(
   const config = runningOf(started);
   let known = started;
   const reload: ReloadSettings = async () => {
-    const said: string[] = [];
-    const listening = { ...world, err: (text: string | Uint8Array) => void said.push(`${text}`) };
+    const messages: string[] = [];
+    const listening = {
+      ...world,
+      err: (text: string | Uint8Array) => void messages.push(`${text}`),
+    };
     try {
       const next = await nodeSettings(typed, listening);
       const names = Object.keys(SETTINGS).filter(
@@ -37,14 +40,16 @@ export function runningSettings(
         fields.has(field as never),
       );
       Object.assign(config, Object.fromEntries(values));
-      // What waits for a start is said each time until then.
+      // Changes that need a restart are reported at every reload until then.
       const waiting = names.filter((name) => !changed.includes(name));
       known = { ...next, givens: withOld(next, known, waiting) };
       return ok({ changed, waiting });
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof NlFailure)) throw error;
-      const sentences = [error.message, ...said.map((line) => cleanLine(line.trim()))];
-      return err(nlError("invalid_argument", sentences.join("; "), "the node goes on as it was"));
+      const sentences = [error.message, ...messages.map((line) => cleanLine(line.trim()))];
+      return err(
+        nlError("invalid_argument", sentences.join("; "), "the node keeps its current settings"),
+      );
     }
   };
   return { config, reload };

@@ -27,22 +27,22 @@ import { NOTIFICATION_ARGS, NOTIFICATION_REPEAT, notificationFlags } from "./not
 import { PERMISSION_ARGS, PERMISSION_REPEAT, permissionFlags } from "./permission-flags.ts";
 import { SNAPSHOT_ARGS, snapshotSettings } from "./snapshot-settings.ts";
 
-/** One thing that a node can be set to: a flag of `nl agent`, a field of its file and a variable. */
+/** A node setting: a flag of `nl agent`, a field of its file and an environment variable. */
 export type Setting = {
   readonly type: "string" | "boolean";
   readonly valueHint?: string;
   readonly description: string;
-  /** Throws a UsageError, in the words of the flag, for what it cannot be. */
+  /** Throws a UsageError, worded for the flag, if the value is invalid. */
   readonly read: (given: Invocation) => unknown;
-  /** Without which the reader has another complaint. */
-  readonly beside?: Readonly<Record<string, string>>;
-  /** What of a running node changes with it (`nl config reload`); absent: it holds from a start on. */
+  /** Placeholder values of the settings that this one requires, so it can be validated alone. */
+  readonly companions?: Readonly<Record<string, string>>;
+  /** The field that `nl config reload` updates; absent if the setting needs a restart. */
   readonly reloads?: Reloadable;
-  /** What it is when nobody says anything; absent: nothing. */
+  /** The default value, for display; absent if there is none. */
   readonly fallback?: (base: NodeConfig) => string;
 };
 
-/** A field of the configuration, or the level of the log. */
+/** A configuration field, or the log level. */
 export type Reloadable = keyof NodeConfig | "logLevel";
 
 const sizeOf = (bytes: number): string => `${bytes / 2 ** 20}Mi`;
@@ -86,7 +86,7 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
     type: "string",
     valueHint: "FILE",
     read: ownCertificateOf,
-    beside: { "https-key": "/" },
+    companions: { "https-key": "/" },
     description: "Browser-trusted HTTPS certificate, with its chain (nl help rest-api)",
   },
   "https-key": {
@@ -94,7 +94,7 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
     type: "string",
     valueHint: "FILE",
     read: ownCertificateOf,
-    beside: { "https-cert": "/" },
+    companions: { "https-cert": "/" },
     description: "Private key for --https-cert; renewed files are reloaded within a minute",
   },
   driver: {
@@ -187,17 +187,17 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
     type: "string",
     valueHint: "SIZE",
     read: recordOf,
-    beside: { record: "/" },
+    companions: { record: "/" },
     description: "Maximum size of the recording; the newest data is kept (default 256Mi)",
   },
   ...rows(PERMISSION_ARGS, permissionFlags),
   ...rows(NOTIFICATION_ARGS, notificationFlags),
   ...rows(SNAPSHOT_ARGS, (given) => snapshotSettings(given, NO_SNAPSHOTS)),
   ...rows(ISSUER_ARGS, issuerFlags, {
-    beside: { "oidc-issuer": "https://-", "oidc-audience": "-" },
+    companions: { "oidc-issuer": "https://-", "oidc-audience": "-" },
     reloads: "issuer",
   }),
-  ...rows(COMPAT_ARGS, compatFlags, { beside: { compat: "nomad-lite" } }),
+  ...rows(COMPAT_ARGS, compatFlags, { companions: { compat: "nomad-lite" } }),
   "log-level": {
     reloads: "logLevel",
     type: "string",
@@ -210,7 +210,7 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
 
 const NO_SNAPSHOTS = { entries: null, logBytes: null, keepEntries: 0 };
 
-/** Those that may be given more than once. */
+/** Settings that may be given more than once. */
 export const SETTINGS_REPEAT = [
   "label",
   ...PERMISSION_REPEAT,
@@ -218,7 +218,7 @@ export const SETTINGS_REPEAT = [
   ...ISSUER_REPEAT,
 ];
 
-/** The same, as flags. */
+/** The settings as flag definitions. */
 export const SETTING_ARGS: ArgsDef = Object.fromEntries(
   Object.entries(SETTINGS).map(([name, { type, valueHint, description }]) => [
     name,
@@ -231,11 +231,11 @@ export const variableOf = (name: string): string => `NL_${name.toUpperCase().rep
 
 type Arg = Pick<Setting, "type" | "valueHint" | "description">;
 
-/** Settings that one reader makes sense of together. */
+/** Rows for a group of settings that share one reader. */
 function rows(
   args: Readonly<Record<string, Arg>>,
   read: Setting["read"],
-  more: Pick<Setting, "beside" | "reloads"> = {},
+  more: Pick<Setting, "companions" | "reloads"> = {},
 ): Readonly<Record<string, Setting>> {
   const row = (arg: Arg): Setting => ({ ...arg, read, ...more });
   return Object.fromEntries(Object.entries(args).map(([name, arg]) => [name, row(arg)]));

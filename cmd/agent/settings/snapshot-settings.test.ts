@@ -10,8 +10,8 @@ function settingsOf(flags: Record<string, string>) {
   return snapshotSettings(new Invocation(parsed), base);
 }
 
-describe("when a node makes snapshots", () => {
-  test("is the default when nothing is said", () => {
+describe("the snapshot threshold", () => {
+  test("has a default", () => {
     expect(settingsOf({})).toEqual(base);
   });
 
@@ -21,14 +21,14 @@ describe("when a node makes snapshots", () => {
     expect(settingsOf(flags)).toEqual({ entries: 1_000, logBytes: 2 ** 21, keepEntries: 7 });
   });
 
-  test("shortens the log as well when it is more often", () => {
+  test("also shortens the retained log when lowered", () => {
     expect(settingsOf({ "snapshot-entries": "1000" }).keepEntries).toBe(1_000);
   });
 
   test.each([
-    [{ "snapshot-entries": "99" }, "--snapshot-entries takes a whole number from 100"],
-    [{ "snapshot-bytes": "1" }, "--snapshot-bytes takes a size of at least 64Ki"],
-  ])("%j is refused with a sentence", (flags, words) => {
+    [{ "snapshot-entries": "99" }, "--snapshot-entries must be an integer from 100"],
+    [{ "snapshot-bytes": "1" }, "--snapshot-bytes must be a size of at least 64Ki"],
+  ])("rejects %j with a message", (flags, words) => {
     expect(() => settingsOf(flags as Record<string, string>)).toThrow(words);
   });
 });

@@ -9,7 +9,7 @@ const ENTRIES_MIN = 100;
 const LOG_BYTES_MIN = 64 * 1024;
 const COUNT_MAX = 1_000_000_000;
 
-/** What `nl agent` takes to say when a node makes snapshots. */
+/** Flags of `nl agent` that control when a node takes snapshots. */
 export const SNAPSHOT_ARGS = {
   "snapshot-entries": {
     type: "string",
@@ -35,7 +35,7 @@ export function snapshotSettings(given: Invocation, base: Settings): Settings {
   return {
     entries,
     logBytes: logBytesOf(given) ?? base.logBytes,
-    // Whoever wants snapshots more often wants a shorter log, too.
+    // More frequent snapshots imply a shorter retained log.
     keepEntries:
       given.integer("snapshot-keep", 0, COUNT_MAX) ??
       Math.min(base.keepEntries, entries ?? base.keepEntries),
@@ -47,5 +47,5 @@ function logBytesOf(given: Invocation): number | null {
   if (text === null) return null;
   const size = parseSize(text);
   if (size.ok && size.value >= LOG_BYTES_MIN) return size.value;
-  throw new UsageError(`--snapshot-bytes takes a size of at least 64Ki, not "${text}"`);
+  throw new UsageError(`--snapshot-bytes must be a size of at least 64Ki, not "${text}"`);
 }

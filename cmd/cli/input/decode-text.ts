@@ -32,7 +32,7 @@ export const bytesOf = (text: string): Buffer =>
       ),
   );
 
-/** For bytes that begin like these. */
+/** Chooses the decoder by the byte order mark. */
 export function decoderOf([first, second]: Uint8Array): TextDecoder {
   if (first === 0xff && second === 0xfe) return new TextDecoder("utf-16le");
   if (first === 0xfe && second === 0xff) return new TextDecoder("utf-16be");

@@ -13,7 +13,7 @@ function given(lines: readonly string[]): Promise<readonly string[]> {
   return idArguments(new Invocation({ flags: new Map(), positionals: ["-"], command: [] }), world);
 }
 
-test("ids come one or more a line, with the quotes and commas of where they were", async () => {
+test("reads one or more ids per line, ignoring quotes and commas", async () => {
   const ids = await given([
     "01j9xk5aaaaa",
     "",
@@ -26,7 +26,7 @@ test("ids come one or more a line, with the quotes and commas of where they were
 });
 
 test.each(["ID            NAME  STATE", "[", '  {"id":"01j9xk5aaaaa"}', "- api: v1"])(
-  "%j has words that are no ids, and might be taken for some",
+  "rejects %j, whose other words could be mistaken for ids",
   async (line) => {
     await expect(given([line])).rejects.toBeInstanceOf(UsageError);
   },

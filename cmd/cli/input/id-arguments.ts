@@ -2,10 +2,10 @@ import type { Invocation } from "../invocation.ts";
 import { UsageError } from "../usage-error.ts";
 import type { World } from "../world.ts";
 
-/** As many jobs as a cluster holds. */
+/** The maximum number of jobs in a cluster. */
 const IDS_MAX = 1_000_000;
 
-/** The ids on the command line; `-` stands for those on standard input, one or more a line. */
+/** The ids on the command line; `-` reads them from standard input, one or more per line. */
 export async function idArguments(
   invocation: Invocation,
   world: World,
@@ -15,7 +15,7 @@ export async function idArguments(
     if (word === "-") for await (const line of world.inputLines()) addAll(ids, idsIn(line));
     else ids.add(word);
     if (ids.size > IDS_MAX)
-      throw new UsageError(`more than ${IDS_MAX} ids`, "use several commands");
+      throw new UsageError(`more than ${IDS_MAX} ids`, "split them across several commands");
   }
   return [...ids];
 }
@@ -24,13 +24,13 @@ function addAll(ids: Set<string>, more: readonly string[]): void {
   for (const id of more) ids.add(id);
 }
 
-/** A table and a record have ids, too, and words beside them that could be taken for one. */
+/** Matches table, JSON and YAML output, whose other words could be mistaken for ids. */
 const OTHER_OUTPUT = /^(?:ID\s+NAME\s|\s*[[{]|- api:)/;
 
-/** With or without the quotes, commas and dashes of a list that they were taken from. */
+/** Ignores the quotes, commas and dashes of a pasted list. */
 function idsIn(line: string): readonly string[] {
   if (OTHER_OUTPUT.test(line)) {
-    throw new UsageError("standard input has more than ids in it", "nl ps -q lists only ids");
+    throw new UsageError("standard input must contain only job ids", "nl ps -q lists only ids");
   }
   return line.split(/[\s,;"']+/).filter((word) => word !== "" && word !== "-");
 }

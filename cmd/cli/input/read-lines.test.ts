@@ -10,22 +10,19 @@ async function linesIn(text: string, chunkBytes: number): Promise<readonly strin
   return Array.fromAsync(linesOf(chunks()));
 }
 
-test.each([1, 3, 1_000])(
-  "a line ends with a line feed and nothing else, read %d at a time",
-  async (size) => {
-    const spec = JSON.stringify({ command: ["echo", "a\u2028b\u2029é\u0085"] });
+test.each([1, 3, 1_000])("only a line feed ends a line, in chunks of %d", async (size) => {
+  const spec = JSON.stringify({ command: ["echo", "a\u2028b\u2029é\u0085"] });
 
-    expect(await linesIn(`${spec}\r\n\n${spec}\rx\nlast`, size)).toEqual([
-      spec,
-      "",
-      `${spec}\rx`,
-      "last",
-    ]);
-    expect(await linesIn("", size)).toEqual([]);
-  },
-);
+  expect(await linesIn(`${spec}\r\n\n${spec}\rx\nlast`, size)).toEqual([
+    spec,
+    "",
+    `${spec}\rx`,
+    "last",
+  ]);
+  expect(await linesIn("", size)).toEqual([]);
+});
 
-test("lines that a Windows shell saved as UTF-16 are read as well", async () => {
+test("reads lines that a Windows shell saved as UTF-16", async () => {
   const text = '\uFEFF{"run":"é"}\r\nlast\r\n';
   const littleEndian = Buffer.from(text, "utf16le");
   const bigEndian = Buffer.from(littleEndian).swap16();

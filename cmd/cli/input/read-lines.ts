@@ -1,8 +1,8 @@
 import { decoderOf } from "./decode-text.ts";
 
 /**
- * The lines of a text that comes in chunks. Only a line feed ends one: what else Unicode takes for
- * the end of a line may stand inside of a JSON string.
+ * Splits a chunked stream into lines. Only a line feed ends a line, because other Unicode line
+ * separators may occur inside a JSON string.
  */
 export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let decoder: TextDecoder | null = null;

@@ -22,9 +22,9 @@ function createWorld() {
 
 const silence = () => new Promise<never>(() => {});
 
-test("a --timeout that is no time is refused before a node is asked to go", async () => {
+test("an invalid --timeout is rejected before any change is requested", async () => {
   const { world } = createWorld();
-  // There is no certificate here: who has a client by then fails with that.
+  // There is no certificate here, so creating a client first would fail with another error.
   const start = (command: NlCommand) =>
     command
       .start(given({ timeout: "soon", addr: "127.0.0.1:1", "ca-cert": "/none" }), world)
@@ -35,7 +35,7 @@ test("a --timeout that is no time is refused before a node is asked to go", asyn
   }
 });
 
-test("a change that nobody answers ends with --timeout, and with an interrupt", async () => {
+test("an unanswered write ends on --timeout and on an interrupt", async () => {
   const { world, interruption } = createWorld();
   const ask = (flags: Readonly<Record<string, string>>) =>
     answered(silence(), { limit: waitLimit(given(flags), world), world }).catch((error) => error);
@@ -46,7 +46,7 @@ test("a change that nobody answers ends with --timeout, and with an interrupt", 
   expect(await asking).toBeInstanceOf(Interrupted);
 });
 
-test("watching a drain ends when it shall, also while the cluster does not answer", async () => {
+test("watching a drain ends on time even if the cluster does not respond", async () => {
   const { world, interruption } = createWorld();
   const watch = (flags: Readonly<Record<string, string>>) =>
     watchDrain(

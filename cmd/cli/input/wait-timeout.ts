@@ -9,16 +9,16 @@ import { durationFlag } from "./duration-flag.ts";
 
 /** How long a command waits: until an interrupt, or until `--timeout` has passed. */
 export type WaitLimit = {
-  /** Aborted once the wait is over. */
+  /** Aborted when the wait ends. */
   readonly signal: AbortSignal;
   /**
-   * What the work comes to, or null when the wait is over first: a client may be patient for much
-   * longer than a command is wanted to wait.
+   * The result of `work`, or null if the wait ends first. A client may retry for much longer than
+   * the command should wait.
    */
   readonly within: <T>(work: Promise<T>) => Promise<T | null>;
 };
 
-/** Read before anything is asked for: a time that is none must not be noticed after a change. */
+/** Call before any request, so that an invalid timeout is rejected before anything changes. */
 export function waitLimit(invocation: Invocation, world: World): WaitLimit {
   const text = invocation.text("timeout");
   const limits = text === null ? [] : [AbortSignal.timeout(durationFlag("timeout", text))];
@@ -30,27 +30,28 @@ export function limitOf(signal: AbortSignal): WaitLimit {
   return { signal, within: (work) => Promise.race([work, ended]) };
 }
 
-/** The exit code of work that is simply left when it is interrupted, or nobody reads it any more. */
+/** The exit code of work that is abandoned on an interrupt or a closed output pipe. */
 export async function interruptible(work: Promise<number>, { interrupted }: World) {
   return (await Promise.race([work, endOf(interrupted)])) ?? EXIT_INTERRUPTED;
 }
 
-/** Resolves when the signal aborts, or has done so. */
+/** Resolves when the signal aborts, or immediately if it already has. */
 export const endOf = (signal: AbortSignal): Promise<null> =>
   new Promise((resolve) => {
     signal.addEventListener("abort", () => resolve(null), { once: true });
     if (signal.aborted) resolve(null);
   });
 
-/** What a change was answered. Nobody knows what becomes of one that was not answered in time. */
+/** The response to a write. If it does not arrive in time, the outcome is unknown. */
 export async function answered<T>(
   answer: Promise<Result<T, NlError>>,
   { limit, world }: { readonly limit: WaitLimit; readonly world: World },
 ): Promise<T> {
   const result = await limit.within(answer);
   if (result !== null) return orFail(result);
-  if (world.interrupted.aborted) throw new Interrupted(`nobody has answered yet; ${MAY_HAPPEN}`);
-  throw new NlFailure(nlError("timed_out", "nobody has answered yet", MAY_HAPPEN));
+  if (world.interrupted.aborted)
+    throw new Interrupted(`no response from the cluster yet; ${MAY_HAPPEN}`);
+  throw new NlFailure(nlError("timed_out", "no response from the cluster yet", MAY_HAPPEN));
 }
 
-const MAY_HAPPEN = "it may still happen, and can be asked for again";
+const MAY_HAPPEN = "the request may still take effect and is safe to repeat";

@@ -7,14 +7,11 @@ import type { World } from "../world.ts";
 const { platform } = process;
 afterEach(() => Object.defineProperty(process, "platform", { value: platform }));
 
-test.each([up, agent])(
-  "$name is refused where a node cannot run, and makes nothing",
-  async (command) => {
-    Object.defineProperty(process, "platform", { value: "darwin" });
-    const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
+test.each([up, agent])("$name is rejected outside Linux and creates nothing", async (command) => {
+  Object.defineProperty(process, "platform", { value: "darwin" });
+  const invocation = new Invocation({ flags: new Map(), positionals: [], command: [] });
 
-    const starting = command.start(invocation, { env: {} } as unknown as World);
+  const starting = command.start(invocation, { env: {} } as unknown as World);
 
-    await expect(starting).rejects.toThrow("a node of nl runs on Linux only");
-  },
-);
+  await expect(starting).rejects.toThrow("nl nodes run only on Linux");
+});

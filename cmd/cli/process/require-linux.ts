@@ -7,8 +7,8 @@ export function requireLinux(): void {
   throw new NlFailure(
     nlError(
       "refused",
-      "a node of nl runs on Linux only",
-      "here nl is a client: name a cluster with --addr, --ca-cert, --cert and --key (nl help environment)",
+      "nl nodes run only on Linux",
+      "connect to a remote cluster with --addr, --ca-cert, --cert and --key (nl help environment)",
     ),
   );
 }

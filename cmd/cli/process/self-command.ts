@@ -4,8 +4,8 @@ import { join } from "node:path";
 const isCompiled = import.meta.path.startsWith("/$bunfs/");
 
 /**
- * The argv that starts this same nl again. From source the configuration is named, so that nothing
- * in the current directory is loaded.
+ * The argv that starts this nl again. From source, bunfig.toml is passed explicitly, so that
+ * nothing in the current directory is loaded.
  */
 export function selfCommand(...words: readonly string[]): readonly string[] {
   if (isCompiled) return [process.execPath, ...words];
@@ -19,7 +19,7 @@ export function selfCommand(...words: readonly string[]): readonly string[] {
   ];
 }
 
-/** Ends this program and runs it again as the same process, with the same open files. */
+/** Replaces this process with a new run of nl, keeping its pid and open files. */
 export function reexec(
   env: Readonly<Record<string, string | undefined>>,
   rewrite = (word: string): string => word,

@@ -8,12 +8,12 @@ import { agentFile, nodeDirectory, nodeLog } from "../cluster-file.ts";
 import type { SavedSettings } from "../saved-settings.ts";
 import { livingProcess, waitForExit, writeProcessFile } from "./process-file.ts";
 
-/** The agent process of one node of a local cluster, and the task host beside it. */
+/** The agent process of a local node. Its task hosts are separate processes. */
 
 export const agentPid = (root: string, id: string): number | null =>
   livingProcess(agentFile(root, id));
 
-/** Beside the one of this version, older ones end with their last task. */
+/** Task hosts of older versions run next to the current one until their last task finishes. */
 export function taskHostPids(root: string, id: string): readonly number[] {
   const directory = nodeDirectory(root, id);
   const directories = existsSync(directory) ? readdirSync(directory).filter(isHostDirectory) : [];
@@ -23,12 +23,12 @@ export function taskHostPids(root: string, id: string): readonly number[] {
 
 type Start = {
   readonly flags: readonly string[];
-  /** Variables over those of this shell. */
+  /** Variables that override the current environment. */
   readonly settings?: SavedSettings;
   readonly nl?: readonly string[];
 };
 
-/** Starts `nl agent`, of this nl or another, in a session of its own; it talks to the node's log. */
+/** Starts `nl agent`, of this or another binary, in its own session, logging to the node's log. */
 export function startAgent(
   root: string,
   id: string,
@@ -45,7 +45,7 @@ export function startAgent(
   return pid;
 }
 
-/** True once the agent is gone; it hands over leadership first. */
+/** Returns true once the agent has exited; it transfers leadership first. */
 export async function stopAgent(pid: number, millis: number): Promise<boolean> {
   signal(pid, "SIGTERM");
   if (await waitForExit(pid, millis)) return true;
@@ -61,7 +61,7 @@ export function signal(pid: number, name: NodeJS.Signals): void {
   }
 }
 
-/** The last lines of a node's log, for the moment when it does not start. */
+/** The last lines of a node's log, shown when it fails to start. */
 export function logTail(root: string, id: string, lines: number): readonly string[] {
   return logSince(root, id, 0).slice(-lines);
 }
@@ -70,7 +70,7 @@ export function logBytes(root: string, id: string): number {
   return statSync(nodeLog(root, id), { throwIfNoEntry: false })?.size ?? 0;
 }
 
-/** What a node has said since its log had `bytes` bytes. */
+/** The lines that a node has logged after offset `bytes`. */
 export function logSince(root: string, id: string, bytes: number): readonly string[] {
   const path = nodeLog(root, id);
   if (!existsSync(path)) return [];

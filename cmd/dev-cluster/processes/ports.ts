@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 
-/** From one row of ports to the next that is looked at. */
+/** The distance between candidate port ranges. */
 export const PORT_STEP = 100;
-/** From here on the kernel lends ports to whoever connects. */
+/** The start of the kernel's ephemeral port range. */
 const PORTS_END = 32_768;
 
-/** True when nobody listens on this TCP port of an address of this machine. */
+/** Whether this TCP port is free on a local address. */
 export function isFree(port: number, host = "127.0.0.1"): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = createServer();
@@ -17,43 +17,46 @@ export function isFree(port: number, host = "127.0.0.1"): Promise<boolean> {
   });
 }
 
-/** What keeps nodes from a port. */
+/** A port that is in use, and by what. */
 type Obstacle = { readonly port: number; readonly holder: string };
 
 const claims = new Map<number, Server>();
 
 /**
- * Claims a row of ports for nodes that will listen there: until `letPortsGo` no other nl takes them,
- * whoever runs it. Else whatever is in the way.
+ * Reserves a port range for nodes that are about to start: until `releasePorts`, no other nl of
+ * any user takes it. Returns the first conflict, or null.
  */
-export async function claimRow(first: number, count: number): Promise<Obstacle | null> {
+export async function reservePorts(first: number, count: number): Promise<Obstacle | null> {
   for (let port = first; port < first + count; port++) {
-    if (!(await claim(port))) return { port, holder: "another nl that starts nodes" };
+    if (!(await claim(port))) return { port, holder: "another nl process that is starting nodes" };
     if (!(await isFree(port))) return { port, holder: holderOf(port) };
   }
   return null;
 }
 
-/** Claims the first row from `from` on that nothing is in the way of. */
-export async function claimFreeRow(from: number, count: number): Promise<number | null> {
+/** Reserves the first free range, starting at `from`. */
+export async function reserveFreePorts(from: number, count: number): Promise<number | null> {
   for (let first = from; first + count < PORTS_END; first += PORT_STEP) {
-    if ((await claimRow(first, count)) === null) return first;
+    if ((await reservePorts(first, count)) === null) return first;
   }
   return null;
 }
 
-/** The nodes listen, or never will. */
-export function letPortsGo(): void {
+/** Call once the nodes are listening or have failed. */
+export function releasePorts(): void {
   for (const claimed of claims.values()) claimed.close();
   claims.clear();
 }
 
-/** By a name that one process has at a time, in the same network as the port; it goes with the process. */
+/**
+ * Reserves a port with an abstract socket, which is exclusive, shares the port's network
+ * namespace, and is released when the process exits.
+ */
 function claim(port: number): Promise<boolean> {
   if (claims.has(port)) return Promise.resolve(true);
   const { promise, resolve } = Promise.withResolvers<boolean>();
   const server = createServer();
-  // Where there are no such names, nodes find out by themselves.
+  // Without abstract sockets, a conflict surfaces when the node binds the port.
   server.once("error", ({ code }: NodeJS.ErrnoException) => resolve(code !== "EADDRINUSE"));
   server.listen({ path: `\0nl-port-${port}` }, () => {
     server.unref();
@@ -63,8 +66,8 @@ function claim(port: number): Promise<boolean> {
   return promise;
 }
 
-/** The first port of a row of `count` free ones, starting at `from` in steps of `step`. */
-export async function findFreeRow(
+/** The first port of a free range of `count` ports, searching from `from` in steps of `step`. */
+export async function findFreePorts(
   from: number,
   count: number,
   step: number,
@@ -82,7 +85,7 @@ export async function firstTaken(first: number, count: number): Promise<number |
   return null;
 }
 
-/** "postgres (pid 912)", as far as this user may know; Linux only. */
+/** "postgres (pid 912)", if this user is allowed to see the process; Linux only. */
 export function holderOf(port: number): string {
   const inode = listeningInode(port);
   if (inode === null) return "another process";
@@ -119,7 +122,7 @@ function holdsSocket(pid: string, inode: string): boolean {
       (fd) => readlinkSync(`/proc/${pid}/fd/${fd}`) === `socket:[${inode}]`,
     );
   } catch {
-    return false; // Gone meanwhile, or another user's.
+    return false; // The process exited or belongs to another user.
   }
 }
 

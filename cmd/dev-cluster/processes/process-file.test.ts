@@ -25,7 +25,7 @@ test("a recorded process is alive only while pid and start time match", () => {
   expect(livingProcess(path)).toBeNull();
 });
 
-test("who reads a record while it is written again sees a whole one", () => {
+test("a reader never sees a partly rewritten record", () => {
   const path = join(directory, "again.json");
   writeProcessFile(path, process.pid);
   const reader = openSync(path, "r");
@@ -36,14 +36,14 @@ test("who reads a record while it is written again sees a whole one", () => {
   expect(readFileSync(reader, "utf8")).toBe(whole);
 });
 
-test("a file that a living process holds is not taken", () => {
+test("a file held by a live process cannot be acquired", () => {
   const path = join(directory, "held.lock");
 
   expect(tryHoldProcessFile(path)).toBe(true);
   expect(tryHoldProcessFile(path)).toBe(false);
 });
 
-test("a file that a dead process left is taken over, half-written ones too", () => {
+test("a dead process's file is taken over, even if partly written", () => {
   for (const left of ['{"pid":1,"startedTicks":"never"}', "", "{"]) {
     const path = join(directory, "stale.lock");
     rmSync(path, { force: true });
@@ -55,7 +55,7 @@ test("a file that a dead process left is taken over, half-written ones too", () 
   expect(readdirSync(directory).filter((name) => /\.\d+/.test(name))).toEqual([]);
 });
 
-test("a file is taken over from a process of the same pid that died while it took it", () => {
+test("takes over a file from an earlier process with the same pid that died acquiring it", () => {
   const path = join(directory, "linked.lock");
   writeFileSync(path, '{"pid":1,"startedTicks":"never"}');
   linkSync(path, `${path}.${process.pid}`);

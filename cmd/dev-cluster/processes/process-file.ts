@@ -1,14 +1,14 @@
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 
 /**
- * A process we started, remembered across our own lives. The start time guards against another
- * process that was given the same pid later: only processes of ours are ever signalled.
+ * A process that nl started, recorded across runs. The start time guards against pid reuse, so
+ * that only nl's own processes are signalled.
  */
 export type ProcessRecord = { readonly pid: number; readonly startedTicks: string };
 
 /**
- * Replaced as a whole: who looks while it is written must not take its process for ended. A full
- * disk has room only in its place, and the node that starts there gives its ballast back.
+ * Writes atomically, so that a concurrent reader does not take the process for dead. On a full
+ * disk it overwrites in place; the node then frees its reserved space at startup.
  */
 export function writeProcessFile(path: string, pid: number): void {
   const record: ProcessRecord = { pid, startedTicks: startTicks(pid) ?? "" };
@@ -25,8 +25,8 @@ export function writeProcessFile(path: string, pid: number): void {
 }
 
 /**
- * Records this process in a file that nobody else holds; false: a living process holds it. What a
- * dead one left behind is taken over.
+ * Acquires the file for this process; returns false if a live process holds it. A file left by a
+ * dead process is taken over.
  */
 export function tryHoldProcessFile(path: string): boolean {
   const own = `${path}.${process.pid}`;
@@ -42,22 +42,22 @@ function tryTake(own: string, path: string): boolean {
   try {
     if (tryLink(own, path)) return true;
     if (livingProcess(path) !== null) return false;
-    // Moved away and looked at again: meanwhile it may have become another's.
+    // Rename, then check again: another process may have acquired the file in the meantime.
     const stale = `${own}.stale`;
     renameSync(path, stale);
     if (livingProcess(stale) !== null) tryLink(stale, path);
     rmSync(stale, { force: true });
     return tryLink(own, path);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false; // Let go just now.
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false; // Released just now.
     throw error;
   }
 }
 
-/** Lets go of a file that this process holds. */
+/** Releases a file that this process holds. */
 export const releaseProcessFile = (path: string): void => rmSync(path, { force: true });
 
-/** Appears with all its content or not at all; false: there is one already. */
+/** Creates `to` atomically with its full content; returns false if it already exists. */
 function tryLink(from: string, to: string): boolean {
   try {
     linkSync(from, to);
@@ -85,7 +85,7 @@ function readRecord(path: string): ProcessRecord | null {
       ? { pid, startedTicks }
       : null;
   } catch {
-    return null; // Absent or half-written: then there is no process to speak of.
+    return null; // Missing or partly written: no process is recorded.
   }
 }
 

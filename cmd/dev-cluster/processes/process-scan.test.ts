@@ -8,7 +8,7 @@ import { processesUnder, servedBy } from "./process-scan.ts";
 
 const SOURCE = ["/opt/bun", "--config=/x/bunfig.toml", "--no-env-file", "/x/cmd/nl.ts"];
 
-test("knows the agents and task hosts of a cluster's directory by their command lines", () => {
+test("finds a cluster's agents and task hosts by their command lines", () => {
   expect(
     servedBy([...SOURCE, "agent", "--dir", "/d/dev/n1", "--driver", "auto"], "/d/dev"),
   ).toEqual({ kind: "agent", nodeId: "n1" });
@@ -30,18 +30,18 @@ test.each([
   [["/usr/bin/nl", "run", "--", "agent", "--dir", "/d/dev/n1"], "of a job that looks like one"],
   [["vim", "nl.ts", "--dir", "/d/dev/n1"], "of another program"],
   [[], "that is gone"],
-])("leaves %p alone: a process %s", (words) => {
+])("ignores %p: a process %s", (words) => {
   expect(servedBy(words, "/d/dev")).toBeNull();
 });
 
-test("a relative path in a command line begins where that process stands, not here", () => {
+test("a relative path is resolved against that process's working directory", () => {
   const words = ["/usr/bin/nl", "agent", "--dir", "prod/n1"];
 
   expect(servedBy(words, resolve("prod"), "/elsewhere")).toBeNull();
   expect(servedBy(words, "/elsewhere/prod", "/elsewhere")).toEqual({ kind: "agent", nodeId: "n1" });
 });
 
-test("a node whose directory was named by a link is found at the place that the link leads to", () => {
+test("a node started through a symbolic link is found at the link's target", () => {
   const directory = realpathSync(mkdtempSync(join(tmpdir(), "nl-scan-")));
   symlinkSync(directory, `${directory}-link`);
 
@@ -53,7 +53,7 @@ test("a node whose directory was named by a link is found at the place that the 
 });
 
 test.skipIf(isMissing("root"))(
-  "what runs in a container serves another directory of that name",
+  "a process in a container is ignored even if its path matches",
   async () => {
     const root = mkdtempSync(join(tmpdir(), "nl-scan-"));
     writeFileSync(join(root, "agent"), "echo up; read end");

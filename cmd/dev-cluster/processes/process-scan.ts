@@ -3,7 +3,7 @@ import { basename, dirname, relative, resolve } from "node:path";
 import { isHostDirectory } from "../../../engine/model/node/host-directories.ts";
 import { withoutLinks } from "../data-root.ts";
 
-/** A process of nl that serves a node's directory. */
+/** An agent or task host of a node's directory. */
 export type NodeProcess = {
   readonly pid: number;
   readonly kind: "agent" | "task-host";
@@ -11,9 +11,9 @@ export type NodeProcess = {
 };
 
 /**
- * Every agent and task host that was started for a directory under `root`, by its own command line.
- * The pid files say the same, but a process that dies or is stopped while it starts leaves none.
- * Linux only: elsewhere nothing is found.
+ * Finds every agent and task host of a directory under `root` by its command line. Pid files are
+ * not enough: a process that dies or is stopped during startup leaves none. Finds nothing outside
+ * Linux.
  */
 export function processesUnder(root: string): readonly NodeProcess[] {
   return processIds().flatMap((pid) => {
@@ -29,28 +29,28 @@ const KINDS = new Map<string, NodeProcess["kind"]>([
 ]);
 
 /**
- * What a command line serves under `root`: `[bun …] nl.ts agent --dir ROOT/n1 …`; null: nothing. A
- * relative path in it begins at `from`.
+ * The node under `root` that a command line such as `[bun …] nl.ts agent --dir ROOT/n1 …` serves,
+ * or null. Relative paths are resolved against `from`.
  */
 export function servedBy(
   words: readonly string[],
   root: string,
   from = "/",
 ): Omit<NodeProcess, "pid"> | null {
-  const at = words.findIndex((word, place) => KINDS.has(word) && isProgram(words, place - 1));
+  const at = words.findIndex((word, index) => KINDS.has(word) && isProgram(words, index - 1));
   const kind = KINDS.get(words[at] ?? "");
   const flag = words.indexOf("--dir", at);
   const directory = flag < 0 ? undefined : words[flag + 1];
   if (kind === undefined || directory === undefined) return null;
   const path = relative(root, withoutLinks(resolve(from, directory)));
   const nodeId = kind === "agent" ? path : dirname(path);
-  // What lies deeper is of another cluster.
+  // Deeper directories belong to another cluster.
   const isNode = !["", ".", ".."].includes(nodeId) && !nodeId.includes("/");
   return isNode && (kind === "agent" || isHostDirectory(basename(path))) ? { kind, nodeId } : null;
 }
 
-const isProgram = (words: readonly string[], place: number): boolean =>
-  place === 0 || basename(words[place] ?? "") === "nl.ts";
+const isProgram = (words: readonly string[], index: number): boolean =>
+  index === 0 || basename(words[index] ?? "") === "nl.ts";
 
 function processIds(): readonly number[] {
   try {
@@ -66,7 +66,7 @@ function commandLineOf(pid: number): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
   } catch {
-    return []; // Gone meanwhile.
+    return []; // The process exited.
   }
 }
 
@@ -74,15 +74,15 @@ function workingDirectoryOf(pid: number): string {
   try {
     return readlinkSync(`/proc/${pid}/cwd`);
   } catch {
-    return "/"; // Gone meanwhile, or another user's.
+    return "/"; // The process exited or belongs to another user.
   }
 }
 
-/** There the same path is another place. */
+/** In a container the same path refers to a different directory. */
 function isContained(pid: number): boolean {
   try {
     return readlinkSync(`/proc/${pid}/ns/pid`) !== readlinkSync("/proc/self/ns/pid");
   } catch {
-    return false; // Gone meanwhile, or another user's.
+    return false; // The process exited or belongs to another user.
   }
 }

@@ -8,7 +8,7 @@ import { withRootLock } from "./root-lock.ts";
 const interrupted = new AbortController().signal;
 const worldOf = (env: World["env"]) => ({ env, err: () => {}, interrupted }) as unknown as World;
 
-test("one nl at a time is at work on a cluster, whatever their environments say", async () => {
+test("only one nl holds a cluster's lock at a time, whatever the environment", async () => {
   const root = `/none/${crypto.randomUUID()}`;
   const { promise: isDone, resolve: finish } = Promise.withResolvers<void>();
   const done: string[] = [];
@@ -24,7 +24,7 @@ test("one nl at a time is at work on a cluster, whatever their environments say"
   expect(done).toEqual(["first", "second"]);
 });
 
-test("a TMPDIR that is not there, or is another one, changes no lock", async () => {
+test("a missing or different TMPDIR does not change the lock", async () => {
   const before = process.env["TMPDIR"];
   const root = `/none/${crypto.randomUUID()}`;
   process.env["TMPDIR"] = "/none";
@@ -36,7 +36,7 @@ test("a TMPDIR that is not there, or is another one, changes no lock", async () 
   }
 });
 
-test("a cluster is stopped and started also when the disk has no room for a lock", async () => {
+test("a cluster can stop and start when the disk is too full for the lock", async () => {
   const root = `/none/${crypto.randomUUID()}`;
   const locks = () => readdirSync("/tmp").filter((name) => /^nl-.*\.lock/.test(name));
   const isOurs = (name: string) => livingProcess(join("/tmp", name)) === process.pid;

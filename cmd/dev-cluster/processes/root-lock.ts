@@ -9,9 +9,9 @@ const POLL_MILLIS = 100;
 const SHARED_DIRECTORY = "/tmp";
 
 /**
- * Runs `work` while no other nl of this user starts or stops the cluster in `root`: two at once
- * would start each node twice. The lock of a holder that is dead counts for nothing. It is not in
- * `root`, which may not exist yet, nor beside it, where this user may not write.
+ * Runs `work` while no other nl of this user starts or stops the cluster in `root`; two at once
+ * would start each node twice. A dead holder's lock is ignored. The lock file is neither in
+ * `root`, which may not exist yet, nor next to it, which may not be writable.
  */
 export async function withRootLock<T>(
   root: string,
@@ -27,7 +27,7 @@ export async function withRootLock<T>(
   }
 }
 
-/** The same from a terminal, a service and cron, whose environments differ: TMPDIR, too. */
+/** Ignores TMPDIR, so that a terminal, a service and cron all use the same path. */
 const lockPath = (root: string): string =>
   join(lockDirectory(), `nl-${process.getuid?.() ?? 0}-${Bun.hash(root).toString(36)}.lock`);
 
@@ -36,24 +36,24 @@ function lockDirectory(): string {
     accessSync(SHARED_DIRECTORY, constants.W_OK);
     return SHARED_DIRECTORY;
   } catch {
-    return tmpdir(); // A machine may have its place for such files elsewhere.
+    return tmpdir(); // This machine keeps temporary files elsewhere.
   }
 }
 
 async function take(path: string, world: World): Promise<void> {
-  let told = false;
+  let isReported = false;
   while (!tryHold(path)) {
     if (world.interrupted.aborted) throw new Interrupted("nothing was changed");
     const holder = livingProcess(path);
-    if (!told && holder !== null) {
-      world.err(`waiting for another nl that is at work here (pid ${holder})…\n`);
-      told = true;
+    if (!isReported && holder !== null) {
+      world.err(`waiting for another nl process to release the lock (pid ${holder})…\n`);
+      isReported = true;
     }
     await Bun.sleep(POLL_MILLIS);
   }
 }
 
-/** A disk without room for a lock is no reason not to stop what is on it, or not to start it again. */
+/** A disk too full for the lock file must not prevent stopping or restarting the cluster. */
 function tryHold(path: string): boolean {
   try {
     return tryHoldProcessFile(path);

@@ -4,7 +4,7 @@ import { nlError } from "../../../engine/model/error-code.ts";
 import type { World } from "../../cli/world.ts";
 import { callEach, listLine } from "./call-each.ts";
 
-test("answers are one YAML list, in which an id of digits stays a text", () => {
+test("results form one YAML list, in which a numeric id stays a string", () => {
   const ids = ["202612171110", "01j9xk5aaaaa"];
 
   const text = ids.map((id) => listLine({ id, state: "cancelled" }, id, "yaml")).join("");
@@ -12,7 +12,7 @@ test("answers are one YAML list, in which an id of digits stays a text", () => {
   expect(Bun.YAML.parse(text)).toEqual(ids.map((id) => ({ api: "v1", id, state: "cancelled" })));
 });
 
-test("what is wrong with many jobs is told of the first, and counted; who went on is no failure", async () => {
+test("repeated errors are counted, and a job that changed state is not a failure", async () => {
   const said = { out: [] as string[], err: [] as string[] };
   const world = {
     out: (text: string) => said.out.push(text),
@@ -39,6 +39,6 @@ test("what is wrong with many jobs is told of the first, and counted; who went o
     .filter((line) => !line.startsWith("code: "));
   expect(told).toEqual([
     ...["error: no c1", "error: no c2", "error: no c3"],
-    ...["2 jobs went on before it was their turn", "4 jobs in all: unreachable", ""],
+    ...["2 jobs skipped: state changed after selection", "4 jobs in total: unreachable", ""],
   ]);
 });

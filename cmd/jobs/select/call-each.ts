@@ -9,34 +9,34 @@ import { type Format, isForPeople, isJsonFormat } from "../../print/print.ts";
 import { ProgressLine } from "../../print/progress-line.ts";
 import { yamlText } from "../../print/yaml-text.ts";
 
-/** Two calls of the client's, so that the cluster always has work. */
+/** Two client batches, so that the cluster is never idle. */
 const IN_FLIGHT_MAX = 2_000;
-/** Who asks for so few sees each answer, not how far it is. */
+/** Up to this many jobs, no progress line is shown. */
 const FEW = 128;
-/** What is wrong with thousands of jobs is said of so many, and then counted. */
-const TOLD_MAX = 3;
+/** Only this many errors of each code are printed; the rest are counted. */
+const REPORTED_MAX = 3;
 
-type Asking<T> = {
+type Calls<T> = {
   readonly ids: readonly string[];
   readonly ask: (id: string) => Promise<Result<T, NlError>>;
   readonly line: (answer: T) => string;
-  /** The refusal of a job that was taken too late: there is nothing left to do for it. */
+  /** The error code for a job that changed state after selection and needs no action. */
   readonly movedOn?: ErrorCode | null;
   readonly format: Format;
   readonly world: World;
 };
 
-/** Asks the same of many jobs, and says how each took it. Answers the exit code. */
-export async function callEach<T>(asking: Asking<T>): Promise<number> {
-  const { ids, world } = asking;
+/** Makes the same call for many jobs, prints each result and returns the exit code. */
+export async function callEach<T>(calls: Calls<T>): Promise<number> {
+  const { ids, world } = calls;
   const codes = new Set<number>();
-  const failures = new Failures(asking);
+  const failures = new Failures(calls);
   const progress = new ProgressLine(world);
   let done = 0;
-  for await (const some of answers(asking)) {
+  for await (const some of answers(calls)) {
     if (world.outIsTerminal || some.some(({ ok }) => !ok)) progress.clear();
     for (const answer of some) codes.add(answer.ok ? 0 : failures.add(answer.error));
-    const lines = some.map((answer) => (answer.ok ? asking.line(answer.value) : ""));
+    const lines = some.map((answer) => (answer.ok ? calls.line(answer.value) : ""));
     world.out(lines.join(""));
     done += some.length;
     if (ids.length > FEW) {
@@ -44,44 +44,44 @@ export async function callEach<T>(asking: Asking<T>): Promise<number> {
     }
   }
   progress.clear();
-  failures.tell();
+  failures.printTotals();
   const [only = 0] = codes;
   return codes.size <= 1 ? only : EXIT_PARTLY_FAILED;
 }
 
-type Telling = Pick<Asking<unknown>, "movedOn" | "format" | "world">;
+type ReportOptions = Pick<Calls<unknown>, "movedOn" | "format" | "world">;
 
-/** A program gets each of them, people the first few of a kind and how many there are. */
+/** Prints every failure in machine-readable formats, otherwise the first few and a total. */
 class Failures {
-  readonly #telling: Telling;
+  readonly #options: ReportOptions;
   readonly #counts = new Map<ErrorCode, number>();
 
-  constructor(telling: Telling) {
-    this.#telling = telling;
+  constructor(options: ReportOptions) {
+    this.#options = options;
   }
 
-  /** Answers the exit code. */
+  /** Returns the exit code. */
   add(error: NlError): number {
-    const { movedOn, format, world } = this.#telling;
+    const { movedOn, format, world } = this.#options;
     const count = (this.#counts.get(error.code) ?? 0) + 1;
     this.#counts.set(error.code, count);
     if (error.code === movedOn) return 0;
-    if (count <= TOLD_MAX || !isForPeople(format)) reportError(error, world, format);
+    if (count <= REPORTED_MAX || !isForPeople(format)) reportError(error, world, format);
     return ERROR_CODES[error.code].exit;
   }
 
-  tell(): void {
-    const { movedOn, format, world } = this.#telling;
+  printTotals(): void {
+    const { movedOn, format, world } = this.#options;
     if (!isForPeople(format)) return;
     for (const [code, count] of this.#counts) {
       const jobs = `${formatCount(count)} ${count === 1 ? "job" : "jobs"}`;
-      if (code === movedOn) world.err(`${jobs} went on before it was their turn\n`);
-      else if (count > TOLD_MAX) world.err(`${jobs} in all: ${code}\n`);
+      if (code === movedOn) world.err(`${jobs} skipped: state changed after selection\n`);
+      else if (count > REPORTED_MAX) world.err(`${jobs} in total: ${code}\n`);
     }
   }
 }
 
-/** Lines that are one list together, whatever the format. */
+/** Formats one item so that consecutive items form a valid list in every format. */
 export function listLine<R extends { readonly id: string }>(
   record: R,
   text: string,
@@ -93,21 +93,21 @@ export function listLine<R extends { readonly id: string }>(
   return `${cleanLine(format === "name" ? record.id : text)}\n`;
 }
 
-/** In the order of the ids, all that are there at a time; thousands are asked side by side. */
-async function* answers<T>({ ids, ask }: Asking<T>): AsyncGenerator<Result<T, NlError>[]> {
-  const there = new Map<number, Result<T, NlError>>();
+/** Runs thousands of calls concurrently and yields the available results in id order. */
+async function* answers<T>({ ids, ask }: Calls<T>): AsyncGenerator<Result<T, NlError>[]> {
+  const results = new Map<number, Result<T, NlError>>();
   const asked: Promise<void>[] = [];
   let at = 0;
   while (at < ids.length) {
     while (asked.length < Math.min(ids.length, at + IN_FLIGHT_MAX)) {
-      const place = asked.length;
-      asked.push(ask(ids[place] ?? "").then((answer) => void there.set(place, answer)));
+      const index = asked.length;
+      asked.push(ask(ids[index] ?? "").then((answer) => void results.set(index, answer)));
     }
     await asked[at];
     const some: Result<T, NlError>[] = [];
-    for (let next = there.get(at); next !== undefined; next = there.get(at)) {
+    for (let next = results.get(at); next !== undefined; next = results.get(at)) {
       some.push(next);
-      there.delete(at);
+      results.delete(at);
       at += 1;
     }
     yield some;

@@ -25,35 +25,35 @@ import {
 type Asked = { readonly invocation: Invocation; readonly world: World };
 
 type ChangeOptions<T> = {
-  /** Also the verb of the question: "cancel 312 jobs?" */
+  /** Also the verb of the prompt: "cancel 312 jobs?" */
   readonly name: string;
   readonly summary: string;
   readonly examples: readonly string[];
   readonly args?: ArgsDef;
   readonly repeat?: readonly string[];
-  /** In which states it can take a job: a selection without --state has no others. */
+  /** The states that the command applies to; the default filter when --state is not given. */
   readonly states: readonly string[];
-  /** Of all jobs a selection has only these. */
+  /** An additional server-side filter for selections. */
   readonly selects?: (invocation: Invocation) => JobSelection;
-  /** Flags of `args` that are a selection alone. */
+  /** Flags of `args` that count as a selection on their own. */
   readonly selecting?: readonly string[];
-  /** Of a selection only these. */
+  /** An additional client-side filter for selections. */
   readonly takes?: (job: Job) => boolean;
-  /** How the cluster refuses a job that has left these states while others were asked for. */
+  /** The error code for a job that left these states after it was selected. */
   readonly movedOn?: ErrorCode;
-  /** What cannot be taken back: on a terminal a selection is counted, and asked about. */
+  /** The change is irreversible, so a selection needs confirmation. */
   readonly isFinal?: boolean;
-  /** Jobs that others of them waited for come before those. */
+  /** Process dependencies before the jobs that depend on them. */
   readonly inOrder?: boolean;
   readonly ask: (client: Client, id: string, asked: Asked) => Promise<Result<T, NlError>>;
-  /** For programs; people read the id and `word`. */
+  /** The machine-readable result; tables show the id and `word`. */
   readonly record: (answer: T) => { readonly id: string };
   readonly word: (answer: T) => string;
 };
 
 type Change<T> = Omit<ChangeOptions<T>, "summary" | "examples">;
 
-/** A command that does the same to each job of any set: ids, names, `-`, or a selection. */
+/** Defines a command that changes each job of a set: ids, names, `-`, or a selection. */
 export function changeCommand<T>(options: ChangeOptions<T>): NlCommand {
   const { name, summary, examples, args = {}, repeat = [], selecting = [] } = options;
   const { positionals } = SOME_JOBS;
@@ -80,8 +80,8 @@ export async function changeJobs<T>(
   const format = formatOf(invocation);
   const selected = await jobsToChange(client, asked, options);
   if (isSelection(invocation)) {
-    if (selected.length === 0) world.err("no job is selected\n");
-    else if (options.isFinal === true && !(await isMeant(options.name, selected.length, asked))) {
+    if (selected.length === 0) world.err("no jobs match the selection\n");
+    else if (options.isFinal === true && !(await confirm(options.name, selected.length, asked))) {
       return EXIT_FAILED;
     }
   }
@@ -114,13 +114,16 @@ async function jobsToChange<T>(
   return found;
 }
 
-/** Who names jobs knows which; who selects them is told how many they are. */
-async function isMeant(verb: string, count: number, asked: Asked): Promise<boolean> {
+/** Asks for confirmation with the job count, which the user of a selection does not know. */
+async function confirm(verb: string, count: number, asked: Asked): Promise<boolean> {
   const { invocation, world } = asked;
   if (invocation.isSet("yes")) return true;
   const jobs = count === 1 ? "1 job" : `${formatCount(count)} jobs`;
   if (!world.inIsTerminal) {
-    throw new UsageError(`this would ${verb} ${jobs}, and nobody can be asked`, "say --yes");
+    throw new UsageError(
+      `this would ${verb} ${jobs}, but there is no terminal to ask for confirmation`,
+      "confirm with --yes",
+    );
   }
   world.err(`${verb} ${jobs}? [y/N] `);
   for await (const line of world.inputLines()) return /^y(es)?$/i.test(line.trim());

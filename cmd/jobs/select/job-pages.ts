@@ -11,12 +11,12 @@ export type JobPage = {
   /** 0: not counted. */
   readonly total: number;
   readonly ageMillis: number;
-  /** Empty: this is the last one. */
+  /** Empty on the last page. */
   readonly nextCursor: string;
 };
 
 /**
- * Page after page, newest first, up to the limit: however many there are, one page is held. A flow may be
+ * Yields pages, newest first, up to the limit, holding one page in memory at a time. A flow may be
  * given by its name.
  */
 export async function* jobPages(
@@ -40,7 +40,7 @@ export async function* jobPages(
   }
 }
 
-/** Looked up once: another flow may take the name while pages are read. */
+/** Resolved once, because another flow may take the name while pages are read. */
 async function flowId(client: Lister, word: string): Promise<string> {
   return word === "" || isJobId(word)
     ? word

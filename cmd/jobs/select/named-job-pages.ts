@@ -7,7 +7,7 @@ import { type Asked, selectedJobs } from "./selection.ts";
 
 const AT_ONCE = 128;
 
-/** Says which of the ids that were given have no job. */
+/** Reports the given ids that match no job. */
 export class Missing {
   readonly #codes = new Set<number>();
   readonly #asked: Asked;
@@ -21,7 +21,7 @@ export class Missing {
     reportError(error, this.#asked.world, formatOf(this.#asked.invocation));
   };
 
-  /** `count`: so many were found. */
+  /** `count` is the number of jobs that were found. */
   exitCode(count: number): number {
     const [only = 0] = this.#codes;
     const isPart = this.#codes.size > 1 || (this.#codes.size === 1 && count > 0);
@@ -29,7 +29,10 @@ export class Missing {
   }
 }
 
-/** The jobs that are asked for with all that is known of them, in pages like those of a list; `onMissing` is told of the others. */
+/**
+ * Yields the full records of the specified jobs in pages, like a listing, and calls `onMissing`
+ * for those not found.
+ */
 export async function* namedJobPages(
   client: Pick<Client, "getJob" | "listJobs" | "getFlow">,
   asked: Asked,

@@ -19,7 +19,7 @@ const JOBS = [
   { id: "aaaaaaaaaaa6", name: "test", state: "running" },
 ];
 
-/** Knows ids, states and names; what else it was asked for is kept. */
+/** A fake cluster that filters by id, state and name, and records the other filters. */
 function cluster() {
   const asked: JobSelection[] = [];
   const client: Pick<Client, "getJob" | "listJobs" | "getFlow"> = {
@@ -71,7 +71,7 @@ async function select(positionals: readonly string[], flags: Flags = {}, input: 
   return { ids, asked };
 }
 
-test("words are ids, beginnings of one, and names that only one job has, or one that is not over", async () => {
+test("arguments are ids, id prefixes, or names of one job or one unfinished job", async () => {
   const { ids } = await select(["bbbbbbbbbbbb", "aaaaaaaaaaa1", "build", "nightly", "nbdy"]);
 
   expect(ids).toEqual(["bbbbbbbbbbbb", "aaaaaaaaaaa1", "aaaaaaaaaaa3", "aaaaaaaaaaa2", "nbdy"]);
@@ -81,25 +81,25 @@ test("an empty word is not the name of any job", async () => {
   expect(await select([""])).toEqual({ ids: [""], asked: [] });
 });
 
-test("a job that two words mean is taken once", async () => {
+test("a job that is specified twice is selected once", async () => {
   const { ids } = await select(["nightly", "aaaaaaaaaaa2", "build"]);
 
   expect(ids).toEqual(["aaaaaaaaaaa2", "aaaaaaaaaaa3"]);
 });
 
-test("a name that is not clear selects nothing, and is told with ids to choose from", async () => {
+test("an ambiguous name is rejected with the matching ids", async () => {
   const rejection = await select(["twice"]).catch((error: unknown) => error);
 
   expect(rejection).toBeInstanceOf(NlFailure);
   expect(String(rejection)).toContain("aaaaaaaaaaa4, aaaaaaaaaaa5");
 });
 
-test("a name that an id happens to begin with means neither of the two jobs", async () => {
+test("a name that is also another job's id prefix is ambiguous", async () => {
   await expect(select(["test"])).rejects.toBeInstanceOf(NlFailure);
   expect((await select(["testa"])).ids).toEqual(["testaaaaaaaa"]);
 });
 
-test("flags are asked of the cluster, with the states that the command takes", async () => {
+test("filter flags are sent to the cluster, with the command's default states", async () => {
   const { ids, asked } = await select([], {
     label: ["a=1", "b"],
     node: "n1",
@@ -122,7 +122,7 @@ test("flags are asked of the cluster, with the states that the command takes", a
   ]);
 });
 
-test("a flow is meant by its id or its name", async () => {
+test("a flow is specified by id or name", async () => {
   const byName = await select([], { flow: "nightly" });
   const byId = await select([], { flow: "aaaaaaaaaaaa" });
 
@@ -133,7 +133,7 @@ test("a flow is meant by its id or its name", async () => {
   await expect(select([], { flow: "nightli" })).rejects.toBeInstanceOf(NlFailure);
 });
 
-test("nothing on standard input selects nothing, and a selection beside ids is refused", async () => {
+test("empty input selects nothing, and filters combined with ids are rejected", async () => {
   expect(await select(["-"])).toEqual({ ids: [], asked: [] });
   for (const flags of [{ all: true }, { state: ["failed"] }]) {
     await expect(select(["-"], flags)).rejects.toBeInstanceOf(UsageError);
@@ -141,7 +141,7 @@ test("nothing on standard input selects nothing, and a selection beside ids is r
 });
 
 test.each([{ state: ["faild"] }, { since: "yesterday" }, { label: ["=1"] }])(
-  "%j is refused before anything is asked",
+  "%j is rejected before any request",
   async (flags: Flags) => {
     await expect(select([], flags)).rejects.toBeInstanceOf(UsageError);
   },

@@ -9,7 +9,7 @@ import type { World } from "../../cli/world.ts";
 import { idOf } from "../submit/id-of.ts";
 import { jobPages } from "./job-pages.ts";
 
-/** The flags that select jobs: the same words for every command that takes some. */
+/** The flags that select jobs, shared by every command that takes a set of jobs. */
 export const SELECT_ARGS = {
   all: { type: "boolean", description: "Select all jobs that the command applies to" },
   state: {
@@ -47,7 +47,7 @@ export const SELECT_ARGS = {
 
 export const SELECT_REPEAT: readonly string[] = ["state", "label"];
 
-/** What a command says of itself that takes any set of jobs: ids, names, `-`, or a selection. */
+/** Options of a command that takes a set of jobs: ids, names, `-`, or a selection. */
 export const SOME_JOBS = {
   args: SELECT_ARGS,
   repeat: SELECT_REPEAT,
@@ -61,7 +61,7 @@ export const SOME_JOBS = {
 
 export type Selected = {
   readonly id: string;
-  /** What a list knows of it; null for an id that was given. */
+  /** The listed job; null if it was specified by id. */
   readonly job: Job | null;
 };
 
@@ -69,8 +69,8 @@ export type Asked = { readonly invocation: Invocation; readonly world: World };
 type Finder = Pick<Client, "listJobs" | "getFlow" | "getJob">;
 
 /**
- * The jobs that a command line means, a page at a time. `states` are those that the command can take:
- * a selection without --state has no others.
+ * The jobs that a command line specifies, a page at a time. `states` are those that the command
+ * applies to, and the default filter when --state is not given.
  */
 export async function* selectedJobs(
   client: Finder,
@@ -90,19 +90,19 @@ export async function* selectedJobs(
   yield [...new Set(await Promise.all(found))].map((id) => ({ id, job: null }));
 }
 
-/** One job is asked for, and no list. */
+/** Whether exactly one job is specified, so that the result is not a list. */
 export const isOneWord = ({ positionals }: Invocation): boolean =>
   positionals.length === 1 && positionals[0] !== "-";
 
-/** True: flags say which jobs; false: their ids are given. Never both, nor anything unsaid. */
+/** True if flags select the jobs, false if ids are given. Throws if both are used. */
 export function isSelection(invocation: Invocation): boolean {
   if (invocation.positionals.length === 0) return true;
   const flag = Object.keys(SELECT_ARGS).find((name) => invocation.isGiven(name));
   if (flag === undefined) return false;
-  throw new UsageError(`ids and --${flag} exclude each other`, "give ids, or say which jobs");
+  throw new UsageError(`ids cannot be combined with --${flag}`, "use either ids or filter flags");
 }
 
-/** The flags as the cluster is asked for them. */
+/** Converts the flags to the filter of a list request. */
 export function selectionOf(
   invocation: Invocation,
   world: World,

@@ -22,7 +22,7 @@ const ORDERS: Readonly<Record<string, (now: number) => Order>> = {
   took: (now) => (one, other) => tookOf(one, now) - tookOf(other, now),
 };
 
-/** What `--sort` says; null: as the cluster lists them, newest first. */
+/** The order that `--sort` specifies; null keeps the cluster's order, newest first. */
 export function orderOf(invocation: Invocation, now: number): Order | null {
   const text = invocation.text("sort");
   if (text === null) return null;
@@ -31,7 +31,10 @@ export function orderOf(invocation: Invocation, now: number): Order | null {
   const order = Object.hasOwn(ORDERS, key) ? ORDERS[key]?.(now) : undefined;
   if (order === undefined) {
     const keys = Object.keys(ORDERS).join(", ");
-    throw new UsageError(`cannot sort by "${key}"`, `one of: ${keys}; with - the other way round`);
+    throw new UsageError(
+      `cannot sort by "${key}"`,
+      `one of: ${keys}; prefix with - to reverse the order`,
+    );
   }
   return isTurned ? (one, other) => order(other, one) : order;
 }

@@ -5,7 +5,7 @@ import type { World } from "../../cli/world.ts";
 import { Uploads } from "../../uploads/uploads.ts";
 import { parseSpec, readSpecFile } from "./spec-file.ts";
 
-/** The job of a script with these options, and what is said about them. */
+/** The job of a script with these options, and the warnings about them. */
 async function jobOf(...options: readonly string[]) {
   const said: string[] = [];
   const lines = options.map((option) => `#SBATCH ${option}\n`);
@@ -23,7 +23,7 @@ async function jobOf(...options: readonly string[]) {
   return { job: await parseSpec(fields, written, faultOf), said, text };
 }
 
-test("a script for sbatch goes along as it is, and finds the variables of Slurm", async () => {
+test("an sbatch script is sent unchanged and gets Slurm's variables", async () => {
   const { job, said, text } = await jobOf("-J 'my job' --cpus-per-task=2 # two", "-n1", "-N 1");
 
   const [file] = job.files;
@@ -62,28 +62,28 @@ test.each<[string, object]>([
       ],
     },
   ],
-])("#SBATCH %s is done", async (options, expected: Partial<JobSpec>) => {
+])("#SBATCH %s is supported", async (options, expected: Partial<JobSpec>) => {
   const { job, said } = await jobOf(options);
 
   expect(job).toMatchObject(expected);
   expect(said).toEqual([]);
 });
 
-test("what nl does not have is said once, with what does the same", async () => {
+test("each unsupported option is reported once, with its alternative", async () => {
   const { said } = await jobOf("--output=a.txt -n 8", "--output=b.txt --exclusive");
 
   expect(said).toEqual([
-    "standard input: --output=b.txt is left out: nl logs has it\n",
-    "standard input: --ntasks=8 is left out: --array N, or --cpu N for one task\n",
-    "standard input: --exclusive is left out: nl has nothing like it\n",
+    "standard input: --output=b.txt is ignored: use nl logs\n",
+    "standard input: --ntasks=8 is ignored: use --array N, or --cpu N for one task\n",
+    "standard input: --exclusive is ignored: nl has no equivalent\n",
   ]);
 });
 
 test.each(["--array=0-9999999999", "--array=3-1", "--dependency=after:12+5"])(
-  "%s is refused where something else would run without it",
+  "%s is rejected if ignoring it would change what runs",
   async (option) => {
     const rejection: unknown = await jobOf(option).catch((error: unknown) => error);
 
-    expect(String(rejection)).toContain(`standard input: ${option} says nothing that nl can do`);
+    expect(String(rejection)).toContain(`standard input: ${option} is not supported`);
   },
 );

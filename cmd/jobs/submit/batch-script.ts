@@ -6,30 +6,30 @@ import { bytesOf } from "../../cli/input/decode-text.ts";
 type Fields = Readonly<Record<string, unknown>>;
 
 export type BatchScript = {
-  /** Of a job file. */
+  /** The equivalent job file fields. */
   readonly fields: Fields;
-  /** A sentence for each option that nl does not have, with what to do instead. */
+  /** A warning for each unsupported option, with the alternative. */
   readonly left: readonly string[];
 };
 
-/** Whether it is a script for sbatch: a job file has no line like that. */
+/** Whether the text is an sbatch script; a job file has no `#SBATCH` line. */
 export const isBatchScript = (text: string): boolean =>
   text.startsWith("#!") && /^#SBATCH\s/m.test(text);
 
-/** As Slurm calls the copy that runs. */
+/** Slurm's name for the copy of the script that it runs. */
 const PLACEHOLDER = "/tmp/slurm_script";
 
-/** Without them something else would run: what they say is done, or refused. */
+/** Ignoring these options would change what runs, so they are either honoured or rejected. */
 const DECISIVE = ["array", "dependency"];
 
-/** What the `#SBATCH` lines of a script say, as fields of its job. */
+/** Converts the `#SBATCH` lines of a script to job fields. */
 export function readBatchScript(
   written: string,
   scriptName: string,
 ): Result<BatchScript, SpecError> {
   const text = written.replace(/\r\n?/g, "\n");
   const options = optionsOf(text);
-  /** What is read is no longer left; null: nl cannot do that. */
+  /** Consumes an option, unless `read` returns null for an unsupported value. */
   const take = <T>(option: string, read: (value: string) => T | null): T | undefined => {
     const value = options.get(option);
     const taken = value === undefined ? null : read(value);
@@ -57,19 +57,19 @@ export function readBatchScript(
   };
   const wrong = DECISIVE.find((option) => options.has(option));
   if (wrong !== undefined) {
-    const sentence = `--${wrong}=${options.get(wrong)} says nothing that nl can do`;
+    const sentence = `--${wrong}=${options.get(wrong)} is not supported`;
     return err(specError("", sentence, "see: nl help arrays, nl help flows"));
   }
   const left = [...options].map(([option, value]) => leftOut(option, value));
   return ok({ fields, left: /^\s*srun\s/m.test(text) ? [...left, SRUN] : left });
 }
 
-/** The script finds what it asks Slurm for; it starts where its files are. */
+/** Sets the Slurm variables that scripts use. The script starts in the directory of its files. */
 const START = 'export SLURM_JOB_ID="$NL_JOB_ID" SLURM_SUBMIT_DIR="$PWD"; exec "$0"';
 const START_ELEMENT = `export SLURM_ARRAY_JOB_ID="$NL_ARRAY_ID" SLURM_ARRAY_TASK_ID="$NL_ARRAY_ITEM"
 export SLURM_ARRAY_TASK_COUNT="$NL_ARRAY_COUNT"; ${START}`;
 
-const SRUN = "srun is a program of Slurm: a job is one task, leave the word out";
+const SRUN = "srun is not supported: a job is a single task, so run the command without srun";
 
 const LETTERS: Readonly<Record<string, string>> = {
   A: "account",
@@ -93,7 +93,7 @@ const LETTERS: Readonly<Record<string, string>> = {
   x: "exclude",
 };
 
-/** By their long names, up to the first command as for sbatch; the last one of a name holds. */
+/** Options by long name. As in sbatch, parsing stops at the first command and the last one wins. */
 function optionsOf(text: string): Map<string, string> {
   const lines = text.split("\n");
   const end = lines.findIndex((line) => !/^\s*(?:#|$)/.test(line));
@@ -120,7 +120,7 @@ const countOf = (text: string): number | null =>
 
 const onlyOne = (text: string): true | null => (text === "1" ? true : null);
 
-/** `4G`; without a unit they are mebibytes. */
+/** `4G`; the default unit is mebibytes. */
 function mebibytesOf(text: string): number | null {
   const [, amount, unit = "M"] = /^([1-9]\d*)([KMGT])?B?$/i.exec(text) ?? [];
   const power = "KMGT".indexOf(unit.toUpperCase()) - 1;
@@ -149,7 +149,7 @@ function arrayOf(text: string): Fields | null {
   return isRight ? { items: items.flat(), max_parallel: Number(parallel) } : null;
 }
 
-/** `5-9:2` → 5, 7, 9; nothing, if it is no range, or too long a one. */
+/** `5-9:2` → 5, 7, 9. Empty if the range is invalid or too long. */
 function indexesOf(part: string): readonly string[] {
   const [, first, last = first, step = "1"] = /^(\d+)(?:-(\d+))?(?::([1-9]\d*))?$/.exec(part) ?? [];
   const count = Math.floor((Number(last) - Number(first)) / Number(step)) + 1;
@@ -174,30 +174,30 @@ function dependencyOf(text: string, name: string): Fields | null {
   return isKnown ? { after } : null;
 }
 
-/** What does the same here, as far as there is something. */
+/** The nl equivalents of unsupported options. */
 const INSTEAD: Readonly<Record<string, string>> = {
-  output: "nl logs has it",
-  error: "nl logs has it",
-  input: "--stdin FILE",
-  partition: "--require partition=NAME, where nl agent --label partition=NAME runs",
-  constraint: "--require KEY=VALUE",
-  nodelist: "--require node=NAME",
-  "mail-type": "notify: in a job file",
-  "mail-user": "notify: in a job file",
-  chdir: "--upload DIR, or --volume DIR:DIR --workdir DIR",
-  export: "--env NAME",
-  gres: "--gpus N, with --require KEY=VALUE for their kind",
-  mem: "--memory SIZE",
-  time: "--timeout TIME, 720h at most",
-  hold: "nl hold ID",
-  qos: "--priority 0-100",
-  ntasks: "--array N, or --cpu N for one task",
-  nodes: "--array N: a job has one node",
-  account: "--label account=NAME",
-  begin: "a schedule: nl help schedules",
+  output: "use nl logs",
+  error: "use nl logs",
+  input: "use --stdin FILE",
+  partition: "use --require partition=NAME, and start nodes with --label partition=NAME",
+  constraint: "use --require KEY=VALUE",
+  nodelist: "use --require node=NAME",
+  "mail-type": "use notify: in a job file",
+  "mail-user": "use notify: in a job file",
+  chdir: "use --upload DIR, or --volume DIR:DIR --workdir DIR",
+  export: "use --env NAME",
+  gres: "use --gpus N, and --require KEY=VALUE for the GPU type",
+  mem: "use --memory SIZE",
+  time: "use --timeout TIME, at most 720h",
+  hold: "use nl hold ID",
+  qos: "use --priority 0-100",
+  ntasks: "use --array N, or --cpu N for one task",
+  nodes: "use --array N; a job runs on one node",
+  account: "use --label account=NAME",
+  begin: "use a schedule (nl help schedules)",
 };
 
 function leftOut(option: string, value: string): string {
   const given = value === "" ? `--${option}` : `--${option}=${value}`;
-  return `${given} is left out: ${INSTEAD[option] ?? "nl has nothing like it"}`;
+  return `${given} is ignored: ${INSTEAD[option] ?? "nl has no equivalent"}`;
 }

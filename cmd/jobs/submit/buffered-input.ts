@@ -1,19 +1,19 @@
-/** As much as is on its way at a time. */
+/** The maximum number of bytes in flight. */
 const CHUNK_BYTES_MAX = 4 * 1024 * 1024;
 
 export type BufferedChunk = {
   readonly data: Uint8Array;
-  /** Nothing comes after it. */
+  /** This is the last chunk. */
   readonly end: boolean;
 };
 
-/** Reads ahead while a chunk is on its way, at most one further chunk. */
+/** Reads at most one chunk ahead while another is in flight. */
 export class BufferedInput {
   readonly #waiting = new Set<() => void>();
   #parts: Uint8Array[] = [];
   #bytes = 0;
   #isWhole = false;
-  /** Why it could not be read to its end. */
+  /** The error that ended the source early, if any. */
   #failure: unknown = null;
 
   constructor(source: AsyncIterable<Uint8Array>) {
@@ -21,8 +21,8 @@ export class BufferedInput {
   }
 
   /**
-   * The next chunk, without letting go of it; empty when nothing has come for so long. Throws where the
-   * source did: what is missing then must not pass for an end.
+   * Returns the next chunk without consuming it; empty if nothing arrives within `millis`.
+   * Rethrows an error of the source, so that truncated input is not mistaken for end of input.
    */
   async peek(millis: number): Promise<BufferedChunk> {
     if (this.#bytes === 0 && !this.#isWhole) await this.#changed(millis);
@@ -32,13 +32,13 @@ export class BufferedInput {
     return { data, end: isLast && data.length === this.#bytes };
   }
 
-  /** At most what was peeked at: the first part has all of that. */
+  /** Consumes at most the bytes of the last `peek`, all of which are in the first part. */
   drop(bytes: number): void {
     if (bytes === 0) return;
     const rest = this.#parts.shift()?.subarray(bytes);
     if (rest !== undefined && rest.length > 0) this.#parts.unshift(rest);
     this.#bytes -= bytes;
-    this.#tell();
+    this.#notify();
   }
 
   async #gather(source: AsyncIterable<Uint8Array>): Promise<void> {
@@ -46,17 +46,17 @@ export class BufferedInput {
       for await (const part of source) {
         this.#parts.push(part);
         this.#bytes += part.length;
-        this.#tell();
+        this.#notify();
         while (this.#bytes >= 2 * CHUNK_BYTES_MAX) await this.#changed();
       }
     } catch (error) {
       this.#failure = error;
     }
     this.#isWhole = true;
-    this.#tell();
+    this.#notify();
   }
 
-  /** The first part, made as long as a chunk where there is as much: what is behind it is not copied. */
+  /** Merges the leading parts into one, up to the chunk size. Later parts are not copied. */
   #joined(): Uint8Array {
     let count = 0;
     for (let bytes = 0; count < this.#parts.length && bytes < CHUNK_BYTES_MAX; count++) {
@@ -81,7 +81,7 @@ export class BufferedInput {
     });
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const finish of [...this.#waiting]) finish();
   }
 }

@@ -8,18 +8,21 @@ import { jobPages } from "../select/job-pages.ts";
 import { LIVE_STATES } from "../select/job-states.ts";
 
 /**
- * The job that a word of the command line means: a whole id, the beginning of one, or a clear name. A
- * name is clear when one job has it, or of several only one that is not over. What could be an id and is
- * none stays as it is: the cluster says what it knows of it.
+ * Resolves an argument to a job: a full id, an id prefix, or an unambiguous name. A name is
+ * unambiguous if only one job, or only one unfinished job, has it. An unmatched word that looks
+ * like an id is returned unchanged for the cluster to report.
  */
 export async function idOf(
   client: Pick<Client, "listJobs" | "getFlow" | "getJob">,
   word: string,
 ): Promise<string> {
-  // An empty word is a variable that was not set: as a name it would be any job.
+  // An empty word comes from an unset variable; as a name filter it would match every job.
   if (isJobId(word) || word === "") return word;
   if (word.includes("*")) {
-    throw new UsageError(`"${word}" is no id`, `names with a star: --name "${word}"`);
+    throw new UsageError(
+      `"${word}" is not a job id`,
+      `to match names by pattern: --name "${word}"`,
+    );
   }
   const [found, named] = await Promise.all([client.getJob(word), idOfName(client, word)]);
   if (!found.ok) {
@@ -27,9 +30,9 @@ export async function idOf(
     return named ?? word;
   }
   const id = found.value.job?.id ?? word;
-  // Ids are chosen by chance: one may begin like the name that somebody means.
+  // Ids are random, so one may happen to start with the intended name.
   if (named !== null && named !== id) {
-    throw ambiguous(`${word} is the name of job ${named}, and the id ${id} begins so`);
+    throw ambiguous(`${word} is both the name of job ${named} and a prefix of the id ${id}`);
   }
   return id;
 }
@@ -42,15 +45,17 @@ async function idOfName(
   const live = await firstTwo(client, name, LIVE_STATES);
   const [one, other] = live.length > 0 ? live : await firstTwo(client, name, []);
   if (one === undefined || other === undefined) return one?.id ?? null;
-  throw ambiguous(`several jobs have the name ${cleanLine(name)}: ${one.id}, ${other.id}, …`);
+  throw ambiguous(`several jobs are named ${cleanLine(name)}: ${one.id}, ${other.id}, …`);
 }
 
 const ambiguous = (message: string): NlFailure =>
-  new NlFailure(nlError("ambiguous_id", message, "give a whole id, or select them with --name"));
+  new NlFailure(
+    nlError("ambiguous_id", message, "use a full id, or select all of them with --name"),
+  );
 
 const noSuchName = (word: string): NlFailure => {
-  const message = `no job has the name ${cleanLine(word)}, nor an id that begins so`;
-  return new NlFailure(nlError("not_found", message, "see them all: nl ps --all"));
+  const message = `no job matches the name or id prefix ${cleanLine(word)}`;
+  return new NlFailure(nlError("not_found", message, "to list all jobs: nl ps --all"));
 };
 
 async function firstTwo(

@@ -10,11 +10,11 @@ import { openSource, parseLine } from "./job-lines.ts";
 const directory = mkdtempSync(join(tmpdir(), "nl-job-lines-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-// A file needs nothing of the world.
+// Reading a file does not use the `World`.
 const NO_WORLD = {} as World;
 const asItIs = (spec: JobSpec): JobSpec => spec;
 
-test("lines are numbered and their part of the file is known", async () => {
+test("lines are numbered and progress through the file is known", async () => {
   const path = join(directory, "jobs.jsonl");
   writeFileSync(path, "ä\r\n\nthree");
   const source = openSource(path, NO_WORLD);
@@ -30,7 +30,7 @@ test("lines are numbered and their part of the file is known", async () => {
   expect(source.fraction()).toBeGreaterThan(0.9);
 });
 
-test("what cannot be read is refused before anything is sent", () => {
+test("an unreadable file is rejected before anything is sent", () => {
   expect(() => openSource(join(directory, "nowhere"), NO_WORLD)).toThrow("it does not exist");
   expect(() => openSource(directory, NO_WORLD)).toThrow("it is a directory");
 });
@@ -44,18 +44,18 @@ test("a line may carry the id of its job, so that sending it again is safe", asy
   });
 });
 
-test("a line that was cut from a list still has its comma", async () => {
+test("a line copied from a list may keep its comma", async () => {
   expect(await parseLine('{"run":"true"}, ', asItIs)).toMatchObject({ ok: true });
 });
 
-test("comments and the brackets of a list are no specs", () => {
+test("comments and list brackets are skipped", () => {
   const between = ["", "# nightly", " // nightly", "[", "]", " ],"];
 
   expect(between.filter(isBetweenSpecs)).toEqual(between);
   expect(['{"run":"x"}', "[1]", "x"].filter(isBetweenSpecs)).toEqual([]);
 });
 
-test("flags win over a line's own fields", async () => {
+test("flags override a line's own fields", async () => {
   const named = (spec: JobSpec): JobSpec => ({ ...spec, name: "flag" });
 
   const parsed = await parseLine('{"run":"true","name":"own"}', named);
@@ -65,14 +65,14 @@ test("flags win over a line's own fields", async () => {
 
 test.each([
   ["[]", "is no spec in JSON"],
-  // A line of a spec that has several would be a job of its own in YAML.
+  // In YAML, one line of a multi-line spec would parse as a job of its own.
   ['  "run": "true"', "is no spec in JSON, one on each line"],
   ["  {", "has only the beginning of a spec"],
   ["{bad", "has a { without its }"],
   ['{"runn":"x"}', "runn: is not a field of a job spec (did you mean run?)"],
   ['{"run":"x","id":"zzz"}', "id: must be 12 characters"],
   [`{"run":"${"x".repeat(140_000)}"}`, "longer than 131072 bytes"],
-])("refuses %p in one sentence", async (line, part) => {
+])("rejects %p with a one-line message", async (line, part) => {
   const parsed = await parseLine(line, asItIs);
 
   expect(parsed.ok).toBe(false);

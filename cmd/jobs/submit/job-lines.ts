@@ -17,10 +17,10 @@ import type { SpecChange } from "./spec-values.ts";
 
 const LINE_BYTES_MAX = 128 * 1024;
 
-/** Lines of text, numbered from 1, and how much of them is read. */
+/** Lines of text, numbered from 1, and the progress through them. */
 export type Source = {
   readonly lines: () => AsyncIterable<{ readonly number: number; readonly text: string }>;
-  /** 0 to 1; null: its length is not known. */
+  /** 0 to 1, or null if the length is unknown. */
   readonly fraction: () => number | null;
 };
 
@@ -43,7 +43,7 @@ export function openSource(file: string, world: World): Source {
   };
 }
 
-/** Looked at before anything is sent: 0 for what has no length. */
+/** Checks the file before anything is sent. Returns 0 for a pipe or device. */
 function sizeOf(file: string): number {
   try {
     const found = statSync(file);
@@ -57,7 +57,7 @@ function sizeOf(file: string): number {
 const cannotRead = (file: string, why: string): NlFailure =>
   new NlFailure(nlError("invalid_argument", `cannot read ${file}: ${why}`, "check the path"));
 
-/** Puts in what a spec names: the fields of its type, the hash of its directory. */
+/** Resolves a spec's references: the fields of its template and the hash of its upload. */
 export type Completion = {
   readonly document: (document: SpecDocument) => Promise<SpecDocument>;
   /** Runs only for a line that is valid. */
@@ -65,8 +65,8 @@ export type Completion = {
 };
 
 /**
- * One spec as JSON. It may carry an `id`: then the same file can be sent again, and no job is there
- * twice. The error is a sentence. Throws when the cluster does not answer.
+ * Parses one JSON spec. It may have an `id`, so that sending the file again creates no duplicates.
+ * An invalid line returns a message; an unreachable cluster throws.
  */
 export async function parseLine(
   text: string,
@@ -78,7 +78,7 @@ export async function parseLine(
   const { parseSpecDocument } = await import("../../../engine/documents/jobs/spec-document.ts");
   const document = await parseSpecDocument(withoutComma(text));
   if (!document.ok) return err(withHint(document.error.sentence, document.error.suggestion));
-  if (!isMapping(document.value.value)) return err("a job spec is a mapping of fields");
+  if (!isMapping(document.value.value)) return err("a job spec must be a mapping of fields");
   const { id, ...fields } = document.value.value;
   if (id !== undefined && !(typeof id === "string" && isJobId(id))) {
     return err("id: must be 12 characters of 0-9 a-z without i, l, o, u");
@@ -96,7 +96,7 @@ export async function parseLine(
   }
 }
 
-/** And not of a cluster that cannot be asked for now. */
+/** Whether the line is at fault, rather than a temporarily unavailable cluster. */
 const isOfLine = ({ error }: NlFailure): boolean => ERROR_CODES[error.code].http < 429;
 
 const withHint = (sentence: string, hint: string): string =>

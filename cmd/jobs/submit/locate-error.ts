@@ -3,7 +3,7 @@ import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 
-/** What is wrong in a document, with its line; `place` is where the judged part of it stands. */
+/** Adds the line number to a document error. `place` is the path of the validated part. */
 export function locateError(
   document: Pick<SpecDocument, "lineOf">,
   place: readonly string[],
@@ -16,7 +16,7 @@ export function locateError(
   return new NlFailure(nlError("invalid_spec", sentence, suggestion));
 }
 
-/** What is missing has no line: then that of what it is missing in. */
+/** A missing field has no line, so the line of its nearest parent is used. */
 function lineOf({ lineOf: find }: Pick<SpecDocument, "lineOf">, path: readonly string[]): string {
   for (let length = path.length; length > 0; length--) {
     const line = find(path.slice(0, length));

@@ -18,7 +18,7 @@ function hintFor(command: readonly string[], ran: Ran = {}): string {
   );
 }
 
-test("who looks for a program in vain is told what would bring it", () => {
+test("a job whose program is not found gets a hint", () => {
   expect(hintFor(["ls -l | wc"])).toContain("nl run -- sh -c LINE");
   expect(hintFor(["job.yaml"])).toContain("-f FILE");
   expect(hintFor(["job.sbatch"])).toContain("-f FILE");
@@ -27,7 +27,7 @@ test("who looks for a program in vain is told what would bring it", () => {
   expect(hintFor(["python3", "-V"])).toContain("--image NAME");
 });
 
-test("there is no hint where the program is missing for a reason of its own", () => {
+test("there is no hint if the cause is unknown", () => {
   expect(hintFor(["python3", "-V"], { image: "busybox" })).toBe("");
   expect(hintFor(["python3", "-V"], { driver: "bubblewrap" })).toBe("");
   expect(hintFor(["python3", "-V"], { exitCode: 2 })).toBe("");

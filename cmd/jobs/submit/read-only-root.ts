@@ -1,12 +1,12 @@
 import type { OutputChunk } from "../../../engine/client/client.ts";
 import { asBuffer } from "../../../engine/lib/as-buffer.ts";
 
-/** EROFS in the words of every libc. */
+/** The message of EROFS in every libc. */
 const REFUSED_WRITE = "Read-only file system";
 
-/** Whether a job writes there that it may not write to where it did. */
+/** Whether the job's output reports a write to a read-only file system. */
 export const isRefusedWrite = ({ data }: OutputChunk): boolean =>
   asBuffer(data).includes(REFUSED_WRITE);
 
 export const READ_ONLY_HINT =
-  "nl: a job can write to /tmp and to its volumes only: --tmp SIZE, --volume SOURCE:DIR\n";
+  "nl: a job can write only to /tmp and its volumes: use --tmp SIZE or --volume SOURCE:DIR\n";

@@ -11,7 +11,7 @@ test("one mistake in many lines is one message with a count", () => {
   for (let line = 1; line <= 500; line++)
     rejections.add(line, `resources.cpu: must be at most 8 (cpu: ${line + 8})`);
   rejections.add(501, "run: is empty");
-  rejections.tell();
+  rejections.print();
 
   expect(said).toEqual([
     "lines 1, 2, 3 and 497 more: resources.cpu: must be at most 8 (cpu: 9)\n",

@@ -2,13 +2,13 @@ import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { formatCount } from "../../../engine/ui/view/format.ts";
 import type { World } from "../../cli/world.ts";
 
-/** Reasons that are remembered; who has more of them is told at once, line by line. */
+/** The maximum number of distinct reasons to group; further ones are printed line by line. */
 const REASONS_MAX = 1_000;
 const LINES_NAMED = 3;
 
 type Refused = { readonly reason: string; readonly first: number[]; count: number };
 
-/** Why lines were refused: what is wrong with 500 of them in the same way is said once, as of the first. */
+/** Groups rejected lines by reason, and prints each reason once, as worded for its first line. */
 export class RejectedLines {
   readonly #world: World;
   readonly #lines = new Map<string, Refused>();
@@ -18,7 +18,7 @@ export class RejectedLines {
   }
 
   add(line: number, reason: string): void {
-    // Numbers differ where the fault is the same.
+    // The same error may contain different numbers.
     const kind = reason.replace(/\d+/g, "");
     const known = this.#lines.get(kind);
     if (known !== undefined) {
@@ -29,7 +29,7 @@ export class RejectedLines {
     else this.#world.err(`line ${line}: ${cleanLine(reason)}\n`);
   }
 
-  tell(): void {
+  print(): void {
     for (const { reason, first, count } of this.#lines.values()) {
       const more = count - first.length;
       const others = more === 0 ? "" : ` and ${formatCount(more)} more`;

@@ -8,7 +8,7 @@ const ID = "01j9xk5aaaaa";
 const job = (state: string, waitingFor: string) =>
   ({ id: ID, state, waitingFor }) as unknown as Job;
 
-/** What is said of a job that is each of these in turn, and then runs. */
+/** The messages for a job that passes through these states and then runs. */
 async function said(errIsTerminal: boolean, jobs: readonly Job[]): Promise<string[]> {
   const lines: string[] = [];
   const err = (text: string | Buffer) => lines.push(`${text}`);
@@ -22,7 +22,7 @@ async function said(errIsTerminal: boolean, jobs: readonly Job[]): Promise<strin
   };
   const hasStarted = reportWaiting(
     { getJob },
-    { jobId: ID, world, patienceMillis: 0, lookMillis: 0 },
+    { jobId: ID, world, patienceMillis: 0, pollMillis: 0 },
   );
   await runs.promise;
   hasStarted();
@@ -36,21 +36,21 @@ const WAITS = [
   job("assigned", "pulling tool:1 40 %"),
 ];
 
-test("why a job waits is said once for each kind of waiting where nobody looks on", async () => {
+test("without a terminal the wait reason is printed once per state", async () => {
   expect(await said(false, WAITS)).toEqual([
     `nl: ${ID} waits: 2nd in the queue\n`,
     `nl: ${ID}: pulling tool:1\n`,
   ]);
 });
 
-test("a terminal has it in one line, which is gone when the job starts", async () => {
+test("a terminal shows one line, which is cleared when the job starts", async () => {
   const [first, last] = await said(true, WAITS.slice(3));
 
   expect(first).toContain(`nl: ${ID}: pulling tool:1 40 %`);
   expect(last).toBe("\r\u001b[K");
 });
 
-test("what a job waits for is one sentence", async () => {
+test("a wait for a dependency does not repeat the verb", async () => {
   const waits = [job("pending", "waits for build (01j9xk5a)")];
 
   expect(await said(false, waits)).toEqual([`nl: ${ID} waits for build (01j9xk5a)\n`]);

@@ -7,7 +7,7 @@ import { NlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
 import { printId, submitted } from "./run-job.ts";
 
-test("an interrupt leaves a cluster that does not answer, but not one that does", async () => {
+test("after an interrupt it gives up only on a cluster that does not respond", async () => {
   const world = { interrupted: AbortSignal.abort() } as unknown as World;
   const options = { jobId: "aaaaaaaaaaaa" as JobId, world, patienceMillis: 10 };
   const answer = ok({ jobId: options.jobId, index: 7, existed: false });
@@ -20,7 +20,7 @@ test("an interrupt leaves a cluster that does not answer, but not one that does"
   await expect(submitted(new Promise(() => {}), options)).rejects.toBeInstanceOf(Interrupted);
 });
 
-test("a submission of which nobody knows whether it arrived is told by its id", async () => {
+test("a submission with an unknown outcome is reported with its id", async () => {
   const world = { interrupted: new AbortController().signal } as unknown as World;
   const jobId = "aaaaaaaaaaaa" as JobId;
   const lost = Promise.resolve(err(nlError("indefinite", "no answer", "ask by id")));
@@ -31,7 +31,7 @@ test("a submission of which nobody knows whether it arrived is told by its id", 
   expect(failure.error.hint).toContain(`nl inspect ${jobId}`);
 });
 
-test("an id of digits is no number in YAML", () => {
+test("a numeric id is a string in YAML", () => {
   let printed = "";
   const world = { out: (text: string) => (printed += text) } as unknown as World;
 

@@ -34,14 +34,17 @@ export type RunJob = {
   readonly detach: boolean;
 };
 
-/** Runs the command of the invocation as a job: its output, its exit code. */
+/** Runs the command as a job, streams its output and returns its exit code. */
 export async function runJob({ invocation, world, detach }: RunJob): Promise<number> {
-  // From here on an interrupt concerns the job, which may exist before anybody has heard of it.
+  // Catch interrupts from here on: the job may exist before the response arrives.
   const { interrupted } = world;
   const format = formatOf(invocation);
   const interactive = invocation.isSet("interactive");
   if (interactive && detach) {
-    throw new UsageError("-i and --detach exclude each other", "--stdin FILE stores an input");
+    throw new UsageError(
+      "-i cannot be used with --detach",
+      "to store the input with the job, use --stdin FILE",
+    );
   }
   const own = () => ({ ...typedSpec(invocation.command), interactive });
   const uploads = new Uploads({ invocation, world });
@@ -79,10 +82,13 @@ function exitOf(job: Job, world: World): number {
 
 function rejectArray({ array }: JobSpec): void {
   if (array === null) return;
-  throw new UsageError("the output of an array is that of its elements", "nl submit --array");
+  throw new UsageError(
+    "cannot stream the output of an array: each element has its own",
+    "nl submit --array",
+  );
 }
 
-/** The spec with whole ids and the hash of `--upload`. The caller sends the upload. */
+/** The spec with full ids and the hash of `--upload`. The caller sends the upload. */
 export async function completeSpec(
   spec: JobSpec,
   client: Client,
@@ -94,7 +100,7 @@ export async function completeSpec(
   return orReject(validateSpec({ ...whole, upload: await uploads.pack(path) }));
 }
 
-/** A cluster of an earlier version refuses a job that is to be held back for its reader: it runs as ever. */
+/** Older clusters reject `held` (backpressure from the reader), so retry without it. */
 async function submitHeld(
   client: Client,
   { jobId, spec }: Submission,
@@ -105,8 +111,8 @@ async function submitHeld(
 }
 
 /**
- * Waits for the answer to a submission. After an interrupt it may still come for a while, longer than
- * a commit takes, so that the job can be cancelled; a cluster that does not answer is left then.
+ * Waits for the response to a submission. After an interrupt it waits longer than a commit takes,
+ * so that the job can be cancelled, and then gives up.
  */
 export async function submitted(
   answer: ReturnType<Client["submitJob"]>,
@@ -116,14 +122,16 @@ export async function submitted(
   const tooLate = endOf(world.interrupted).then(() => Bun.sleep(patienceMillis));
   const result = await Promise.race([answer, tooLate]);
   if (result?.ok === false && result.error.code === "indefinite") {
-    const hint = `nl inspect ${jobId} tells whether it is there; --id ${jobId} repeats it safely`;
+    const hint = `check with nl inspect ${jobId}, or retry safely with --id ${jobId}`;
     throw new NlFailure({ ...result.error, hint });
   }
   if (result !== undefined) return void orFail(result);
-  throw new Interrupted(`nobody has answered; in case ${jobId} comes to run: nl cancel ${jobId}`);
+  throw new Interrupted(
+    `no response from the cluster; the job may still start. To cancel it: nl cancel ${jobId}`,
+  );
 }
 
-/** The id on stdout, in the format that was asked for. */
+/** Prints the id on stdout in the requested format. */
 export function printId(id: JobId, format: Format, world: World): void {
   if (isJsonFormat(format)) world.out(`${JSON.stringify(versioned({ id }))}\n`);
   else if (format === "yaml") world.out(yamlText(versioned({ id })));
@@ -134,19 +142,21 @@ export function chosenId(invocation: Invocation): JobId {
   const given = invocation.text("id");
   if (given === null) return mintJobId((n) => bunRandom().below(n));
   if (isJobId(given)) return given;
-  throw new UsageError(`"${given}" is not a job id`, "12 characters of 0-9 a-z without i, l, o, u");
+  throw new UsageError(
+    `"${given}" is not a job id`,
+    "an id has 12 characters of 0-9 a-z without i, l, o, u",
+  );
 }
 
-/** As `--id` or `--idempotency-key` say, or a new one. */
+/** The id from `--id` or `--idempotency-key`, or a new one. */
 export async function idFor(invocation: Invocation, client: Client): Promise<JobId> {
   const key = invocation.text("idempotency-key");
   if (key === null) return chosenId(invocation);
-  if (invocation.isGiven("id"))
-    throw new UsageError("--id and --idempotency-key exclude each other");
+  if (invocation.isGiven("id")) throw new UsageError("--id cannot be used with --idempotency-key");
   if (key === "" || key.length > KEY_LENGTH_MAX) {
-    throw new UsageError(`--idempotency-key takes 1 to ${KEY_LENGTH_MAX} characters`);
+    throw new UsageError(`--idempotency-key must have 1 to ${KEY_LENGTH_MAX} characters`);
   }
-  // Of whom the cluster knows: so it is the same id as over REST.
+  // Use the user name that the cluster sees, so that the id is the same as over REST.
   return idFromKey(`user/${orFail(await client.whoAmI()).user}`, key);
 }
 
@@ -158,7 +168,7 @@ type Following = {
   readonly interactive: boolean;
 };
 
-/** Until the job is over, also while it is being cancelled. */
+/** Follows the job until it finishes, also while it is being cancelled. */
 async function follow({ client, jobId, world, output, interactive }: Following): Promise<Job> {
   const letGo = new AbortController();
   if (interactive) void sendInput({ client, jobId, world, signal: letGo.signal });
@@ -169,7 +179,10 @@ async function follow({ client, jobId, world, output, interactive }: Following):
   try {
     const ended = await Promise.race([waiting, copying.then(() => waiting)]);
     if (!ended.ok)
-      throw new NlFailure({ ...ended.error, hint: `its end is told by nl wait ${jobId}` });
+      throw new NlFailure({
+        ...ended.error,
+        hint: `to keep waiting for the job: nl wait ${jobId}`,
+      });
     const wasRefusedWrite = await copying;
     output.beginAttempt(lastStarted(ended.value));
     if (wasRefusedWrite && ended.value.state === "failed") world.err(READ_ONLY_HINT);
@@ -183,7 +196,7 @@ async function follow({ client, jobId, world, output, interactive }: Following):
 
 type Copying = Pick<Following, "client" | "jobId" | "output"> & { readonly hasStarted: () => void };
 
-/** Answers whether the job complained of a place that it could not write to. */
+/** Returns whether the job's output reported a read-only file system. */
 async function copyOutput(
   { client, jobId, output, hasStarted }: Copying,
   signal: AbortSignal,
@@ -200,16 +213,16 @@ async function copyOutput(
   return wasRefusedWrite;
 }
 
-/** The last attempt may have written nothing: then nothing of the ones before is its output. */
+/** The last started attempt. Even if it wrote nothing, earlier output is not the job's output. */
 const lastStarted = ({ attempts }: Job): number =>
   attempts.findLast(({ startedAt }) => startedAt > 0)?.number ?? 0;
 
-/** The first interrupt asks the job to stop, as docker run does; the second lets go of it. */
+/** The first interrupt cancels the job, as docker run does; the second stops waiting. */
 function onInterrupt(client: Client, jobId: JobId, world: World): () => void {
   const { interrupted } = world;
   const cancel = () => {
     if (interrupted.reason !== UNREAD) {
-      world.err(`\nnl: cancelling ${jobId}; again: do not wait for its end\n`);
+      world.err(`\nnl: cancelling ${jobId}; press Ctrl-C again to exit without waiting\n`);
     }
     void client.cancelJob(jobId).then((answer) => {
       if (!answer.ok) world.err(`nl: ${answer.error.message}\n`);
@@ -220,7 +233,7 @@ function onInterrupt(client: Client, jobId: JobId, world: World): () => void {
   return () => interrupted.removeEventListener("abort", cancel);
 }
 
-/** What the code alone does not say goes to stderr. */
+/** Prints on stderr what the exit code alone does not convey. */
 export function finish(job: Job, world: World): number {
   const sentence = endSentence(job);
   if (sentence !== "") world.err(`nl: ${sentence}\n`);
@@ -229,6 +242,6 @@ export function finish(job: Job, world: World): number {
   const hint = notFoundHint(job);
   if (hint !== "") world.err(`hint: ${asTyped(hint, world.env)}\n`);
   const ranPlain = job.attempts.at(-1)?.driver === "plain" && job.reason !== "not-started";
-  if (ranPlain) world.err("nl: it ran as a plain process, without isolation\n");
+  if (ranPlain) world.err("nl: the job ran as a plain process, without isolation\n");
   return jobExitCode(job);
 }

@@ -18,14 +18,14 @@ const chunk = (attempt: number, text: string, gap: Partial<OutputChunk> = {}): O
   ...gap,
 });
 
-/** A run whose stdout is a file that can be cut back, or a pipe. */
+/** A run whose stdout is a truncatable file or a pipe. */
 function runInto(kind: "file" | "pipe", mayRepeat = false) {
   const seen = { stdout: "", stderr: "" };
   const target = (stream: "stdout" | "stderr"): OutputTarget => ({
     write: async (bytes) => {
       seen[stream] += Buffer.from(bytes).toString();
     },
-    cutBack: () => {
+    truncate: () => {
       if (kind === "file") seen[stream] = "";
       return kind === "file";
     },
@@ -34,8 +34,8 @@ function runInto(kind: "file" | "pipe", mayRepeat = false) {
   return { seen, output: new RunOutput({ jobId: "aaaaaaaaaaaa", world, mayRepeat }) };
 }
 
-describe("output of a job that is started again", () => {
-  test("replaces what the attempt before had written to a file", async () => {
+describe("output of a restarted job", () => {
+  test("replaces the previous attempt's output in a file", async () => {
     const { seen, output } = runInto("file");
     await output.pass(chunk(1, "half of the du", { skippedBytes: 1 }));
 
@@ -55,7 +55,7 @@ describe("output of a job that is started again", () => {
     expect(seen.stdout).toBe("");
   });
 
-  test("is not put behind the first half in a pipe, unless attempts were asked for", async () => {
+  test("is not appended to partial output in a pipe, unless retries were requested", async () => {
     const asked = runInto("pipe", true);
     await asked.output.pass(chunk(1, "one "));
     await asked.output.pass(chunk(2, "two"));
@@ -70,7 +70,7 @@ describe("output of a job that is started again", () => {
   });
 });
 
-test("bytes that are missing are the run's failure, with their true cause", async () => {
+test("missing output fails the run with its cause", async () => {
   const { output } = runInto("file");
   const gap = { skippedBytes: 29, skippedCause: "disk-full", nodeId: "n1" };
 

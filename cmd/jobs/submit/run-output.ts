@@ -11,18 +11,18 @@ const STDERR_STREAM = 2;
 type Passed = { readonly target: OutputTarget; hasBytes: boolean };
 
 /**
- * The output of the job that this process runs, passed on whole and once. When the job is started
- * again, what came of the attempt before is taken back where that is possible.
+ * Forwards the job's output completely and exactly once. If the job restarts, the output of the
+ * previous attempt is discarded where possible.
  */
 export class RunOutput {
   readonly #jobId: string;
   readonly #world: World;
-  /** Who asks for other attempts knows that their output comes, too. */
+  /** The user asked for retries, and so expects the output of every attempt. */
   readonly #mayRepeat: boolean;
   readonly #stdout: Passed;
   readonly #stderr: Passed;
   #attempt = 1;
-  /** Why something is missing; the first reason is told. */
+  /** Why output is missing; reported by `end`. */
   #gap: string | null = null;
   #skippedBytes = 0;
 
@@ -40,7 +40,7 @@ export class RunOutput {
   }
 
   async pass(chunk: OutputChunk): Promise<void> {
-    // The last word may name an attempt that never came.
+    // The final, empty chunk may name an attempt that never started.
     if (chunk.data.length === 0 && !hasGap(chunk)) return;
     this.beginAttempt(chunk.attempt);
     if (hasGap(chunk)) {
@@ -53,32 +53,32 @@ export class RunOutput {
     await passed.target.write(chunk.data);
   }
 
-  /** The rest could not be read. */
+  /** Records that the rest of the output could not be read. */
   fail({ message }: NlError): void {
-    this.#gap = `the output did not arrive whole: ${cleanLine(message)}`;
+    this.#gap = `the output is incomplete: ${cleanLine(message)}`;
   }
 
-  /** Throws where what an attempt before has written cannot be taken back. */
+  /** Throws if the output of the previous attempt cannot be discarded. */
   beginAttempt(attempt: number): void {
     if (attempt <= this.#attempt) return;
     this.#attempt = attempt;
     const id = cleanLine(this.#jobId);
     if (!this.#mayRepeat) {
       for (const passed of [this.#stdout, this.#stderr]) {
-        if (passed.hasBytes && !passed.target.cutBack()) throw tornOutput(id);
+        if (passed.hasBytes && !passed.target.truncate()) throw tornOutput(id);
         passed.hasBytes = false;
       }
     }
-    // This one writes all of it again.
+    // The new attempt writes all output again.
     this.#gap = null;
     this.#skippedBytes = 0;
-    this.#world.err(`nl: ${id} was started again: this is attempt ${attempt}\n`);
+    this.#world.err(`nl: ${id} was restarted: this is attempt ${attempt}\n`);
   }
 
-  /** Throws unless all of it was passed on. */
+  /** Throws if any output is missing. */
   end(): void {
     if (this.#gap === null) return;
-    const hint = `what is kept: nl logs ${cleanLine(this.#jobId)}`;
+    const hint = `to read the stored output: nl logs ${cleanLine(this.#jobId)}`;
     throw new NlFailure(nlError("output_incomplete", this.#gap, hint));
   }
 }
@@ -87,7 +87,9 @@ const tornOutput = (id: string): NlFailure =>
   new NlFailure(
     nlError(
       "output_incomplete",
-      `${id} was started again after some of its output had gone into a pipe, which takes nothing back`,
-      `it goes on: nl wait ${id}, then nl logs ${id}; with --retries or --on-lost the output of every attempt is passed on`,
+      `${id} was restarted, and output of the previous attempt that was written to a pipe ` +
+        "cannot be discarded",
+      `the job continues: nl wait ${id}, then nl logs ${id}; use --retries or --on-lost to ` +
+        "print the output of every attempt",
     ),
   );

@@ -6,7 +6,7 @@ import { sendInput } from "./send-input.ts";
 
 const jobId = "testtesttest" as JobId;
 
-/** A job that takes at most so many bytes at once, and reads `readsMax` in all. */
+/** A job that accepts at most `stepBytes` per call and `readsMax` in total. */
 function jobThatTakes(stepBytes: number, readsMax = Number.POSITIVE_INFINITY) {
   const got: Buffer[] = [];
   const cancelled: string[] = [];
@@ -50,7 +50,7 @@ test("a job that starts late gets every byte of a large input", async () => {
   const client: Pick<Client, "writeInput" | "cancelJob"> = {
     async writeInput({ offset, data }) {
       calls += 1;
-      // What is sent at a time is answered so, chunk by chunk, until the job runs.
+      // Until the job runs, each chunk's response only echoes its offset.
       if (calls <= 4) return ok({ offset, closed: false });
       const taken = got.reduce((bytes, { length }) => bytes + length, 0);
       if (offset !== taken) return ok({ offset: taken, closed: false });
@@ -73,7 +73,7 @@ test("a job that starts late gets every byte of a large input", async () => {
   expect(Buffer.concat(got).equals(input)).toBe(true);
 });
 
-test("a job that reads no more is not sent the rest", async () => {
+test("the rest is not sent to a job that stops reading", async () => {
   const job = jobThatTakes(2, 2);
   const world = { input: () => lines(100), err: () => undefined };
 
@@ -83,7 +83,7 @@ test("a job that reads no more is not sent the rest", async () => {
   expect(job.isWhole()).toBe(false);
 });
 
-test("an input that cannot be read to its end does not pass for a short one", async () => {
+test("a read error is not mistaken for end of input", async () => {
   const job = jobThatTakes(100);
   const said: string[] = [];
   const failure = Object.assign(new Error("read"), { code: "EIO" });
@@ -93,10 +93,10 @@ test("an input that cannot be read to its end does not pass for a short one", as
 
   expect(job.isWhole()).toBe(false);
   expect(job.cancelled).toEqual([jobId]);
-  expect(said.join("")).toContain("its input broke off: the disk failed");
+  expect(said.join("")).toContain("failed to send its input: input/output error");
 });
 
-test("a job that has not started yet gets its end once it has, also of an empty input", async () => {
+test("a job that starts late still gets end of input, even if the input is empty", async () => {
   const job = jobThatTakes(100);
   const ends: boolean[] = [];
   const client: typeof job.client = {

@@ -5,35 +5,35 @@ import { describeSystemError } from "../../cli/fs-failure.ts";
 import type { World } from "../../cli/world.ts";
 import { type BufferedChunk, BufferedInput } from "./buffered-input.ts";
 
-/** The node ends a job whose input is silent for 30 s: this one lives, and only has nothing to say. */
+/** Keepalive interval: the node stops a job whose input stream is silent for 30 s. */
 const SIGN_OF_LIFE_MILLIS = 5_000;
 
-/** What one call carries. */
+/** The maximum size of one request. */
 const CHUNK_BYTES = 1024 * 1024;
 
 export type InputSending = {
   readonly client: Pick<Client, "writeInput" | "cancelJob">;
   readonly jobId: JobId;
   readonly world: Pick<World, "input" | "err">;
-  /** The job is over, or nobody waits for it any more. */
+  /** Aborted when the job finishes or the command stops waiting. */
   readonly signal: AbortSignal;
 };
 
 /**
- * Passes this process's standard input on to a job, as fast as the job reads it. A chunk is kept until
- * the node that runs the job has it, so nothing is lost with a node on the way.
+ * Forwards standard input to a job as fast as the job reads it. A chunk is kept until the job's
+ * node has it, so nothing is lost if an intermediate node fails.
  */
 export async function sendInput({ client, jobId, world, signal }: InputSending): Promise<void> {
   const input = new BufferedInput(world.input());
   try {
     await sendAll(input, { client, jobId, world, signal });
   } catch (error) {
-    world.err(`nl: ${jobId} is cancelled: its input broke off: ${describeSystemError(error)}\n`);
+    world.err(`nl: cancelling ${jobId}: failed to send its input: ${describeSystemError(error)}\n`);
     await client.cancelJob(jobId);
   }
 }
 
-/** At least one, so that silence is no death. */
+/** Returns at least one chunk; an empty one serves as the keepalive. */
 function cut(data: Uint8Array): readonly Uint8Array[] {
   const chunks = [data.subarray(0, CHUNK_BYTES)];
   for (let from = CHUNK_BYTES; from < data.length; from += CHUNK_BYTES) {
@@ -48,14 +48,14 @@ async function sendAll(input: BufferedInput, sending: InputSending): Promise<voi
     const chunk = { offset, ...(await input.peek(SIGN_OF_LIFE_MILLIS)) };
     const taken = await send(chunk, sending);
     if (taken === null) return;
-    if (taken < offset) throw new Error(`what was sent before byte ${offset} is lost`);
+    if (taken < offset) throw new Error(`the input before byte ${offset} was lost`);
     input.drop(taken - offset);
     if (chunk.end && taken === offset + chunk.data.length) return;
     offset = taken;
   }
 }
 
-/** Where the next chunk begins; null when the job wants none. */
+/** Returns the offset of the next chunk, or null if the job accepts no more input. */
 async function send(
   { offset, data, end }: BufferedChunk & { readonly offset: number },
   { client, jobId, world, signal }: InputSending,
@@ -74,14 +74,15 @@ async function send(
       return null;
     }
     if (answer.value.closed) return null;
-    // Until the job runs each chunk is wanted again from its own beginning: those before it were not taken.
+    // Until the job runs, each response only echoes its chunk's offset; that does not acknowledge
+    // earlier chunks.
     const isTaken = answer.value.offset > offset + i * CHUNK_BYTES;
     if (i === 0 || isTaken) taken = Math.max(taken, answer.value.offset);
   }
   return taken;
 }
 
-/** A job that has yet to start takes nothing, not even an end. */
+/** Retries until the job starts: before that it accepts nothing, not even end of input. */
 async function write(
   client: InputSending["client"],
   chunk: Parameters<Client["writeInput"]>[0],

@@ -19,15 +19,15 @@ const flow = (text: string) => readFlowFile("-", asked(text));
 
 test.each([
   [job, "run: echo\ntimeout: 2:15\n", "standard input, line 2: timeout: must be a duration"],
-  [job, "jobs: {a: {run: echo}}\n", "a file with jobs is for another command"],
+  [job, "jobs: {a: {run: echo}}\n", "a file with the field jobs needs another command"],
   [
     flow,
     "jobs:\n  a:\n    run: echo\n    comand: b\n",
     "standard input, line 4: jobs.a.comand: is",
   ],
-  [flow, "schedules: {a: {run: echo}}\n", "a file with schedules is for another command"],
-  [flow, "run: echo\n", "a file with run is for another command"],
-])("%p refuses %j by its line, or names who takes it", async (read, text, sentence) => {
+  [flow, "schedules: {a: {run: echo}}\n", "a file with the field schedules needs another command"],
+  [flow, "run: echo\n", "a file with the field run needs another command"],
+])("%p rejects %j with its line, or names the right command", async (read, text, sentence) => {
   const rejection: unknown = await read(text).catch((error: unknown) => error);
 
   expect(String(rejection)).toContain(sentence);

@@ -25,7 +25,7 @@ const FILE_BYTES_MAX = 256 * 1024;
 export type SpecFields = {
   readonly fields: Readonly<Record<string, unknown>>;
   readonly written: Written;
-  /** What is wrong, with its line. */
+  /** Converts a spec error to a failure with the line number. */
   readonly faultOf: (fault: SpecError) => NlFailure;
 };
 
@@ -46,7 +46,7 @@ export async function readSpecFile(
     const faultOf = (fault: SpecError) => locateError(document, [], { where: name, fault });
     return { fields: value as Record<string, unknown>, written, faultOf };
   }
-  throw new NlFailure(nlError("invalid_spec", `${name}: a job spec is a map of fields`));
+  throw new NlFailure(nlError("invalid_spec", `${name}: a job spec must be a mapping of fields`));
 }
 
 function batchFields(
@@ -59,12 +59,12 @@ function batchFields(
   const script = readBatchScript(text, nameOfProgram(file));
   if (!script.ok) throw faultOf(script.error);
   for (const sentence of script.value.left) world.err(`${cleanLine(`${where}: ${sentence}`)}\n`);
-  // It was written for the programs of a machine.
+  // A batch script expects the programs of the host.
   const driver = invocation.isGiven("image") ? "docker" : "process";
   return { fields: { ...script.value.fields, driver }, written: () => null, faultOf };
 }
 
-/** By a field that only they have: files of other kinds, and what takes them. */
+/** The command for each kind of file, by a field that is unique to the kind. */
 const TAKEN_BY: Readonly<Record<string, string>> = {
   schedules: "nl apply -f",
   templates: "nl apply -f",
@@ -77,13 +77,13 @@ export function rejectOtherKind(value: unknown, file: string, fields: readonly s
   if (typeof value !== "object" || value === null) return;
   const field = fields.find((name) => Object.hasOwn(value, name));
   if (field === undefined) return;
-  const sentence = `${nameOf(file)}: a file with ${field} is for another command`;
+  const sentence = `${nameOf(file)}: a file with the field ${field} needs another command`;
   throw new NlFailure(nlError("invalid_spec", sentence, `${TAKEN_BY[field]} ${file}`));
 }
 
 export const nameOf = (file: string): string => (file === "-" ? "standard input" : file);
 
-/** YAML or JSON, whatever it is about. `empty`: what one without a word is read as; else it is refused. */
+/** Reads any YAML or JSON document. A blank file is parsed as `empty`, or rejected without it. */
 export async function readDocumentFile(
   file: string,
   world: World,
@@ -101,7 +101,7 @@ async function readDocument(text: string, name: string): Promise<SpecDocument> {
   throw new NlFailure(nlError("invalid_spec", sentence, parsed.error.suggestion));
 }
 
-/** The spec that a document describes, checked by the one schema; a fault names its field. */
+/** Validates a document against the job spec schema; an error names its field. */
 export async function parseSpec(
   fields: unknown,
   written: Written,
@@ -113,11 +113,11 @@ export async function parseSpec(
   throw faultOf(spec.error);
 }
 
-/** What a file says, or standard input with `-`. */
+/** The text of a file, or of standard input with `-`. */
 export const readText = (file: string, world: World): Promise<string> =>
   file === "-" ? world.readInput(FILE_BYTES_MAX) : readBounded(file);
 
-/** Counted, not asked for: a device or a pipe has no size. */
+/** Counts bytes while reading, because a device or pipe has no size. */
 async function readBounded(file: string): Promise<string> {
   try {
     const handle = await open(file, "r");
@@ -143,6 +143,10 @@ async function readBounded(file: string): Promise<string> {
     );
   }
   throw new NlFailure(
-    nlError("too_large", `${file} is larger than ${FILE_BYTES_MAX} bytes`, "one spec a file"),
+    nlError(
+      "too_large",
+      `${file} is larger than ${FILE_BYTES_MAX} bytes`,
+      "a file must contain a single job spec",
+    ),
   );
 }

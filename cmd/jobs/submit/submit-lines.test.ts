@@ -8,11 +8,11 @@ import type { World } from "../../cli/world.ts";
 import { typesOfLines } from "../../templates/typed-jobs.ts";
 import { submitLines } from "./submit-lines.ts";
 
-test("is no success when its ids are not read to the end", async () => {
+test("fails if its output pipe closes before all ids are printed", async () => {
   const interruption = new AbortController();
   const world = {
     err: () => {},
-    // What a closed pipe does to a command that listens to interrupts.
+    // A closed pipe acts as an interrupt for a command that handles interrupts.
     out: () => interruption.abort(),
     interrupted: interruption.signal,
   } as unknown as World;
@@ -32,7 +32,7 @@ test("is no success when its ids are not read to the end", async () => {
   expect(code).toBe(EXIT_INTERRUPTED);
 });
 
-test("exits as the cluster's refusal says when not one line came to be a job", async () => {
+test("exits with the cluster's error code if no job was submitted", async () => {
   const world = { err: () => {}, interrupted: new AbortController().signal } as unknown as World;
   const source = {
     fraction: () => null,
@@ -49,7 +49,7 @@ test("exits as the cluster's refusal says when not one line came to be a job", a
   expect(code).toBe(7);
 });
 
-test("lines may be of a type, of which the cluster is asked once", async () => {
+test("lines may use a template, which is fetched once", async () => {
   const [told, sent, asked]: [string[], (readonly string[])[], string[]] = [[], [], []];
   const world = {
     err: (text: string) => void told.push(text),

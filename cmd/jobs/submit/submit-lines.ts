@@ -13,14 +13,14 @@ import { RejectedLines } from "./rejected-lines.ts";
 import type { SpecChange } from "./spec-values.ts";
 
 const BATCH = 512;
-/** More would overtake each other: jobs queue in the order of their lines. */
+/** Concurrent batches could be reordered, and jobs must queue in line order. */
 const BATCHES_IN_FLIGHT = 1;
 
 type Line = { readonly number: number; readonly submission: Submission };
 
 type Options = {
   readonly source: Source;
-  /** They win over a line's own fields. */
+  /** Flags override a line's own fields. */
   readonly flags: SpecChange;
   readonly complete?: Completion;
   readonly world: World;
@@ -28,8 +28,8 @@ type Options = {
 };
 
 /**
- * One JSON spec a line: many jobs in few calls. Prints the ids in the order of the lines, and at the end
- * a sentence for each reason why lines were refused. When the cluster is lost, it stops there and says so.
+ * Submits one JSON spec per line in batches. Prints the ids in line order, then each reason for
+ * rejected lines. If the cluster becomes unreachable, it stops and reports the line.
  */
 export const submitLines = (client: Submitter, options: Options): Promise<number> =>
   interruptible(submitAll(client, options), options.world);
@@ -57,9 +57,9 @@ class Submitting {
   readonly #progress: ProgressLine;
   readonly #startedAt = performance.now();
   readonly #rejections: RejectedLines;
-  readonly #flying = new Set<Promise<unknown>>();
-  /** Outcomes are told one batch after the other, whichever answer comes first. */
-  #told: Promise<void> = Promise.resolve();
+  readonly #inFlight = new Set<Promise<unknown>>();
+  /** Results are printed in batch order, whichever response arrives first. */
+  #reported: Promise<void> = Promise.resolve();
   #submitted = 0;
   #refused = 0;
   #lost: { readonly error: NlError; readonly fromLine: number } | null = null;
@@ -75,7 +75,7 @@ class Submitting {
     return this.#lost !== null;
   }
 
-  /** Null: the line has no spec, or was refused. */
+  /** Returns null if the line has no spec or was rejected. */
   async read(number: number, text: string): Promise<Line | null> {
     if (isBetweenSpecs(text)) return null;
     const { flags, complete } = this.#options;
@@ -90,20 +90,20 @@ class Submitting {
     return null;
   }
 
-  /** Returns when there is room for another batch. */
+  /** Resolves when another batch may be sent. */
   async send(lines: readonly Line[]): Promise<void> {
     const answer = this.#client.submitJobs(lines.map(({ submission }) => submission));
-    const settled = answer.finally(() => this.#flying.delete(settled));
-    this.#flying.add(settled);
-    this.#told = this.#told.then(async () => this.#tell(lines, await answer));
-    if (this.#flying.size >= BATCHES_IN_FLIGHT) await Promise.race(this.#flying);
+    const settled = answer.finally(() => this.#inFlight.delete(settled));
+    this.#inFlight.add(settled);
+    this.#reported = this.#reported.then(async () => this.#report(lines, await answer));
+    if (this.#inFlight.size >= BATCHES_IN_FLIGHT) await Promise.race(this.#inFlight);
   }
 
   async finish(): Promise<number> {
-    await this.#told;
+    await this.#reported;
     this.#progress.clear();
     const { world, format } = this.#options;
-    this.#rejections.tell();
+    this.#rejections.print();
     world.err(`${this.#counts()}\n`);
     if (this.#lost !== null) {
       const { error, fromLine } = this.#lost;
@@ -121,11 +121,11 @@ class Submitting {
       return this.#refused === 0 && this.#lost === null ? 0 : EXIT_PARTLY_FAILED;
     }
     if (this.#refused > 0) return EXIT_FAILED;
-    // Only the cluster was at fault: its code says whether the same lines are worth another try.
+    // Only the cluster failed: its exit code tells whether to retry the same lines.
     return this.#lost === null ? 0 : ERROR_CODES[this.#lost.error.code].exit;
   }
 
-  #tell(lines: readonly Line[], answer: Awaited<ReturnType<Client["submitJobs"]>>): void {
+  #report(lines: readonly Line[], answer: Awaited<ReturnType<Client["submitJobs"]>>): void {
     if (!answer.ok) {
       this.#lose(lines[0]?.number ?? 0, answer.error);
       return;
@@ -138,7 +138,7 @@ class Submitting {
     this.#progress.show(this.#options.source.fraction(), `${this.#counts()} ${this.#rate()}`);
   }
 
-  /** Lines before it may wait in a batch, which is lost as well. */
+  /** Keeps the earliest line: earlier lines may be in a pending batch that also fails. */
   #lose(fromLine: number, error: NlError): void {
     if (this.#lost === null || fromLine < this.#lost.fromLine) this.#lost = { error, fromLine };
   }

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { clusterFile, readClusterFile } from "../../../cmd/dev-cluster/cluster-file.ts";
 import { agentPid, logTail, startAgent } from "../../../cmd/dev-cluster/processes/node-process.ts";
-import { findFreeRow } from "../../../cmd/dev-cluster/processes/ports.ts";
+import { findFreePorts } from "../../../cmd/dev-cluster/processes/ports.ts";
 import { connect, type GrpcClient } from "../../../engine/client/grpc-client.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { bunClock, bunRandom } from "../../../engine/node/bun-platform.ts";
@@ -234,7 +234,7 @@ async function freePorts(): Promise<number> {
   const step = LANES_MAX * PORT_STEP;
   const own = (Number(process.env["BUN_TEST_WORKER_ID"] ?? 0) % LANES_MAX) * PORT_STEP;
   const from = PORTS_FROM + own + Math.floor((Math.random() * PORTS_SPAN) / step) * step;
-  const first = await findFreeRow(from, PORTS_NEEDED, step);
+  const first = await findFreePorts(from, PORTS_NEEDED, step);
   if (first === null) throw new Error("no free ports for a cluster");
   return first;
 }
