@@ -11,8 +11,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
 /**
- * Builds an image, `nl-base` when no other name is given, which stands in for Debian under that of nl
- * where nothing can be pulled: this machine's busybox and what jobs in sandboxes need, FROM scratch.
+ * Builds a replacement for the Debian base of nl's image, for machines that cannot pull. It is
+ * `FROM scratch` with this machine's busybox and the sandbox tools. The default name is `nl-base`.
  */
 const [IMAGE = "nl-base"] = process.argv.slice(2);
 const PROGRAMS = ["sh", "env", "setpriv", "unshare", "mount", "bwrap", "cat", "mkfifo"];
@@ -44,7 +44,7 @@ try {
   rmSync(context, { recursive: true, force: true });
 }
 
-/** The loader among them. */
+/** The shared libraries of a program, including the dynamic loader. */
 function librariesOf(program: string): readonly string[] {
   return [...run(["ldd", program]).matchAll(/(?:=> )?(\/\S+) \(0x/g)].map(([, path = ""]) => path);
 }
@@ -55,7 +55,7 @@ function copyInto(root: string, path: string): void {
 }
 
 function run(argv: readonly string[]): string {
-  // The old builder needs no plugin of the CLI.
+  // The legacy builder needs no CLI plugin.
   const env = { ...process.env, DOCKER_BUILDKIT: "0" };
   const { stdout, stderr, exitCode } = Bun.spawnSync([...argv], { env });
   if (exitCode !== 0) throw new Error(`${argv.join(" ")} failed: ${stderr}`);

@@ -31,7 +31,7 @@ const BENCHES = new Map([
   ["top", benchTop],
 ]);
 
-// Replicas that run in this process find the runtime that a node gives them.
+// Give in-process replicas the same runtime settings as a real node.
 if (!isNodeEnvironment(process.env)) reexec(nodeEnvironment(process.env));
 
 const [what = "", ...words] = process.argv.slice(2);

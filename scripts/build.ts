@@ -6,14 +6,14 @@ import { nativeWidth } from "../tui/native-width.ts";
 import { parseWords, reject } from "./command-line.ts";
 
 /**
- * Makes dist/nl, or the file that is named: one binary that needs nothing beside it. With `--all`
- * dist/release: a binary for each platform, the script that installs one of them, and their checksums.
- * Never `strip` a binary: what it runs is attached to its end.
+ * Builds a self-contained binary at dist/nl, or at the given path. `--all` builds dist/release: a
+ * binary for each platform, the install script and the checksums. Never `strip` a binary: its code
+ * is appended to the executable.
  */
 
 const root = join(import.meta.dir, "..");
 
-/** As `scripts/install.sh` names them; macOS has the commands of a client. */
+/** Named as in `scripts/install.sh`. The macOS binaries are clients only. */
 const PLATFORMS = [
   "linux-x64",
   "linux-x64-musl",
@@ -23,7 +23,7 @@ const PLATFORMS = [
   "darwin-arm64",
 ] as const;
 
-/** Ink asks for its developer tools, which are not part of a release. */
+/** Stubs Ink's import of the React developer tools, which are not part of a release. */
 const withoutDevtools: BunPlugin = {
   name: "without-devtools",
   setup(build) {
@@ -39,10 +39,10 @@ const withoutDevtools: BunPlugin = {
 };
 
 /**
- * grpc-js does at every start what nl needs rarely or never, and each command waits for it:
- * - It adds milliseconds in local time. Who asks for local time first makes the runtime load its time
- *   zones, which takes longer than nl itself needs to start; milliseconds are the same everywhere.
- * - It loads what speaks to proxies and reads compressed messages before there is any.
+ * Removes startup work of grpc-js that nl rarely or never needs, and that delays every command:
+ * - It adds milliseconds in local time. The first use of local time loads the time zone data, which
+ *   takes longer than nl's own startup; UTC gives the same result.
+ * - It loads the proxy and compression modules before they are needed.
  */
 const lightGrpc: BunPlugin = {
   name: "light-grpc",
@@ -58,12 +58,12 @@ const lightGrpc: BunPlugin = {
   },
 };
 
-/** Before the binary: a build that waits for another one may wait forever, as they share threads. */
+/** Bundled before the binary: nested builds share threads and can deadlock. */
 const made = [...(await bundlePage())].map(([path, { type, body }]) => {
   return [path, type, Buffer.from(body).toString("base64")];
 });
 
-/** The binary has the page as a browser takes it: there is nothing to make it from any more. */
+/** Embeds the bundled dashboard, because the binary has no sources to build it from. */
 const pageIsMade: BunPlugin = {
   name: "page-is-made",
   setup(build) {
@@ -82,7 +82,7 @@ const { values, positionals } = parseWords({
   allowPositionals: true,
 });
 if (values.all !== true) await build(positionals[0] ?? join(root, "dist", "nl"), {});
-else if (positionals.length > 0) reject("--all takes no file: it makes dist/release");
+else if (positionals.length > 0) reject("--all takes no file argument: it writes to dist/release");
 else await buildAll(join(root, "dist", "release"));
 
 async function buildAll(directory: string): Promise<void> {
@@ -100,7 +100,7 @@ async function buildAll(directory: string): Promise<void> {
   await Bun.write(join(directory, "SHA256SUMS"), (await Promise.all(sums)).join(""));
 }
 
-/** The Bun that a binary for this platform begins with: fetched once, and verified. */
+/** The Bun runtime for this platform's binary, downloaded once and verified. */
 function runtimeFor(platform: (typeof PLATFORMS)[number]): string {
   const name = platform.replace("arm64", "aarch64");
   const file = join(root, ".bun", Bun.version, `bun-${name}`);
@@ -119,7 +119,7 @@ async function sha256(file: string): Promise<string> {
 
 type Runtime = Pick<CompileBuildOptions, "target" | "executablePath">;
 
-/** An empty runtime: for this machine, with the Bun that runs this. */
+/** An empty `runtime` builds for this machine, with the running Bun. */
 async function build(outfile: string, runtime: Runtime): Promise<void> {
   mkdirSync(join(outfile, ".."), { recursive: true });
   const result = await Bun.build({

@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** Format, lint, types, dead code, generated code: everything that needs no run. */
+/** The static checks: format, lint, types, dead code and generated code. */
 
 const root = join(import.meta.dir, "..");
 const bin = (name: string) => join(root, "node_modules/.bin", name);
@@ -15,7 +15,7 @@ const checks: readonly Check[] = [
   { name: "format and lint", run: () => output([bun, "--bun", bin("biome"), "check", "."]) },
   { name: "types", run: () => output([bun, "--bun", bin("tsc"), "--noEmit"]) },
   {
-    name: "types of the page",
+    name: "types of the dashboard",
     run: () => output([bun, "--bun", bin("tsc"), "-p", "engine/ui/web"]),
   },
   { name: "generated code is current", run: generatedIsCurrent },
@@ -28,7 +28,7 @@ const checks: readonly Check[] = [
 
 let failed = 0;
 const waiting = [...checks];
-// Two at a time: some use one core only, and all of them at once would need much memory.
+// Two at a time: some checks use only one core, and all at once would need too much memory.
 await Promise.all([checkOn(), checkOn()]);
 process.exit(failed === 0 ? 0 : 1);
 
@@ -61,7 +61,7 @@ async function generatedIsCurrent(): Promise<string> {
     const generated = Bun.spawnSync([bin("buf"), "generate"], { cwd: join(fresh, "proto") });
     if (generated.exitCode !== 0) return generated.stderr.toString();
     const same = await output(["diff", "-r", join(root, "proto/gen"), join(fresh, "proto/gen")]);
-    return same === "" ? "" : `${same}\nproto/gen is not what proto/nl says: bun run generate`;
+    return same === "" ? "" : `${same}\nproto/gen is out of date: bun run generate`;
   } finally {
     rmSync(fresh, { recursive: true, force: true });
   }

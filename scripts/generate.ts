@@ -1,6 +1,6 @@
 import { join } from "node:path";
 
-/** Regenerates what is generated and checked in: proto/gen from proto/nl. */
+/** Regenerates the checked-in code in proto/gen from proto/nl. */
 
 const root = join(import.meta.dir, "..");
 

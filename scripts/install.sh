@@ -1,7 +1,8 @@
 #!/bin/sh
-# Installs nl: takes the binary for this machine from a folder or a URL, checks it, and puts it into
-# /usr/local/bin (root) or ~/.local/bin.
-#   sh install.sh [FROM] [TO]      FROM: where SHA256SUMS and the binaries are (default: beside this script)
+# Installs nl: gets the binary for this machine from a directory or URL, verifies it, and puts it
+# in /usr/local/bin (root) or ~/.local/bin.
+#   sh install.sh [FROM] [TO]
+# FROM has SHA256SUMS and the binaries (default: the directory of this script).
 set -eu
 
 fail() {
@@ -13,14 +14,14 @@ fail() {
 platform() {
   libc=
   for loader in /lib/ld-musl-*; do [ ! -e "$loader" ] || libc=-musl; done
-  # A machine may have both, and then its own programs are made for the GNU one.
+  # If both loaders exist, the machine's own programs use glibc.
   for loader in /lib64/ld-linux-*.so.* /lib/ld-linux-*.so.*; do [ ! -e "$loader" ] || libc=; done
   case "$(uname -s)-$(uname -m)" in
     Linux-x86_64) echo "linux-x64$libc" ;;
     Linux-aarch64) echo "linux-arm64$libc" ;;
     Darwin-x86_64) echo darwin-x64 ;;
     Darwin-arm64) echo darwin-arm64 ;;
-    *) fail "there is no nl for $(uname -s) $(uname -m)" "Linux and macOS on x64 or arm64 have one" ;;
+    *) fail "unsupported platform: $(uname -s) $(uname -m)" "use Linux or macOS on x64 or arm64" ;;
   esac
 }
 
@@ -40,7 +41,8 @@ get() {
       fi
       ;;
     *) cp -- "$from/$1" "$2" ;;
-  esac || fail "cannot get $1 from $from" "name the folder or the URL that holds SHA256SUMS: sh install.sh FROM"
+  esac || fail "cannot get $1 from $from" \
+    "specify the directory or URL that contains SHA256SUMS: sh install.sh FROM"
 }
 
 if [ "$(id -u)" = 0 ]; then default=/usr/local/bin; else default=${HOME:?}/.local/bin; fi
@@ -48,26 +50,28 @@ from=${1:-$(dirname -- "$0")}
 to=${2:-$default}
 name=nl-$(platform)
 
-mkdir -p -- "$to" || fail "cannot make $to" "name a folder that you may write: sh install.sh FROM TO"
-work=$(mktemp -d "$to/.nl-install.XXXXXX") || fail "cannot write to $to" "name another folder: sh install.sh FROM TO"
+mkdir -p -- "$to" || fail "cannot create $to" "use a writable directory: sh install.sh FROM TO"
+work=$(mktemp -d "$to/.nl-install.XXXXXX") ||
+  fail "cannot write to $to" "use a writable directory: sh install.sh FROM TO"
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 get SHA256SUMS "$work/sums"
 get "$name" "$work/nl"
 wanted=$(awk -v name="$name" '$2 == name { print $1 }' "$work/sums")
-[ -n "$wanted" ] || fail "SHA256SUMS in $from does not name $name"
+[ -n "$wanted" ] || fail "SHA256SUMS in $from has no entry for $name"
 actual=$(sha256 "$work/nl")
-[ "$actual" = "$wanted" ] || fail "$name in $from is damaged (sha256 $actual)" "get it again; nothing was installed"
+[ "$actual" = "$wanted" ] ||
+  fail "$name in $from is damaged (sha256 $actual)" "download it again; nothing was installed"
 chmod 755 "$work/nl"
 version=$("$work/nl" version) || {
   case $name in
-    *-musl) fail "$name does not start here" "apk add libstdc++, then run this again" ;;
-    *) fail "$name does not start here; nothing was installed" ;;
+    *-musl) fail "$name does not run on this machine" "apk add libstdc++, then run this again" ;;
+    *) fail "$name does not run on this machine; nothing was installed" ;;
   esac
 }
-# By its name at once: an nl that runs keeps the file that it was started from.
+# Rename atomically: a running nl keeps the file that it was started from.
 mv -f -- "$work/nl" "$to/nl"
-printf '%s is in %s\n' "$version" "$to"
+printf '%s installed in %s\n' "$version" "$to"
 case ":$PATH:" in
   *":$to:"*) printf 'next: nl up -- echo hello\n' ;;
   *) printf 'next: %s/nl up -- echo hello      (%s is not on your PATH)\n' "$to" "$to" ;;

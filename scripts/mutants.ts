@@ -7,10 +7,9 @@ import { MUTANTS } from "../tests/mutants/mutants.ts";
 import { countOf, parseWords } from "./command-line.ts";
 
 /**
- * Applies each deliberate bug to a copy of the source and runs seeds of the simulator until one of
- * them fails, from several starts that have no seed in common. A mutant that survives any of them
- * fails this script, and so does a seed that fails without a mutant.
- * `bun scripts/mutants.ts [--starts N] [--seeds N] [ID…]`
+ * Applies each deliberate bug to a copy of the source and runs simulator seeds until one fails,
+ * from several disjoint seed ranges. The script fails if a mutant survives any range, or if a seed
+ * fails without a mutant. Usage: `bun scripts/mutants.ts [--starts N] [--seeds N] [ID…]`
  */
 
 const root = join(import.meta.dir, "..");
@@ -91,7 +90,7 @@ async function hunt(directory: string, range: readonly string[]): Promise<readon
     timeout: TIMEOUT_MILLIS,
   });
   const [stdout, stderr] = await Promise.all([child.stdout.text(), child.stderr.text()]);
-  // A mutant that cannot even run has shown nothing.
+  // A mutant that fails to run does not count as killed.
   if ((await child.exited) !== 0) throw new Error(`${range.join(" ")} does not run: ${stderr}`);
   return stdout
     .trim()
@@ -99,7 +98,7 @@ async function hunt(directory: string, range: readonly string[]): Promise<readon
     .map((line) => JSON.parse(line) as Catch);
 }
 
-/** A kill counts only where the source as it is passes the same seed. */
+/** A kill counts only if the unmodified source passes the same seed. */
 async function failingWithout(all: readonly Outcome[]): Promise<readonly Catch[]> {
   const found: Catch[] = [];
   for (const layer of ["core", "node"]) {
@@ -114,7 +113,7 @@ async function failingWithout(all: readonly Outcome[]): Promise<readonly Catch[]
   return found;
 }
 
-/** One row of the table, as soon as it is known. */
+/** Prints one row of the table as soon as it is known. */
 function print({ mutant, catches }: Outcome): void {
   const tried = catches.map((each) => (each.seed === null ? "–" : String(each.tried)));
   const isKilled = catches.every(({ seed }) => seed !== null);

@@ -6,8 +6,8 @@ import { type Kept, readRecording } from "../engine/storage/recording/recording-
 import { countOf, parseWords } from "./command-line.ts";
 
 /**
- * `bun run replay FILE [--trace] [--events] [--until N]`: does again what a recorded node did, and
- * says where this code does something else.
+ * `bun run replay FILE [--trace] [--events] [--until N]` replays a node's recording and reports
+ * where the current code behaves differently.
  */
 
 const AROUND = 8;
@@ -32,7 +32,7 @@ function main(path: string | undefined, until: number | null): number {
     return 2;
   }
   if (!existsSync(path)) {
-    console.error(`${path}: there is no such file`);
+    console.error(`${path}: no such file`);
     return 1;
   }
   const recording = readRecording(readFileSync(path));
@@ -42,7 +42,7 @@ function main(path: string | undefined, until: number | null): number {
   }
   const { version, events, tornBytes } = recording.value;
   console.log(`${path}: ${events.length} events, recorded by nl ${version}`);
-  if (tornBytes > 0) console.log(`its last event is not whole: ${tornBytes} bytes are left out`);
+  if (tornBytes > 0) console.log(`the last event is incomplete: ignoring ${tornBytes} bytes`);
   const outcome = replay(events, {
     ...(until === null ? {} : { until }),
     ...(values.events ? { onEvent: (at, event) => console.log(`${at} ${describe(event)}`) } : {}),
@@ -87,7 +87,7 @@ function describe(event: Kept): string {
   }
 }
 
-/** Effects that are there. */
+/** Drops empty effects. */
 const withoutNothing = ({ effects }: Extract<Kept, { kind: "take" }>): object =>
   Object.fromEntries(
     Object.entries(effects ?? {}).filter(([, value]) => {

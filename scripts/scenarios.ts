@@ -5,12 +5,12 @@ import type { Block } from "../tests/scenarios/scenario.ts";
 import { reject } from "./command-line.ts";
 
 /**
- * `bun scripts/scenarios.ts FILE`: runs etcd's scenarios, as JSON by name, against the raft core.
- * Then it changes every value that they expect, one at a time: each change must be noticed.
+ * `bun scripts/scenarios.ts FILE` runs etcd's scenarios, given as JSON by name, against the Raft
+ * core. It then mutates each expected value in turn; every mutation must be detected.
  */
 const path = process.argv[2];
-if (path === undefined) reject("name a file: bun run scenarios FILE");
-if (!existsSync(path)) reject(`${path}: there is no such file`);
+if (path === undefined) reject("usage: bun run scenarios FILE");
+if (!existsSync(path)) reject(`${path}: no such file`);
 
 type Scenarios = Readonly<Record<string, { readonly blocks: readonly Block[] }>>;
 const scenarios: Scenarios = await Bun.file(path).json();
@@ -25,7 +25,7 @@ for (const [name, { blocks }] of Object.entries(scenarios)) {
   expectations += expectationCount(blocks);
 }
 console.log(`${Object.keys(scenarios).length - failed} passed, ${failed} failed`);
-if (failed === 0) console.log(`each of ${expectations} expected values, changed, was noticed`);
+if (failed === 0) console.log(`mutations of all ${expectations} expected values were detected`);
 process.exit(failed === 0 ? 0 : 1);
 
 function problemsOf(blocks: readonly Block[]): readonly string[] {

@@ -8,9 +8,9 @@ import { countOf, parseWords, reject } from "./command-line.ts";
 
 /**
  * `bun run sim SEED` replays one seed with its trace; `--without fault,…`, `--skip n,…` and
- * `--until ms` leave parts of it out. `bun run sim --seeds N [--from K]` runs many; with `--shrink`
- * it says the smallest command that still shows a failure. With
- * `--layer all` seven of ten seeds are of the core, which is quicker, and three of the node.
+ * `--until ms` omit parts of it. `bun run sim --seeds N [--from K]` runs many; `--shrink` prints
+ * the smallest command that still fails. With `--layer all`, 70 % of the seeds run the faster core
+ * layer and 30 % the node layer.
  */
 
 const TRACE_LINES = 200;
@@ -36,13 +36,13 @@ const { values, positionals } = parseWords({
 
 const seed = Number(positionals[0]);
 const isLayer = values.layer === "all" || LAYER_NAMES.includes(values.layer);
-if (!isLayer) reject(`no layer ${values.layer}; there are ${LAYER_NAMES.join(", ")}, all`);
+if (!isLayer) reject(`unknown layer ${values.layer}; use one of: ${LAYER_NAMES.join(", ")}, all`);
 if (values.seeds !== undefined) {
   const isPart = values.without !== "" || values.skip !== "" || values.until !== undefined;
-  if (isPart) reject("--without, --skip and --until leave out parts of one seed, not of many");
+  if (isPart) reject("--without, --skip and --until apply to a single seed, not to --seeds");
   await runMany(countOf("from", values.from, 0), countOf("seeds", values.seeds));
 } else if (Number.isInteger(seed)) replay(values.layer, seed, countOf("lines", values.lines));
-else reject(`name a seed, or say --seeds N\n${USAGE}`);
+else reject(`specify a seed or --seeds N\n${USAGE}`);
 
 function limitsAsked(): Limits {
   return {
@@ -53,7 +53,7 @@ function limitsAsked(): Limits {
 }
 
 function faultOf(name: string): Fault {
-  return isFault(name) ? name : reject(`--without: there is no fault ${name}`);
+  return isFault(name) ? name : reject(`--without: unknown fault ${name}`);
 }
 
 function listOf(text: string): readonly string[] {
@@ -119,7 +119,7 @@ function summarise(layer: string, { reports, failures }: Batch, seconds: number)
   if (failures.length > 0 || missing.length > 0) process.exitCode = 1;
 }
 
-/** What a person who looks into it needs: the commit, the seed, and the least that still fails. */
+/** Prints what is needed to debug a failure: the commit, the seed and the smallest failing run. */
 function reduce(layer: string, failed: number): void {
   const failure = failureOf(layer, failed);
   if (failure === null) return;

@@ -19,23 +19,23 @@ import type { Figure } from "./raft.ts";
 const ENTRIES = Number(process.env["NL_BENCH_CATCH_UP"] ?? 100_000);
 const FILLERS = 256;
 const FILL_MILLIS = 2_000;
-/** Clients whose write latency is compared, with the follower away and while it catches up. */
+/** Clients whose write latency is compared while the follower is down and while it catches up. */
 const WRITERS = 4;
 const CATCH_UP_MILLIS_MAX = 120_000;
 const CALL_MILLIS = 5_000;
 const POLL_MILLIS = 20;
-/** So near, it follows. */
+/** A follower within this many entries has caught up. */
 const LAG_MAX = 200;
 const MEGABYTE = 1024 * 1024;
-/** For the compilers to be done with the writers' code. */
+/** Time for the JIT to compile the writers' code. */
 const COMPILE_MILLIS = 5_000;
 const MEASURE_MILLIS = 5_000;
 
-/** A follower that was away for 100 k entries: how fast it is back, and who pays for it. */
+/** How fast a follower catches up on 100 k entries, and how that affects write latency. */
 export async function catchUpFigures(lab: Lab, options: BenchOptions): Promise<readonly Figure[]> {
   const cluster = await startNl(lab, "catch-up", options);
   const at = cluster.processes.findIndex((process) => process !== cluster.leader);
-  const others = cluster.processes.filter((_, place) => place !== at);
+  const others = cluster.processes.filter((_, index) => index !== at);
   let follower = cluster.processes[at] as Started;
   await lab.stop([follower]);
   moveToOwnDisk(lab, nodeDirectory(join(lab.directory, "catch-up"), `n${at + 1}`));
@@ -45,7 +45,7 @@ export async function catchUpFigures(lab: Lab, options: BenchOptions): Promise<r
   };
   const pids = [process.pid, ...others.map(({ pid }) => pid)];
   const absences: Measured[] = [];
-  // The first one only warms up: a leader that never served a follower compiles its code for it.
+  // Round 0 is a warm-up: the leader's catch-up code has not been compiled yet.
   for (let round = 0; round <= options.rounds; round++) {
     await fill(lab, cluster);
     const measured = await onOtherCores(pids, () => comeBack(lab, cluster, { at, start }));
@@ -123,23 +123,25 @@ async function watch(
     readonly cluster: RunningCluster;
     readonly back: Started;
     readonly at: number;
-    /** The leader has heard of it: what its process needs to start is another figure. */
+    /**
+     * Called when the leader first hears from the follower, so that process startup is excluded.
+     */
     readonly onFirst: () => void;
   },
 ): Promise<CaughtUp> {
   const client = openClient(follower.cluster.target);
   const nodeId = `n${follower.at + 1}`;
   const limit = { processes: [follower.back], millis: CATCH_UP_MILLIS_MAX };
-  const look = () => peerOf(client, nodeId);
+  const poll = () => peerOf(client, nodeId);
   const first = await until(lab, limit, async () => {
-    const peer = await look();
+    const peer = await poll();
     return peer?.active && peer.matchIndex > 0 ? peer : null;
   });
   follower.onFirst();
   const from = performance.now();
   const ways = new Set([first.progress]);
   for (;;) {
-    const peer = await look();
+    const peer = await poll();
     if (peer !== null) ways.add(peer.progress);
     if (peer?.progress === "replicate" && peer.lag <= LAG_MAX) {
       client.close();
@@ -147,7 +149,8 @@ async function watch(
       const entries = peer.matchIndex - first.matchIndex;
       return { entries, millis: performance.now() - from, way };
     }
-    if (performance.now() - from > CATCH_UP_MILLIS_MAX) throw new Error("it never caught up");
+    if (performance.now() - from > CATCH_UP_MILLIS_MAX)
+      throw new Error("the follower did not catch up");
     await Bun.sleep(POLL_MILLIS);
   }
 }
@@ -161,7 +164,7 @@ async function peerOf(client: Client, nodeId: string): Promise<PeerStatus | null
 
 async function lastIndexOf({ target }: RunningCluster): Promise<number> {
   const status = await statusOf(target);
-  if (status === null) throw new Error("the leader does not answer");
+  if (status === null) throw new Error("the leader is not responding");
   return status.lastIndex;
 }
 
@@ -174,7 +177,7 @@ function figuresOf(absences: readonly Measured[]): readonly Figure[] {
   const ways = [...new Set(absences.map(({ caughtUp }) => caughtUp.way))].join(" or ");
   return [
     {
-      name: "catching up of a follower",
+      name: "follower catch-up",
       value: `${median(absences.map(perSecond)).toFixed(1)} MB/s`,
       note: `median of ${absences.length} absences for some ${ENTRIES.toLocaleString("en")} entries, ${ways}`,
     },

@@ -6,13 +6,13 @@ import { Writers } from "./lab/writers.ts";
 import type { BenchOptions } from "./options.ts";
 
 const CLIENTS = 16;
-/** A freeze costs seconds, so there are fewer of them. */
+/** A freeze takes seconds, so it is repeated less often. */
 const KILLS_A_FREEZE = 5;
 const KILLS_A_TRANSFER = 2;
-/** Connections and streams are there again. */
+/** Time for connections and streams to be re-established. */
 const SETTLE_MILLIS = 500;
 const WARM_UP_MILLIS = 1_000;
-/** After so long a client talks to the leader itself. */
+/** After this long a client is connected directly to the leader. */
 const CONNECTED_MILLIS = 1_200;
 const DOWN_ROUNDS = 5;
 
@@ -28,7 +28,7 @@ type Figure = {
   readonly holds: boolean;
 };
 
-/** How long nobody is answered when a leader dies, freezes, or hands over; a follower is nothing. */
+/** Measures write outages when the leader dies, freezes or transfers, and when a follower dies. */
 export async function benchFailover(lab: Lab, options: BenchOptions): Promise<void> {
   const { kills, binary, only } = options;
   const cluster = await FailoverCluster.start(lab, "failover", { binary, profileDirectory: null });
@@ -89,7 +89,7 @@ async function settled(cluster: FailoverCluster): Promise<number> {
   return cluster.settledLeader();
 }
 
-/** Of a client that, like any other, knows who led until now. */
+/** The time to the next write of a client that, like a real one, knows the previous leader. */
 async function untilNextWrite(cluster: FailoverCluster, disturb: () => void): Promise<number> {
   const client = cluster.client();
   const connectedAt = performance.now() + CONNECTED_MILLIS;
@@ -102,7 +102,7 @@ async function untilNextWrite(cluster: FailoverCluster, disturb: () => void): Pr
   return took;
 }
 
-/** 16 clients write all the while: nobody is refused, and the longest silence is the cost. */
+/** 16 clients write throughout. No write may fail; the cost is the longest gap between acks. */
 async function transferFigures(
   cluster: FailoverCluster,
   count: number,
@@ -116,7 +116,7 @@ async function transferFigures(
     const leader = await settled(cluster);
     const writers = new Writers(() => cluster.client(), CLIENTS);
     await Bun.sleep(WARM_UP_MILLIS);
-    // As long as what is compared with it, and without the clients' first calls.
+    // The baseline has the same length as the measured window and excludes the first calls.
     writers.beginAnew();
     await Bun.sleep(SETTLE_MILLIS);
     usual.push(writers.longestSilence());

@@ -19,10 +19,10 @@ const BATCH_JOBS = 1_000;
 const BATCHES_IN_FLIGHT = 8;
 const CALL_MILLIS = 60_000;
 const PROBE_MILLIS = 10_000;
-/** So that code and caches have their size before the first look. */
+/** Submitted before the first measurement, so that code and caches have reached their size. */
 const WARM_UP_JOBS = 10_000;
 
-/** What a pending job adds to the leader: its record, its place in the queues, its log entry. */
+/** The leader's memory per pending job: its record, its queue entries and its log entry. */
 export async function measurePending(
   lab: Lab,
   options: { readonly jobs: number; readonly distinct: boolean },
@@ -60,7 +60,7 @@ async function submitMany(
       const request = payload.batchOf(count)();
       const answer = await call(client, path, { request, deadlineMillis: CALL_MILLIS });
       const refused = responseDeserialize(answer).outcomes.find(({ failure }) => failure);
-      if (refused !== undefined) throw new Error(`refused: ${refused.failure?.message}`);
+      if (refused !== undefined) throw new Error(`rejected: ${refused.failure?.message}`);
     }
   };
   await Promise.all(Array.from({ length: BATCHES_IN_FLIGHT }, work));
@@ -70,7 +70,7 @@ async function submitMany(
 async function heapOf(lab: Lab, node: Started): Promise<Heap> {
   const file = join(lab.directory, `heap-${node.pid}.json`);
   rmSync(file, { force: true });
-  // Twice: the first collection lets go what finalizers still held.
+  // Collect twice: the first collection only releases what finalizers still held.
   process.kill(node.pid, "SIGUSR2");
   await Bun.sleep(1_000);
   process.kill(node.pid, "SIGUSR2");

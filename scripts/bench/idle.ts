@@ -13,12 +13,12 @@ export function usageOf(pid: number): Usage {
   return { rssBytes: kilobytes * 1024, cpuMillis: nanos / NANOS_A_MILLI };
 }
 
-/** Exact, where `stat` counts in ticks of 10 ms and so says too much of who wakes up often. */
+/** Exact, unlike `stat`, whose 10 ms ticks overstate threads that wake up often. */
 function nanosOf(directory: string): number {
   try {
     return Number(readFileSync(`${directory}/schedstat`, "latin1").split(" ")[0]);
   } catch {
-    return 0; // The thread has ended meanwhile.
+    return 0; // The thread has exited.
   }
 }
 

@@ -20,15 +20,15 @@ const RUN: readonly RunCase[] = [
 const POLL_MILLIS = 20;
 const WAIT_MILLIS_MAX = 60_000;
 const WARM_UP_JOBS = 20;
-/** What three nodes of two cores run at a time when a job reserves half a core. */
+/** The concurrency of three two-core nodes when each job reserves half a core. */
 const PARALLEL = 12;
 
-/** What submissions are for: jobs that are placed, started, run, reported and over. */
+/** End-to-end throughput: jobs that are placed, started, run and reported as finished. */
 export async function reportJobRates(lab: Lab, options: BenchOptions): Promise<void> {
   for (const one of RUN) {
     const bare = await openBareDriver(one.driver, join(lab.directory, `bare-${one.driver}`));
     if (bare === null) {
-      console.log(`! the driver ${one.driver} does not work here: no jobs were run by it`);
+      console.log(`! the ${one.driver} driver does not work here: skipped`);
       continue;
     }
     const alone = await rateAlone(bare, one.jobs / 2);
@@ -87,7 +87,7 @@ async function runAll(client: Client, jobs: number): Promise<void> {
     const { total } = await endedOf(client);
     if (total >= before.total + jobs) return;
     if (performance.now() > deadline) {
-      throw new Error(`only ${total - before.total} of ${jobs} jobs ended in time`);
+      throw new Error(`only ${total - before.total} of ${jobs} jobs finished in time`);
     }
     await Bun.sleep(POLL_MILLIS);
   }

@@ -2,17 +2,17 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { isMainThread } from "node:worker_threads";
 
 /**
- * Preloaded into a node: looks every 5 ms how late its event loop is. On SIGUSR2 it writes what it
- * saw since the last one to `lag-<pid>.json` in its working directory.
+ * Preloaded into a node to sample its event-loop lag every 5 ms. On SIGUSR2 it writes the samples
+ * since the last signal to `lag-<pid>.json` in its working directory.
  */
 const PERIOD_MILLIS = 5;
-/** Of this thread: nanoseconds on a core, nanoseconds runnable without one, and how often. */
+/** This thread's nanoseconds on a core, nanoseconds waiting for one, and number of time slices. */
 const SCHEDULED = `/proc/self/task/${process.pid}/schedstat`;
 
 export type LagReport = {
-  /** How late the loop was, sorted. */
+  /** The lag samples, sorted. */
   readonly lateMillis: readonly number[];
-  /** The same without the time in which the thread could have run and had no core. */
+  /** The lag minus the time that the thread waited for a core. */
   readonly heldMillis: readonly number[];
 };
 
@@ -21,7 +21,7 @@ let heldMillis: number[] = [];
 let dueAt = performance.now() + PERIOD_MILLIS;
 let withoutCore = 0;
 
-function look(): void {
+function sample(): void {
   const now = performance.now();
   const late = Math.max(0, now - dueAt);
   const [, waitedNanos = "0"] = readFileSync(SCHEDULED, "utf8").split(" ");
@@ -30,11 +30,11 @@ function look(): void {
   heldMillis.push(Math.max(0, late - (waited - withoutCore)));
   withoutCore = waited;
   dueAt = performance.now() + PERIOD_MILLIS;
-  setTimeout(look, PERIOD_MILLIS);
+  setTimeout(sample, PERIOD_MILLIS);
 }
 
 if (isMainThread) {
-  look();
+  sample();
   process.on("SIGUSR2", () => {
     const byLength = (a: number, b: number): number => a - b;
     const report: LagReport = {

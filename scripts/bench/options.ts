@@ -5,9 +5,9 @@ export type BenchOptions = {
   /** Per case and round, warm-up included. */
   readonly seconds: number;
   readonly etcd: boolean;
-  /** Deaths of a leader, of the failover bench. */
+  /** The number of leader kills in the failover benchmark. */
   readonly kills: number;
-  /** How long, and with how many jobs in memory, the soak lasts. */
+  /** The duration of the soak test; `jobs` is its number of jobs in memory. */
   readonly minutes: number;
   readonly jobs: number;
   /** Only cases whose name contains this. */
@@ -16,7 +16,7 @@ export type BenchOptions = {
   /** A built nl instead of the source tree. */
   readonly binary: string | null;
   readonly profileDirectory: string | null;
-  /** Where the temporary data goes; null: the system's directory for such. */
+  /** The parent of the temporary data; null = the system's temporary directory. */
   readonly data: string | null;
 };
 
@@ -24,7 +24,7 @@ const DEFAULT_ROUNDS = "5";
 const DEFAULT_SECONDS = "2.5";
 const DEFAULT_KILLS = "50";
 const DEFAULT_MINUTES = "10";
-/** As many as the state may hold. */
+/** The maximum that the state holds. */
 const DEFAULT_JOBS = "1000000";
 
 export function parseOptions(words: readonly string[]): BenchOptions {

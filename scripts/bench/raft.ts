@@ -14,7 +14,7 @@ const PARTS = [
   ["recovery", recoveryFigures],
 ] as const;
 
-/** What replication and the log do beside serving clients; no other system is measured here. */
+/** Benchmarks of replication and the log, without a comparison to another system. */
 export async function benchRaft(lab: Lab, options: BenchOptions): Promise<void> {
   const figures: Figure[] = [];
   for (const [name, measure] of PARTS) {

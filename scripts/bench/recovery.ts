@@ -12,7 +12,7 @@ const MEGABYTE = 1024 * 1024;
 /** No snapshot: every entry is read and applied again. */
 const NEVER = { entries: 1e12, logBytes: 1e15, keepEntries: 1e12, recordsPerSlice: 4_096 };
 
-/** A start from a log of single-job entries without a snapshot, and what they cost in memory. */
+/** Startup time and memory for a log of single-job entries without a snapshot. */
 export async function recoveryFigures(lab: Lab): Promise<readonly Figure[]> {
   const directory = join(lab.directory, "recovery");
   found(directory);

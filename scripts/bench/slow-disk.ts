@@ -12,19 +12,19 @@ import type { LagReport } from "./lag-probe.ts";
 import type { BenchOptions } from "./options.ts";
 
 /**
- * What a slow disk costs (issue 4): two clusters, one on the disk as it is and one with 5 ms more
- * for every fsync, loaded in turns. The event loop must not feel it, and no term may begin. The
- * leaders have a core that the followers and the clients leave to them, as on a machine of their own.
+ * Measures the cost of a slow disk: two clusters, one with 5 ms added to every fsync, are loaded
+ * alternately. The event loop must be unaffected and no election may occur. The leaders have a
+ * dedicated core, as on a separate machine.
  */
 
 const EXTRA_MILLIS = 5;
 const CALLS = "fsync,fdatasync";
 const REPORT_MILLIS = 5_000;
 const WARM_UP_SHARE = 0.2;
-/** Until the compiler has seen what matters: before, its threads want the cores, too. */
+/** JIT warm-up time; until then the compiler threads compete for the cores. */
 const COMPILE_MILLIS = 15_000;
 
-/** The program stays the parent's child (-D), and only these calls are stopped (--seccomp-bpf). */
+/** The traced program keeps its parent (-D), and only these calls are trapped (--seccomp-bpf). */
 const SLOW = [
   ...["strace", "-D", "-f", "--seccomp-bpf", "-qq", "-o", "/dev/null", "-e", `trace=${CALLS}`],
   ...["-e", `inject=${CALLS}:delay_exit=${EXTRA_MILLIS * 1000}`],
@@ -47,7 +47,7 @@ type Measured = {
   readonly load: LoadResult;
   readonly lateP99Millis: number;
   readonly heldP99Millis: number;
-  /** Of the program that does nothing: both are the machine's doing. */
+  /** Of an idle program: the lag that the machine itself causes. */
   readonly idleLateP99Millis: number;
   readonly idleHeldP99Millis: number;
   readonly elections: number;
@@ -56,7 +56,8 @@ type Measured = {
 type Disk = { readonly name: string; readonly cluster: RunningCluster };
 
 export async function benchSlowDisk(lab: Lab, options: BenchOptions): Promise<void> {
-  if (Bun.which("strace") === null) throw new Error("it needs strace (Debian: strace)");
+  if (Bun.which("strace") === null)
+    throw new Error("this benchmark requires strace (Debian: strace)");
   await onOtherCores([process.pid], () => compare(lab, options));
 }
 
@@ -66,7 +67,7 @@ async function compare(lab: Lab, options: BenchOptions): Promise<void> {
     { name: "as it is", cluster: await startNl(lab, "fast", { ...options, preload }) },
     { name: "+5 ms", cluster: await startNl(lab, "slow", { ...options, preload, under: SLOW }) },
   ];
-  // What it is late by is the machine's doing.
+  // An idle process measures the lag that the machine itself causes.
   const idle = lab.start("idle", [process.execPath, "--no-env-file", preload]);
   moveToOwnCore([...disks.map(({ cluster }) => cluster.leader.pid), idle.pid]);
   const generator = new LoadGenerator();
@@ -84,19 +85,20 @@ async function compare(lab: Lab, options: BenchOptions): Promise<void> {
     for (const [at, disk] of disks.entries()) rows.push(rowOf(name, disk, rounds[at] ?? []));
   }
   console.log(
-    `\nslow disk: ${options.rounds} rounds of ${options.seconds} s, medians; how late the leader's ` +
-      "event loop was, how much of it was not for want of a core, and how late a program that does nothing\n",
+    `\nslow disk: ${options.rounds} rounds of ${options.seconds} s, medians; late = the ` +
+      "leader's event-loop lag, held = late minus waiting for a core, idle = the same for an " +
+      "idle program\n",
   );
   console.log(table([HEADINGS, ...rows]));
 }
 
 /**
- * Takes what time is left. Its priority counts among the processes of its session only, and sessions
- * share alike: so its session is of the lowest priority, too.
+ * Spins on idle CPU time. A process priority applies only within its session, and sessions share
+ * equally, so the session also gets the lowest priority.
  */
 const SPIN = "[ ! -e /proc/self/autogroup ] || echo 19 >/proc/self/autogroup; while :; do :; done";
 
-/** A virtual core that sleeps is woken milliseconds late by a busy host: that is not our loop. */
+/** A busy host wakes a sleeping virtual core milliseconds late, which would count as lag. */
 function keepCoresAwake(lab: Lab): void {
   for (let core = 0; core < availableParallelism(); core++) {
     lab.start(`awake-${core}`, ["chrt", "--idle", "0", "sh", "-c", SPIN]);
@@ -171,11 +173,11 @@ const p99 = (sorted: readonly number[]): number => percentile(Float64Array.from(
 
 async function termOf({ target }: RunningCluster): Promise<number> {
   const status = await statusOf(target);
-  if (status === null) throw new Error("the leader does not answer");
+  if (status === null) throw new Error("the leader is not responding");
   return status.term;
 }
 
-/** What the probe of a process saw since it was last asked, sorted. */
+/** The sorted lag samples of a process since the last call. */
 async function lagSince(lab: Lab, started: Started): Promise<LagReport> {
   const path = join(lab.directory, `lag-${started.pid}.json`);
   rmSync(path, { force: true });

@@ -11,12 +11,12 @@ import type { Lab } from "./lab/lab.ts";
 import {
   boot,
   found,
+  type Logged,
   mintId,
   open,
   outcomeOf,
   PEER_ID,
   propose,
-  type Said,
   specOf,
   start,
   until,
@@ -26,9 +26,9 @@ import { threadCpuMillis } from "./lab/thread-cpu.ts";
 import type { BenchOptions } from "./options.ts";
 
 /**
- * One replica on the real log store and snapshot files, with a million jobs in memory: how long a
- * snapshot holds the loop while clients write, while it starts from one, and while it follows and its
- * leader sends another one.
+ * One replica on the real log store and snapshot files, with a million jobs in memory. Measures
+ * how long the event loop is blocked while the replica creates a snapshot under writes, starts
+ * from one, and installs one from its leader.
  */
 
 const JOBS = Number(process.env["NL_BENCH_JOBS"] ?? 1_000_000);
@@ -36,19 +36,19 @@ const JOBS_PER_ENTRY = 500;
 const ENTRIES_AT_ONCE = 16;
 const WRITES_PER_SECOND = 200;
 const QUIET_SECONDS = 5;
-/** By then the collector has found that nobody uses the state before. */
+/** Long enough for the garbage collector to free the previous state. */
 const AFTER_SECONDS = 20;
 const WORTH_COUNTING_MILLIS = 0.1;
 const MEGABYTE = 1024 * 1024;
 const meter = new CallbackMeter();
 const JOBS_AHEAD = 100;
 
-/** A snapshot is made when the bench asks for one. */
+/** Snapshots are taken only on request. */
 const POLICY = { entries: 1e12, logBytes: 1e15, keepEntries: 10_000, recordsPerSlice: 4_096 };
 
 /**
- * Each part in a function of its own, and its garbage collected: what frees the state of one must
- * not hold the loop in the next.
+ * Each part has its own function and is followed by a collection, so that freeing its state does
+ * not block the loop in the next part.
  */
 export async function benchSnapshot(lab: Lab, _options: BenchOptions): Promise<void> {
   const directory = join(lab.directory, "n1");
@@ -68,26 +68,26 @@ export async function benchSnapshot(lab: Lab, _options: BenchOptions): Promise<v
 type Made = {
   readonly quiet: Phase;
   readonly walking: Phase;
-  readonly said: Readonly<Record<string, LogValue>>;
+  readonly logged: Readonly<Record<string, LogValue>>;
   readonly stateHash: string;
 };
 
 async function make(directory: string): Promise<Made> {
-  const said: Said = new Map();
-  const replica = open(directory, POLICY, { said, meter });
+  const logged: Logged = new Map();
+  const replica = open(directory, POLICY, { logged, meter });
   await start(replica);
   await fill(replica);
   const quiet = await underWrites(replica, () => Bun.sleep(QUIET_SECONDS * 1000));
   const walking = await underWrites(replica, async () => (await makeOne(replica)).release());
   const stateHash = replica.view.stateHash();
   await stop(replica);
-  return { quiet, walking, said: said.get("created a snapshot") ?? {}, stateHash };
+  return { quiet, walking, logged: logged.get("created a snapshot") ?? {}, stateHash };
 }
 
 type Loaded = {
   readonly holds: Holds;
   readonly tookMillis: number;
-  /** Made after it, for a follower that has the first one. */
+  /** A newer snapshot, for a follower that has the first one. */
   readonly next: SnapshotMeta;
 };
 
@@ -99,7 +99,7 @@ async function load(directory: string, stateHash: string): Promise<Loaded> {
   const tookMillis = performance.now() - from;
   const holds = loading.end();
   await until(() => replica.view.stateHash() === stateHash, 60_000);
-  // A follower that was its own only voter has begun a term or two meanwhile, each with an entry.
+  // Get ahead of the follower, which as its own only voter has added an entry for a term or two.
   for (let job = 0; job < JOBS_AHEAD; job++) await propose(replica, [freshJob()]);
   const { snapshot } = await makeOne(replica);
   await stop(replica);
@@ -108,14 +108,14 @@ async function load(directory: string, stateHash: string): Promise<Loaded> {
 
 type Installed = {
   readonly holds: Holds;
-  /** Meanwhile the state before is freed. */
+  /** While the previous state is being freed. */
   readonly after: Holds;
   readonly tookMillis: number;
-  /** Memory of the process: with the first state, at most, and in the end. */
+  /** RSS with the first state, at the peak, and at the end. */
   readonly residentBytes: readonly [number, number, number];
 };
 
-/** A follower that has as many jobs already is sent the snapshot in the file `path`. */
+/** Sends the snapshot in `path` to a follower that already holds as many jobs. */
 async function install(
   directory: string,
   snapshot: SnapshotMeta,
@@ -128,7 +128,7 @@ async function install(
   const { rss } = process.memoryUsage;
   const before = rss();
   let most = before;
-  const looking = setInterval(() => {
+  const sampling = setInterval(() => {
     most = Math.max(most, rss());
   }, 100);
   const restored = new Promise<void>((resolve) => {
@@ -141,11 +141,11 @@ async function install(
   await restored;
   const tookMillis = performance.now() - from;
   const holds = installing.end();
-  const freeing = watchLoop((look) => setTimeout(look, 0));
+  const freeing = watchLoop((sample) => setTimeout(sample, 0));
   await Bun.sleep(AFTER_SECONDS * 1000);
   const after = freeing.end();
 
-  clearInterval(looking);
+  clearInterval(sampling);
   const residentBytes = [before, most, rss()] as const;
   await stop(replica);
   return { holds, after, tookMillis, residentBytes };
@@ -160,7 +160,7 @@ const stop = (replica: Replica): Promise<void> =>
 type Holds = {
   readonly wall: Float64Array;
   readonly cpu: Float64Array;
-  /** The part of `cpu` in which the replica did something. */
+  /** The part of `cpu` spent in the replica's code. */
   readonly own: Float64Array;
 };
 type Phase = { readonly holds: Holds; readonly writes: Float64Array };
@@ -178,7 +178,7 @@ async function underWrites(replica: Replica, wait: () => Promise<void>): Promise
     }
   };
   const writing = write();
-  const loop = watchLoop((look) => setTimeout(look, 0));
+  const loop = watchLoop((sample) => setTimeout(sample, 0));
   await wait();
   const holds = loop.end();
   isFinished = true;
@@ -187,12 +187,11 @@ async function underWrites(replica: Replica, wait: () => Promise<void>): Promise
 }
 
 /**
- * Looks every turn of the event loop how long the one before it took, in time and in CPU time of
- * its thread: what other programs take away counts in the former only. `soon` arranges for the next
- * look: with a timer a loop that has nothing to do sleeps, and two turns may pass for one; with an
- * immediate it is every turn, of which the empty ones are left out.
+ * Records the duration of each event-loop turn, in wall time (which includes other programs) and
+ * in CPU time of the thread. `soon` schedules the next sample: with a timer an idle loop sleeps
+ * and two turns may count as one; with an immediate every turn is seen and empty ones are dropped.
  */
-function watchLoop(soon: (look: () => void) => void): { readonly end: () => Holds } {
+function watchLoop(soon: (sample: () => void) => void): { readonly end: () => Holds } {
   const wall: number[] = [];
   const cpu: number[] = [];
   const own: number[] = [];
@@ -200,7 +199,7 @@ function watchLoop(soon: (look: () => void) => void): { readonly end: () => Hold
   let last = performance.now();
   let lastCpu = threadCpuMillis();
   meter.take();
-  const look = (): void => {
+  const sample = (): void => {
     const [now, nowCpu, spent] = [performance.now(), threadCpuMillis(), meter.take()];
     if (now - last >= WORTH_COUNTING_MILLIS) {
       wall.push(now - last);
@@ -209,9 +208,9 @@ function watchLoop(soon: (look: () => void) => void): { readonly end: () => Hold
     }
     last = now;
     lastCpu = nowCpu;
-    if (!isFinished) soon(look);
+    if (!isFinished) soon(sample);
   };
-  look();
+  sample();
   return {
     end: () => {
       isFinished = true;
@@ -239,7 +238,7 @@ async function fill(replica: Replica): Promise<void> {
 }
 
 function report(made: Made, loaded: Loaded, installed: Installed): void {
-  const { bytes, tookMillis, longestSliceMillis } = made.said;
+  const { bytes, tookMillis, longestSliceMillis } = made.logged;
   const row = (name: string, sorted: Float64Array): string[] => [
     name,
     ...[0.5, 0.99, 0.999, 1].map((share) => millis(percentile(sorted, share))),
@@ -254,7 +253,7 @@ function report(made: Made, loaded: Loaded, installed: Installed): void {
   console.log(
     `longest slice ${longestSliceMillis} ms; the start from it took ${millis(loaded.tookMillis)} ms`,
   );
-  console.log(`a follower took one over in ${millis(installed.tookMillis)} ms; its process had`);
+  console.log(`a follower installed one in ${millis(installed.tookMillis)} ms; its process had`);
   console.log(`${before} MB before, ${most} MB at most, ${end} MB in the end`);
   console.log(
     table([

@@ -18,26 +18,26 @@ const PROGRESS_MILLIS = 60_000;
 const SPEC = benchSpec("soak", ["true"]);
 
 /**
- * Full load for minutes with many jobs in memory: no election. The load submits jobs that exist, so
- * every write goes through log and state machine, and memory stays what it was.
+ * Runs full load for minutes with many jobs in memory; no election may occur. The load resubmits
+ * existing jobs, so every write goes through the log and state machine without growing memory.
  */
 export async function benchSoak(lab: Lab, options: BenchOptions): Promise<void> {
   const { binary, jobs, minutes } = options;
   const cluster = await FailoverCluster.start(lab, "soak", { binary, profileDirectory: null });
   const client = cluster.client();
   const watch = new Watch(cluster);
-  await watch.look();
+  await watch.poll();
   const ids = await load(client, jobs);
   console.error(`  ${ids.length} jobs loaded; term ${watch.terms()}`);
-  await watch.look();
+  await watch.poll();
   const writers = new Rewriters(() => cluster.client(), ids);
   const until = performance.now() + minutes * 60_000;
-  let sayAt = performance.now() + PROGRESS_MILLIS;
+  let reportAt = performance.now() + PROGRESS_MILLIS;
   while (performance.now() < until) {
     await Bun.sleep(POLL_MILLIS);
-    await watch.look();
-    if (performance.now() < sayAt) continue;
-    sayAt += PROGRESS_MILLIS;
+    await watch.poll();
+    if (performance.now() < reportAt) continue;
+    reportAt += PROGRESS_MILLIS;
     console.error(`  term ${watch.terms()}, ${writers.acked} writes, failed ${writers.failed}`);
   }
   const acked = writers.acked;
@@ -65,7 +65,7 @@ async function load(client: GrpcClient, count: number): Promise<readonly JobId[]
   return ids;
 }
 
-/** Clients that submit, one after the other, what was submitted before. */
+/** Clients that sequentially resubmit existing jobs. */
 class Rewriters {
   acked = 0;
   failed = 0;
@@ -98,7 +98,7 @@ class Rewriters {
 
 type Worst = { loopLag: number; logWrite: number; heartbeat: number; apply: number; rss: number };
 
-/** What the three nodes say about themselves, once a second: the worst of it is kept. */
+/** Polls the status of the three nodes once a second and keeps the worst values. */
 class Watch {
   readonly #cluster: FailoverCluster;
   readonly #terms = new Set<number>();
@@ -114,7 +114,7 @@ class Watch {
     this.#cluster = cluster;
   }
 
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     for (const at of NODES) {
       const status = await this.#cluster.status(at);
       this.#terms.add(status.term);

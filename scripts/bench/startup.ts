@@ -9,7 +9,7 @@ import { median, millis, ratio, table } from "./lab/statistics.ts";
 import { clientOf, nlCommand, run, type UpCluster, up } from "./lab/up-cluster.ts";
 import type { BenchOptions } from "./options.ts";
 
-/** One figure, and what the project wants it to be. */
+/** A measurement and its target. */
 type Figure = {
   readonly name: string;
   readonly value: string;
@@ -20,14 +20,14 @@ type Figure = {
 const VERSION_RUNS = 20;
 const UP_RUNS = 3;
 const JOB_RUNS = 15;
-/** What a cluster does for the first time is compiled first: a node runs for months, not for a second. */
+/** Warm-up runs for the JIT, since a real node runs for months. */
 const FIRST_JOB_RUNS = 6;
 const COMMIT_RUNS = 40;
 const IDLE_SECONDS = 20;
-/** Registration is over by then. To compile what runs when idle takes minutes: that part counts. */
+/** Long enough for registration. JIT compilation of idle code takes minutes and is included. */
 const SETTLE_MILLIS = 20_000;
 const PENDING_JOBS = 100_000;
-/** Commits on the way of a job that `nl run` waits for: there are six. */
+/** The number of commits for one job of `nl run`. */
 const COMMITS_A_JOB = 6;
 
 const UP_MILLIS_MAX = 2_500;
@@ -38,7 +38,7 @@ const HOST_MEGABYTES_MAX = 80;
 const IDLE_SHARE_MAX = 0.015;
 const PENDING_BYTES_MAX = 500;
 
-/** How fast nl starts, and what it costs while nothing happens: everything from the built binary. */
+/** Startup time and idle cost, measured with the built binary. */
 export async function benchUp(lab: Lab, options: BenchOptions): Promise<void> {
   const binary = options.binary ?? (await buildBinary(lab));
   const figures: Figure[] = [];
@@ -65,12 +65,12 @@ export async function benchUp(lab: Lab, options: BenchOptions): Promise<void> {
 async function buildBinary(lab: Lab): Promise<string> {
   const binary = join(lab.directory, "nl");
   const script = join(import.meta.dir, "..", "build.ts");
-  const { exitCode, said } = await run([process.execPath, "--no-env-file", script, binary]);
-  if (exitCode !== 0) throw new Error(`the build failed:\n${said}`);
+  const { exitCode, output } = await run([process.execPath, "--no-env-file", script, binary]);
+  if (exitCode !== 0) throw new Error(`the build failed:\n${output}`);
   return binary;
 }
 
-/** Against a program that does nothing, compiled the same way: what Bun itself costs is not ours. */
+/** Compared with an empty program compiled the same way, to exclude Bun's own startup. */
 async function versionFigure(lab: Lab, binary: string): Promise<Figure> {
   const empty = join(lab.directory, "empty");
   await Bun.write(`${empty}.ts`, "export {};\n");
@@ -119,7 +119,7 @@ type RunCase = { readonly binary: string; readonly driver: "process" | "docker" 
 async function runFigures(lab: Lab, { binary, driver }: RunCase): Promise<readonly Figure[]> {
   const bare = await openBareDriver(driver, join(lab.directory, `bare-${driver}`));
   if (bare === null) {
-    console.log(`! the driver ${driver} does not work here: no figure`);
+    console.log(`! the ${driver} driver does not work here: skipped`);
     return [];
   }
   const cluster = await up(lab, { name: `run-${driver}`, binary, driver });
@@ -128,8 +128,8 @@ async function runFigures(lab: Lab, { binary, driver }: RunCase): Promise<readon
   const alone: number[] = [];
   for (let i = -FIRST_JOB_RUNS; i < JOB_RUNS; i++) {
     const bareMillis = await bare.run();
-    const { millis: took, exitCode, said } = await run(argv);
-    if (exitCode !== 0) throw new Error(`nl run -- true exited ${exitCode}:\n${said}`);
+    const { millis: took, exitCode, output } = await run(argv);
+    if (exitCode !== 0) throw new Error(`nl run -- true exited ${exitCode}:\n${output}`);
     if (i < 0) continue;
     alone.push(bareMillis);
     whole.push(took);
@@ -162,7 +162,7 @@ async function commitMillis(cluster: UpCluster): Promise<number> {
   return median(times);
 }
 
-/** More than any node has, so that only the commit is measured and nothing starts meanwhile. */
+/** More than any node has, so that no job starts and only the commit is measured. */
 const UNPLACEABLE = { cpuMillis: 1_000_000, memoryBytes: 2 ** 40, pids: 128 };
 
 async function idleFigures(lab: Lab, binary: string): Promise<readonly Figure[]> {
@@ -203,7 +203,7 @@ async function pendingFigure(lab: Lab, distinct: boolean): Promise<Figure> {
   return {
     name: `a pending job at 100 k${distinct ? ", every spec distinct" : ""}`,
     value: `${Math.round(cost.heapBytesPerJob)} B of heap (${rss})`,
-    // The promise is about jobs that share their specs.
+    // The target applies to jobs that share a spec.
     target: distinct ? "" : `≤ ${PENDING_BYTES_MAX} B`,
     holds: cost.heapBytesPerJob <= PENDING_BYTES_MAX,
   };

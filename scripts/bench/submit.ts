@@ -13,7 +13,7 @@ import type { BenchOptions } from "./options.ts";
 type Case = {
   readonly name: string;
   readonly nl: Load;
-  /** What etcd has no word for is compared with its best unary rate. */
+  /** Null if etcd has no equivalent; the case is then compared with etcd's best unary rate. */
   readonly etcd: Load | null;
 };
 
@@ -37,8 +37,8 @@ const CASES: readonly Case[] = [
 ];
 
 /**
- * A runtime that compiles while it runs spends an eighth of its first minute on that, and what one
- * client needs is not all that many need. The last two are short: they fill the state.
+ * JIT compilation takes an eighth of the first minute, and concurrent clients use code that a
+ * single client does not. The last two cases are short because they fill the state.
  */
 const WARM_UP = [
   { name: "1 client, unary", millis: 15_000 },
@@ -47,7 +47,7 @@ const WARM_UP = [
   { name: "1,024 in flight on 1 stream", millis: 1_500 },
   { name: "batch of 64 × 16 in flight", millis: 1_500 },
 ];
-/** A state holds a million jobs: the rest is room for the fastest round. */
+/** The state holds a million jobs; the remainder is headroom for the fastest round. */
 const PENDING_MAX = 600_000;
 
 /** The share of a case that only warms up. */
@@ -59,7 +59,8 @@ type Round = ReadonlyMap<string, Measured>;
 /** Interleaved rounds against fresh clusters; prints one table of medians and ratios. */
 export async function benchSubmit(lab: Lab, options: BenchOptions): Promise<void> {
   const withEtcd = options.etcd && etcdBinary() !== null;
-  if (options.etcd && !withEtcd) console.log("! no etcd here (Debian: etcd-server): no ratios");
+  if (options.etcd && !withEtcd)
+    console.log("! etcd is not installed (Debian: etcd-server): no ratios");
   const cases = CASES.filter(({ name }) => options.only === null || name.includes(options.only));
   const rounds: Round[] = [];
   let stage: Stage | null = null;
@@ -79,7 +80,7 @@ export async function benchSubmit(lab: Lab, options: BenchOptions): Promise<void
   if (options.only === null) await reportJobRates(lab, options);
 }
 
-/** What the rounds run on: both clusters up and warm, and the one program that loads them. */
+/** Both warmed-up clusters and the load generator that they share. */
 type Stage = {
   readonly nl: RunningCluster;
   readonly etcd: RunningCluster | null;
@@ -109,7 +110,7 @@ async function freshEnough(lab: Lab, stage: Stage | null, plan: StagePlan): Prom
   return fresh;
 }
 
-/** A server that runs for months is not measured in the seconds in which its code is compiled. */
+/** Warms up the JIT, since a real server runs for months. */
 async function warmUp({ nl, etcd, generator }: Stage, { distinct }: BenchOptions): Promise<void> {
   const warm = async (cluster: RunningCluster | null, load: Load | null, millis: number) => {
     if (cluster === null || load === null) return;
@@ -118,7 +119,7 @@ async function warmUp({ nl, etcd, generator }: Stage, { distinct }: BenchOptions
   };
   for (const { name, millis } of WARM_UP) {
     const one = CASES.find((known) => known.name === name);
-    if (one === undefined) throw new Error(`no case is called ${name}`);
+    if (one === undefined) throw new Error(`no case is named ${name}`);
     await warm(nl, one.nl, millis);
     await warm(etcd, one.etcd, millis);
   }
@@ -126,7 +127,7 @@ async function warmUp({ nl, etcd, generator }: Stage, { distinct }: BenchOptions
 
 async function tearDown(lab: Lab, stage: Stage, options: BenchOptions): Promise<void> {
   await stage.generator.close();
-  // A profile is written when a process ends by itself.
+  // A profile is written only on a clean exit.
   const signal = options.profileDirectory === null ? "SIGKILL" : "SIGTERM";
   await lab.stop(stage.nl.processes, signal);
   if (stage.etcd !== null) await lab.stop(stage.etcd.processes);
@@ -147,11 +148,11 @@ async function runRound(stage: Stage, options: BenchOptions, plan: RoundPlan): P
   const round = new Map<string, Measured>();
   for (const one of plan.cases) {
     const ofEtcd = () => (etcd === null || one.etcd === null ? null : measure(etcd, one.etcd));
-    // Who goes first changes every round, so that a slow drift of the machine favours nobody.
+    // Alternate the order every round, so that a slow drift of the machine favours neither system.
     const early = plan.number % 2 === 0 ? await ofEtcd() : null;
     const ours = await measure(nl, one.nl);
     round.set(one.name, { nl: ours, etcd: early ?? (await ofEtcd()) });
-    say(one.name, round.get(one.name));
+    printProgress(one.name, round.get(one.name));
   }
   return round;
 }
@@ -184,7 +185,7 @@ function rowOf(one: Case, cases: readonly Case[], rounds: readonly Round[]): rea
   ];
 }
 
-/** Both of the same round. A case of ours alone is held against etcd's best of that round. */
+/** The ratio within one round. An nl-only case is compared with etcd's best rate of that round. */
 function rateRatio(one: Case, cases: readonly Case[], round: Round): readonly number[] {
   const measured = round.get(one.name);
   if (measured === undefined) return [];
@@ -195,7 +196,7 @@ function rateRatio(one: Case, cases: readonly Case[], round: Round): readonly nu
   return Number.isFinite(theirs) ? [measured.nl.perSecond / theirs] : [];
 }
 
-function say(name: string, measured: Measured | undefined): void {
+function printProgress(name: string, measured: Measured | undefined): void {
   if (measured === undefined) return;
   const words = ({ perSecond, p50Millis }: LoadResult) =>
     `${rate(perSecond)}/s p50 ${millis(p50Millis)} ms`;

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs, removes and purges a package of nl in a copy of this machine that is gone afterwards:
-#   unshare --mount sh scripts/debian/try-package.sh FOLDER PACKAGE
+# Installs, removes and purges an nl package in a temporary overlay of this machine:
+#   unshare --mount sh scripts/debian/try-package.sh DIRECTORY PACKAGE
 set -eu
 mount -t tmpfs tmpfs "$1"
 mkdir "$1/upper" "$1/work" "$1/root"

@@ -4,9 +4,9 @@ import { join } from "node:path";
 const script = join(import.meta.dir, "..", "..", "scripts", "sim.ts");
 
 test.each([
-  [["--seeds", "many"], '--seeds takes a whole number from 1 on, not "many"'],
-  [["--seeds", "0"], '--seeds takes a whole number from 1 on, not "0"'],
-  [["7", "--without", "rain"], "--without: there is no fault rain"],
+  [["--seeds", "many"], '--seeds must be an integer of at least 1, not "many"'],
+  [["--seeds", "0"], '--seeds must be an integer of at least 1, not "0"'],
+  [["7", "--without", "rain"], "--without: unknown fault rain"],
   [["--sedes", "5"], "Unknown option '--sedes'"],
 ])("the simulator told %j runs nothing and does not call it success", (words, sentence) => {
   const { exitCode, stderr } = Bun.spawnSync([process.execPath, script, ...words]);

@@ -13,7 +13,7 @@ const HOST_KEY = "nlbench";
 
 export type BareDriver = { readonly run: () => Promise<number> };
 
-/** Our own driver without a cluster around it; null when it cannot run here. */
+/** An nl driver without a cluster; null if it cannot run here. */
 export async function openBareDriver(
   name: "docker" | "process",
   directory: string,
@@ -31,7 +31,7 @@ export async function openBareDriver(
   return runsUnnamed ? { run: () => runOnce(driver, directory) } : null;
 }
 
-/** Milliseconds from the order to start `true` until its exit is known. */
+/** Milliseconds from the request to start `true` until its exit is known. */
 async function runOnce(driver: TaskDriver, directory: string): Promise<number> {
   const attemptId = `${freshId()}.1` as AttemptId;
   const own = join(directory, attemptId);
@@ -56,6 +56,6 @@ async function runOnce(driver: TaskDriver, directory: string): Promise<number> {
   const millis = performance.now() - from;
   await driver.remove(attemptId);
   rmSync(own, { recursive: true, force: true });
-  if (exitCode !== 0) throw new Error(`true ended with ${exitCode}`);
+  if (exitCode !== 0) throw new Error(`true exited with ${exitCode}`);
   return millis;
 }

@@ -3,14 +3,14 @@ import { threadCpuMillis } from "./thread-cpu.ts";
 type AnyFunction = (...args: never[]) => unknown;
 
 /**
- * Counts the CPU time of the callbacks that a program gave to its ports: what a turn of the loop
- * costs beyond it is the runtime's own, such as the sweeper of Bun's collector.
+ * Measures the CPU time of the callbacks that a program passes to its ports. The rest of an
+ * event-loop turn is the runtime's own cost, such as the sweeper of Bun's garbage collector.
  */
 export class CallbackMeter {
   #isInside = false;
   #spentMillis = 0;
 
-  /** Milliseconds since it was last asked. */
+  /** Milliseconds since the last call. */
   take(): number {
     const spent = this.#spentMillis;
     this.#spentMillis = 0;

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
-import { findFreeRow } from "../../../cmd/dev-cluster/processes/ports.ts";
+import { findFreePorts } from "../../../cmd/dev-cluster/processes/ports.ts";
 import type { NodeId, UnixMillis } from "../../../engine/model/ids.ts";
 import {
   CERTIFICATE_FILES,
@@ -15,7 +15,7 @@ import type { Lab, Started } from "./lab.ts";
 import { call, openClient, type Target } from "./raw-client.ts";
 import { need, type RunningCluster, until } from "./running-cluster.ts";
 
-/** etcd's own words, hand-encoded: package etcdserverpb, `rpc.proto`. */
+/** etcd's API, encoded by hand: package etcdserverpb, `rpc.proto`. */
 export const PUT_PATH = "/etcdserverpb.KV/Put";
 const STATUS_PATH = "/etcdserverpb.Maintenance/Status";
 
@@ -29,7 +29,7 @@ export const etcdBinary = (): string | null => Bun.which("etcd");
 
 /** Three members on loopback, peers and clients over mutual TLS, everything else at its default. */
 export async function startEtcd(lab: Lab, name: string): Promise<RunningCluster> {
-  const first = await findFreeRow(FIRST_PORT, 2 * MEMBERS.length, PORT_STEP);
+  const first = await findFreePorts(FIRST_PORT, 2 * MEMBERS.length, PORT_STEP);
   if (first === null) throw new Error("no free ports for etcd");
   const root = join(lab.directory, name);
   mkdirSync(root, { mode: 0o700 });
@@ -108,7 +108,7 @@ async function statusOf(target: Target): Promise<Status | null> {
     const options = { request: Buffer.alloc(0), deadlineMillis: CALL_MILLIS };
     return readStatus(await call(client, STATUS_PATH, options));
   } catch {
-    return null; // Not up yet: asked again.
+    return null; // Not up yet; the caller retries.
   } finally {
     client.close();
   }

@@ -7,10 +7,10 @@ import { need, type RunningCluster } from "./running-cluster.ts";
 
 const WAIT_MILLIS_MAX = 30_000;
 const POLL_MILLIS = 20;
-/** Entries that a node which is back may still miss. */
+/** The maximum lag of a restarted node that counts as caught up. */
 const LAG_MAX = 64;
 
-/** Three nodes that only serve, which die, freeze and come back. */
+/** Three server-only nodes that can be killed, frozen and restarted. */
 export class FailoverCluster {
   readonly #lab: Lab;
   readonly #name: string;
@@ -34,7 +34,7 @@ export class FailoverCluster {
     return new FailoverCluster(lab, { name, options }, await startNl(lab, name, options));
   }
 
-  /** nl's own client, with all its patience. */
+  /** nl's own client, with its retries. */
   client(): GrpcClient {
     const { targets, target } = this.#cluster;
     return connect({
@@ -44,7 +44,7 @@ export class FailoverCluster {
     });
   }
 
-  /** Its place among the nodes, once it is ready and both others follow it closely. */
+  /** The leader's index, once it is ready and both followers have caught up. */
   async settledLeader(): Promise<number> {
     const found = await until("a leader with two followers", async () => {
       for (const [at, target] of this.#cluster.targets.entries()) {
@@ -64,7 +64,7 @@ export class FailoverCluster {
     process.kill(this.#processOf(at).pid, signal);
   }
 
-  /** SIGKILL; the process is being removed when this returns. */
+  /** Sends SIGKILL and returns without waiting for the exit. */
   kill(at: number): void {
     this.signal(at, "SIGKILL");
   }
@@ -90,7 +90,7 @@ export class FailoverCluster {
 
 export const nodeId = (at: number): string => `n${at + 1}`;
 
-/** Submits one job that stays pending; throws when it is refused. */
+/** Submits one job that stays pending; throws if it is rejected. */
 export async function write(client: GrpcClient): Promise<void> {
   need(await client.submitJob({ jobId: freshId(), spec: SPEC }));
 }

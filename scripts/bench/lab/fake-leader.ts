@@ -11,12 +11,12 @@ import { CHUNK_BYTES_MAX } from "../../../engine/transport/snapshots/snapshot-fr
 import { outcomeOf } from "./single-replica.ts";
 
 const LEADER_ID = 2 as PeerId;
-/** The follower is the only voter it knows of: until the snapshot comes it leads itself. */
+/** The follower believes it is the only voter, and leads itself until the snapshot arrives. */
 const TERMS_AHEAD = 1_000;
 
-/** All that a follower ever hears of its leader: a snapshot, in chunks as the transport has them. */
+/** A leader that only sends a snapshot, in the chunks that the real transport uses. */
 export class FakeLeader implements SnapshotLink {
-  /** The follower's. */
+  /** The follower's snapshot store. */
   readonly store: SnapshotFiles;
   #onArrived: (message: SnapshotMessage) => void = () => {};
 

@@ -1,9 +1,9 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import type { Target } from "./raw-client.ts";
 
-/** Before each message: whether it is compressed, and how long it is. */
+/** The gRPC message prefix: a compression flag and the length. */
 const PREFIX_BYTES = 5;
-/** Windows that no answer of a run can fill. */
+/** A flow-control window that no response of a run can fill. */
 const WINDOW_BYTES = 16 * 1024 * 1024;
 
 export type Http2Call = {
@@ -14,13 +14,13 @@ export type Http2Call = {
 
 type Listener = {
   readonly onMessage: (message: Buffer) => void;
-  /** Null: it was answered. */
+  /** `failure` is null on success. */
   readonly onEnd: (failure: string | null) => void;
 };
 
 /**
- * gRPC over one HTTP/2 connection, without deadlines, retries and metadata. Under many calls the full
- * client takes as much of the machine as the leader, so that a rate would be the client's own.
+ * gRPC over one HTTP/2 connection, without deadlines, retries or metadata. Under load the full
+ * client uses as much CPU as the leader and would be the bottleneck.
  */
 export class Http2Client {
   readonly #session: ClientHttp2Session;
@@ -35,7 +35,7 @@ export class Http2Client {
       settings: { initialWindowSize: WINDOW_BYTES },
     });
     return new Promise((resolve, reject) => {
-      // Later its calls end with it, and say so.
+      // After connecting, an error is reported by the failing calls.
       session.on("error", reject);
       session.once("connect", () => resolve(new Http2Client(session, target.serverName)));
     });
@@ -56,7 +56,7 @@ export class Http2Client {
     });
     let failure: string | null = "the connection was lost";
     stream.on("response", (headers) => {
-      // An answer's status follows it; a refusal has one instead of an answer.
+      // On success the status is in the trailers; an error has it in the headers.
       const status = headers["grpc-status"];
       failure = status === undefined ? null : `${status}: ${headers["grpc-message"]}`;
     });
@@ -69,7 +69,7 @@ export class Http2Client {
   }
 }
 
-/** What is sent in one turn leaves as one frame. */
+/** Coalesces the messages of one event-loop turn into one frame. */
 function gathered(stream: ClientHttp2Stream): Http2Call {
   let parts: Buffer[] = [];
   const take = (): Buffer => {
@@ -88,7 +88,7 @@ function gathered(stream: ClientHttp2Stream): Http2Call {
   };
 }
 
-/** Cuts what arrives into messages. */
+/** Splits the received bytes into messages. */
 function messagesInto(onMessage: (message: Buffer) => void): (bytes: Buffer) => void {
   let rest: Buffer = Buffer.alloc(0);
   return (bytes) => {

@@ -12,8 +12,8 @@ export type Started = { readonly name: string; readonly pid: number };
 type Cleanup = () => Promise<void>;
 
 /**
- * Everything one run makes: processes and one directory on disk. Nothing of it outlives the run,
- * however the run ends, except by `kill -9` of the run itself.
+ * The processes and the directory of one run. They are removed however the run ends, unless it is
+ * killed with `kill -9`.
  */
 export class Lab {
   readonly directory: string;
@@ -31,7 +31,7 @@ export class Lab {
     }
   }
 
-  /** Starts a process in a session of its own; what it says goes to `<name>.log`. */
+  /** Starts a process in its own session, with its output in `<name>.log`. */
   start(name: string, argv: readonly string[]): Started {
     const log = openSync(this.#logOf(name), "a", 0o600);
     const child = Bun.spawn([...argv], {
@@ -49,7 +49,7 @@ export class Lab {
     return started;
   }
 
-  /** Runs before the processes are ended. */
+  /** Registers a cleanup that runs before the processes are stopped. */
   onClose(cleanup: Cleanup): void {
     this.#cleanups.push(cleanup);
   }
@@ -58,7 +58,7 @@ export class Lab {
     return waitForExit(pid, 0).then((isGone) => !isGone);
   }
 
-  /** A benchmark's data is thrown away: there is nothing to hand over, so KILL. */
+  /** Uses KILL by default, because benchmark data is discarded. */
   async stop(all: readonly Started[], signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
     for (const { pid } of all) send(pid, signal);
     for (const started of all) {
@@ -67,7 +67,7 @@ export class Lab {
     }
   }
 
-  /** The last lines a process wrote, for the moment when it does not do what it should. */
+  /** The last lines of a process's log, for error messages. */
   tailOf(name: string): string {
     return readFileSync(this.#logOf(name), "utf8")
       .trimEnd()

@@ -9,15 +9,15 @@ import { percentile } from "./statistics.ts";
 
 /** The load generator: a process of its own, one request and one result per line. */
 
-/** Null: it worked. */
+/** `failure` is null on success. */
 type Done = (failure: string | null) => void;
-/** One operation of a closed loop: begins a call, and says when it is answered. */
+/** One operation of a closed loop: starts a call and reports its completion. */
 type Operation = (done: Done) => void;
 type Opened = { readonly operation: Operation; readonly jobs: number; readonly close: () => void };
 
-/** After the window, what is in flight may still be answered. */
+/** Time for calls in flight to complete after the window. */
 const DRAIN_MILLIS_MAX = 8_000;
-/** So that a system that refuses is not asked a million times. */
+/** Prevents a busy loop against a system that rejects every call. */
 const PAUSE_AFTER_FAILURE_MILLIS = 1;
 const CONNECT_MILLIS_MAX = 5_000;
 
@@ -55,7 +55,7 @@ async function openOperation(request: LoadRequest): Promise<Opened> {
   }
 }
 
-/** One connection per target for the whole process, there before the clock starts. */
+/** One connection per target for the whole process, opened before timing starts. */
 async function clientOf(target: Target): Promise<Http2Client> {
   const client = clients.get(target.address) ?? (await Http2Client.open(target));
   clients.set(target.address, client);
@@ -160,7 +160,7 @@ function closedLoop(operation: Operation, inFlight: number, meter: Meter): Promi
   });
 }
 
-/** Counts what is answered inside the window that follows the warm-up. */
+/** Counts the responses within the window that follows the warm-up. */
 class Meter {
   readonly #from: number;
   readonly #until: number;

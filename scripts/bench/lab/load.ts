@@ -2,7 +2,7 @@ import { join } from "node:path";
 import type { Target } from "./raw-client.ts";
 
 export type Load =
-  /** One after the other, by gRPC's own client: what a program waits for. */
+  /** Sequential calls with the real gRPC client: the latency that a program sees. */
   | { readonly kind: "call"; readonly path: string; readonly inFlight: 1 }
   | { readonly kind: "unary"; readonly path: string; readonly inFlight: number }
   | { readonly kind: "stream"; readonly inFlight: number }
@@ -25,7 +25,7 @@ export type LoadResult = {
   readonly firstFailure: string;
 };
 
-/** What the program may need beyond its window: connecting, draining. */
+/** Extra time beyond the window for connecting and draining. */
 const MARGIN_MILLIS = 20_000;
 
 /** The load generator in a process of its own: the same one for every system of a round. */
@@ -54,7 +54,7 @@ export class LoadGenerator {
     await this.#child.stdin.flush();
     const { value, done } = await this.#lines.next();
     clearTimeout(tooLate);
-    if (done === true) throw new Error(`the load generator ended during ${request.load.kind}`);
+    if (done === true) throw new Error(`the load generator exited during ${request.load.kind}`);
     return JSON.parse(value) as LoadResult;
   }
 

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { selfCommand } from "../../../cmd/cli/process/self-command.ts";
 import { nodeDirectory } from "../../../cmd/dev-cluster/cluster-file.ts";
-import { findFreeRow } from "../../../cmd/dev-cluster/processes/ports.ts";
+import { findFreePorts } from "../../../cmd/dev-cluster/processes/ports.ts";
 import type { NodeId } from "../../../engine/model/ids.ts";
 import { bunClock, bunRandom } from "../../../engine/node/bun-platform.ts";
 import { createCluster } from "../../../engine/node/create-cluster.ts";
@@ -22,15 +22,15 @@ const CALL_MILLIS = 1_000;
 export type NlOptions = {
   /** A built binary instead of the source tree. */
   readonly binary: string | null;
-  /** Runs the leader-to-be's processes with Bun's CPU profiler; profiles land in this directory. */
+  /** Runs the nodes with Bun's CPU profiler and writes the profiles to this directory. */
   readonly profileDirectory: string | null;
   /** A module that every node loads first. */
   readonly preload?: string;
-  /** A program that every node is started by, and replaced by it. */
+  /** A wrapper command that execs every node. */
   readonly under?: readonly string[];
 };
 
-/** Three fresh nodes that only serve: submitted jobs stay pending, as etcd's puts just stay. */
+/** Three fresh server-only nodes: submitted jobs stay pending, like etcd's puts. */
 export async function startNl(lab: Lab, name: string, options: NlOptions): Promise<RunningCluster> {
   const root = join(lab.directory, name);
   const targets = await createDirectories(root);
@@ -44,7 +44,7 @@ export async function startNl(lab: Lab, name: string, options: NlOptions): Promi
   };
 }
 
-/** Starts node number `at` of a cluster whose directories are there. */
+/** Starts node number `at` of a cluster whose directories exist. */
 export function startNode(
   lab: Lab,
   name: string,
@@ -58,7 +58,7 @@ export function startNode(
   ]);
 }
 
-/** What one node says about the cluster; null while it does not answer. */
+/** The cluster status from one node; null while it does not respond. */
 export async function statusOf(target: Target): Promise<ClusterStatus | null> {
   const client = openClient(target);
   const { path, requestSerialize, responseDeserialize } = ClusterService.getStatus;
@@ -85,7 +85,7 @@ export function targetOf(root: string, rpcPort: number): Target {
 }
 
 async function createDirectories(root: string): Promise<readonly Target[]> {
-  const first = await findFreeRow(FIRST_PORT, 2 * NODES.length, PORT_STEP);
+  const first = await findFreePorts(FIRST_PORT, 2 * NODES.length, PORT_STEP);
   if (first === null) throw new Error("no free ports for nl");
   const nodes = NODES.map((id, at) => ({
     id: id as NodeId,

@@ -3,13 +3,13 @@ import { cpus } from "node:os";
 import { join } from "node:path";
 import type { Lab } from "./lab.ts";
 
-/** Where Linux keeps files in memory. */
+/** Linux's in-memory file system. */
 const MEMORY = "/dev/shm";
 const LAST_CORE = cpus().length - 1;
 
 /**
- * What stands for a machine of a node's own, where all share one: the last core, which the others
- * leave to it (`onOtherCores`), and a disk that is memory. `under` starts a program there.
+ * Simulates a separate machine: the last core, which other processes avoid (`onOtherCores`), and
+ * an in-memory disk. `under` starts a program on that core.
  */
 export const OWN_CORE = { under: LAST_CORE > 0 ? ["taskset", "-c", String(LAST_CORE)] : [] };
 
@@ -23,10 +23,10 @@ export async function onOtherCores<T>(pids: readonly number[], work: () => Promi
   }
 }
 
-/** These have the last core, which the others leave to them, from now on. */
+/** Pins these processes to the reserved last core. */
 export const moveToOwnCore = (pids: readonly number[]): void => pin(pids, String(LAST_CORE));
 
-/** Moves the directory of a node that is stopped to a disk that nobody else uses. */
+/** Moves a stopped node's directory to a private in-memory disk. */
 export function moveToOwnDisk(lab: Lab, directory: string): void {
   const disk = mkdtempSync(join(MEMORY, "nl-bench-"));
   lab.onClose(async () => rmSync(disk, { recursive: true, force: true }));

@@ -5,13 +5,13 @@ import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 
 /**
- * What one submission weighs. `nl.v1.SubmitJobRequest` (job_id = 1, spec = 2) and
- * `etcdserverpb.PutRequest` (key = 1, value = 2) have the same bytes: 12 characters and a job spec.
- * So both systems get literally the same message from the same code.
+ * The message of one submission. `nl.v1.SubmitJobRequest` (job_id = 1, spec = 2) and
+ * `etcdserverpb.PutRequest` (key = 1, value = 2) have the same encoding: 12 characters and a job
+ * spec. Both systems therefore get identical bytes from the same code.
  */
 export type Payload = {
   readonly bytes: number;
-  /** Each call gives a message with ids of its own. */
+  /** Each call returns a message with a fresh id. */
   readonly entry: () => Buffer;
   /** `SubmitJobsRequest`: jobs = 1. */
   readonly batchOf: (jobs: number) => () => Buffer;
@@ -45,28 +45,28 @@ export function createPayload(options: { readonly distinct: boolean }): Payload 
 }
 
 /**
- * Copies the message, with a fresh id wherever it has the placeholder: a load program that encodes
- * each message takes a tenth of the machine from the servers.
+ * Copies the message with a fresh id at each placeholder. Encoding every message would take a
+ * tenth of the machine from the servers.
  */
 function stamped(message: Uint8Array): () => Buffer {
   const template = Buffer.from(message);
-  const places = placesOf(template);
+  const offsets = offsetsOf(template);
   return () => {
     const bytes = Buffer.from(template);
-    for (const place of places) writeId(bytes, place);
+    for (const offset of offsets) writeId(bytes, offset);
     return bytes;
   };
 }
 
 const LETTERS = Uint8Array.from(BASE32, (letter) => letter.charCodeAt(0));
-/** Of one random number, five bits each. */
+/** Letters taken from one random number, at five bits each. */
 const LETTERS_AT_ONCE = 6;
 
-function writeId(bytes: Buffer, place: number): void {
+function writeId(bytes: Buffer, offset: number): void {
   for (let i = 0; i < JOB_ID_LENGTH; i += LETTERS_AT_ONCE) {
     let random = Math.floor(Math.random() * 2 ** 30);
     for (let j = 0; j < LETTERS_AT_ONCE; j++) {
-      bytes[place + i + j] = LETTERS[random & 31] ?? 0;
+      bytes[offset + i + j] = LETTERS[random & 31] ?? 0;
       random >>>= 5;
     }
   }
@@ -78,7 +78,7 @@ export function benchSpec(name: string, command: readonly string[]): JobSpec {
   return { ...SPEC_DEFAULTS, name, command, image: "", env: {}, labels: {} };
 }
 
-/** Walks the top level of a message: proof enough that the answer is one. */
+/** Checks that the response is a well-formed message by walking its top-level fields. */
 export function checkMessage(bytes: Buffer): void {
   const reader = new BinaryReader(bytes);
   while (reader.pos < reader.len) {
@@ -87,12 +87,12 @@ export function checkMessage(bytes: Buffer): void {
   }
 }
 
-function placesOf(template: Buffer): readonly number[] {
-  const places: number[] = [];
+function offsetsOf(template: Buffer): readonly number[] {
+  const offsets: number[] = [];
   let at = template.indexOf(PLACEHOLDER);
   while (at !== -1) {
-    places.push(at);
+    offsets.push(at);
     at = template.indexOf(PLACEHOLDER, at + 1);
   }
-  return places;
+  return offsets;
 }

@@ -1,6 +1,6 @@
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
 
-/** Where and as whom to call; the three texts are PEM. */
+/** A server address and client credentials in PEM. */
 export type Target = {
   readonly address: string;
   /** What the server's certificate must name: TLS cannot name an IP literal. */

@@ -2,9 +2,9 @@ import type { Result } from "../../../engine/lib/result.ts";
 import type { Lab, Started } from "./lab.ts";
 import type { Target } from "./raw-client.ts";
 
-/** Three processes that agree, whichever system they are. */
+/** A running three-node cluster of either system. */
 export type RunningCluster = {
-  /** The leader: both systems' clients find it by themselves. */
+  /** The leader, which the clients of both systems would find by themselves. */
   readonly target: Target;
   readonly targets: readonly Target[];
   readonly processes: readonly Started[];
@@ -15,7 +15,7 @@ type Limit = { readonly processes: readonly Started[]; readonly millis: number }
 
 const POLL_MILLIS = 25;
 
-/** Asks until there is an answer; throws when a process has ended or the time is over. */
+/** Polls until there is a result; throws if a process exits or the time limit passes. */
 export async function until<T>(lab: Lab, limit: Limit, ask: () => Promise<T | null>): Promise<T> {
   const deadline = performance.now() + limit.millis;
   for (;;) {
@@ -30,7 +30,7 @@ export async function until<T>(lab: Lab, limit: Limit, ask: () => Promise<T | nu
 async function checkAlive(lab: Lab, processes: readonly Started[]): Promise<void> {
   for (const started of processes) {
     if (await lab.isAlive(started)) continue;
-    throw new Error(`${started.name} ended:\n${lab.tailOf(started.name)}`);
+    throw new Error(`${started.name} exited:\n${lab.tailOf(started.name)}`);
   }
 }
 
@@ -40,7 +40,7 @@ function tooSlow(lab: Lab, { processes, millis }: Limit): string {
   return `not up within ${millis / 1000} s${words}`;
 }
 
-/** For what cannot fail unless this machine is broken. */
+/** Unwraps a result that can only fail on a broken machine. */
 export function need<T>(result: Result<T, unknown>): T {
   if (!result.ok) throw new Error(JSON.stringify(result.error));
   return result.value;

@@ -33,7 +33,7 @@ export function propose(
 const random = bunRandom();
 export const mintId = () => mintJobId((n) => Math.floor((random.below(2 ** 30) / 2 ** 30) * n));
 
-/** Every name another spec. */
+/** Returns a different spec for each name. */
 export const specOf = (name: string): Uint8Array =>
   encodeSpec({
     ...SPEC_DEFAULTS,
@@ -54,21 +54,21 @@ export function found(directory: string): void {
   if (!made?.ok) throw new Error(made?.error.detail ?? "no node");
 }
 
-export type Said = Map<string, Readonly<Record<string, LogValue>>>;
+export type Logged = Map<string, Readonly<Record<string, LogValue>>>;
 
 type Around = {
   /** Collects what the replica logs, by its message. */
-  readonly said?: Said;
-  /** Who has one never campaigns. */
+  readonly logged?: Logged;
+  /** A replica with a fake leader never campaigns. */
   readonly leader?: FakeLeader;
-  /** Counts what the replica does when timers and stores call it back. */
+  /** Measures the replica's time in callbacks from timers and stores. */
   readonly meter?: CallbackMeter;
 };
 
 export function open(
   directory: string,
   policy: ReplicaOptions["snapshots"],
-  { said, leader, meter }: Around = {},
+  { logged, leader, meter }: Around = {},
 ): Replica {
   const watched = <T extends object>(port: T): T => meter?.watch(port) ?? port;
   const nobody = { start: () => {}, setPeers: () => {}, send: () => {}, stop: () => {} };
@@ -91,7 +91,7 @@ export function open(
       snapshots: watched(leader?.store ?? new SnapshotFiles(join(directory, "snapshots"))),
       snapshotLink: watched(leader ?? nobody),
       transport: nobody,
-      logger: { log: (_level, message, fields = {}) => said?.set(message, fields) },
+      logger: { log: (_level, message, fields = {}) => logged?.set(message, fields) },
     },
   });
 }
@@ -101,7 +101,7 @@ export async function start(replica: Replica, limitMillis = 60_000): Promise<voi
   await until(() => replica.status().ready && replica.status().role === "leader", limitMillis);
 }
 
-/** Its data is loaded; nobody leads yet. */
+/** Loads the replica's data, without waiting for a leader. */
 export const boot = (replica: Replica): Promise<void> => outcomeOf((done) => replica.start(done));
 
 /** A port's answer as a promise. */
@@ -119,7 +119,7 @@ export function outcomeOf<T>(
 export async function until(isReached: () => boolean, limitMillis: number): Promise<void> {
   const deadline = performance.now() + limitMillis;
   while (!isReached()) {
-    if (performance.now() > deadline) throw new Error("the bench waits for ever");
+    if (performance.now() > deadline) throw new Error("the benchmark timed out");
     await Bun.sleep(5);
   }
 }

@@ -1,4 +1,4 @@
-/** The middle value; of an even count the mean of the two in the middle. NaN of nothing. */
+/** The median; NaN for an empty list. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const middle = (sorted.length - 1) / 2;
@@ -13,7 +13,7 @@ export function percentile(sorted: Float64Array, share: number): number {
   return sorted[Math.max(0, at)] ?? Number.NaN;
 }
 
-/** Columns as wide as their widest cell; the first one to the left, numbers to the right. */
+/** A Markdown table with the first column left-aligned and the others right-aligned. */
 export function table(rows: readonly (readonly string[])[]): string {
   const widths = (rows[0] ?? []).map((_, column) =>
     Math.max(...rows.map((row) => (row[column] ?? "").length)),

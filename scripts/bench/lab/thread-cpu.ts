@@ -8,8 +8,8 @@ const { symbols } = dlopen("libc.so.6", {
 const time = new BigInt64Array(2);
 
 /**
- * CPU time of the calling thread (Linux). `process.threadCpuUsage` is brought up to date by the
- * kernel's tick only: with 250 Hz a turn of 1 ms may look like one of 5.
+ * CPU time of the calling thread (Linux). `process.threadCpuUsage` is only updated on kernel
+ * ticks: at 250 Hz a turn of 1 ms may look like 5 ms.
  */
 export function threadCpuMillis(): number {
   symbols.clock_gettime(CLOCK_THREAD_CPUTIME_ID, ptr(time));

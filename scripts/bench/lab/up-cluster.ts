@@ -7,7 +7,7 @@ import {
   readClusterFile,
 } from "../../../cmd/dev-cluster/cluster-file.ts";
 import { agentPid } from "../../../cmd/dev-cluster/processes/node-process.ts";
-import { findFreeRow } from "../../../cmd/dev-cluster/processes/ports.ts";
+import { findFreePorts } from "../../../cmd/dev-cluster/processes/ports.ts";
 import { livingProcess } from "../../../cmd/dev-cluster/processes/process-file.ts";
 import { stopCluster } from "../../../cmd/dev-cluster/stop-cluster.ts";
 import type { Client } from "../../../engine/client/client.ts";
@@ -17,7 +17,7 @@ import { CERTIFICATE_FILES } from "../../../engine/security/certificates/certifi
 import type { Lab } from "./lab.ts";
 import { need } from "./running-cluster.ts";
 
-/** A cluster that `nl up` made, nodes and workers in one. */
+/** A cluster created by `nl up`, whose nodes are both servers and workers. */
 export type UpCluster = {
   readonly root: string;
   /** From exec to the exit of `nl up`. */
@@ -39,7 +39,7 @@ const HOST_MILLIS_MAX = 10_000;
 export const nlCommand = (binary: string | null, ...words: readonly string[]): readonly string[] =>
   binary === null ? selfCommand(...words) : [binary, ...words];
 
-export type Ran = { readonly millis: number; readonly exitCode: number; readonly said: string };
+export type Ran = { readonly millis: number; readonly exitCode: number; readonly output: string };
 
 /** Runs a command to its end, and kills it when that takes too long. */
 export async function run(argv: readonly string[]): Promise<Ran> {
@@ -54,24 +54,24 @@ export async function run(argv: readonly string[]): Promise<Ran> {
   const exitCode = await child.exited;
   const millis = performance.now() - from;
   const [out, err] = await Promise.all([child.stdout.text(), child.stderr.text()]);
-  return { millis, exitCode, said: `${out}${err}`.trim() };
+  return { millis, exitCode, output: `${out}${err}`.trim() };
 }
 
-/** `nl up` in a directory of the lab's own; ended with the lab, or by `down`. */
+/** Runs `nl up` in the lab's directory; stopped with the lab, or by `down`. */
 export async function up(
   lab: Lab,
   options: { readonly name: string; readonly binary: string | null; readonly driver: string },
 ): Promise<UpCluster> {
   const root = join(lab.directory, options.name);
-  const port = await findFreeRow(FIRST_PORT, PORT_COUNT, PORT_STEP);
+  const port = await findFreePorts(FIRST_PORT, PORT_COUNT, PORT_STEP);
   if (port === null) throw new Error("no free ports for nl up");
   const down = async () => {
     await stopCluster(root, { graceMillis: 0 });
   };
   lab.onClose(down);
   const words = ["up", "--data", root, "--port-base", `${port}`, "--driver", options.driver];
-  const { millis, exitCode, said } = await run(nlCommand(options.binary, ...words));
-  if (exitCode !== 0) throw new Error(`nl up failed (${exitCode}):\n${said}`);
+  const { millis, exitCode, output } = await run(nlCommand(options.binary, ...words));
+  if (exitCode !== 0) throw new Error(`nl up failed (${exitCode}):\n${output}`);
   const cluster = need(readClusterFile(root));
   const nodes = await Promise.all((cluster?.nodes ?? []).map(({ id }) => processesOf(root, id)));
   const addresses = (cluster?.nodes ?? []).map(({ rpcPort }) => `127.0.0.1:${rpcPort}`);
@@ -90,7 +90,7 @@ export function clientOf({ root, addresses }: UpCluster): Client {
   return connect({ addresses, credentials, requestTimeoutMillis: REQUEST_MILLIS });
 }
 
-/** The task host starts beside the agent, a moment later. */
+/** Waits for the task host, which starts shortly after the agent. */
 async function processesOf(root: string, id: string): Promise<UpCluster["nodes"][number]> {
   const deadline = performance.now() + HOST_MILLIS_MAX;
   const file = join(nodeDirectory(root, id), hostDirectory(), "task-host.pid");

@@ -1,7 +1,7 @@
 import type { GrpcClient } from "../../../engine/client/grpc-client.ts";
 import { write } from "./failover-cluster.ts";
 
-/** Clients of their own, each writing one after the other, until they are stopped. */
+/** Separate clients that each write sequentially until they are stopped. */
 export class Writers {
   readonly #clients: readonly GrpcClient[];
   readonly #running: readonly Promise<void>[];
@@ -27,7 +27,7 @@ export class Writers {
     return this.#latencies;
   }
 
-  /** The longest time in which nobody was answered. */
+  /** The longest time without an acknowledged write. */
   longestSilence(): number {
     return Math.max(this.#silence, performance.now() - this.#lastAckAt);
   }
