@@ -6,7 +6,7 @@ import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import type { Outcome } from "./harness/run-nl.ts";
 
-/** What people get wrong: a sentence, what to do, a stable code, the documented exit code. */
+/** Common mistakes get a message, a hint, a stable code and the documented exit code. */
 
 const lab = new Lab();
 const absent = await LocalCluster.place(lab, "absent");
@@ -30,7 +30,7 @@ type Row = {
   readonly says: readonly string[];
 };
 
-describe("a command line that is wrong", () => {
+describe("an invalid command line", () => {
   const rows: readonly Row[] = [
     { words: ["ps", "--al"], code: 2, says: ["unknown flag --al", "did you mean --all?"] },
     { words: ["stauts"], code: 2, says: ['unknown command "stauts"', 'did you mean "status"?'] },
@@ -71,7 +71,7 @@ describe("a command line that is wrong", () => {
     },
   ];
 
-  test.each(rows)("$words exits $code and says what was meant", async ({ words, code, says }) => {
+  test.each(rows)("$words exits $code with a helpful message", async ({ words, code, says }) => {
     const outcome = await cluster.nl(words);
 
     expect(outcome.code).toBe(code);
@@ -80,7 +80,7 @@ describe("a command line that is wrong", () => {
   });
 });
 
-describe("a spec that is wrong", () => {
+describe("an invalid spec", () => {
   const documents: readonly (Row & { readonly text: string })[] = [
     { words: [], code: 2, text: "comand: [echo]", says: ["comand", "did you mean command?"] },
     { words: [], code: 2, text: "command: echo hello", says: ["command", "must be a list"] },
@@ -92,7 +92,7 @@ describe("a spec that is wrong", () => {
     { words: [], code: 2, text: "- a list", says: ["a job spec must be a mapping"] },
   ];
 
-  test.each(documents)("$text is refused with its field", async ({ text, code, says }) => {
+  test.each(documents)("$text is rejected with its field", async ({ text, code, says }) => {
     writeFileSync(lab.path("job.yaml"), text);
 
     const outcome = await cluster.nl(["submit", "-f", "job.yaml"]);
@@ -116,7 +116,7 @@ describe("a spec that is wrong", () => {
     expect(image.stderr).toContain("image");
   });
 
-  test("a file that is not there is named", async () => {
+  test("a missing file is named", async () => {
     const outcome = await cluster.nl(["submit", "-f", "nowhere.yaml"]);
 
     expect(outcome.code).toBe(2);
@@ -124,7 +124,7 @@ describe("a spec that is wrong", () => {
     expectDecent(outcome);
   });
 
-  test("a bad line of --jsonl is refused with its number, the others are jobs", async () => {
+  test("a bad --jsonl line is rejected with its number; the others are submitted", async () => {
     const lines = ['{"run":"true"}', '{"runn":"true"}', "not json", '{"run":"true"}'];
 
     const outcome = await cluster.nl(["submit", "--jsonl"], { stdin: lines.join("\n") });
@@ -138,7 +138,7 @@ describe("a spec that is wrong", () => {
   });
 });
 
-describe("an id that is wrong", () => {
+describe("an invalid id", () => {
   test("an unknown id is not found, exit 3", async () => {
     for (const words of [["inspect"], ["logs"], ["cancel"]]) {
       const outcome = await cluster.nl([...words, "zzzzzzzzzzzz"]);
@@ -149,7 +149,7 @@ describe("an id that is wrong", () => {
     }
   });
 
-  test("an ambiguous prefix names the jobs that begin so", async () => {
+  test("an ambiguous prefix lists the matching jobs", async () => {
     await cluster.nl(["submit", "--id", "aaaa00000001", "--", "true"]);
     await cluster.nl(["submit", "--id", "aaaa00000002", "--", "true"]);
 
@@ -162,7 +162,7 @@ describe("an id that is wrong", () => {
     expectDecent(outcome);
   });
 
-  test("the same id with another spec is a conflict; with the same one it is the same job", async () => {
+  test("reusing an id is a conflict with another spec, and a no-op with the same", async () => {
     const same = await cluster.nl(["submit", "--id", "aaaa00000001", "--", "true"]);
     const other = await cluster.nl(["submit", "--id", "aaaa00000001", "--", "false"]);
 
@@ -172,7 +172,7 @@ describe("an id that is wrong", () => {
     expectDecent(other);
   });
 
-  test("cancelling what is over says how it ended, exit 4", async () => {
+  test("cancelling a finished job reports its state, exit 4", async () => {
     await cluster.nl(["wait", "aaaa00000001"]);
 
     const outcome = await cluster.nl(["cancel", "aaaa00000001"]);
@@ -194,14 +194,14 @@ describe("an id that is wrong", () => {
 });
 
 describe("no cluster", () => {
-  test("does not hide what is wrong with the command itself", async () => {
+  test("does not hide errors in the command line itself", async () => {
     const outcome = await absent.nl(["ps", "-o", "xml"]);
 
     expect(outcome.code).toBe(2);
     expect(outcome.stderr).toContain('unknown output format "xml"');
   });
 
-  test("says nl up, exit 5; run exits 125", async () => {
+  test("suggests nl up, exit 5; run exits 125", async () => {
     const listed = await absent.nl(["ps"]);
     const run = await absent.nl(["run", "--", "true"]);
 
@@ -214,7 +214,7 @@ describe("no cluster", () => {
     }
   });
 
-  test("an address where nobody listens is named", async () => {
+  test("an unreachable address is named", async () => {
     const outcome = await cluster.nl(["ps", "--addr", "127.0.0.1:1"]);
 
     expect(outcome.code).toBe(5);
@@ -225,7 +225,7 @@ describe("no cluster", () => {
 });
 
 describe("identity", () => {
-  test("a client certificate of another CA is refused at the handshake, exit 6", async () => {
+  test("a client certificate of another CA is rejected at the handshake, exit 6", async () => {
     const certificate = [
       ...["--cert", join(stranger.clientDirectory, "client.pem")],
       ...["--key", join(stranger.clientDirectory, "client-key.pem")],
@@ -239,7 +239,7 @@ describe("identity", () => {
     expectDecent(outcome);
   });
 
-  test("a client that trusts another CA does not talk to this cluster, exit 6", async () => {
+  test("a client that trusts another CA does not connect, exit 6", async () => {
     const outcome = await cluster.nl(["ps", "--ca-cert", join(stranger.clientDirectory, "ca.pem")]);
 
     expect(outcome.code).toBe(6);
@@ -247,7 +247,7 @@ describe("identity", () => {
     expectDecent(outcome);
   });
 
-  test("a certificate file that is not there is named", async () => {
+  test("a missing certificate file is named", async () => {
     const outcome = await cluster.nl(["ps", "--cert", "/nowhere/client.pem"]);
 
     expect(outcome.code).toBe(6);
@@ -257,7 +257,7 @@ describe("identity", () => {
 });
 
 describe("no Docker", () => {
-  test("a job that names an image fails with no_docker, exit 125, and never falls back", async () => {
+  test("a job with an image fails with no_docker, exit 125, and never falls back", async () => {
     const outcome = await cluster.nl(["run", "--image", "alpine:latest", "--", "echo", "hi"]);
 
     expect(outcome.code).toBe(125);
@@ -267,7 +267,7 @@ describe("no Docker", () => {
     expectDecent(outcome);
   });
 
-  test("a job that names none runs in the next sandbox, and the step down is said", async () => {
+  test("a job without an image falls back to the next sandbox, and this is reported", async () => {
     const outcome = await cluster.nl(["run", "--", "echo", "hi"]);
     const status = await cluster.nl(["status"]);
 
@@ -278,8 +278,8 @@ describe("no Docker", () => {
   });
 });
 
-describe("ports that are taken", () => {
-  test("explicit ports are refused, and their holder is named", async () => {
+describe("ports in use", () => {
+  test("explicit ports are rejected, naming the process that uses them", async () => {
     const outcome = await absent.nl(["up", "--port-base", String(cluster.portBase)]);
 
     expect(outcome.code).toBe(1);
@@ -290,7 +290,7 @@ describe("ports that are taken", () => {
     expectDecent(outcome);
   });
 
-  test("default ports are left to their holder, with a warning", async () => {
+  test("default ports are skipped with a warning", async () => {
     const holder = await holdDefaultPort();
     try {
       const outcome = await absent.nl(["up", "--nodes", "1", "--driver", "plain"]);
@@ -306,7 +306,7 @@ describe("ports that are taken", () => {
   });
 });
 
-/** Null when somebody else holds it already, which is as good. */
+/** Returns null if another process already holds the port, which serves the test as well. */
 function holdDefaultPort(): Promise<Server | null> {
   const server = createServer();
   return new Promise((resolve) => {
@@ -315,7 +315,7 @@ function holdDefaultPort(): Promise<Server | null> {
   });
 }
 
-/** No stack trace, no bug report, nothing but the documented three lines in front. */
+/** Expects only the documented three lines: no stack trace and no internal error. */
 function expectDecent({ stderr, stdout }: Outcome): void {
   expect(stderr + stdout).not.toMatch(/^\s+at .+:\d+/m);
   expect(stderr).not.toContain("internal error");

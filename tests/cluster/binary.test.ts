@@ -10,7 +10,7 @@ import { isAlive } from "./harness/processes.ts";
 import { placeBinary } from "./harness/program.ts";
 import { Terminal } from "./harness/terminal.ts";
 
-/** The one binary, in an empty directory, without the repository and without Bun on the PATH. */
+/** Tests the binary in an empty directory, without the repository and without Bun on the PATH. */
 
 const BUILD_MILLIS = 120_000;
 
@@ -29,7 +29,7 @@ const nl = (...words: readonly string[]) =>
   cluster.nl(words, { cwd: empty, env: { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" } });
 
 describe("the built binary", () => {
-  test("says its version", async () => {
+  test("prints its version", async () => {
     expect(await nl("version")).toMatchObject({ code: 0, stdout: expect.stringMatching(/^nl \d/) });
   });
 
@@ -50,11 +50,11 @@ describe("the built binary", () => {
     expect(await run.exited).toBe(0);
     const calls = await Bun.file(trace).text();
     expect(calls).toContain("/client/client.pem");
-    // Every program opens this file; only who needs the name of the zone asks what it links to.
+    // Every program opens this file, but only a time zone lookup reads the link.
     expect(calls).not.toMatch(/readlink.*"\/etc\/localtime"/);
   });
 
-  test("reads what other programs compress", async () => {
+  test("reads compressed data from other programs", async () => {
     const pem = (file: string) => readFileSync(join(cluster.clientDirectory, file));
     const [ca, key, cert] = [pem("ca.pem"), pem("client-key.pem"), pem("client.pem")];
     const jobs = new JobsClient(cluster.addressOf("n1"), credentials.createSsl(ca, key, cert), {
@@ -77,19 +77,16 @@ describe("the built binary", () => {
     expect(run.code).toBe(7);
   });
 
-  test.skipIf(isMissing("docker"))(
-    "runs jobs in Docker, with the image that is named",
-    async () => {
-      const image = ["--image", "alpine:latest"];
+  test.skipIf(isMissing("docker"))("runs jobs in Docker with the specified image", async () => {
+    const image = ["--image", "alpine:latest"];
 
-      const run = await nl("run", ...image, "--", "sh", "-c", "test -e /.dockerenv; exit 9");
+    const run = await nl("run", ...image, "--", "sh", "-c", "test -e /.dockerenv; exit 9");
 
-      expect(run.stderr).not.toContain("plain");
-      expect(run.code).toBe(9);
-    },
-  );
+    expect(run.stderr).not.toContain("plain");
+    expect(run.code).toBe(9);
+  });
 
-  test.skipIf(isMissing("docker"))("says that an image is not there", async () => {
+  test.skipIf(isMissing("docker"))("reports a missing image", async () => {
     const run = await nl("run", "--pull", "never", "--image", "no-such-image:1", "--", "true");
 
     expect(run.code).toBe(125);
@@ -110,7 +107,7 @@ describe("the built binary", () => {
     expect(screen).toContain("1 Cluster");
   });
 
-  test("stops everything it started, and left nothing in the directory", async () => {
+  test("stops everything it started and leaves the directory empty", async () => {
     const living = cluster.processes();
 
     const down = await nl("down", "--now");

@@ -7,7 +7,7 @@ import { newJob } from "./harness/jobs.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 
-/** A node whose core breaks an invariant stops, says so, and leaves what replays it (contract 14). */
+/** A node whose core breaks an invariant stops, logs why and leaves a recording (contract 14). */
 
 const EXIT_BUG = 70;
 const BREAKS_AT = "40";
@@ -28,7 +28,7 @@ beforeAll(async () => {
 
 afterAll(() => lab.close());
 
-/** Runs a program of nl whose Raft log breaks. */
+/** Runs an nl program with a Raft log that breaks an invariant. */
 function broken([bun = "", ...words]: readonly string[]) {
   return Bun.spawn([bun, "--preload", PRELOAD, ...words], {
     env: { ...lab.env, NL_BREAK_AT: BREAKS_AT },
@@ -38,7 +38,7 @@ function broken([bun = "", ...words]: readonly string[]) {
   });
 }
 
-test("the others go on, and what it leaves breaks again when it is replayed", async () => {
+test("the other nodes continue, and replaying the recording reproduces the failure", async () => {
   const directory = join(cluster.root, "n3");
   const agent = broken(selfCommand("agent", "--dir", directory, "--roles", "server"));
   let isFinished = false;

@@ -12,8 +12,8 @@ import { isAlive, send } from "./harness/processes.ts";
 import { until } from "./harness/until.ts";
 
 /**
- * A node's directory that is damaged, foreign, or made again under the same name: its node never
- * harms the others, and says what is the matter (S3, S15).
+ * A node whose directory is damaged, from another cluster, or recreated under the same name never
+ * harms the other nodes, and reports the problem (S3, S15).
  */
 
 const STACK_TRACE = /^\s+at .+:\d+/m;
@@ -23,7 +23,7 @@ const lab = new Lab();
 let cluster: LocalCluster;
 let stranger: LocalCluster;
 let known: readonly string[] = [];
-/** The node of the current test, and the place in its log where the test began. */
+/** The node of the current test, and the offset in its log where the test began. */
 let victim = "";
 let from = 0;
 
@@ -46,7 +46,7 @@ afterEach(async () => {
 });
 
 describe("a node whose data", () => {
-  test("has a flipped bit starts damaged and says so", async () => {
+  test("has a flipped bit starts as damaged and reports it", async () => {
     await stopFollower();
     flipBit(directory(), known[0] ?? "");
 
@@ -55,7 +55,7 @@ describe("a node whose data", () => {
     await untilItSays(/is damaged/);
   });
 
-  test("has lost its log refuses to start, and says what is safe", async () => {
+  test("has lost its log refuses to start and explains the safe options", async () => {
     await stopFollower();
     for (const file of ["log.sqlite", "log.sqlite-wal"]) rmSync(join(directory(), file));
 
@@ -65,7 +65,7 @@ describe("a node whose data", () => {
     await until(`${victim} has ended`, () => !cluster.isUp(victim));
   });
 
-  test("is that of another cluster refuses to start, and changes nothing", async () => {
+  test("belongs to another cluster refuses to start and changes nothing", async () => {
     await stopFollower();
     replaceData(join(stranger.root, victim));
     const before = readFileSync(join(directory(), "mark"));
@@ -77,7 +77,7 @@ describe("a node whose data", () => {
     expect(readFileSync(join(directory(), "mark"))).toEqual(before);
   });
 
-  test("was made again under the same name is refused by the others, and says so", async () => {
+  test("was recreated under the same name is rejected by the others and reports it", async () => {
     await stopFollower();
     replaceData(await madeAgain());
 
@@ -88,7 +88,7 @@ describe("a node whose data", () => {
 });
 
 describe("nl up", () => {
-  test("does not start a node from a directory of another cluster, and says whose it is", async () => {
+  test("does not start a node from another cluster's directory, and names its owner", async () => {
     await stopFollower();
     rmSync(directory(), { recursive: true });
     cpSync(join(stranger.root, victim), directory(), { recursive: true });
@@ -118,7 +118,7 @@ async function end(signal: NodeJS.Signals): Promise<void> {
   await until(`${victim} has stopped`, () => !isAlive(pid));
 }
 
-/** The node as it was before the test, so that the next one finds three that run. */
+/** Restores the node, so that the next test finds three running nodes. */
 async function putBack(): Promise<void> {
   if (cluster.isUp(victim)) await end("SIGKILL");
   rmSync(directory(), { recursive: true, force: true });
@@ -140,7 +140,7 @@ async function jobIds(): Promise<readonly string[]> {
   return ids;
 }
 
-/** One bit of what the log says about this job, wherever SQLite keeps it. */
+/** Flips one bit of this job's log entry, wherever SQLite stores it. */
 function flipBit(directory: string, jobId: string): void {
   for (const file of ["log.sqlite", "log.sqlite-wal"].map((name) => join(directory, name))) {
     const bytes = existsSync(file) ? readFileSync(file) : Buffer.alloc(0);
@@ -153,7 +153,7 @@ function flipBit(directory: string, jobId: string): void {
   throw new Error(`${jobId} is in no file of ${directory}`);
 }
 
-/** Data from elsewhere beside this node's own certificates and addresses. */
+/** Replaces the node's data but keeps its certificates and addresses. */
 function replaceData(source: string): void {
   for (const name of DATA) {
     rmSync(join(directory(), name), { recursive: true, force: true });
@@ -163,7 +163,7 @@ function replaceData(source: string): void {
   }
 }
 
-/** First data of the same cluster for a node of the same name: only its store id is another one. */
+/** Initial data of the same cluster and node name; only the store id differs. */
 async function madeAgain(): Promise<string> {
   const members = cluster.nodeIds.map((id, at) => {
     const identity = readIdentity(join(cluster.root, id));
@@ -193,7 +193,7 @@ const readLog = (): string => {
 };
 const said = (): string => readLog().slice(from);
 
-/** In its log, since the test began. */
+/** Waits for a match in the node's log since the test began. */
 async function untilItSays(words: RegExp): Promise<void> {
   await until(`${victim} says ${words}`, () => {
     if (words.test(said())) return true;

@@ -7,8 +7,8 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
 
 /**
- * What a job is given reaches it on whichever node it runs, alike in a container and in a sandbox,
- * and what it leaves outlives that node.
+ * A job's inputs reach it on any node, in a container or a sandbox, and its outputs outlive that
+ * node.
  */
 
 const lab = new Lab();
@@ -22,7 +22,7 @@ beforeAll(async () => {
   for (const name of ["source", "shared"]) mkdirSync(lab.path(name));
   writeFileSync(lab.path("source", "a.txt"), "uploaded\n");
   writeFileSync(lab.path("shared", "b.txt"), "mounted\n");
-  // Where nl is root its jobs are nobody.
+  // When nl runs as root, its jobs run as nobody.
   chmodSync(lab.path("shared"), 0o777);
 });
 
@@ -43,12 +43,12 @@ describe.each(drivers)("a job in %s", (driver) => {
     );
 
     const sum = new Bun.CryptoHasher("md5").update(input).digest("hex");
-    // What was said instead of a sum tells why there is none.
+    // If a checksum is missing, stderr shows why.
     const said = sums.map(({ stdout, stderr }) => stdout || stderr);
     expect(said).toEqual([1, 2, 3].map(() => `${sum}  -\n`));
   });
 
-  test("ends when it wants to, however much input is left", async () => {
+  test("can exit without reading all of its input", async () => {
     const input = "y\n".repeat(4_000_000);
 
     const head = await run(["-i", "--driver", driver, "--", "head", "-n", "1"], input);
@@ -69,7 +69,7 @@ describe.each(drivers)("a job in %s", (driver) => {
     expect(readFileSync(lab.path("shared", driver), "utf8")).toBe(`from ${driver}\n`);
   });
 
-  test("finds the directory beside the file of its flow, and what the job before it left", async () => {
+  test("gets the upload next to its flow file, and the previous job's artifacts", async () => {
     const file = lab.path("flow.yaml");
     const build = "cp a.txt b.txt; echo 7 >n.json";
     const jobs = {
@@ -84,7 +84,7 @@ describe.each(drivers)("a job in %s", (driver) => {
     expect((await cluster.nl(["logs", `use-${driver}`])).stdout).toBe("uploaded\n7\n");
   });
 
-  test("finds a directory that came over REST", async () => {
+  test("gets a directory uploaded over REST", async () => {
     const directory = lab.path(`sent-to-${driver}`);
     mkdirSync(directory);
     writeFileSync(join(directory, "a.txt"), `for ${driver}\n`);
@@ -122,7 +122,7 @@ describe.each(drivers)("a job in %s", (driver) => {
   });
 });
 
-test("nothing is uploaded for a spec that is not valid", async () => {
+test("nothing is uploaded for an invalid spec", async () => {
   mkdirSync(lab.path("unsent"));
   writeFileSync(lab.path("unsent", "a.txt"), "never sent\n");
   const job = { run: "true", upload: "unsent", timeout: "soon" };
@@ -148,7 +148,7 @@ test("nothing is uploaded for a spec that is not valid", async () => {
   }
 });
 
-test.skipIf(drivers.length === 0)("a schedule keeps the directory beside its file", async () => {
+test.skipIf(drivers.length === 0)("a schedule keeps the upload next to its file", async () => {
   const [file, source] = [lab.path("schedules.yaml"), lab.path("nightly")];
   mkdirSync(source);
   writeFileSync(join(source, "a.txt"), "first\n");
@@ -157,7 +157,7 @@ test.skipIf(drivers.length === 0)("a schedule keeps the directory beside its fil
   const apply = (...words: readonly string[]) => cluster.nl(["apply", "-f", file, ...words]);
 
   const first = await apply();
-  // As another checkout of the same files would have it.
+  // Simulates another checkout of the same files.
   utimesSync(join(source, "a.txt"), 0, 0);
   const same = await apply();
   writeFileSync(join(source, "a.txt"), "second\n");
@@ -170,7 +170,7 @@ test.skipIf(drivers.length === 0)("a schedule keeps the directory beside its fil
 });
 
 test.skipIf(drivers.length === 0)(
-  "what a job wrote and left survives its node",
+  "a job's output and artifacts survive the loss of its node",
   async () => {
     await Promise.all(["n2", "n3"].map((id) => cluster.nl(["drain", id])));
     const script = "echo said; echo wrong >&2; mkdir out; echo result >out/a; echo $NL_JOB_ID";

@@ -48,7 +48,7 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
   });
 
   test(
-    "hangs steps down, says so and stays; the others go on",
+    "hangs steps down, reports it and keeps running; the others continue",
     async () => {
       const leader = await cluster.leader();
       const faults = await Syscalls.inject(cluster.agentPid(leader), {
@@ -76,7 +76,7 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
   );
 
   test(
-    "fails stops with code 74 and one sentence; its tasks and the others go on",
+    "fails exits with code 74 and a message; its tasks and the others continue",
     async () => {
       const leader = await cluster.leader();
       const task = await runningOn(leader);
@@ -107,7 +107,7 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
   );
 
   test(
-    "failed has cost no acked job",
+    "failed has lost no acked job",
     async () => {
       isFinished = true;
       await Promise.all(writers);
@@ -120,7 +120,7 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
   );
 
   test(
-    "fails while it starts stops with the same code",
+    "fails during startup exits with the same code",
     async () => {
       const id = await cluster.leader();
       agents.get(id)?.kill("SIGTERM");
@@ -141,7 +141,7 @@ describe.skipIf(isMissing("strace"))("a leader whose disk", () => {
   );
 });
 
-/** As `nl up` does, but as a child of this process, which learns how it ends. */
+/** Starts the agent as `nl up` does, but as a child process, to get its exit code. */
 function startAgent(id: string, under: readonly string[] = []): void {
   const log = openSync(nodeLog(cluster.root, id), "a", 0o600);
   const command = program("agent", "--dir", join(cluster.root, id), "--driver", "plain");
@@ -173,7 +173,7 @@ const otherThan = (id: string): GrpcClient =>
     cluster.nodeIds.filter((other) => other !== id).map((other) => cluster.addressOf(other)),
   );
 
-/** A job that runs on this node until the lab is closed, however long its agent is away. */
+/** Starts a job that runs on this node until the lab closes, however long its agent is down. */
 async function runningOn(id: string): Promise<string> {
   const { jobId, spec } = newJob({
     run: "sleep 600",
@@ -189,7 +189,7 @@ async function runningOn(id: string): Promise<string> {
   });
 }
 
-/** It follows again, close behind the others while clients go on. */
+/** Waits until the node is a follower again and has nearly caught up, while clients write. */
 async function untilBack(id: string): Promise<void> {
   const [own, others] = [cluster.client([cluster.addressOf(id)]), otherThan(id)];
   await until(`${id} agrees with the others`, async () => {

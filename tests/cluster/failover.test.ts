@@ -6,13 +6,13 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
 
 /**
- * What clients see while leadership moves or a node is away: `bun run bench failover` measures it
- * over many rounds, here each kind is tried a few times, and must not have waited for a time-out.
+ * What clients see while leadership moves or a node is down. `bun run bench failover` measures
+ * many rounds; here each case runs a few times and must complete without a timeout.
  */
 
 const CLIENTS = 16;
 const ROUNDS = 3;
-/** The least election timeout: whoever waited less was not told by one. */
+/** The minimum election timeout: a shorter wait cannot have been caused by one. */
 const ELECTION_MILLIS_MIN = 1_000;
 /** Longer than an election timeout. */
 const AWAY_MILLIS = 3_000;
@@ -28,7 +28,7 @@ beforeAll(async () => {
 
 afterAll(() => lab.close());
 
-/** Clients that write one after the other; what was refused, and the longest time without an ack. */
+/** Starts sequential writers that record failures and the longest time without an ack. */
 function startWriters() {
   const failures: string[] = [];
   let isFinished = false;
@@ -66,7 +66,7 @@ async function followers(): Promise<readonly string[]> {
   return cluster.nodeIds.filter((id) => id !== leader);
 }
 
-/** A node counts as heard from for a while after its death, so it is asked itself. */
+/** A dead node counts as active for a while, so the node itself is queried. */
 async function isBack(id: string): Promise<void> {
   const client = cluster.client([cluster.addressOf(id)]);
   await until(`${id} follows`, async () => {
@@ -87,7 +87,7 @@ const allFollow = (): Promise<true> =>
     );
   });
 
-describe("clients that write all the while", () => {
+describe("clients that write continuously", () => {
   test("lose nothing to a planned transfer", async () => {
     const silences: number[] = [];
     for (let round = 0; round < ROUNDS; round++) {
@@ -128,8 +128,8 @@ describe("clients that write all the while", () => {
   });
 });
 
-describe("a process that is stopped and goes on (P46)", () => {
-  test("a follower: nobody campaigns", async () => {
+describe("a process that is frozen and resumed (P46)", () => {
+  test("a follower: no election starts", async () => {
     await allFollow();
     const term = await termOf();
     const [victim = ""] = await followers();
@@ -143,7 +143,7 @@ describe("a process that is stopped and goes on (P46)", () => {
     expect(await termOf()).toBe(term);
   });
 
-  test("a leader: another one is found, and keeps its term when the first goes on", async () => {
+  test("a leader: another is elected, and keeps its term when the first resumes", async () => {
     await allFollow();
     const frozen = await cluster.leader();
     await control.submitJob(newJob({ run: "true" }));
@@ -165,8 +165,8 @@ describe("a process that is stopped and goes on (P46)", () => {
     expect(await cluster.leader()).toBe(next);
   });
 
-  test("a leader for less than an election timeout leads on", async () => {
-    // On a busy machine a pause may last longer than it was meant to.
+  test("a leader frozen for less than an election timeout stays leader", async () => {
+    // On a busy machine a pause may last longer than intended.
     const { leader, term } = await until("a pause was short", async () => {
       await allFollow();
       const before = { leader: await cluster.leader(), term: await termOf() };
@@ -185,7 +185,7 @@ describe("a process that is stopped and goes on (P46)", () => {
 });
 
 describe("a node that never campaigns", () => {
-  test("follows, leads when told to, and gives leadership up for good when it dies", async () => {
+  test("follows, leads after a transfer, and does not lead again after it dies", async () => {
     await allFollow();
     const [shy = "", other = ""] = await followers();
     await cluster.kill(shy);

@@ -18,20 +18,20 @@ import { openChannel, submitOnce } from "./harness/submit-once.ts";
 import { until } from "./harness/until.ts";
 
 /**
- * Issue 4: flip any single byte of any file in a stopped node's directory. With the whole node: it
- * starts and repairs itself from the leader, or it is refused with a sentence. The other two are
- * real processes; the harmed one is composed in this one, which saves its start at each flip.
+ * Flips a bit in each file of a stopped node's directory. The node must then either start and
+ * repair itself from the leader, or refuse to start with a message. The other two nodes are real
+ * processes; the damaged one runs in this process, to save the startup time at each flip.
  */
 
 const SEED = Number(process.env["NL_SEED"] ?? 20_261_128);
 const FLIPS = 10;
-/** What belongs to the log is flipped far more often by `tests/contracts/harmed-files.test.ts`. */
+/** `tests/contracts/harmed-files.test.ts` flips many more bits in the log's files. */
 const LOG_FLIPS = 4;
 const FILE_MILLIS = 120_000;
 
 const lab = new Lab();
 const acked: string[] = [];
-/** The files after whose harm a real process was refused as well: once each. */
+/** The files for which the rejection was also checked with a real process, once each. */
 const asProcess = new Set<string>();
 let cluster: LocalCluster;
 let channel: Channel;
@@ -67,11 +67,11 @@ const FILES = [
   "certs/node-key.pem",
 ];
 
-/** Only ever written, or only there; `nl audit verify` shows what was changed in the audit. */
+/** Files that are never read at startup. `nl audit verify` detects changes to the audit log. */
 const AUDIT = ["audit/applied.jsonl", "audit/refused.jsonl", "audit/seen"];
 const UNREAD = ["nl.log", "ballast", ...AUDIT];
 
-describe("flipped bits with the whole node", () => {
+describe("flipped bits in a full node", () => {
   test("are tried in every file of its directory", () => {
     expect(filesUnder(directory()).sort()).toEqual([...FILES].sort());
   });
@@ -79,7 +79,7 @@ describe("flipped bits with the whole node", () => {
   for (const file of FILES) {
     const flips = LOG_FILES.includes(file) ? LOG_FLIPS : FLIPS;
     test(
-      `in ${file}: it repairs itself or is refused with a sentence`,
+      `in ${file}: the node repairs itself or refuses to start with a message`,
       async () => {
         const outcomes = { started: 0, refused: 0 };
         for (let at = 0; at < flips; at++)
@@ -87,15 +87,15 @@ describe("flipped bits with the whole node", () => {
 
         if (process.env["NL_TALLY"] === "1") console.log(file, outcomes);
         expect(outcomes.started + outcomes.refused).toBe(flips);
-        // There are others who have it.
+        // The other nodes have the snapshot.
         if (file.startsWith("snapshots/")) expect(outcomes.started).toBe(flips);
       },
       FILE_MILLIS,
     );
   }
 
-  /** Nothing in the directory tells: the leader's memory of what it had acked does. */
-  test("aside: a directory put back from a backup catches up again", async () => {
+  /** The directory looks intact; only the leader's record of the node's acks shows the rollback. */
+  test("a directory restored from a backup catches up again", async () => {
     const backup = lab.path("backup");
     cpSync(directory(), backup, { recursive: true });
     await stopAfterUse(started(await start()), true);
@@ -109,7 +109,7 @@ describe("flipped bits with the whole node", () => {
     await node.stop();
   });
 
-  test("have cost no acked job, and the node agrees with the others", async () => {
+  test("lose no acked job, and the node agrees with the others", async () => {
     const node = started(await start());
     const client = cluster.client();
     const ids = new Set((await listAll(client)).map(({ id }) => id));
@@ -121,7 +121,7 @@ describe("flipped bits with the whole node", () => {
   });
 });
 
-/** `isKilled`: the node that was started ends as by a kill, so that its WAL is full. */
+/** `isKilled` stops the started node as a kill would, so that its WAL is not checkpointed. */
 async function flipOnce(file: string, isKilled: boolean): Promise<"started" | "refused"> {
   const path = join(directory(), file);
   const original = new Uint8Array(readFileSync(path));
@@ -145,7 +145,7 @@ async function flipOnce(file: string, isKilled: boolean): Promise<"started" | "r
   }
 }
 
-/** The real program says the same, in its three lines, and ends with its code. */
+/** Checks that the real program prints the same error and exits with its code. */
 async function checkRejection(file: string, error: NlError): Promise<void> {
   expect(error.message).toMatch(/^[^\n]+$/);
   expect(error.message).not.toMatch(/\.ts:\d+/);
@@ -201,7 +201,7 @@ async function submit(): Promise<void> {
   acked.push(job.jobId);
 }
 
-/** It serves, it is not damaged (any more), and its state is the leader's. */
+/** Waits until the node is serving, is no longer damaged, and has the leader's state. */
 async function untilWhole(): Promise<void> {
   const own = cluster.client([cluster.addressOf(victim)]);
   const others = cluster.client(

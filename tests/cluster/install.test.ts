@@ -8,7 +8,7 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 import { placeBinary } from "./harness/program.ts";
 import { until } from "./harness/until.ts";
 
-/** What people install, outside of the repository and with an empty home. */
+/** Tests the release artifacts outside the repository, with an empty home directory. */
 
 const root = join(import.meta.dir, "..", "..");
 const lab = new Lab();
@@ -43,7 +43,7 @@ describe.skipIf(process.arch !== "x64")("the binary", () => {
     expect(await Bun.file(installed).exists()).toBe(false);
   });
 
-  test("runs its first job where the script has put it, and its report has no secret", async () => {
+  test("runs a job from its install location, and its support bundle has no secret", async () => {
     const done = await install(release, lab.path("bin"));
     const up = ["up", "--nodes", "1", "--port-base", String(cluster.portBase)];
     const job = await cluster.nl([...up, "--", "echo", "hello"]);
@@ -62,9 +62,9 @@ describe.skipIf(process.arch !== "x64")("the binary", () => {
   });
 });
 
-test("the npm package has all that a job needs", async () => {
+test("the npm package has everything needed to run a job", async () => {
   const packed = (await run("npm", "pack", "--silent", "--pack-destination", lab.directory)).trim();
-  // As a package manager leaves it: dependencies beside it, and nothing of the repository.
+  // The layout of a package manager: dependencies next to the package, and no repository files.
   const modules = lab.path("node_modules");
   mkdirSync(join(modules, "nl"), { recursive: true });
   await run("tar", "-xzf", lab.path(packed), "-C", join(modules, "nl"), "--strip-components=1");

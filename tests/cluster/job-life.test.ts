@@ -11,9 +11,9 @@ import { readAll } from "./harness/read-all.ts";
 import { until } from "./harness/until.ts";
 import { Witness } from "./harness/witness.ts";
 
-/** The life of a job on real nodes: cancel, time-out, restart, drain, and the loss of nodes. */
+/** The job lifecycle on real nodes: cancel, timeout, restart, drain and node loss. */
 
-/** The task of a cancelled job is gone within its grace + 5 s. */
+/** The task of a cancelled job exits within its grace period + 5 s. */
 const GONE_MILLIS = 5_000;
 const LOSS_TEST_MILLIS = 120_000;
 
@@ -37,7 +37,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab.close());
 
-test("a list without a quorum says how old it is", async () => {
+test("a list without a quorum reports how stale it is", async () => {
   const listed = await cluster.nl(["ps", "--stale"]);
 
   expect(listed.code).toBe(0);
@@ -68,7 +68,7 @@ test("a plain job that could not start is not said to have run", async () => {
 });
 
 describe("a cancel", () => {
-  test("gives the job its grace: TERM first, and what listens to it ends in its own time", async () => {
+  test("sends TERM first, and a job that handles it exits within its grace period", async () => {
     const id = await start(witness.script("trap 'echo bye; exit 0' TERM; sleep 600 & wait"));
 
     const cancelled = await cluster.nl(["cancel", id]);
@@ -80,7 +80,7 @@ describe("a cancel", () => {
     expect((await jobOf(id)).state).toBe("cancelled");
   });
 
-  test("kills after the grace what does not listen, and the task is gone", async () => {
+  test("kills a job that ignores TERM after the grace period", async () => {
     const id = await start(witness.script("trap '' TERM; while :; do sleep 0.2; done"), {
       kill_grace: "1s",
     });
@@ -97,8 +97,8 @@ describe("a cancel", () => {
   });
 });
 
-describe("a time-out", () => {
-  test("ends the job, exit 124, and its whole process group with it", async () => {
+describe("a timeout", () => {
+  test("stops the job and its whole process group, exit 124", async () => {
     const body = `sleep 600 & echo $! > ${lab.path("child")}; wait`;
 
     const run = await cluster.nl(["run", "--timeout", "1s", "--", "sh", "-c", body]);
@@ -110,8 +110,8 @@ describe("a time-out", () => {
   });
 });
 
-describe("nl that is killed and started again", () => {
-  test("finds its running tasks, with complete output, also of those that ended meanwhile", async () => {
+describe("an agent that is killed and restarted", () => {
+  test("recovers its tasks with complete output, also those that finished meanwhile", async () => {
     const stop = lab.path("stop-ticking");
     const ticking =
       "i=0; while [ ! -e STOP ]; do echo tick $i; i=$((i+1)); sleep 0.05; done; echo ticked $i";
@@ -142,7 +142,7 @@ describe("nl that is killed and started again", () => {
     expect((await jobOf(ends)).attempts).toHaveLength(1);
   });
 
-  test("is not noticed by someone who follows a job there: run goes on to its end", async () => {
+  test("does not interrupt nl run that follows a job on that node", async () => {
     const stop = lab.path("stop-following");
     const script = witness.script(
       `echo before; while [ ! -e ${stop} ]; do sleep 0.05; done; echo after`,
@@ -161,13 +161,13 @@ describe("nl that is killed and started again", () => {
 });
 
 describe("a drain", () => {
-  test("moves leadership first, waits for running work, and says drained only when empty", async () => {
+  test("transfers leadership, waits for running jobs, reports drained only when empty", async () => {
     const leader = await cluster.leader();
     const stop = lab.path("stop-draining");
     const body = witness.script(`while [ ! -e ${stop} ]; do sleep 0.05; done`);
     const id = await startOn(leader, body);
 
-    // A machine that does much else may not answer within that second.
+    // A busy machine may not respond within that second.
     await until("it says what is left", async () => {
       const early = await cluster.nl(["drain", leader, "--timeout", "1s"]);
       expect(early.code).toBe(9);
@@ -189,7 +189,7 @@ describe("a drain", () => {
     expect((await jobOf(id)).attempts).toHaveLength(1);
   });
 
-  test("keeps new work away until it is undone", async () => {
+  test("keeps new jobs off the node until it is undrained", async () => {
     const nodes = await client.listNodes();
     const listed = nodes.ok ? nodes.value.nodes : [];
     const drained = listed.find(({ eligibility }) => eligibility === "drained")?.id ?? "none";
@@ -204,7 +204,7 @@ describe("a drain", () => {
   });
 });
 
-describe("nodes that are lost", () => {
+describe("lost nodes", () => {
   test(
     "their jobs run again elsewhere, once each, and the reason is in the record",
     async () => {
@@ -235,7 +235,7 @@ describe("nodes that are lost", () => {
     }
   });
 
-  test("a task host that reaches nobody ends its tasks before the cluster runs them again", async () => {
+  test("an isolated task host stops its tasks before the cluster reruns them", async () => {
     const { headless, before } = await losing;
     const again = before.filter(
       ({ nodeId, spec }) => nodeId === headless && spec?.name === "again",
@@ -252,7 +252,7 @@ describe("nodes that are lost", () => {
     expect(losers.overlapping()).toEqual([]);
   });
 
-  test("the node that comes back takes work again", async () => {
+  test("a node that returns accepts jobs again", async () => {
     const { dead } = await losing;
 
     large.start(dead);
@@ -299,7 +299,7 @@ async function eligibilityOf(id: string): Promise<string> {
   return nodes.ok ? (nodes.value.nodes.find((node) => node.id === id)?.eligibility ?? "") : "";
 }
 
-/** The nodes that four jobs at a time ran on. */
+/** Runs four jobs concurrently and returns their nodes. */
 async function runFour(): Promise<readonly string[]> {
   const jobs = Array.from({ length: 4 }, () => newJob({ driver: "plain", run: "sleep 0.2" }));
   await Promise.all(jobs.map((job) => client.submitJob(job)));

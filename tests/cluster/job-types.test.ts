@@ -10,7 +10,7 @@ import { isMissing } from "../support/requirements.ts";
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 
-/** The types that every cluster has do their work, in a real sandbox. */
+/** The built-in templates work in a real sandbox. */
 
 const LIMIT_MILLIS = 120_000;
 
@@ -31,7 +31,7 @@ afterAll(async () => {
   await lab.close();
 });
 
-/** One word a parameter: `seconds=1`. */
+/** One argument per parameter: `seconds=1`. */
 const run = (type: string, ...words: readonly string[]) =>
   cluster.nl(["run", "--type", type, ...words]);
 
@@ -41,7 +41,7 @@ describe.skipIf(isMissing("bubblewrap"))("a job of the type", () => {
   }, LIMIT_MILLIS);
 
   test(
-    "web_scraping finds what it is told to, on hosts that are allowed",
+    "web_scraping extracts the requested data from allowed hosts",
     async () => {
       const url = `url=http://127.0.0.1:${server.port}/`;
       const scrape = (...words: readonly string[]) =>
@@ -127,7 +127,7 @@ describe.skipIf(isMissing("bubblewrap"))("a job of the type", () => {
   );
 
   test(
-    "custom runs its payload, and test_sleep ends when it is told to",
+    "custom runs its payload, and test_sleep exits on time",
     async () => {
       const script = await run("custom", "--payload", "echo from a script; exit 3");
       const nothing = await run("custom");
@@ -145,7 +145,7 @@ describe.skipIf(isMissing("bubblewrap"))("a job of the type", () => {
   );
 
   test(
-    "that a file for nl apply brings is there once, and its jobs have the newest version",
+    "defined by nl apply is stored once, and its jobs use the newest version",
     async () => {
       const file = (line: string) => `templates:\n  greet:\n    run: echo ${line}\n`;
       const apply = (stdin: string) => cluster.nl(["apply", "-f", "-"], { stdin });
@@ -164,7 +164,7 @@ describe.skipIf(isMissing("bubblewrap"))("a job of the type", () => {
   );
 });
 
-/** An image of some kind, in the simplest format there is, as PNG. */
+/** Generates a simple image and returns it as PNG. */
 function picture(width: number, height: number): Promise<Uint8Array> {
   const bytes = Buffer.alloc(54 + width * 3 * height, 0x7f);
   bytes.write("BM");

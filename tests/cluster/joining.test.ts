@@ -8,14 +8,14 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 import { send } from "./harness/processes.ts";
 import { until } from "./harness/until.ts";
 
-/** A cluster that begins with one server: `nl cluster init`, tokens, and who they let in. */
+/** A cluster that starts with one server: `nl cluster init`, join tokens and whom they admit. */
 
 const HTTP_OFFSET = 10;
 
 const lab = new Lab();
 let cluster: LocalCluster;
 let client: GrpcClient;
-/** By their directories. */
+/** Keyed by data directory. */
 const agents = new Map<string, JoiningAgent>();
 
 beforeAll(async () => {
@@ -29,7 +29,7 @@ beforeAll(async () => {
 
 afterAll(() => lab.close());
 
-describe("a token that does not let in: one sentence, an exit code, and nothing is left", () => {
+describe("a rejected token gives a message and an exit code, and leaves no files", () => {
   test("no token at all", async () => {
     expect(await refusedWith("nonsense")).toEqual([2, "invalid join token"]);
   });
@@ -64,7 +64,7 @@ describe("a token that does not let in: one sentence, an exit code, and nothing 
 });
 
 describe("a directory that a node cannot join with", () => {
-  test("one that holds a node of another cluster is not started in its place", async () => {
+  test("one that contains a node of another cluster does not start that node", async () => {
     const other = lab.path("other");
     const made = await cluster.nl(["cluster", "init", "--dir", other, "--listen", addressAt(5)]);
     expect(made.code).toBe(0);
@@ -80,7 +80,7 @@ describe("a directory that a node cannot join with", () => {
 });
 
 describe("two more servers", () => {
-  test("one joins and votes; its token opens nothing more", async () => {
+  test("one joins and votes; its token cannot be used again", async () => {
     const token = await tokenFor({ uses: 1 });
     start(lab.path("n2"), joinFlags(token, 1));
     await until("n2 votes", async () => (await rolesOf())["n2"] === "voter");
@@ -94,7 +94,7 @@ describe("two more servers", () => {
     expect(words).toMatch(/--join\0\w{8}\.0{40}\./);
   });
 
-  test("one that could not listen where it said joins from elsewhere", async () => {
+  test("one that could not listen on its address joins with another", async () => {
     const token = await tokenFor({ uses: 1 });
     const words = ["agent", "--dir", lab.path("n3"), ...joinFlags(token, 1), "--learner"];
     expect(await cluster.nl(words)).toMatchObject({
@@ -120,8 +120,8 @@ describe("two more servers", () => {
   });
 });
 
-describe("three servers that are all started elsewhere", () => {
-  test("find each other where they are told to look", async () => {
+describe("three servers that all restart at new addresses", () => {
+  test("find each other through --addr", async () => {
     for (const { pid } of agents.values()) send(pid, "SIGTERM");
     await Promise.all([...agents.values()].map(({ exited }) => exited));
 
@@ -144,7 +144,7 @@ function start(directory: string, flags: readonly string[]): void {
   agents.set(directory, startJoining(lab, directory, flags));
 }
 
-/** A node's record changes, so the leader looks what is due; what it did is committed by the end. */
+/** Changes a node record so that the leader runs pending work, and waits for that to commit. */
 async function lookAgain(): Promise<void> {
   const drain = await client.drainNode({ nodeId: "n2", deadlineMillis: 60_000, message: "" });
   const undrain = await client.undrainNode("n2");
@@ -169,7 +169,7 @@ async function tokenFor(wish: { uses?: number; lifetimeMillis?: number }): Promi
   return made.value.token;
 }
 
-/** Exit code and sentence of a join that must leave nothing behind. */
+/** The exit code and message of a join that must leave no files behind. */
 async function refusedWith(token: string): Promise<readonly [number, string]> {
   const before = readdirSync(lab.directory);
   const words = ["agent", "--dir", lab.path("refused"), ...joinFlags(token, 4)];

@@ -10,17 +10,17 @@ import { readAll } from "./harness/read-all.ts";
 import { until } from "./harness/until.ts";
 import { Witness } from "./harness/witness.ts";
 
-/** The leader is killed with -9 again and again while clients submit and jobs run (S1, S3, S5, S9). */
+/** The leader is repeatedly killed with -9 while clients submit and jobs run (S1, S3, S5, S9). */
 
 /** `KILLS=50 scripts/bun test ./tests/cluster/leader-kills.test.ts` takes some five minutes. */
 const KILLS = Number(process.env["KILLS"] ?? 8);
 const CLIENTS = 16;
-/** A client submits so many jobs, waits for the last one, and begins again. */
+/** A client submits this many jobs, waits for the last one, and repeats. */
 const ROW = 3;
 const AWAY_MILLIS = 3_000;
-/** Entries that a node which is back may still miss: it is soon there, and counts for the quorum. */
+/** The maximum lag of a restarted node that counts as caught up and part of the quorum. */
 const LAG_MAX = 64;
-/** The least election timeout: the death of a process is noticed without one (contract 17). */
+/** The minimum election timeout: a dead process is detected without one (contract 17). */
 const ELECTION_MILLIS_MIN = 1_000;
 const LIMIT_MILLIS = 200_000 + KILLS * 20_000;
 
@@ -65,7 +65,7 @@ beforeAll(async () => {
 afterAll(() => lab.close());
 
 describe(`kill -9 of the leader, ${KILLS} times, with ${CLIENTS} clients and running jobs`, () => {
-  test("clients go on by themselves: every submission is answered with OK", () => {
+  test("clients fail over by themselves: every submission succeeds", () => {
     expect(refused).toEqual([]);
     expect(acked.length).toBeGreaterThan(KILLS + CLIENTS);
   });
@@ -75,7 +75,7 @@ describe(`kill -9 of the leader, ${KILLS} times, with ${CLIENTS} clients and run
     expect(acked.filter((id) => jobs.get(id)?.state !== "completed")).toEqual([]);
   });
 
-  test("nothing ran that was not acked, and what was acked ran to its end", () => {
+  test("only acked jobs ran, and all of them ran to completion", () => {
     const ran = new Set(witness.events().map(({ job }) => job));
     const known = new Set([...acked, ...longIds]);
 
@@ -111,7 +111,7 @@ describe(`kill -9 of the leader, ${KILLS} times, with ${CLIENTS} clients and run
     }
   });
 
-  test("a killed leader is missed before an election timeout could pass", () => {
+  test("a killed leader is detected before an election timeout", () => {
     const sorted = [...killToAckMillis].sort((a, b) => a - b);
     console.log(`    kill -9 to next acked write, ms: ${sorted.map(Math.round).join(" ")}`);
 
@@ -133,7 +133,7 @@ describe(`kill -9 of the leader, ${KILLS} times, with ${CLIENTS} clients and run
   });
 });
 
-/** One on each node, so that every kill takes some running task's agent away. */
+/** One job per node, so that every kill hits the agent of a running task. */
 async function startLongJobs(client: GrpcClient): Promise<readonly string[]> {
   const all = cluster.nodeIds.map((node) => newJob({ ...long, prefer: { node } }));
   for (const job of all) expect((await client.submitJob(job)).ok).toBe(true);
@@ -162,10 +162,10 @@ async function submit(client: GrpcClient): Promise<string> {
   return job.jobId;
 }
 
-/** Kills who leads, measures until the next write is acked, and starts the node again after 3 s. */
+/** Kills the leader, measures the time to the next acked write, and restarts it after 3 s. */
 async function killLeader(control: GrpcClient): Promise<void> {
   const leader = await cluster.leader();
-  // Like any client, the probe knows who led until now.
+  // Like a real client, the probe knows the previous leader.
   const probe = cluster.client();
   await submit(probe);
   const gone = cluster.kill(leader);

@@ -5,7 +5,7 @@ import { type LoopbackIssuer, startIssuer } from "../contracts/loopback-issuer.t
 import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 
-/** Somebody with a company's login and no certificate, on a machine that has nothing of the cluster. */
+/** A user with single sign-on and no certificate, on a machine that has no cluster files. */
 
 const lab = new Lab();
 let cluster: LocalCluster;
@@ -22,7 +22,7 @@ afterAll(async () => {
   issuer.stop();
 });
 
-test("a company's login lets a colleague in, as far as the cluster says", async () => {
+test("single sign-on admits a user with the role that the cluster assigns", async () => {
   const laptop = lab.path("laptop");
   const nl = (...words: string[]) => cluster.nl(words, { env: { NL_DATA_DIR: laptop } });
   const address = `127.0.0.1:${cluster.portBase + 10}`;
@@ -47,7 +47,7 @@ test("a company's login lets a colleague in, as far as the cluster says", async 
   const again = await nl("login", address, lab.path("token"), "--fingerprint", fingerprint);
   expect(again.stderr).toContain("alice (submitter)");
 
-  // A cluster of one's own is still one command away, and then it is the one that is meant.
+  // A local cluster can still be started, and then takes precedence over the login.
   expect(await nl("up", "--nodes", "1")).toMatchObject({ code: 0 });
   expect((await nl("whoami")).stdout).not.toContain("alice");
 }, 120_000);

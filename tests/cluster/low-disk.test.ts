@@ -10,12 +10,12 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 import { isAlive } from "./harness/processes.ts";
 import { until } from "./harness/until.ts";
 
-/** A disk runs full under a node that leads: its data lies on a small file system of its own (S17). */
+/** The leader's disk fills up. Its data is on a small, separate file system (S17). */
 
 const MIB = 1024 * 1024;
 const DISK_MIB = 256;
 const BALLAST_MIB = 64;
-/** Below this a node is low; with its ballast there are about 190 MiB free at the start. */
+/** The low-disk threshold; about 190 MiB are free at the start, after the ballast file. */
 const MIN_FREE_MIB = 100;
 const LIMIT_MILLIS = 120_000;
 
@@ -46,7 +46,7 @@ describe.skipIf(isMissing("root"))("a leader whose disk", () => {
   });
 
   test(
-    "has room sets a ballast aside, of real blocks",
+    "has free space allocates a ballast file with real blocks",
     async () => {
       await until("the ballast is there", () => existsSync(ballast()));
 
@@ -56,7 +56,7 @@ describe.skipIf(isMissing("root"))("a leader whose disk", () => {
   );
 
   test(
-    "runs low hands leadership over and says so, and jobs are taken as before",
+    "runs low transfers leadership and warns, and jobs are still accepted",
     async () => {
       fillTo(MIN_FREE_MIB - 20);
 
@@ -76,7 +76,7 @@ describe.skipIf(isMissing("root"))("a leader whose disk", () => {
   );
 
   test(
-    "is full when it starts gives its ballast back, and follows",
+    "is full at startup releases its ballast and runs as a follower",
     async () => {
       await end(small);
       fillTo(0);
@@ -93,7 +93,7 @@ describe.skipIf(isMissing("root"))("a leader whose disk", () => {
   );
 
   test(
-    "has room again says nothing any more, and has its ballast again",
+    "has free space again stops warning and restores its ballast",
     async () => {
       rmSync(filler());
 
@@ -104,9 +104,9 @@ describe.skipIf(isMissing("root"))("a leader whose disk", () => {
   );
 });
 
-describe("a cluster of which every node is low on disk", () => {
+describe("a cluster in which every node is low on disk", () => {
   test(
-    "refuses jobs with a sentence and code 7, answers reads, and keeps its leader",
+    "rejects jobs with a message and code 7, serves reads, and keeps its leader",
     async () => {
       const own = new Lab();
       const dry = await LocalCluster.place(own, "dry");
@@ -170,7 +170,7 @@ const freeMib = (): number => {
   return Math.floor((bavail * bsize) / MIB);
 };
 
-/** Writes until so much is free, or nothing goes any more. */
+/** Writes until only this much is free, or the disk is full. */
 function fillTo(wantedMib: number): void {
   const file = Bun.file(filler());
   const from = existsSync(filler()) ? file.size : 0;
@@ -188,7 +188,7 @@ async function warningsOf(id: string): Promise<readonly string[]> {
   return status.ok ? status.value.warnings : ["it does not answer"];
 }
 
-/** It has applied what the others have, and has the same state. */
+/** Waits until the node has applied the same entries and has the same state as the others. */
 async function untilSame(id: string): Promise<void> {
   const [own, all] = [cluster.client([cluster.addressOf(id)]), cluster.client()];
   await until(`${id} agrees with the others`, async () => {

@@ -10,8 +10,8 @@ import { isAlive, send } from "./harness/processes.ts";
 import { until } from "./harness/until.ts";
 
 /**
- * Members come, move and go while the cluster serves. The tests share one cluster and follow each
- * other: three servers become five, then three others.
+ * Members join, move and leave while the cluster serves. The tests share one cluster and run in
+ * order: three servers become five, then three others.
  */
 
 const CHANGE_MILLIS = 60_000;
@@ -59,7 +59,7 @@ describe("three servers, then five, then three", () => {
     expect(new Set(await stateHashes()).size).toBe(1);
   });
 
-  test("who has left and is started again stops with a sentence, and disturbs nobody", async () => {
+  test("a removed node that restarts exits with a message and disturbs no other node", async () => {
     const gone = await until(
       "one of the founders has stopped by itself",
       () => cluster.nodeIds.find((id) => !cluster.isUp(id)) ?? null,
@@ -118,8 +118,8 @@ describe("a node that is started with another address", () => {
   });
 });
 
-describe("a leader that is killed between the adding of a node and its vote", () => {
-  test("leaves the rest to the next one", async () => {
+describe("a leader that is killed between adding a node and promoting it", () => {
+  test("leaves the promotion to the next leader", async () => {
     const joiner = startJoining(lab, lab.path("n7"), await joinFlags("n7", 6));
     await until("n7 has been let in", () => existsSync(lab.path("n7")));
     send(joiner.pid, "SIGSTOP");
@@ -235,7 +235,7 @@ async function write(): Promise<string> {
   return answer.ok ? "ok" : answer.error.message;
 }
 
-/** Of all voters, once they have applied the same entries. */
+/** The state hashes of all voters, once they have applied the same entries. */
 async function stateHashes(): Promise<readonly string[]> {
   const voters = (await listMembers()).filter(({ role }) => role === "voter" || role === "leader");
   const asked = voters.map(({ rpcAddress }) => cluster.client([rpcAddress]));

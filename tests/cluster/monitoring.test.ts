@@ -7,7 +7,7 @@ import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
 
-/** Prometheus scrapes a real cluster, and is asked what the dashboard and the alerts ask it. */
+/** Prometheus scrapes a real cluster and evaluates the dashboard's and the alerts' queries. */
 
 const lab = new Lab();
 const cluster = await LocalCluster.place(lab, "dev");
@@ -28,7 +28,7 @@ type Rules = {
 };
 
 describe.skipIf(isMissing("prometheus"))("monitoring", () => {
-  test("every expression of the dashboard finds data, and every alert is one", async () => {
+  test("every dashboard query returns data, and no alert fires on a healthy cluster", async () => {
     await cluster.up("--driver", "plain");
     const ask = await startPrometheus();
     await cluster.nl(["run", "--", "true"]);
@@ -42,7 +42,7 @@ describe.skipIf(isMissing("prometheus"))("monitoring", () => {
     const { groups } = Bun.YAML.parse(await Bun.file(RULES).text()) as Rules;
     const rules = groups.flatMap((group) => group.rules);
     const alerts = rules.map(({ expr }) => expr);
-    // An alert fires when it has held for a while: a scrape that came late is none.
+    // An alert fires only after its condition has held for a while, so one late scrape is ignored.
     await until("every panel shows something, and no alert holds", async () => {
       const found = await finding(ask, [...shown, ...alerts]);
       const empty = shown.filter((expr) => !found.has(expr));
@@ -64,7 +64,7 @@ describe.skipIf(isMissing("prometheus"))("monitoring", () => {
   });
 });
 
-/** Those that have an answer. */
+/** The queries that return a result. */
 async function finding(
   ask: (expr: string) => Promise<readonly Sample[]>,
   expressions: readonly string[],
@@ -75,7 +75,7 @@ async function finding(
 
 type Sample = { readonly value: readonly [number, string] };
 
-/** On loopback, with a scrape a second. Resolves to a way to ask it. */
+/** Starts Prometheus on loopback, scraping every second. Resolves to a query function. */
 async function startPrometheus(): Promise<(expr: string) => Promise<readonly Sample[]>> {
   const directory = lab.path("prometheus");
   mkdirSync(directory);

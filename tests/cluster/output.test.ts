@@ -4,12 +4,12 @@ import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
 
-/** What `nl run` passes on, through real nodes. */
+/** The output that `nl run` streams through real nodes. */
 
 const MIB = 1024 * 1024;
 const LINE = `${"0123456789abcdef".repeat(4).slice(1)}\n`;
 const DUMP_MIB = 100;
-/** Of a task host that has passed on a dump; what it holds of one is far less than the dump. */
+/** The memory limit of a task host that has streamed a dump; it buffers only a small part. */
 const HOST_BYTES_MAX = 250 * MIB;
 
 const lab = new Lab();
@@ -18,14 +18,14 @@ const cluster = await LocalCluster.place(lab, "dev");
 beforeAll(() => cluster.up("--driver", "plain"));
 afterAll(() => lab.close());
 
-/** In a shell, as people redirect it. */
+/** Runs the line in a shell, with real redirections. */
 function shell(line: string, addr = cluster.addresses.join()) {
   const run = cluster.shellCommand("run", "--grace", "1s", "--", "sh", "-c");
   const env = { ...cluster.env, NL_ADDR: addr };
   return Bun.spawn(["sh", "-c", line.replace("RUN", run)], { env, stdout: "pipe", stderr: "pipe" });
 }
 
-test("a slow reader on another node gets every byte, and no memory fills with them", async () => {
+test("a slow reader on another node gets every byte, with bounded memory", async () => {
   const expected = new Bun.CryptoHasher("sha1");
   for (let i = 0; i < DUMP_MIB; i++) expected.update(LINE.repeat(MIB / LINE.length));
   await cluster.nl(["drain", "n1"]);
@@ -35,7 +35,7 @@ test("a slow reader on another node gets every byte, and no memory fills with th
   const seen = new Bun.CryptoHasher("sha1");
   for await (const bytes of dump.stdout) {
     seen.update(bytes);
-    // A task that is not held is through long before.
+    // Without backpressure the task would finish long before.
     if (bytes.length > 0) await Bun.sleep(1);
   }
 
@@ -46,7 +46,7 @@ test("a slow reader on another node gets every byte, and no memory fills with th
   await cluster.nl(["undrain", "n1"]);
 }, 120_000);
 
-test("what an attempt wrote is taken out of a file when another one begins; a pipe ends the run", async () => {
+test("a new attempt replaces the earlier output in a file; with a pipe the run fails", async () => {
   const [file, piped] = [lab.path("file"), lab.path("piped")];
   writeFileSync(file, "before\n");
   const script = "echo attempt $NL_ATTEMPT; [ $NL_ATTEMPT = 2 ] || sleep 60";
@@ -56,7 +56,7 @@ test("what an attempt wrote is taken out of a file when another one begins; a pi
     [file, piped].every((path) => textOf(path).includes("attempt 1")),
   );
 
-  // What they wrote may be here before the cluster has heard that they run.
+  // Their output may arrive before the cluster knows that they are running.
   const nodes = await until("both are known to run", async () => {
     const running = await cluster.client().listJobs({ states: ["running"] });
     const jobs = running.ok ? running.value.jobs : [];

@@ -9,16 +9,16 @@ import { openChannel, type Single, submitOnce } from "./harness/submit-once.ts";
 import { unreadBytes } from "./harness/unread-bytes.ts";
 import { until } from "./harness/until.ts";
 
-/** Both followers are stopped (SIGSTOP): nothing can commit, and more is asked than can wait. */
+/** Both followers are frozen (SIGSTOP): nothing can commit, and the burst overflows the queue. */
 
 const BURST = 3_000;
 /** Many more submissions than the 256 that may wait to enter the log. */
 const BURST_BYTES = 256 * 1024;
-/** What one connection brings at once is bounded (HTTP/2 flow control), and may just find room. */
+/** HTTP/2 flow control limits one connection's burst, which alone might fit in the queue. */
 const CONNECTIONS = 6;
 const COMMIT_WAIT_MILLIS = 5_000;
 const SLOW_MACHINE_MILLIS = 5_000;
-/** Much longer than the leader waits: it is the leader that answers, not the caller's clock. */
+/** Much longer than the leader's timeout, so that the errors come from the leader. */
 const TIMEOUT_MILLIS = 30_000;
 
 const lab = new Lab();
@@ -40,7 +40,7 @@ beforeAll(async () => {
   await Promise.all(channels.map((channel) => submitOnce(channel, first)));
 
   const burst = Array.from({ length: BURST }, () => newJob({ run: "true" }));
-  // The leader, too, until the burst has come: how fast it is sent depends on the machine.
+  // Freeze the leader too until the burst has arrived, since sending speed depends on the machine.
   for (const id of cluster.nodeIds) cluster.signal(id, "SIGSTOP");
   const impatient = ["--addr", cluster.addressOf(leader), "--request-timeout", "6s"];
   const all = burst.map(async (job, at) => {
@@ -49,7 +49,7 @@ beforeAll(async () => {
   });
   const port = Number(cluster.addressOf(leader).split(":")[1]);
   await until("the burst waits at the leader", () => unreadBytes(port) > BURST_BYTES);
-  // Not before: it gives up a node that does not even greet it.
+  // Not earlier: the client gives up on a node that does not complete the handshake.
   const said = cluster.nl(["submit", ...impatient, "--", "true"]);
   cluster.signal(leader, "SIGCONT");
   await Promise.all(all);
@@ -64,42 +64,42 @@ afterAll(async () => {
 });
 
 describe("a leader that cannot commit", () => {
-  test("answers nothing with OK, and everything with a code", () => {
+  test("returns an error code for every request", () => {
     const codes = new Set([...answers.values()].map(({ code }) => code));
 
     expect(answers.size).toBe(BURST);
-    // `no_leader` is for what arrives after it has noticed that it leads nobody.
+    // `no_leader` is for requests that arrive after it has stepped down.
     for (const code of codes) expect(["overloaded", "indefinite", "no_leader"]).toContain(code);
   });
 
-  test("refuses at once, with RESOURCE_EXHAUSTED, what finds no room to wait", () => {
+  test("rejects what does not fit in the queue at once, with RESOURCE_EXHAUSTED", () => {
     const refused = withCode("overloaded");
 
     expect(refused.length).toBeGreaterThan(0);
     expect(refused.every(({ grpcStatus }) => grpcStatus === 8)).toBe(true);
-    // Both have waited for the burst to be sent; those that found room, for a commit as well.
+    // Both waited for the burst to be sent; the queued ones also waited for a commit.
     expect(median(refused)).toBeLessThan(median(withCode("indefinite")));
   });
 
-  test("gives up the rest with DEADLINE_EXCEEDED once it leads nobody, and says that it may still happen", () => {
+  test("fails the rest with DEADLINE_EXCEEDED and an unknown outcome on stepping down", () => {
     const open = withCode("indefinite");
 
     expect(open.length).toBeGreaterThan(0);
     expect(open.every(({ grpcStatus }) => grpcStatus === 4)).toBe(true);
     expect(open.every(({ message }) => /may still (happen|take effect)/.test(message))).toBe(true);
-    // At the latest when a commit has been waited for as long as one may take.
+    // At the latest when the commit timeout expires.
     expect(median(open)).toBeLessThan(COMMIT_WAIT_MILLIS + SLOW_MACHINE_MILLIS);
   });
 
-  test("the command line says the same, and exits 5", () => {
-    // Whether it came before or after the leader had noticed.
+  test("the command line reports the same error and exits 5", () => {
+    // The code depends on whether it arrived before or after the leader stepped down.
     expect(cli.stderr).toMatch(/code: (indefinite|no_leader)/);
     expect(cli.code).toBe(5);
     expect(cli.stdout).toBe("");
   });
 });
 
-describe("once the followers go on", () => {
+describe("once the followers resume", () => {
   test("the same submissions, repeated with their ids, are exactly one job each", async () => {
     const client = cluster.client();
     const again = await client.submitJobs([...answers.keys()]);
@@ -110,7 +110,7 @@ describe("once the followers go on", () => {
     expect(new Set(ids).size).toBe(ids.length);
     const known = new Set(ids);
     expect([...answers.keys()].filter(({ jobId }) => !known.has(jobId))).toEqual([]);
-    // Beside the burst: the first submission, and perhaps the one of the command line.
+    // In addition to the burst: the first submission, and perhaps that of the command line.
     expect(ids.length - BURST).toBeOneOf([1, 2]);
   });
 });

@@ -7,10 +7,10 @@ import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
 
-/** What real nodes recorded, through a kill -9 and a transfer, is done again bit for bit. */
+/** Recordings of real nodes, across a kill -9 and a transfer, replay bit for bit. */
 
 const JOBS = 100;
-/** More than any life has without work: a busy machine puts many submissions into one. */
+/** More inputs than an idle process records. A busy machine batches many submissions into one. */
 const INPUTS_MIN = 30;
 
 const lab = new Lab();
@@ -26,7 +26,7 @@ beforeAll(async () => {
 
 afterAll(() => lab.close());
 
-/** Each life of a process has a file of its own. */
+/** Each run of a process has its own file. */
 function record(id: string): void {
   lives += 1;
   cluster.serve(id, "--record", lab.path(`${lives}.nlrec`), "--record-bytes", "64Mi");
@@ -40,7 +40,7 @@ async function submit(): Promise<void> {
   client.close();
 }
 
-test("every life of every process is replayed, the killed one up to its death", async () => {
+test("every run of every process replays, the killed one up to its death", async () => {
   const dead = await cluster.leader();
   await submit();
   await cluster.kill(dead);

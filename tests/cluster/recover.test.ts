@@ -9,12 +9,12 @@ import { isAlive } from "./harness/processes.ts";
 import type { Outcome } from "./harness/run-nl.ts";
 import { until } from "./harness/until.ts";
 
-/** The operator's last tools on real directories: they look, they refuse, and they help (S15). */
+/** `nl cluster repair` and `recover` on real directories: inspect, refuse or repair (S15). */
 
 const lab = new Lab();
 let cluster: LocalCluster;
 let known: readonly string[] = [];
-/** A follower that is stopped, and has lost its mark. */
+/** A stopped follower that has lost its mark. */
 let victim = "";
 
 beforeAll(async () => {
@@ -22,7 +22,7 @@ beforeAll(async () => {
   for (let at = 0; at < 3; at++) await cluster.nl(["submit", "--", "true"]);
   const leader = await cluster.leader();
   victim = cluster.nodeIds.find((id) => id !== leader) ?? "";
-  // Asked itself, it answers once it has all that was acked.
+  // Queried directly, it responds once it has all acked writes.
   known = await jobIds([cluster.addressOf(victim)]);
 });
 
@@ -32,13 +32,13 @@ afterAll(async () => {
 });
 
 describe("while a healthy majority runs", () => {
-  test("neither command touches a node that runs", async () => {
+  test("neither command touches a running node", async () => {
     for (const name of ["repair", "recover"]) {
       expectRejection(await tool(name, "-y"), /the node of .* runs \(process \d+\)/);
     }
   });
 
-  test("a stopped node is looked at, and left alone", async () => {
+  test("a stopped node is inspected but not changed", async () => {
     await end(victim);
     rmSync(join(nodeDirectory(cluster.root, victim), "mark"));
 
@@ -57,8 +57,8 @@ describe("while a healthy majority runs", () => {
   });
 });
 
-describe("when the others are gone for good", () => {
-  test("who is frozen is not gone: its process may go on any moment", async () => {
+describe("when the other nodes are permanently lost", () => {
+  test("a frozen node does not count as lost, because it may resume at any time", async () => {
     for (const id of others()) cluster.signal(id, "SIGSTOP");
     const recovered = await tool("recover", "-y");
     for (const id of others()) cluster.signal(id, "SIGCONT");
@@ -66,7 +66,7 @@ describe("when the others are gone for good", () => {
     expectRejection(recovered, /still running: n\d \(.*\), n\d \(.*\); nothing was changed/);
   });
 
-  test("one that still runs is named, and nothing is changed", async () => {
+  test("a node that is still running is named, and nothing is changed", async () => {
     const [first, second] = others();
     await end(first ?? "");
 
@@ -78,11 +78,11 @@ describe("when the others are gone for good", () => {
     await end(second ?? "");
 
     expectRejection(refused, new RegExp(`still running: ${second} .*; nothing was changed`));
-    // A longer log of an older term is a deposed leader's: it may lack what was committed since.
+    // A longer log of an older term is a deposed leader's, and may lack later commits.
     expect(refused.stderr).toContain("the node whose log ends in the highest term");
   });
 
-  test("whose data lies beside it is not gone: nl up would start it again", async () => {
+  test("a node with data on this machine is not lost, because nl up would restart it", async () => {
     const bothHere = await tool("recover", "-y");
     const [first = "", second = ""] = others();
     rmSync(nodeDirectory(cluster.root, first), { recursive: true });
@@ -101,7 +101,7 @@ describe("when the others are gone for good", () => {
     expect(oneHere.stderr).toContain("recover that node");
   });
 
-  test("what would be lost is said before anything is done", async () => {
+  test("the data that would be lost is reported before any change", async () => {
     const asked = await tool("recover");
 
     expect(asked.code).toBe(1);
@@ -113,7 +113,7 @@ describe("when the others are gone for good", () => {
     );
   });
 
-  test("a node goes on alone with everything in its log", async () => {
+  test("a node continues alone with everything in its log", async () => {
     const recovered = await tool("recover", "-y");
     cluster.serve(victim);
     await until(`${victim} leads`, async () => (await statusOf(victim))?.leaderId === victim);
@@ -132,7 +132,7 @@ describe("when the others are gone for good", () => {
     expect((await statusOf(victim))?.warnings).toEqual([]);
   });
 
-  test("a single node with a damaged log waits for it, and says so", async () => {
+  test("a single node with a damaged log waits and reports it", async () => {
     await end(victim);
     rmSync(join(nodeDirectory(cluster.root, victim), "mark"));
     cluster.serve(victim);

@@ -12,12 +12,12 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 import { isAlive } from "./harness/processes.ts";
 import { until } from "./harness/until.ts";
 
-/** A node goes on alone, and the others were not gone for good: they come back to where they were. */
+/** A node is recovered alone, but the others were not lost and return at their old addresses. */
 
 const HTTP_OFFSET = 10;
-/** More than the terms of all elections of the others here. */
+/** More terms than the other nodes' elections use in this test. */
 const RECOVERIES = 50;
-/** Four election timeouts are enough to believe that one was removed: this is more than twice that. */
+/** A node accepts its removal after four election timeouts; this is more than twice that. */
 const BELIEVED_MILLIS = 10_000;
 
 const lab = new Lab();
@@ -55,13 +55,13 @@ afterAll(async () => {
   await lab.close();
 });
 
-test("two clusters go on, each with what it had acked, and in terms of its own", async () => {
+test("two clusters continue, each with its own acked jobs and its own terms", async () => {
   for (const id of others) cluster.serve(id);
   const leader = await until("the others have a leader", async () => {
     const [first, second] = await Promise.all(others.map(leaderAt));
     return first === second && others.includes(first ?? "") && first;
   });
-  // From its first moment it is reached by a leader of those that it has on record.
+  // From startup, it is contacted by a leader among its former members.
   cluster.serve(alone);
   await until(`${alone} leads itself`, async () => (await leaderAt(alone)) === alone);
   own = await submitAt(alone);
@@ -79,7 +79,7 @@ test("two clusters go on, each with what it had acked, and in terms of its own",
   expect((await statusAt(alone)).term).toBeGreaterThan(RECOVERIES);
 });
 
-test("who has no leader for long is not ended by the one that has removed it", async () => {
+test("a node that is long without a leader is not stopped by the one that removed it", async () => {
   const [first = "", second = ""] = others;
   await end(second);
   const pid = cluster.agentPid(first);
@@ -110,7 +110,7 @@ test("new nodes join the recovered one, and vote", async () => {
   expect(jobs.map(({ id }) => id).sort()).toEqual([before, own].sort());
 });
 
-/** Each time in a later term. */
+/** Each recovery uses a later term. */
 function recoverAgain(directory: string, storeId: string): void {
   const peerId = Number(alone.slice(1)) as PeerId;
   const opened = openStoppedNode(directory, { nodeId: alone as NodeId, peerId });

@@ -20,7 +20,7 @@ test("nodes that were repaired one after the other elect a leader after a restar
     cluster.serve(id);
     await untilRepaired(cluster, id);
   }
-  // In a newer term all would have been well anyway.
+  // A newer term would have hidden the bug.
   expect(await termOf(cluster)).toBe(term);
 
   for (const id of cluster.nodeIds) await cluster.kill(id);

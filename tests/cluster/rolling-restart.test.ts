@@ -10,13 +10,13 @@ import { send } from "./harness/processes.ts";
 import { until } from "./harness/until.ts";
 import { Witness } from "./harness/witness.ts";
 
-/** Maintenance costs jobs nothing: each node is away for longer than its lease, one after another. */
+/** Maintenance does not affect jobs: each node in turn is down for longer than its lease. */
 
 const PRELOAD = join(import.meta.dir, "harness", "short-leases.ts");
 /** The lease is 7.5 s, and a node that is silent for 10.5 s is lost. */
 const AWAY_MILLIS = 11_500;
 const JOBS = 6;
-/** Three times away, and three starts on a machine that may do much else. */
+/** Three outages and three starts on a possibly busy machine. */
 const TEST_MILLIS = 240_000;
 
 const lab = new Lab();
@@ -31,10 +31,10 @@ beforeAll(async () => {
   for (const id of cluster.nodeIds) start(id);
   await cluster.leader();
   client = cluster.client();
-  // A node that comes after the jobs would get none of them.
+  // A node that registers after the jobs are placed would get none.
   await until("all nodes take work", async () => {
     const listed = await client.listNodes();
-    // Until it has said what it offers, a node counts as alive but has no room for anything.
+    // Until it reports its resources, a node is alive but has no capacity.
     return listed.ok && listed.value.nodes.filter(({ slots }) => slots > 0).length === 3;
   });
 });
@@ -67,7 +67,7 @@ const jobsIn = async (state: string) => {
 };
 
 test(
-  "a rolling restart starts no job twice, and holds up none",
+  "a rolling restart starts no job twice and delays none",
   async () => {
     const run = witness.script(`while [ ! -e ${stop} ]; do sleep 0.2; done`);
     const long = Array.from({ length: JOBS }, (_, i) => {

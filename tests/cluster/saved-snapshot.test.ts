@@ -18,7 +18,7 @@ const LIMIT_MILLIS = 120_000;
 let old: LocalCluster;
 let file: string;
 let other: LocalCluster;
-/** Of jobs whose submission was answered before the snapshot was asked for. */
+/** Ids of the jobs that were acked before the snapshot was requested. */
 const acked: string[] = [];
 let runningId: string;
 
@@ -47,7 +47,7 @@ beforeAll(async () => {
 
 describe("nl snapshot save", () => {
   test(
-    "holds every job acked before it, while others are being submitted",
+    "contains every job acked before it, while others are being submitted",
     async () => {
       const client = old.client();
       const load = submitting(client);
@@ -70,7 +70,7 @@ describe("nl snapshot save", () => {
   );
 
   test(
-    "replaces nothing that it was not told to",
+    "does not overwrite a file unless asked to",
     async () => {
       const path = join(lab.directory, "mine");
       writeFileSync(path, "mine");
@@ -91,7 +91,7 @@ describe("nl snapshot save", () => {
 
 describe("nl snapshot restore", () => {
   test(
-    "says what is wrong in one sentence, and makes nothing",
+    "reports an error in one message and creates nothing",
     async () => {
       const full = join(lab.directory, "full");
       mkdirSync(full);
@@ -124,7 +124,7 @@ describe("nl snapshot restore", () => {
   );
 
   test(
-    "makes a cluster of its own that has every job, and runs what was running",
+    "creates a separate cluster that has every job and reruns the running ones",
     async () => {
       await old.nl(["down", "--now"]);
       const ports = ["--port-base", String(other.portBase)];

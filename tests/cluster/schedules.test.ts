@@ -6,7 +6,7 @@ import { listAll } from "./harness/list-all.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
 
-/** The leader is killed with -9 at the very instant at which a schedule is due (S16). */
+/** The leader is killed with -9 at the moment when a schedule is due (S16). */
 
 /** `KILLS=50 scripts/bun test ./tests/cluster/schedules.test.ts` takes some ten minutes. */
 const KILLS = Number(process.env["KILLS"] ?? 3);
@@ -27,7 +27,7 @@ const lab = new Lab();
 const cluster = await LocalCluster.place(lab, "dev");
 afterAll(() => lab.close());
 
-/** Every instant that was seen, and the jobs that it has ever been said to have started. */
+/** Every fire time that was seen, with all jobs ever reported for it. */
 const started = new Map<number, Set<string>>();
 const others: string[] = [];
 
@@ -48,7 +48,7 @@ describe(`a schedule whose leader is killed ${KILLS} times when it is due`, () =
     });
   }, LIMIT_MILLIS);
 
-  test("starts each instant once, and none is left out", () => {
+  test("starts one job for each fire time and skips none", () => {
     const instants = [...started.keys()].sort((a, b) => a - b);
     const first = instants[0] ?? 0;
 
@@ -57,14 +57,14 @@ describe(`a schedule whose leader is killed ${KILLS} times when it is due`, () =
     expect(others).toEqual([]);
   });
 
-  test("has started no job beside those", () => {
+  test("has started no other job", () => {
     const told = [...started.values()].flatMap((ids) => [...ids]);
 
     expect(jobs.map(({ id }) => id).sort()).toEqual(told.sort());
     expect(told).toHaveLength(started.size);
   });
 
-  test("is left alone by the same file, and follows another one", async () => {
+  test("is unchanged by the same file and updated by a changed one", async () => {
     const same = await cluster.nl(["apply", "-f", "-"], { stdin: FILE });
     const changed = FILE.replace("overlap: allow", "overlap: queue");
     const dry = await cluster.nl(["apply", "-f", "-", "--dry-run"], { stdin: changed });

@@ -5,10 +5,10 @@ import { Lab } from "./harness/lab.ts";
 import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
 
-/** A secret reaches a job in a sandbox, and no disk. */
+/** A secret reaches a job in a sandbox and is never written to disk. */
 
 const LIMIT_MILLIS = 120_000;
-/** Of the process drivers. */
+/** Where the process drivers keep secrets. */
 const MEMORY_DIRECTORY = "/dev/shm";
 const VALUE = randomBytes(24).toString("hex");
 
@@ -24,7 +24,7 @@ describe.skipIf(isMissing("bubblewrap"))("a secret", () => {
   }, LIMIT_MILLIS);
 
   test(
-    "is a file and a variable of its job, and stands in no file of the cluster, even while that runs",
+    "reaches its job as a file and a variable, and is never in a cluster file",
     async () => {
       const show = 'sha256sum </run/secrets/db; printf %s "$DB" | sha256sum; sleep 600';
       const wanted = ["--secret", "db", "--secret", "db:DB"];
@@ -50,7 +50,7 @@ describe.skipIf(isMissing("bubblewrap"))("a secret", () => {
   );
 
   test(
-    "that was removed meanwhile keeps its job from starting, with that reason",
+    "that was removed before the start fails its job with that reason",
     async () => {
       await cluster.nl(["drain", "n1"]);
       const run = await cluster.nl(["run", "-d", "--secret", "db", "--", "true"]);
@@ -67,7 +67,7 @@ describe.skipIf(isMissing("bubblewrap"))("a secret", () => {
   );
 });
 
-/** By grep, which goes on where a file has gone meanwhile. */
+/** Uses grep, which continues if a file is deleted during the search. */
 function filesWith(text: string, directory: string): readonly string[] {
   const found = Bun.spawnSync(["grep", "-rlaF", "-D", "skip", "--", text, directory]);
   return found.stdout.toString().split("\n").filter(Boolean);

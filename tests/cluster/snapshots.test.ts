@@ -10,8 +10,8 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 import { until } from "./harness/until.ts";
 
 /**
- * Snapshots on real disks and connections: a member that missed the log comes back by one while
- * clients write, its watchers stay, and nodes start from what they have made or taken over.
+ * Snapshots on real disks and connections: a member that fell behind the log catches up from one
+ * while clients write, its watches survive, and nodes restart from created or installed snapshots.
  */
 
 const FLAGS = ["--snapshot-entries", "300", "--snapshot-keep", "50"];
@@ -34,8 +34,8 @@ beforeAll(async () => {
 
 afterAll(() => lab.close());
 
-describe("a follower that was frozen while the log was cut past it", () => {
-  test("takes over a snapshot while clients write, and nl top on it shows everything", async () => {
+describe("a follower that was frozen while the log was compacted past it", () => {
+  test("installs a snapshot while clients write, and nl top on it shows everything", async () => {
     const control = cluster.client();
     const leader = await cluster.leader();
     const frozen = cluster.nodeIds.find((id) => id !== leader) ?? "";
@@ -47,7 +47,7 @@ describe("a follower that was frozen while the log was cut past it", () => {
 
     cluster.signal(frozen, "SIGSTOP");
     await submit(control, MISSED);
-    // The log is kept for it as long as it might only be slow: what comes later lets go of it.
+    // The log is kept while the follower might only be slow; later writes release it.
     await until("the log is cut past it", async () => {
       await submit(control, CLIENTS);
       const status = await control.getStatus();
@@ -63,7 +63,7 @@ describe("a follower that was frozen while the log was cut past it", () => {
     watching.stop();
   });
 
-  test("no node keeps the founding snapshot, or more files than it may need", () => {
+  test("no node keeps the bootstrap snapshot, or more files than it needs", () => {
     for (const id of cluster.nodeIds) {
       const files = readdirSync(join(cluster.root, id, "snapshots"));
 
@@ -85,7 +85,7 @@ describe("a node that is killed", () => {
     await alike();
   }, 120_000);
 
-  test("with all others comes back with every job that was acked", async () => {
+  test("together with all others restarts with every acked job", async () => {
     for (const id of cluster.nodeIds) await cluster.kill(id);
     for (const id of cluster.nodeIds) cluster.serve(id, ...FLAGS);
 
@@ -96,7 +96,7 @@ describe("a node that is killed", () => {
   }, 120_000);
 });
 
-/** So many jobs, by several clients at once; all are acked. */
+/** Submits `count` jobs concurrently and waits until all are acked. */
 async function submit(client: GrpcClient, count: number): Promise<void> {
   let left = count;
   const one = async (): Promise<void> => {

@@ -8,7 +8,7 @@ import { isAlive, processesNaming } from "./harness/processes.ts";
 import { program } from "./harness/program.ts";
 import { until } from "./harness/until.ts";
 
-/** What `nl up` promises: a cluster, the job's own output and code, and an end that is one. */
+/** The promises of `nl up`: a cluster, the job's own output and exit code, and a full shutdown. */
 
 const lab = new Lab();
 let other: LocalCluster;
@@ -17,7 +17,7 @@ afterAll(() => lab.close());
 const cluster = await LocalCluster.place(lab, "dev");
 
 describe("nl up and nl down", () => {
-  test("up with a command starts the cluster and prints the job's output, nothing else", async () => {
+  test("up with a command starts the cluster and prints only the job's output", async () => {
     const up = await cluster.up("--driver", "plain", "--", "echo", "hello");
 
     expect(up.stdout).toBe("hello\n");
@@ -30,14 +30,14 @@ describe("nl up and nl down", () => {
     expect(up.stderr).toContain(`web    ${first.ok && first.value.webAddress}`);
   });
 
-  test("ps, which lists what is not over, says where the rest is when that is nothing", async () => {
+  test("ps with no unfinished jobs shows how to list the finished ones", async () => {
     const [table, ids] = await Promise.all([cluster.nl(["ps"]), cluster.nl(["ps", "-q"])]);
 
     expect(table.stderr).toBe("no pending or running jobs; to list finished jobs: nl ps --all\n");
     expect(ids).toMatchObject({ code: 0, stdout: "", stderr: "" });
   });
 
-  test("up again says that all nodes run, and starts nothing", async () => {
+  test("a second up reports that all nodes are running and starts nothing", async () => {
     const before = cluster.processes();
 
     const again = await cluster.up("--driver", "plain");
@@ -47,7 +47,7 @@ describe("nl up and nl down", () => {
     expect(cluster.processes()).toEqual(before);
   });
 
-  test("up with another driver says that nodes which run have it after their next start", async () => {
+  test("up with another driver reports that running nodes need a restart", async () => {
     const another = await cluster.up("--driver", "auto");
     const back = await cluster.up("--driver", "plain");
 
@@ -59,7 +59,7 @@ describe("nl up and nl down", () => {
     ]);
   });
 
-  test("run exits as the job did, and keeps its two streams apart", async () => {
+  test("run exits with the job's code and keeps stdout and stderr apart", async () => {
     const script = "echo to stdout; echo to stderr >&2; exit 7";
 
     const run = await cluster.nl(["run", "--", "sh", "-c", script]);
@@ -70,7 +70,7 @@ describe("nl up and nl down", () => {
     expect(run.stderr).not.toContain("attempt");
   });
 
-  test.each(["SIGINT", "SIGTERM"] as const)("%s ends the job, then run itself", async (name) => {
+  test.each(["SIGINT", "SIGTERM"] as const)("%s stops the job, then run itself", async (name) => {
     const { jobId } = newJob({ run: "true" });
     const words = ["run", "--id", jobId, "--", "sh", "-c", "echo up; sleep 600"];
     const { child } = await printing(name, words);
@@ -85,7 +85,7 @@ describe("nl up and nl down", () => {
     expect(cancelled.stdout).toContain(jobId);
   });
 
-  test("a job whose output nobody reads any more ends, as it would in a pipe here", async () => {
+  test("a job is stopped when its output pipe closes, as in a local pipeline", async () => {
     const { jobId } = newJob({ run: "true" });
     const run = cluster.shellCommand("run", "--id", jobId, "--", "yes");
 
@@ -100,7 +100,7 @@ describe("nl up and nl down", () => {
     expect(cancelled.stdout).toContain(jobId);
   });
 
-  test("a node that is started stays up, though nobody reads the report to its end", async () => {
+  test("a started node stays up even if the report's pipe is closed", async () => {
     await cluster.nl(["node", "kill", "n3"]);
     const start = cluster.shellCommand("node", "start", "n3");
 
@@ -111,7 +111,7 @@ describe("nl up and nl down", () => {
     expect(cluster.isUp("n3")).toBe(true);
   });
 
-  test("run says when output begins anew, because the job was tried again", async () => {
+  test("run reports when a retry restarts the output", async () => {
     const script = "echo out; exit 3";
 
     const run = await cluster.nl(["run", "--retries", "1", "--", "sh", "-c", script]);
@@ -120,7 +120,7 @@ describe("nl up and nl down", () => {
     expect(run.stderr).toMatch(/^nl: \w+ was restarted: this is attempt 2$/m);
   });
 
-  test("logs -f goes on through the attempts until the job is over", async () => {
+  test("logs -f follows all attempts until the job finishes", async () => {
     const gate = lab.path("gate");
     const script = `echo try $NL_ATTEMPT; while [ ! -e ${gate} ]; do sleep 0.05; done; exit 1`;
     const submit = await cluster.nl(["submit", "--retries", "1", "--", "sh", "-c", script]);
@@ -133,7 +133,7 @@ describe("nl up and nl down", () => {
     expect(said()).toBe(`try 1\nnl: ${id} was restarted: this is attempt 2\ntry 2\n`);
   });
 
-  test("run passes bytes through as they are, and adds none of its own", async () => {
+  test("run passes bytes through unchanged and adds none", async () => {
     const run = await cluster.nl([
       "run",
       "--quiet",
@@ -156,14 +156,14 @@ describe("nl up and nl down", () => {
     expect(notExecutable.code).toBe(126);
   });
 
-  test("a shell line as one word is not found, and run says how to run it", async () => {
+  test("a shell line as one word is not found, and run shows how to run it", async () => {
     const run = await cluster.nl(["run", "printf line | wc -l"]);
 
     expect(run.code).toBe(127);
     expect(run.stderr).toContain("hint: to run a shell command line: nl run -- sh -c LINE\n");
   });
 
-  test("down ends every process, also a running job's, and up knows every job again", async () => {
+  test("down stops every process, including jobs, and up restores every job record", async () => {
     const detached = await cluster.nl(["run", "-d", "--", "sleep", "600"]);
     const jobId = detached.stdout.trim();
     await cluster.nl(["submit", "--wait", "--name", "earlier", "--", "true"]);
@@ -199,7 +199,7 @@ describe("nl up and nl down", () => {
     expect(logs.stdout).toBe("hello\n");
   });
 
-  test("a node whose directory is gone does not come back as itself; the others go on", async () => {
+  test("a node whose directory is deleted does not restart; the others continue", async () => {
     const listed = await cluster.nl(["ps", "--all", "-q"]);
     await cluster.nl(["down", "--now"]);
     rmSync(join(cluster.root, "n3"), { recursive: true });
@@ -215,7 +215,7 @@ describe("nl up and nl down", () => {
     expect(after.stdout).toContain(listed.stdout);
   });
 
-  test("down says that there is nothing to stop, and up where the cluster lives", async () => {
+  test("down reports that there is nothing to stop, and up prints the data directory", async () => {
     await cluster.nl(["down", "--now"]);
 
     const down = await cluster.nl(["down"]);
@@ -228,7 +228,7 @@ describe("nl up and nl down", () => {
     expect(status.stderr).toContain("code: no_cluster");
   });
 
-  test("nodes and clients reach each other without the proxy that the environment names", async () => {
+  test("nodes and clients ignore the proxy in the environment", async () => {
     other = await LocalCluster.place(lab, "other");
     const env = { https_proxy: "http://127.0.0.1:1" };
     const words = ["up", "--port-base", `${other.portBase}`, "--driver", "plain"];
@@ -254,7 +254,7 @@ describe("nl up and nl down", () => {
     expect(listed.stdout.trim().split("\n")).toHaveLength(2);
   }, 120_000);
 
-  test("two new clusters that come up at the same moment do not take each other's ports", async () => {
+  test("two clusters that start at the same time do not take each other's ports", async () => {
     const both = [await LocalCluster.place(lab, "left"), await LocalCluster.place(lab, "right")];
     const words = ["up", "--nodes", "1", "--driver", "plain", "--", "echo", "hello"];
 
@@ -263,7 +263,7 @@ describe("nl up and nl down", () => {
     for (const up of ups) expect(up).toMatchObject({ code: 0, stdout: "hello\n" });
   });
 
-  test("what nodes were set to holds after down and up, from another shell", async () => {
+  test("node settings persist across down and up from another shell", async () => {
     const kept = await LocalCluster.place(lab, "kept");
     await kept.nl(["up", "--nodes", "1"], { env: { NL_SLOTS: "3", NL_DRIVER: "plain" } });
     await kept.nl(["down"]);
@@ -278,7 +278,7 @@ describe("nl up and nl down", () => {
     expect(nodes.stdout).toMatch(/^n1 .* 0\/3 .* plain /m);
   });
 
-  test("a cluster comes up also when all but one of its nodes have left it", async () => {
+  test("a cluster starts even if all but one of its nodes have left it", async () => {
     const shrunk = await LocalCluster.place(lab, "shrunk");
     await shrunk.up("--driver", "plain");
 
@@ -295,7 +295,7 @@ describe("nl up and nl down", () => {
     expect(alone.code).toBe(0);
   }, 120_000);
 
-  test("a node that is started alone does not wait for a leader that cannot be", async () => {
+  test("a node started alone does not wait for an election that cannot succeed", async () => {
     const started = await cluster.nl(["node", "start", "n1"]);
 
     expect(started.code).toBe(5);
@@ -305,7 +305,7 @@ describe("nl up and nl down", () => {
 });
 
 describe("nl agent --ephemeral", () => {
-  test("leaves nothing behind: neither its tasks, nor their host, nor a file", async () => {
+  test("leaves no tasks, task host or files behind", async () => {
     const { child, said } = await printing("ephemeral", [
       "agent",
       "--ephemeral",
@@ -329,10 +329,10 @@ describe("nl agent --ephemeral", () => {
     expect(existsSync(root)).toBe(false);
   });
 
-  test("has the runtime of a node, whoever started it", async () => {
+  test("has the runtime settings of a node, however it was started", async () => {
     const words = ["agent", "--ephemeral", "--driver", "plain"];
     const { child, said } = await printing("by-hand", words);
-    // Whoever ends it before that ends a program that has no node yet.
+    // A signal before this point would hit a process that has no node yet.
     await until("it serves", () => said().includes("serving"));
 
     const settings = readFileSync(`/proc/${child.pid}/environ`, "utf8").split("\0");
@@ -343,7 +343,7 @@ describe("nl agent --ephemeral", () => {
     expect(await child.exited).toBe(0);
   });
 
-  test("ends well although nobody reads its log any more", async () => {
+  test("exits cleanly even if its log pipe is closed", async () => {
     const child = Bun.spawn([...program("agent", "--ephemeral", "--driver", "plain")], {
       env: { ...cluster.env, TMPDIR: lab.directory },
       stdout: "ignore",
@@ -362,7 +362,7 @@ describe("nl agent --ephemeral", () => {
 
 const pidIn = (file: string): number | null => Number(readFileSync(file, "utf8")) || null;
 
-/** `nl` that has begun to print. */
+/** Starts `nl` and waits for its first output. */
 async function printing(name: string, words: readonly string[]) {
   const file = lab.path(`${name}.out`);
   const output = openSync(file, "a");

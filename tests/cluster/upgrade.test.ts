@@ -16,9 +16,9 @@ import { Terminal } from "./harness/terminal.ts";
 import { until } from "./harness/until.ts";
 import { Witness } from "./harness/witness.ts";
 
-/** A cluster of the first released nl, and this one: as its client, beside it, and in its place. */
+/** This version against a cluster of the first release: as a client, mixed, and as an upgrade. */
 
-/** Entries after which the old nodes make snapshots: the fewest that they take. */
+/** The snapshot threshold of the old nodes: the lowest that they accept. */
 const SNAPSHOTS = { NL_SNAPSHOT_ENTRIES: "100", NL_SNAPSHOT_KEEP: "0" };
 
 const lab = new Lab();
@@ -37,8 +37,8 @@ beforeAll(async () => {
 });
 afterAll(() => lab.close());
 
-describe("this client at an old cluster", () => {
-  test("does all that it did", async () => {
+describe("this client against an old cluster", () => {
+  test("supports everything that the old client did", async () => {
     const ran = await now.nl(["run", "--", "sh", "-c", "echo hi; exit 3"]);
     const id = (await now.nl(["submit", "--", "sleep", "600"])).stdout.trim();
     await until("it runs", async () => (await now.nl(["ps"])).stdout.includes("running"));
@@ -57,7 +57,7 @@ describe("this client at an old cluster", () => {
     expect(codes).toEqual([0, 143, 0, 0, 0]);
   });
 
-  test("is refused a field that the old nl would drop", async () => {
+  test("rejects a field that the old nl would drop", async () => {
     const { code, stdout, stderr } = await now.nl([
       "run",
       "--network",
@@ -71,7 +71,7 @@ describe("this client at an old cluster", () => {
     expect(stderr).toMatch(/^error: \S+ runs an older nl that does not support this call\nhint: /);
   });
 
-  test.skipIf(isMissing("tmux"))("shows it live", async () => {
+  test.skipIf(isMissing("tmux"))("shows it in nl top", async () => {
     const terminal = await Terminal.open(lab, now.env);
     await terminal.type(now.shellCommand("top"));
     await terminal.press("Enter");
@@ -82,7 +82,7 @@ describe("this client at an old cluster", () => {
 });
 
 describe("an upgrade", () => {
-  test("node by node, under load: nothing is lost, nothing runs twice, and what is new works at its end", async () => {
+  test("node by node under load loses nothing, reruns nothing, and enables new features", async () => {
     const before = await workBefore();
     const release = lab.path("release");
     const script = `echo begun; ${witness.script(`until [ -e ${release} ]; do sleep 0.1; done; echo done`)}`;
@@ -109,7 +109,7 @@ describe("an upgrade", () => {
     expect(early.stderr).toContain("feature level 2; this cluster runs at level 1");
     expect(early.code).toBe(125);
     expect(later).toMatchObject({ code: 0, stdout: "new\n" });
-    // The old hosts are still there: one of them would have dropped the field.
+    // The old task hosts are still running, and one of them would have dropped the field.
     expect(requestsToHosts()).toContain('"workdir":"/tmp"');
     for (const id of [...ids, ...long]) {
       const job = await client.waitJob(id, AbortSignal.timeout(30_000));
@@ -126,7 +126,7 @@ describe("an upgrade", () => {
   });
 });
 
-/** What an old cluster has known for a while: all of it in its snapshots, too. */
+/** Gives the old cluster a history that is also in its snapshots. */
 async function workBefore() {
   const { stdout: token } = await old.nl(["cluster", "join", "-o", "name"]);
   const ids = [await submit("echo out; echo err >&2; exit 7"), await submit("seq 1 5000")];
@@ -159,7 +159,7 @@ async function submit(script: string): Promise<string> {
   return job.jobId;
 }
 
-/** Jobs that are submitted and awaited one after the other, by several at a time, until the end. */
+/** Several clients submit and await jobs in a loop until they are stopped. */
 function underLoad() {
   const ids: string[] = [];
   let isFinished = false;
@@ -182,7 +182,7 @@ function underLoad() {
   };
 }
 
-/** Ends the old agent as systemd would, and starts this nl in its place. */
+/** Stops the old agent as systemd would, and starts this version instead. */
 async function upgrade(id: string): Promise<void> {
   const pid = now.agentPid(id);
   now.signal(id, "SIGTERM");
@@ -194,7 +194,7 @@ async function upgrade(id: string): Promise<void> {
   });
 }
 
-/** What this node itself says; null: it does not answer. */
+/** This node's own status; null if it does not respond. */
 async function statusOf(id: string): Promise<ClusterStatus | null> {
   const asking = now.client([now.addressOf(id)]);
   const status = await asking.getStatus();
@@ -202,7 +202,7 @@ async function statusOf(id: string): Promise<ClusterStatus | null> {
   return status.ok && status.value.nodeId === id ? status.value : null;
 }
 
-/** What the hosts of this version were told to run. */
+/** The start requests that this version's task hosts received. */
 function requestsToHosts(): string {
   const journals = new Bun.Glob(`*/${hostDirectory()}/tasks.journal`);
   const files = [...journals.scanSync(now.root)].map((file) => join(now.root, file));

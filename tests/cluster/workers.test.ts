@@ -6,7 +6,7 @@ import { LocalCluster } from "./harness/local-cluster.ts";
 import { program } from "./harness/program.ts";
 import { until } from "./harness/until.ts";
 
-/** Three servers that take no work, and one node that does nothing else. */
+/** Three server-only nodes and one worker node. */
 
 const HTTP_OFFSET = 10;
 const WORKER_OFFSET = 5;
@@ -15,7 +15,7 @@ const lab = new Lab();
 let cluster: LocalCluster;
 let client: GrpcClient;
 let worker: Bun.Subprocess;
-/** Its machine says the same at each start, whatever authority the cluster has by then. */
+/** The worker's command line is the same at every start, even after a CA rotation. */
 let joining: readonly string[];
 
 beforeAll(async () => {
@@ -39,7 +39,7 @@ beforeAll(async () => {
 
 afterAll(() => lab.close());
 
-test("its jobs read, write and end like those of others", async () => {
+test("its jobs read, write and finish like those of other nodes", async () => {
   const directory = lab.path("folder");
   mkdirSync(directory);
   writeFileSync(`${directory}/file`, "uploaded ");
@@ -59,7 +59,7 @@ test("its jobs read, write and end like those of others", async () => {
   expect(await Bun.file(lab.path("left")).text()).toBe("left\n");
 });
 
-test("its jobs get what the jobs before them have left", async () => {
+test("its jobs get the artifacts of their dependencies", async () => {
   const make = ["--name", "make", "--artifact", "made", "--", "sh", "-c", "echo made >made"];
   const id = (await cluster.nl(["submit", ...make])).stdout.trim();
 
@@ -68,7 +68,7 @@ test("its jobs get what the jobs before them have left", async () => {
   expect(ran).toMatchObject({ code: 0, stdout: "made\n" });
 });
 
-test("it follows the cluster to another authority", async () => {
+test("it follows a CA rotation", async () => {
   const begun = await cluster.nl(["certs", "rotate", "--authority"]);
   const ended = await cluster.nl(["certs", "rotate", "--authority", "--finish"]);
   client = cluster.client();
@@ -78,7 +78,7 @@ test("it follows the cluster to another authority", async () => {
   expect(ran).toMatchObject({ code: 0, stdout: "still here\n" });
 });
 
-test("programs and signals reach its tasks, and the loss of a server costs them nothing", async () => {
+test("exec and signals reach its tasks, and losing a server does not affect them", async () => {
   const submitted = await cluster.nl(["submit", "--", "sleep", "600"]);
   const id = submitted.stdout.trim();
   const stateIs = (state: string) => async () =>
@@ -97,7 +97,7 @@ test("programs and signals reach its tasks, and the loss of a server costs them 
   expect(found.ok && found.value.job?.attempts.length).toBe(1);
 });
 
-test("told to end it lets its jobs finish and takes no more, until it is started again", async () => {
+test("on SIGTERM it finishes its jobs and accepts no more until it restarts", async () => {
   const waiting = ["--", "sh", "-c", "until test -e /tmp/go; do sleep 0.1; done"];
   const last = (await cluster.nl(["submit", ...waiting])).stdout.trim();
   await until("it runs", async () => (await jobOf(last))?.state === "running");
@@ -108,7 +108,7 @@ test("told to end it lets its jobs finish and takes no more, until it is started
     return listed.ok && listed.value.nodes.some(({ eligibility }) => eligibility === "draining");
   });
   const next = (await cluster.nl(["submit", "--", "true"])).stdout.trim();
-  // Its own exit code may be lost with the job, which ends by it.
+  // The exec ends the job, so its own exit code may be lost.
   await cluster.nl(["exec", last, "--", "touch", "/tmp/go"]);
 
   expect(await worker.exited).toBe(0);

@@ -1,7 +1,7 @@
 import { InvariantError } from "../../../engine/lib/assert.ts";
 import { RaftLog } from "../../../engine/raft/log.ts";
 
-/** Loaded before nl: its Raft log breaks an invariant when this job is durable. */
+/** Preloaded into nl: the Raft log breaks an invariant when this write is durable. */
 const breaksAt = Number(process.env["NL_BREAK_AT"]);
 
 const { persisted } = RaftLog.prototype;

@@ -1,6 +1,6 @@
 import { StateHash } from "../../../engine/state/snapshot/state-hash.ts";
 
-/** Loaded before nl: its state loses a record, as if a bit had changed in memory. */
+/** Preloaded into nl: the state loses a record, as if a bit had flipped in memory. */
 const LOST_AT = 50;
 
 let added = 0;

@@ -6,9 +6,9 @@ import { hostKeyOf } from "../../../engine/task-host/server/host-key.ts";
 import { isAlive, processesNaming, send } from "./processes.ts";
 
 /**
- * Cleans up behind a lab when its standard input ends: by the lab's own close, or because the test
- * process died in whatever way. Everything that a lab starts names the lab's directory, which has
- * a random name, in its command line or its environment: those processes are ended, by their ids.
+ * Cleans up a lab when standard input ends, because the lab closed or the test process died. Every
+ * process of a lab has the lab's randomly named directory in its command line or environment;
+ * those processes are killed by pid.
  */
 
 const ROUNDS_MAX = 200;
@@ -40,7 +40,7 @@ function clusterIds(): readonly string[] {
   });
 }
 
-/** Of plain tasks whose host had no time to remove them: they lie outside of the lab. */
+/** Removes the homes of plain tasks, which are outside the lab, if their host could not. */
 async function removeHomes(journal: string): Promise<void> {
   const attempts = readFileSync(journal, "utf8").matchAll(/"attemptId":"([^"]+)"/g);
   for (const id of new Set(Array.from(attempts, ([, name = ""]) => name))) {
@@ -48,7 +48,7 @@ async function removeHomes(journal: string): Promise<void> {
   }
 }
 
-/** Empty ones, of a task host that had no time to remove them. */
+/** Removes the empty cgroups of a task host that was killed before it could. */
 function removeCgroups(hostKey: string): void {
   const groups = [...new Bun.Glob(`*/nl/${hostKey}/**/cgroup.procs`).scanSync("/sys/fs/cgroup")];
   const directories = groups.map((file) => dirname(join("/sys/fs/cgroup", file)));

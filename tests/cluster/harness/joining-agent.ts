@@ -5,14 +5,14 @@ import { program } from "./program.ts";
 export type JoiningAgent = {
   readonly pid: number;
   readonly exited: Promise<number>;
-  /** Everything it has said since it was started. */
+  /** Its stderr since it was started. */
   said(): string;
 };
 
-/** Counts the files that agents talk to: each start has its own. */
+/** Numbers the agents' log files; each start has its own. */
 let started = 0;
 
-/** `nl agent` with a directory that it makes itself, or that is there already. */
+/** Starts `nl agent` with a directory that it creates itself or that already exists. */
 export function startJoining(
   lab: Lab,
   directory: string,

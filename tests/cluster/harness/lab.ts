@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isAlive, processesNaming } from "./processes.ts";
 
-/** Tests of real processes wait for real things, each with a deadline of its own below this one. */
+/** The test timeout; each wait in a test has its own, shorter deadline. */
 const TEST_MILLIS = 240_000;
 
 /**
- * The place of one test file on this machine: a directory, and the promise that nothing started
- * from it outlives the file. The janitor keeps that promise, also when this process is killed.
+ * The temporary directory of one test file. No process started from it outlives the file: the
+ * janitor ensures that, even if this process is killed.
  */
 export class Lab {
   readonly directory: string;
@@ -17,10 +17,10 @@ export class Lab {
   #isClosed = false;
 
   constructor() {
-    // For the file that opens the lab, and only for it.
+    // Applies only to the file that opens the lab.
     setDefaultTimeout(TEST_MILLIS);
     this.directory = mkdtempSync(join(tmpdir(), "nl-lab-"));
-    // Plain tasks of root's are nobody, and leave their traces here.
+    // Under root, plain tasks run as nobody and must be able to write here.
     chmodSync(this.directory, 0o777);
     mkdirSync(join(this.directory, "home"));
     const script = join(import.meta.dir, "janitor.ts");
@@ -36,7 +36,9 @@ export class Lab {
     return join(this.directory, ...names);
   }
 
-  /** What a process of this lab inherits: little, and the lab's name, by which it is found. */
+  /**
+   * A minimal environment that contains the lab's directory, by which the janitor finds a process.
+   */
   get env(): Record<string, string> {
     this.requireOpen();
     return {
@@ -47,14 +49,14 @@ export class Lab {
     };
   }
 
-  /** Everything started from here that lives, but for the janitor. */
+  /** All live processes of this lab, except the janitor. */
   processes(): readonly number[] {
     return processesNaming(this.directory).filter(
       (pid) => pid !== this.#janitor.pid && isAlive(pid),
     );
   }
 
-  /** A hook that has timed out goes on in the background: nothing may start behind the janitor. */
+  /** A timed-out hook continues in the background, and must start nothing after the cleanup. */
   requireOpen(): void {
     if (this.#isClosed) throw new Error("the lab is closed");
   }

@@ -16,10 +16,10 @@ import { until } from "./until.ts";
 const PORTS_FROM = 10_000;
 const PORTS_SPAN = 20_000;
 const PORT_STEP = 20;
-/** gRPC ports, and as many web ports ten above them: also for nodes that come or move. */
+/** gRPC ports and the HTTPS ports ten above them, including those of nodes that join or move. */
 const PORTS_NEEDED = 20;
 const HTTP_OFFSET = 10;
-/** Files that run at a time, at most. */
+/** The maximum number of test files that run concurrently. */
 const LANES_MAX = 4;
 const REQUEST_MILLIS = 30_000;
 
@@ -45,7 +45,7 @@ export class LocalCluster {
     this.#program = how.program;
   }
 
-  /** A place for a cluster that does not exist yet. */
+  /** Chooses the directory and ports of a cluster that does not exist yet. */
   static async place(
     lab: Lab,
     name: string,
@@ -54,7 +54,7 @@ export class LocalCluster {
     return new LocalCluster(lab, lab.path(name), { portBase: await freePorts(), program });
   }
 
-  /** Directories and certificates of three nodes that only serve, all of them started. */
+  /** Creates and starts three server-only nodes. */
   static async serving(lab: Lab, name: string): Promise<LocalCluster> {
     const cluster = await LocalCluster.place(lab, name);
     await cluster.found();
@@ -82,7 +82,7 @@ export class LocalCluster {
     return this.addresses[this.nodeIds.indexOf(id)] ?? "";
   }
 
-  /** What a shell of a user of this cluster has. */
+  /** The shell environment of a user of this cluster. */
   get env(): Readonly<Record<string, string>> {
     return { ...this.#lab.env, NL_DATA_DIR: this.root };
   }
@@ -107,7 +107,7 @@ export class LocalCluster {
     return this.nl(["up", "--port-base", String(this.portBase), ...words]);
   }
 
-  /** The directories of a new cluster, made as `nl up` makes them. */
+  /** Creates the directories of a new cluster as `nl up` does. */
   async found(): Promise<void> {
     const nodes = ["n1", "n2", "n3"].map((id, at) => ({
       id: id as NodeId,
@@ -131,12 +131,12 @@ export class LocalCluster {
     if (!created.ok) throw new Error(created.error.message);
   }
 
-  /** Starts a node that takes no work. */
+  /** Starts a server-only node. */
   serve(id: string, ...flags: readonly string[]): number {
     return this.startAgent(id, "--roles", "server", ...flags);
   }
 
-  /** Starts a node again whose jobs are plain processes. */
+  /** Restarts a node with the plain driver. */
   start(id: string): number {
     return this.startAgent(id, "--driver", "plain");
   }
@@ -160,12 +160,12 @@ export class LocalCluster {
     return pid;
   }
 
-  /** Agents and task hosts that live, of this cluster. */
+  /** The live agents and task hosts of this cluster. */
   processes(): readonly number[] {
     return this.nodeIds.flatMap((id) => this.#processesUnder(id));
   }
 
-  /** SIGKILL, and gone. */
+  /** Sends SIGKILL and waits for the exit. */
   async kill(id: string): Promise<void> {
     const pid = this.agentPid(id);
     send(pid, "SIGKILL");
@@ -188,7 +188,7 @@ export class LocalCluster {
     return client;
   }
 
-  /** Who leads, once somebody does and serves. */
+  /** Waits for a ready leader and returns its id. */
   async leader(): Promise<string> {
     const client = this.client();
     try {
@@ -211,7 +211,7 @@ export class LocalCluster {
     return clusterFile(this.root);
   }
 
-  /** The cluster's processes are the lab's to end. */
+  /** Closes only the clients; the lab stops the processes. */
   closeClients(): void {
     for (const client of this.#clients.splice(0)) client.close();
   }
@@ -230,7 +230,7 @@ export class LocalCluster {
 type How = { readonly portBase: number; readonly program: readonly string[] };
 
 async function freePorts(): Promise<number> {
-  // Nobody holds a row before its nodes run: files that run at the same time have rows of their own.
+  // Ports are not reserved until the nodes run, so concurrent files use disjoint ranges.
   const step = LANES_MAX * PORT_STEP;
   const own = (Number(process.env["BUN_TEST_WORKER_ID"] ?? 0) % LANES_MAX) * PORT_STEP;
   const from = PORTS_FROM + own + Math.floor((Math.random() * PORTS_SPAN) / step) * step;

@@ -8,27 +8,27 @@ import { send } from "./processes.ts";
 import { until } from "./until.ts";
 import type { Witness } from "./witness.ts";
 
-/** Suspect after 10 s, lost after 30 s, and then a start. */
+/** Suspect after 10 s, lost after 30 s, plus time for the restart. */
 const LOST_MILLIS = 90_000;
 
 export type Losses = {
   /** Agent and task host killed. */
   readonly dead: string;
   /**
-   * Only the agent killed, and the certificate gone without which its task host reaches no server:
-   * so that one must end the tasks by itself.
+   * Only the agent is killed, and the certificate is removed so that its task host reaches no
+   * server and must stop the tasks by itself.
    */
   readonly headless: string;
-  /** What ran on either of the two, as it was then. */
+  /** The jobs on those two nodes, before the loss. */
   readonly before: readonly Job[];
-  /** The same jobs when all of them had ended or run again. */
+  /** The same jobs after all of them have finished or restarted. */
   readonly after: ReadonlyMap<string, Job>;
   readonly lostAfterMillis: number;
 };
 
 /**
- * On five nodes, takes two away for good, neither of them the leader, while every node has work:
- * jobs that may run again, and jobs that never may (`once`).
+ * Permanently removes two followers of five nodes while every node has jobs: some that may be
+ * rerun, and some that must not (`once`).
  */
 export async function loseNodes(cluster: LocalCluster, witness: Witness): Promise<Losses> {
   const client = cluster.client();
@@ -54,7 +54,7 @@ export async function loseNodes(cluster: LocalCluster, witness: Witness): Promis
   return { dead, headless, before: affected, after, lostAfterMillis: performance.now() - killedAt };
 }
 
-/** Each node gets one of a kind: with two slots a core it has room for them on any machine. */
+/** Each node gets one job of each kind; with two slots per core they fit on any machine. */
 async function fillNodes(
   client: GrpcClient,
   nodeIds: readonly string[],
@@ -75,7 +75,7 @@ async function fillNodes(
   });
 }
 
-/** On one core the jobs fill every node: the others could take nothing over. */
+/** On one core the jobs fill every node, leaving no capacity for the reruns. */
 async function evictOldest(client: GrpcClient, jobs: readonly Job[]): Promise<void> {
   for (const { id } of jobs) await client.cancelJob(id);
   await until("the other nodes are empty", async () => {

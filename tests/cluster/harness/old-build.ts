@@ -2,12 +2,12 @@ import { mkdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { Lab } from "./lab.ts";
 
-/** The first nl that users have: feature level 1, storage format 1. */
+/** The first release: feature level 1, storage format 1. */
 const COMMIT = "0f29857e22a1cd54baf285f2311779f99d212dbf";
 
 const repository = join(import.meta.dir, "..", "..", "..");
 
-/** That nl, made in the lab from this repository's history: the argv that it is started with. */
+/** Extracts that release from the git history into the lab and returns its argv. */
 export async function oldBuild(lab: Lab): Promise<readonly string[]> {
   const directory = lab.path("old-nl");
   mkdirSync(directory);
@@ -23,7 +23,7 @@ export async function oldBuild(lab: Lab): Promise<readonly string[]> {
   return [process.execPath, config, "--no-env-file", join(directory, "cmd", "nl.ts")];
 }
 
-/** Ours are the same while the lock file is; else its own. */
+/** Reuses the current dependencies if the lock file is the same; otherwise installs its own. */
 async function addDependencies(directory: string): Promise<void> {
   const lockOf = (root: string): string => readFileSync(join(root, "bun.lock"), "utf8");
   if (lockOf(directory) === lockOf(repository)) {

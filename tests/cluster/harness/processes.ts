@@ -7,7 +7,7 @@ export function processesNaming(text: string): readonly number[] {
   );
 }
 
-/** The words a process was started with; empty when it is gone. */
+/** The arguments of a process; empty if it has exited. */
 export const argvOf = (pid: number): readonly string[] =>
   read(`/proc/${pid}/cmdline`).split("\0").slice(0, -1);
 
@@ -18,7 +18,7 @@ export function allProcesses(): readonly number[] {
     .filter((pid) => pid !== process.pid);
 }
 
-/** False for a zombie as well: it holds nothing any more. */
+/** A zombie counts as dead, since it holds no resources. */
 export function isAlive(pid: number): boolean {
   const stat = read(`/proc/${pid}/stat`);
   return stat !== "" && stat.slice(stat.lastIndexOf(")") + 2, stat.lastIndexOf(")") + 3) !== "Z";
@@ -41,6 +41,6 @@ function read(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {
-    return ""; // Gone meanwhile, or another user's.
+    return ""; // The process exited or belongs to another user.
   }
 }

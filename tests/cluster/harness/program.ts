@@ -2,14 +2,14 @@ import { copyFileSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { selfCommand } from "../../../cmd/cli/process/self-command.ts";
 
-/** What `scripts/test` has built for all files: it starts in a fifth of the time of the source. */
+/** The binary that `scripts/test` built for all files; it starts five times faster than source. */
 const built = process.env["NL_TEST_PROGRAM"];
 
 /** The argv of the nl that is tested; from source when a file is run by hand. */
 export const program = (...words: readonly string[]): readonly string[] =>
   built === undefined ? selfCommand(...words) : [built, ...words];
 
-/** Puts the one binary there. */
+/** Copies or builds the binary to `path`. */
 export async function placeBinary(path: string): Promise<void> {
   mkdirSync(dirname(path), { recursive: true });
   if (built !== undefined) return copyFileSync(built, path);

@@ -1,6 +1,6 @@
 import type { Client } from "../../../engine/client/client.ts";
 
-/** What a job wrote to stdout, all of it, and what was not kept. */
+/** A job's complete stdout, and the number of bytes that were not kept. */
 export async function readAll(
   client: Client,
   jobId: string,

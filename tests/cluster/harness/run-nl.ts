@@ -1,4 +1,4 @@
-/** What a finished `nl` said. */
+/** The result of a finished `nl`. */
 export type Outcome = {
   readonly code: number;
   readonly stdout: string;
@@ -10,7 +10,7 @@ export type RunOptions = {
   readonly env: Readonly<Record<string, string>>;
   readonly cwd: string;
   readonly stdin?: string;
-  /** Ends it with KILL: a command that hangs is a failure. */
+  /** After this time it is killed: a command that hangs is a failure. */
   readonly limitMillis?: number;
 };
 

@@ -1,6 +1,6 @@
 /**
- * Loaded before nl: its leases, and the times that follow from them, are about a third of the usual.
- * Where little time goes to nl, what renews a lease comes late: that one is as long as the others allow.
+ * Preloaded into nl: shortens leases and the related timeouts to about a third. Renewals come late
+ * on a busy machine, so the lease is as long as the other timeouts allow.
  */
 const SHORTER: readonly (readonly [string, string])[] = [
   ["workerHeartbeatMillis: 2_000", "workerHeartbeatMillis: 700"],

@@ -6,7 +6,7 @@ import { SUBMIT_JOB, submissionBytes } from "../../../engine/client/submission-b
 import { CLUSTER_SERVER_NAME } from "../../../engine/security/certificates/server-name.ts";
 import { Failure } from "../../../proto/gen/nl/v1/jobs.ts";
 
-/** What one call, made once, was answered: `ok`, or the code of nl's failure. */
+/** The result of a single call without retries: `ok`, or nl's error code. */
 export type Single = {
   readonly code: string;
   readonly message: string;
@@ -14,7 +14,7 @@ export type Single = {
   readonly millis: number;
 };
 
-/** A bare channel to one node: no list of addresses, no patience, no repetition. */
+/** A plain channel to one node, without failover or retries. */
 export function openChannel(address: string, clientDirectory: string): Client {
   const read = (name: string): Buffer => readFileSync(join(clientDirectory, name));
   return new GrpcClient(

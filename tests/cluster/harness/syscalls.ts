@@ -1,14 +1,14 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { until } from "./until.ts";
 
-/** What strace makes of a system call: see its manual, `--inject`. */
+/** A fault to inject into system calls; see `--inject` in strace(1). */
 type Injection = {
   readonly calls: readonly string[];
   /** `error=EIO`, `delay_enter=3000000` (microseconds) … */
   readonly effect: string;
 };
 
-/** Makes system calls of a running process fail or last, until it is stopped. Needs `strace`. */
+/** Makes system calls of a running process fail or stall until `stop`. Requires `strace`. */
 export class Syscalls {
   readonly #tracer: Bun.Subprocess;
 
@@ -16,7 +16,7 @@ export class Syscalls {
     this.#tracer = tracer;
   }
 
-  /** From the moment it resolves on, every thread of the process is under it, or it has ended of it. */
+  /** Resolves once every thread is traced, or the process has died from the fault. */
   static async inject(pid: number, { calls, effect }: Injection): Promise<Syscalls> {
     const list = calls.join(",");
     const tracer = Bun.spawn(
@@ -32,7 +32,7 @@ export class Syscalls {
     return new Syscalls(tracer);
   }
 
-  /** The process goes on without it. */
+  /** Detaches; the process continues. */
   async stop(): Promise<void> {
     this.#tracer.kill("SIGINT");
     await this.#tracer.exited;

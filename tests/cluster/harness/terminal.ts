@@ -37,7 +37,7 @@ export class Terminal {
     return this.#tmux(["capture-pane", "-p", "-e", "-N"]);
   }
 
-  /** True while a program has the screen for itself. */
+  /** Whether a program is using the alternate screen. */
   async isAlternate(): Promise<boolean> {
     return (await this.#tmux(["display-message", "-p", "#{alternate_on}"])).trim() === "1";
   }

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-/** What has reached this port of 127.0.0.1 and was not read by the process behind it. (Linux) */
+/** Bytes that have reached this loopback port but were not yet read by its process (Linux). */
 export function unreadBytes(port: number): number {
   const local = `:${port.toString(16).toUpperCase().padStart(4, "0")}`;
   const connections = readFileSync("/proc/net/tcp", "latin1").trimEnd().split("\n").slice(1);

@@ -1,10 +1,10 @@
 const EVERY_MILLIS = 25;
-/** Only what never happens waits so long: a slow machine is not a failure. */
+/** Generous, because only a real failure waits this long: a slow machine is not one. */
 const LIMIT_MILLIS = 60_000;
 
 /**
- * Asks until there is an answer. Null and false mean "not yet"; what the last ask threw is told
- * when time is up.
+ * Polls until there is a result. Null and false mean "not yet"; on timeout, the last error is
+ * reported.
  */
 export async function until<T>(
   what: string,

@@ -1,8 +1,8 @@
 import { appendFileSync, chmodSync, readFileSync } from "node:fs";
 
 /**
- * A file that jobs append to: what really ran, whatever the cluster believes. One line per event;
- * appends of a line are atomic, so the file's order is the order in which things happened.
+ * A file that jobs append to, recording what really ran regardless of the cluster's state. Each
+ * event is one atomic append, so the lines are in the order of the events.
  */
 export class Witness {
   readonly path: string;
@@ -14,20 +14,20 @@ export class Witness {
   }
 
   /**
-   * Shell words around `body` that leave a line when an attempt starts, ends, or is told to end; and
-   * one when it starts while an earlier attempt of its job is alive. Who is killed leaves no end.
+   * Wraps `body` in shell code that records when an attempt starts, finishes or gets TERM, and
+   * when it starts while an earlier attempt of its job is alive. A killed attempt records no end.
    */
   script(body: string): string {
     const onTerm = `trap '${this.line("end")}; exit 143' TERM`;
     const earlier = `$(grep "^start $NL_JOB_ID " ${this.path} | cut -d" " -f4)`;
-    // A zombie holds nothing any more, and stays one where nobody reaps orphans, as in a container.
+    // A zombie counts as dead; it persists where nothing reaps orphans, as in a container.
     const isAlive = 'grep -qs "^State:.[^Z]" /proc/$pid/status';
     const look = `for pid in ${earlier}; do ! ${isAlive} || ${this.line("overlap")}; done`;
     const start = `[ $NL_ATTEMPT = 1 ] || { ${look}; }; ${this.line("start")}`;
     return `${onTerm}; ${start}; ${body}; ${this.line("end")}`;
   }
 
-  /** Shell words that leave one line. */
+  /** Shell code that records one event. */
   line(event: "start" | "end" | "overlap"): string {
     return `echo "${event} $NL_JOB_ID $NL_ATTEMPT $$" >> ${this.path}`;
   }
