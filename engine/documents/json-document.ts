@@ -52,7 +52,7 @@ function checkStructure(text: string): Result<null, DocumentError> {
     if (token.startsWith('"')) name = token;
     else if (token === ":") {
       const key = plainKey(name);
-      if (open.at(-1)?.has(key)) return errorAt({ text, offset }, `has the key ${key} twice`);
+      if (open.at(-1)?.has(key)) return errorAt({ text, offset }, `has the duplicate key ${key}`);
       open.at(-1)?.add(key);
     } else if (/[{[]/.test(token)) open.push(new Set());
     else open.pop();

@@ -6,9 +6,9 @@ export function oddSpace(text: string): string | null {
   const [found] = ODD_SPACE.exec(text) ?? [];
   if (found === undefined) return null;
   const code = found.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0");
-  return `has a no-break space or the like (U+${code}): type a plain one`;
+  return `has a non-breaking or other special space (U+${code}): use a plain space`;
 }
 
 /** Where a value begins; within a text they are as good as others. */
 export const oddQuote = (text: string): string | null =>
-  /^[“”„‟‘‚]/.test(text) ? "has curly quotes: type straight ones" : null;
+  /^[“”„‟‘‚]/.test(text) ? "has curly quotes: use straight quotes" : null;

@@ -46,7 +46,7 @@ export function parseCpu(value: unknown): Result<number, string> {
   const millis = Math.round(cores * 1_000);
   return Number.isSafeInteger(millis) && Math.abs(millis - cores * 1_000) < 1e-6
     ? ok(millis)
-    : err("must be whole thousandths of a core, such as 0.125 or 125m");
+    : err("must be a multiple of 0.001 cores, such as 0.125 or 125m");
 }
 
 function coresOf(value: unknown): number | null {

@@ -48,10 +48,7 @@ describe("a rejected token gives a message and an exit code, and leaves no files
   test("one with a wrong secret", async () => {
     const [id = "", secret = "", print = ""] = (await tokenFor({})).split(".");
     const wrong = [id, secret.replace(/^./, (first) => (first === "0" ? "1" : "0")), print];
-    expect(await refusedWith(wrong.join("."))).toEqual([
-      6,
-      "this cluster knows no such join token",
-    ]);
+    expect(await refusedWith(wrong.join("."))).toEqual([6, "unknown join token"]);
   });
 
   test("one of another cluster", async () => {
@@ -85,7 +82,7 @@ describe("two more servers", () => {
     start(lab.path("n2"), joinFlags(token, 1));
     await until("n2 votes", async () => (await rolesOf())["n2"] === "voter");
 
-    expect(await refusedWith(token)).toEqual([6, "this join token has been used already"]);
+    expect(await refusedWith(token)).toEqual([6, "this join token has already been used"]);
   });
 
   test("the secret of its token is no longer in the process list", () => {

@@ -61,7 +61,7 @@ describe.skipIf(isMissing("bubblewrap"))("a secret", () => {
       const refused = await cluster.nl(["run", "--secret", "db", "--", "true"]);
 
       expect(waited.stderr).toContain("secrets: secret db was removed");
-      expect(refused.stderr).toContain("there is no secret db");
+      expect(refused.stderr).toContain("secret db not found");
     },
     LIMIT_MILLIS,
   );

@@ -106,7 +106,7 @@ describe("an upgrade", () => {
     const stillHeld = hosts.filter(isAlive);
     writeFileSync(release, "");
 
-    expect(early.stderr).toContain("feature level 2; this cluster runs at level 1");
+    expect(early.stderr).toContain("feature level 2, but the cluster is at level 1");
     expect(early.code).toBe(125);
     expect(later).toMatchObject({ code: 0, stdout: "new\n" });
     // The old task hosts are still running, and one of them would have dropped the field.

@@ -41,7 +41,9 @@ export async function createToken(
   });
   if (!grant.ok) return grant;
   if (lifetimeMillis > LIFETIME_MILLIS_MAX) {
-    return err(nlError("invalid_argument", "a token lives a year at most", "--ttl 90d"));
+    return err(
+      nlError("invalid_argument", "the maximum lifetime of a token is one year", "--ttl 90d"),
+    );
   }
   const note = readNote(request.note);
   if (!note.ok) return note;
@@ -74,8 +76,8 @@ export function createLogin(
   if (!grant.ok) return Promise.resolve(grant);
   const address = context.webAddress();
   if (address === "") {
-    const sentence = "this node serves no web pages";
-    return Promise.resolve(err(nlError("refused", sentence, "ask another: --addr HOST:PORT")));
+    const sentence = "the dashboard is not enabled on this node";
+    return Promise.resolve(err(nlError("refused", sentence, "use another node: --addr HOST:PORT")));
   }
   const { user, expiresAt: until } = grant.value;
   const made = context.access.createCode({ user, serial: caller.shown?.id ?? "", until });

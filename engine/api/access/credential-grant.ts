@@ -118,19 +118,22 @@ function tooLong({ kind, expiresAt }: PresentedCredential): NlError {
   );
 }
 
-export const ONLY_USERS = nlError("forbidden", "only users have tokens and sessions, not nodes");
+export const ONLY_USERS = nlError(
+  "forbidden",
+  "tokens and sessions can be created only for users, not for nodes",
+);
 const NO_CERTIFICATE = nlError(
   "wrong_state",
   "this call requires a client certificate",
-  "an administrator issues one: nl certs issue",
+  "ask an administrator to issue one: nl certs issue",
 );
 const NO_LOGIN = nlError(
   "wrong_state",
   "only an OpenID Connect token can be exchanged for a certificate",
-  "an administrator issues other certificates: nl certs issue",
+  "ask an administrator to issue a certificate: nl certs issue",
 );
 const NOT_RENEWABLE = nlError(
   "wrong_state",
-  "a certificate that comes from a login cannot be renewed",
+  "a certificate obtained by logging in cannot be renewed",
   "log in again: nl login",
 );

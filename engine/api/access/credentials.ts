@@ -90,11 +90,7 @@ async function certify(
     readonly note: string;
   },
 ): Promise<Result<IssueCertificateResponse, NlError>> {
-  const rejection = needsLevel(
-    context.replica.view,
-    "certificates made by the cluster",
-    CREDENTIAL,
-  );
+  const rejection = needsLevel(context.replica.view, "issuing certificates", CREDENTIAL);
   if (rejection !== null) return err(rejection);
   const grant = grantCredential(context, caller, request.wanted);
   if (!grant.ok) return grant;
@@ -143,7 +139,8 @@ export async function revokeCredential(
   { id }: RevokeCredentialRequest,
 ): Promise<Result<RevokeCredentialResponse, NlError>> {
   const { view } = context.replica;
-  const rejection = needsLevel(view, "revoking", CREDENTIAL) ?? rejectRevoking(context, caller, id);
+  const rejection =
+    needsLevel(view, "revoking a credential", CREDENTIAL) ?? rejectRevoking(context, caller, id);
   if (rejection !== null) return err(rejection);
   const { shown } = caller;
   const isSelf = shown !== null && ownId(shown) === id;
@@ -162,8 +159,8 @@ export async function revokeCredential(
 
 function rejectRevoking(context: ApiContext, caller: Caller, id: string): NlError | null {
   if (!CREDENTIAL_ID.test(id)) {
-    const sentence = "this is neither a token's id nor a certificate's serial number";
-    return nlError("invalid_argument", sentence, "nl token ls and nl certs ls show them");
+    const sentence = "invalid token id or certificate serial number";
+    return nlError("invalid_argument", sentence, "list them with nl token ls or nl certs ls");
   }
   const { shown } = caller;
   if (!managedBy(context, caller, AccessService.revokeCredential.path)(id)) {
@@ -175,8 +172,8 @@ function rejectRevoking(context: ApiContext, caller: Caller, id: string): NlErro
   }
   if (shown === null || shown.kind === "token" || credentialOf(shown) !== id) return null;
   // Else the last administrator could lock everybody out.
-  const sentence = "this is the certificate that you are using";
-  return nlError("wrong_state", sentence, "revoke it with another one: nl certs issue");
+  const sentence = "cannot revoke the certificate that you are using";
+  return nlError("wrong_state", sentence, "use another certificate to revoke it: nl certs issue");
 }
 
 const ownId = (shown: PresentedCredential): string =>

@@ -20,28 +20,28 @@ export type AccessRejection = Extract<
 export function accessRejection(rejection: AccessRejection): NlError {
   switch (rejection.kind) {
     case "unknown-user": {
-      const sentence = `the cluster has no record of user ${rejection.name}`;
-      return nlError("not_found", sentence, "nl user ls lists those that it has");
+      const sentence = `user ${rejection.name} not found`;
+      return nlError("not_found", sentence, "list users with nl user ls");
     }
     case "too-many-users":
       return nlError(
         "refused",
-        `the cluster keeps its limit of ${rejection.limit} users`,
-        "nl user rm NAME makes room",
+        `the cluster has reached its limit of ${rejection.limit} users`,
+        "remove a user first: nl user rm NAME",
       );
     case "too-many-credentials":
       return nlError(
         "refused",
-        `the cluster keeps its limit of ${rejection.limit} tokens and certificates`,
-        "they are forgotten when they expire: give them less time",
+        `the cluster has reached its limit of ${rejection.limit} tokens and certificates`,
+        "they count until they expire: use shorter lifetimes",
       );
     case "not-an-admin":
-      return nlError("forbidden", `${rejection.name} is no administrator any more`, "nl whoami");
+      return nlError("forbidden", `${rejection.name} is no longer an administrator`, "nl whoami");
     case "last-admin":
       return nlError(
         "refused",
-        `nobody is known here who could undo this: ${rejection.name} may be the last administrator`,
-        "make another one first: nl user set NAME --role admin",
+        `${rejection.name} may be the last administrator, so this change could not be undone`,
+        "add another administrator first: nl user set NAME --role admin",
       );
     default:
       return unreachable(rejection);
@@ -57,7 +57,7 @@ export function needsLevel(
   if (featureLevel >= level) return null;
   return nlError(
     "refused",
-    `${what}: feature level ${level} is needed, and this cluster runs at level ${featureLevel}`,
+    `${what} requires feature level ${level}, but the cluster is at level ${featureLevel}`,
     "upgrade every node: nl help upgrades",
   );
 }

@@ -96,6 +96,6 @@ function usesAccount(
 const needsAdmin = (subject: string, node: NodeRecord): NlError =>
   nlError(
     "forbidden",
-    `${subject} has access to node ${node.id} that requires the admin role`,
+    `${subject} requires the admin role because of its access to node ${node.id}`,
     "use a certificate or token with the admin role",
   );

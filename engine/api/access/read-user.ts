@@ -17,12 +17,12 @@ export function readUser(asked: {
 
 export const NO_NAME = nlError(
   "invalid_argument",
-  "this cannot be the name of a user",
-  "a-z, 0-9, dot and dash, at most 63 of them",
+  "invalid user name",
+  "use at most 63 characters from a-z, 0-9, dot and dash",
 );
 
 export const NO_ROLE = nlError(
   "invalid_argument",
-  "there is no such role",
-  `one of ${ROLES.join(", ")}: nl help roles`,
+  "unknown role",
+  `use one of ${ROLES.join(", ")}: nl help roles`,
 );

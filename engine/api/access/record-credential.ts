@@ -45,4 +45,4 @@ export async function recordCredential(
 export const readNote = (note: string): Result<string, NlError> =>
   note.length <= NOTE_LENGTH_MAX
     ? ok(note.toWellFormed())
-    : err(nlError("invalid_argument", `note: at most ${NOTE_LENGTH_MAX} characters`));
+    : err(nlError("invalid_argument", `note: must be at most ${NOTE_LENGTH_MAX} characters`));

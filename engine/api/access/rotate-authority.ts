@@ -41,20 +41,20 @@ export async function rotateAuthority(
   caller: Caller,
   { finish }: RotateAuthorityRequest,
 ): Promise<Result<RotateAuthorityResponse, NlError>> {
-  const rejection = needsLevel(context.replica.view, "another authority", RESEALING);
+  const rejection = needsLevel(context.replica.view, "rotating the CA", RESEALING);
   if (rejection !== null) return err(rejection);
   const leave = context.rotations.enter();
   if (leave === null) return err(ANOTHER);
   try {
     const held = await context.certificates.authorities();
-    if (!held.ok) return err(nlError("refused", `the authority's files are ${held.error.kind}`));
+    if (!held.ok) return err(nlError("refused", `the CA files are ${held.error.kind}`));
     return await (finish ? dropOld : trustNew)(context, caller, held.value);
   } finally {
     leave();
   }
 }
 
-const ANOTHER = nlError("overloaded", "the authority is being changed already", "try again", 1_000);
+const ANOTHER = nlError("overloaded", "a CA rotation is already in progress", "try again", 1_000);
 
 async function trustNew(
   context: ApiContext,
@@ -126,16 +126,20 @@ const finished = new WeakSet<ApiContext>();
 const newestFirst = (held: Authorities): Authorities =>
   [...held].sort((a, b) => madeAt(b) - madeAt(a));
 
-const NO_KEY = nlError("refused", "this node has no authority with its key", "ask another server");
+const NO_KEY = nlError(
+  "refused",
+  "this node does not have the CA certificate and its private key",
+  "try another server",
+);
 const NOT_BEGUN = nlError(
   "wrong_state",
-  "no other authority is trusted yet: nothing can be dropped",
-  "nl certs rotate --authority",
+  "there is no CA rotation to finish",
+  "start one with nl certs rotate --authority",
 );
 const WOULD_LOCK_OUT = nlError(
   "wrong_state",
-  "what you show was made by the old authority, and would end with it",
-  "a certificate of the new one, first: nl certs rotate",
+  "your certificate was issued by the old CA and would stop working",
+  "get a certificate from the new CA first: nl certs rotate",
 );
 
 /** What is on no list is older than the list. */
@@ -211,7 +215,7 @@ async function resealSecrets(context: ApiContext, caller: Caller): Promise<Resul
     if (!sealed.ok) return sealed;
     const done = await proposeOne(context, caller, {
       body: { kind: "reseal-secret", name, was, ...sealed.value },
-      subject: `sealing secret ${name} anew`,
+      subject: `re-encrypting secret ${name}`,
     });
     if (!done.ok) return done;
   }

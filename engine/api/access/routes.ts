@@ -19,7 +19,7 @@ export const ACCESS_ROUTES: readonly Route[] = [
   translated(AccessService.setUser, {
     summary: "Give a role, disable or enable",
     body: z.strictObject({
-      role: role.default("").describe("empty: as it was"),
+      role: role.default("").describe("if empty, the current value is kept"),
       disabled: z.boolean().optional(),
     }),
     request: ({ id, body }) => ({ name: id, ...body }),

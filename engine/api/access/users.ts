@@ -45,14 +45,14 @@ export async function setUser(
   request: SetUserRequest,
 ): Promise<Result<SetUserResponse, NlError>> {
   const { name, disabled = null } = request;
-  const rejection = needsLevel(context.replica.view, "users", USER);
+  const rejection = needsLevel(context.replica.view, "managing users", USER);
   if (rejection !== null) return err(rejection);
   if (!isName(name)) return err(NO_NAME);
   const role = (["", ...ROLES] as const).find((known) => known === request.role);
   if (role === undefined) return err(NO_ROLE);
   const set = await proposeOne(context, caller, {
     body: { kind: "set-user", name, role, disabled },
-    subject: `the change of user ${name}`,
+    subject: `updating user ${name}`,
   });
   return set.ok ? ok({ index: set.value.index }) : set;
 }

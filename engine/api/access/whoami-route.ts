@@ -17,10 +17,12 @@ export const whoamiRoute: Route = {
       role,
       node: z.string(),
       cluster: z.string(),
-      shown: z.enum(["certificate", "token", "session"]).describe("by what they are known"),
-      shownId: z.string().describe("to revoke it; of a session, the certificate that opened it"),
-      shownRole: role.describe("which the cluster's record of the user may outrank"),
-      expiresAt: z.number().describe("in milliseconds since 1970"),
+      shown: z.enum(["certificate", "token", "session"]).describe("the authentication method"),
+      shownId: z
+        .string()
+        .describe("the id to revoke; for a session, that of the certificate that created it"),
+      shownRole: role.describe("the role in the credential; the user's record may override it"),
+      expiresAt: z.number().describe("Unix time in milliseconds"),
     }),
   },
   handle: async (call) => {

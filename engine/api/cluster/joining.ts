@@ -41,16 +41,16 @@ export async function createJoinToken(
   const role = request.role || "server";
   const uses = request.uses || 1;
   if (role !== "server" && role !== "worker") {
-    return err(nlError("invalid_argument", "role: server or worker"));
+    return err(nlError("invalid_argument", "role: must be server or worker"));
   }
   // An older server would take a worker's certificate for a newcomer's, who may lead the cluster.
   if (role === "worker" && context.replica.view.featureLevel < WORKERS_LEVEL) {
-    const sentence = `nodes that only work need feature level ${WORKERS_LEVEL}`;
+    const sentence = `worker nodes require feature level ${WORKERS_LEVEL}`;
     return err(nlError("refused", sentence, "upgrade every node: nl help upgrades"));
   }
   if (request.lifetimeMillis > LIFETIME_MILLIS_MAX || uses > USES_MAX) {
     return err(
-      nlError("invalid_argument", `a token lives 30 days and opens ${USES_MAX} times at most`),
+      nlError("invalid_argument", `a join token is limited to 30 days and ${USES_MAX} uses`),
     );
   }
   const wanted = { kind: "join-token", lifetimeMillis: request.lifetimeMillis } as const;
@@ -88,8 +88,10 @@ export async function revokeJoinToken(
   request: RevokeJoinTokenRequest,
 ): Promise<Result<RevokeJoinTokenResponse, NlError>> {
   if (!context.replica.view.joinTokens.has(request.tokenId)) {
-    const sentence = "this cluster knows no such join token";
-    return err(nlError("not_found", sentence, "nobody can join with it: nothing is to be revoked"));
+    const sentence = "unknown join token";
+    return err(
+      nlError("not_found", sentence, "it cannot be used to join, so there is nothing to revoke"),
+    );
   }
   const revoked = await proposeOne(context, caller, {
     body: { kind: "revoke-join-token", tokenId: request.tokenId },
@@ -119,7 +121,7 @@ export async function join(
   if (!redeemed.ok) return redeemed;
   const joined = findStore(context, node.value.storeId);
   if (joined === undefined) {
-    return err(nlError("refused", "this node has been removed meanwhile", "join again"));
+    return err(nlError("refused", "this node has been removed from the cluster", "join again"));
   }
   // It has had its answer. Store ids are no secret, and a certificate would make another machine it.
   if (joined.registered) return err(USED_HERE);
@@ -135,8 +137,8 @@ export async function join(
 /** A code of its own: who asked with what is left of an old try must begin anew. */
 const USED_HERE = nlError(
   "wrong_state",
-  "this join token has been used already",
-  "a new one: nl cluster join",
+  "this join token has already been used",
+  "create a new token: nl cluster join",
 );
 
 function findStore(context: ApiContext, storeId: string): NodeRecord | undefined {
@@ -153,10 +155,11 @@ const VERSION = /^[\w.+-]{0,64}$/;
 /** What a node says of itself stands in every log and on every screen: only plain words do. */
 function readNode(request: JoinRequest): Result<JoiningNode, NlError> {
   const { name, storeId, rpcAddress, httpAddress, featureLevel, version } = request;
-  if (name !== "" && !isName(name)) return bad("its name: a-z, 0-9, dot and dash, at most 63");
-  if (!STORE_ID.test(storeId)) return bad("its store id");
-  if (!ADDRESS.test(rpcAddress) || !ADDRESS.test(httpAddress)) return bad("its address: HOST:PORT");
-  if (!VERSION.test(version)) return bad("its version");
+  if (name !== "" && !isName(name))
+    return bad("name: use at most 63 characters from a-z, 0-9, dot and dash");
+  if (!STORE_ID.test(storeId)) return bad("store id");
+  if (!ADDRESS.test(rpcAddress) || !ADDRESS.test(httpAddress)) return bad("address: use HOST:PORT");
+  if (!VERSION.test(version)) return bad("version");
   return ok({
     name: name as NodeId | "",
     storeId,
@@ -169,4 +172,4 @@ function readNode(request: JoinRequest): Result<JoiningNode, NlError> {
 }
 
 const bad = (what: string): Result<never, NlError> =>
-  err(nlError("invalid_argument", `the node that joins does not say properly ${what}`));
+  err(nlError("invalid_argument", `the joining node sent an invalid ${what}`));

@@ -67,4 +67,4 @@ function describe(entry: Entry): { readonly kind: string; readonly line: string 
 }
 
 const unreadable = (error: StorageError): NlError =>
-  nlError("unreachable", `the log of this node cannot be read: ${error.kind}`, "ask another node");
+  nlError("unreachable", `cannot read the log of this node: ${error.kind}`, "try another node");

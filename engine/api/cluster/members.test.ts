@@ -74,7 +74,7 @@ describe("joining", () => {
 
     const again = await fake.settle(join(fake.context, fake.caller, request));
 
-    expect(again).toMatchObject({ error: { message: "this join token has been used already" } });
+    expect(again).toMatchObject({ error: { message: "this join token has already been used" } });
   });
 
   test("shows nobody the store id of a newcomer, with which a used token would open again", async () => {
@@ -150,7 +150,7 @@ describe("leaving", () => {
 
     expect(await leave("n1")).toMatchObject({ ok: false, error: { code: "wrong_state" } });
     expect(await leave("n11")).toMatchObject({
-      error: { code: "not_found", hint: "nl node ls lists the nodes of this cluster" },
+      error: { code: "not_found", hint: "list nodes with nl node ls" },
     });
   });
 

@@ -78,7 +78,7 @@ export async function promoteMember(
   if (!node.ok) return node;
   const promoted = await proposeOne(context, caller, {
     body: { kind: "set-seat", nodeId: node.value.id, seat: "voter" },
-    subject: `the promotion of node ${node.value.id}`,
+    subject: `promoting node ${node.value.id}`,
   });
   return promoted.ok ? ok({ index: promoted.value.index }) : promoted;
 }
@@ -93,7 +93,9 @@ export async function removeMember(
   if (!found.ok) return found;
   const node = found.value;
   if (request.deadlineMillis > LEAVE_DEADLINE_MILLIS_MAX) {
-    return err(nlError("invalid_argument", "deadline: at most 30 days", "give a shorter one"));
+    return err(
+      nlError("invalid_argument", "deadline: must be at most 30 days", "use a shorter deadline"),
+    );
   }
   const finish = context.removals.enter();
   if (finish === null) return err(ANOTHER_LEAVES);
@@ -106,7 +108,7 @@ export async function removeMember(
         nodeId: node.id,
         deadlineMillis: request.deadlineMillis || LEAVE_DEADLINE_MILLIS,
       },
-      subject: `the leaving of node ${node.id}`,
+      subject: `removing node ${node.id}`,
     });
     return left.ok ? ok({ index: left.value.index }) : left;
   } finally {
@@ -116,7 +118,7 @@ export async function removeMember(
 
 const ANOTHER_LEAVES = nlError(
   "overloaded",
-  "another node is told to leave at this moment",
+  "the removal of another node is in progress",
   "try again",
   100,
 );
@@ -126,8 +128,8 @@ function findNode(context: ApiContext, name: string): Result<NodeRecord, NlError
   const node = nodes.get(name as NodeId);
   if (node !== undefined) return ok(node);
   if (formerNodes.has(name as NodeId)) {
-    const sentence = `node ${name} has left this cluster already`;
-    return err(nlError("not_found", sentence, "nl cluster members lists who is there"));
+    const sentence = `node ${name} has already left the cluster`;
+    return err(nlError("not_found", sentence, "list members with nl cluster members"));
   }
   // No guess: n1 to n9 look alike, and the wrong one would be removed.
   return err(unknownNode(name.replaceAll(/[^\w.-]/g, "?").slice(0, 64)));
@@ -157,8 +159,8 @@ function rejectRemoval(context: ApiContext, node: NodeRecord): NlError | null {
   if (rest.length === 0) {
     return nlError(
       "wrong_state",
-      `${node.id} is the last voter: without it there is no cluster`,
-      "add another server first (nl cluster join), or end this one: nl down",
+      `cannot remove ${node.id}: it is the last voter`,
+      "add another server first (nl cluster join), or stop the cluster: nl down",
     );
   }
   const active = new Set([raft.id, ...raft.progress.filter(answersNow).map(({ id }) => id)]);
@@ -167,8 +169,9 @@ function rejectRemoval(context: ApiContext, node: NodeRecord): NlError | null {
   const names = [...nodes.values()].filter(({ peerId }) => silent.includes(peerId));
   return nlError(
     "wrong_state",
-    `without ${node.id} the cluster would lose its quorum: ${names.map(({ id }) => id).join(", ")} do not answer`,
-    "start them again, or remove them first: nl cluster leave NODE",
+    `without ${node.id} the cluster would lose its quorum: no response from ` +
+      `${names.map(({ id }) => id).join(", ")}`,
+    "restart those nodes, or remove them first: nl cluster leave NODE",
   );
 }
 

@@ -14,11 +14,15 @@ const LOG_LIMIT_MAX = 1_000;
 
 const queued = z.looseObject({
   id: z.string(),
-  position: z.number().describe("among those that may start; 0: something else keeps it"),
+  position: z
+    .number()
+    .describe("position among runnable jobs; 0 if the job is waiting for more than capacity"),
   waitingFor: z.string(),
 });
 
-const deadline = duration.default(DRAIN_MILLIS).describe("running work may finish until then: 1h");
+const deadline = duration
+  .default(DRAIN_MILLIS)
+  .describe("time allowed for running jobs to finish, such as 1h");
 
 /** Nodes, and the Raft group behind them. */
 export const CLUSTER_ROUTES: readonly Route[] = [
@@ -33,7 +37,7 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     summary: "What waits, in the order in which it starts",
     query: z.strictObject({
       limit: count(LOG_LIMIT_MAX).default(QUEUE_LIMIT),
-      cursor: z.string().default("").describe("nextCursor of the page before"),
+      cursor: z.string().default("").describe("nextCursor of the previous page"),
     }),
     request: ({ query }) => query,
     answer: z.looseObject({ jobs: z.array(queued), total: z.number(), nextCursor: z.string() }),
@@ -92,7 +96,7 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     body: z.strictObject({
       expires: duration.default(DRAIN_MILLIS),
       uses: z.number().int().min(1).max(USES_MAX, `must be at most ${USES_MAX}`).default(1),
-      role: z.enum(["server", "worker"]).default("server").describe("a worker has no vote"),
+      role: z.enum(["server", "worker"]).default("server").describe("a worker does not vote"),
     }),
     request: ({ body }) => ({ role: body.role, lifetimeMillis: body.expires, uses: body.uses }),
     answer: z.looseObject({ token: z.string(), tokenId: z.string(), expiresAt: z.number() }),
@@ -106,7 +110,9 @@ export const CLUSTER_ROUTES: readonly Route[] = [
   }),
   translated(ClusterService.transferLeader, {
     summary: "Hand leadership to another node",
-    body: z.strictObject({ to: z.string().default("").describe("empty: the most caught-up") }),
+    body: z.strictObject({
+      to: z.string().default("").describe("if empty, the most up-to-date voter"),
+    }),
     request: ({ body }) => body,
     answer: z.looseObject({ leaderId: z.string(), term: z.number() }),
     show: (response) => response,

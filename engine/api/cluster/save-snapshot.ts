@@ -63,11 +63,11 @@ function headOf({ snapshot }: HeldSnapshot) {
 
 function notMade(failure: HoldFailure): NlError {
   if (failure.kind === "stopped") {
-    return nlError("unreachable", "this node has stopped working on its log", "ask another node");
+    return nlError("unreachable", "Raft has stopped on this node", "try another node");
   }
   const code = failure.kind === "full" ? "low_disk" : "refused";
-  return nlError(code, `no snapshot could be made: ${failure.detail}`, "ask another node");
+  return nlError(code, `cannot create a snapshot: ${failure.detail}`, "try another node");
 }
 
 const unreadable = (why: string): NlError =>
-  nlError("refused", `the snapshot of this node cannot be read: ${why}`, "ask another node");
+  nlError("refused", `cannot read the snapshot of this node: ${why}`, "try another node");

@@ -13,7 +13,7 @@ export const snapshotRoute: Route = {
   query: NOTHING,
   body: {},
   summary: "Everything the cluster knows, as the file that nl snapshot restore takes",
-  answer: { "application/octet-stream": z.string().describe("nl snapshot inspect checks it") },
+  answer: { "application/octet-stream": z.string().describe("verify it with nl snapshot inspect") },
   async handle(call) {
     const chunks = await begin(call, call.deps.api.saveSnapshot(call.caller));
     if (!chunks.ok) return problemResponse(chunks.error);

@@ -121,7 +121,7 @@ describe("the status of a leader", () => {
     world.advance(500);
 
     expect(warnings).toEqual([
-      `clocks disagree: ${nodeId} is 3h00m behind the others; schedules wait until the wrong one is set`,
+      `clock skew: ${nodeId} is 3h00m behind the other nodes; schedules are suspended until the clock is corrected`,
     ]);
     expect(statusMessage(node.context).warnings).toEqual([]);
   });
@@ -214,7 +214,7 @@ test.each([
   Object.assign(node.context, { ...other, leadership, digests });
 
   expect(statusMessage(node.context).warnings).toEqual([
-    `clocks disagree: ${wrong.nodeId} is 3h00m ahead of the others; schedules wait until the wrong one is set`,
+    `clock skew: ${wrong.nodeId} is 3h00m ahead of the other nodes; schedules are suspended until the clock is corrected`,
   ]);
 });
 

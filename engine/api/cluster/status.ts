@@ -138,7 +138,8 @@ function warnings(
     if (ahead === 0) continue;
     const far = `${formatDuration(Math.abs(ahead))} ${ahead > 0 ? "ahead of" : "behind"}`;
     found.push(
-      `clocks disagree: ${nodeId} is ${far} the others; schedules wait until the wrong one is set`,
+      `clock skew: ${nodeId} is ${far} the other nodes; schedules are suspended until the ` +
+        "clock is corrected",
     );
   }
   return found;

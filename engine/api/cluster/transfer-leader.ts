@@ -22,7 +22,9 @@ export async function transferLeader(
   if (!target.ok) return target;
   const { id: nodeId, peerId, rpcAddress: address } = target.value;
   if (nodeId === context.nodeId) {
-    return err(nlError("wrong_state", `node ${nodeId} leads already`, "name another node"));
+    return err(
+      nlError("wrong_state", `node ${nodeId} is already the leader`, "choose another node"),
+    );
   }
   return new Promise((resolve) => {
     context.leaderLink.greet({ nodeId, address }, () =>
@@ -40,7 +42,11 @@ function named(context: ApiContext, to: string): Result<NodeRecord, NlError> {
   const { conf } = context.replica.status().raft;
   if (conf.voters.includes(node.peerId)) return ok(node);
   return err(
-    nlError("wrong_state", `node ${to} has no vote`, "leadership can go to a voting server only"),
+    nlError(
+      "wrong_state",
+      `node ${to} is not a voter`,
+      "leadership can be transferred only to a voting server",
+    ),
   );
 }
 
@@ -54,7 +60,7 @@ function mostCaughtUp({ replica }: ApiContext): Result<NodeRecord, NlError> {
   return err(
     nlError(
       "transfer_failed",
-      "no other voting server is connected, or all others drain",
+      "all other voting servers are disconnected or draining",
       "nl status shows the peers",
     ),
   );
@@ -67,11 +73,11 @@ function failed(nodeId: NodeId, outcome: TransferOutcome): NlError {
     case "timed-out":
       return transferFailed(`node ${nodeId} did not take over in time`);
     case "lost-leadership":
-      return transferFailed("this node lost leadership to another node meanwhile");
+      return transferFailed("another node became the leader during the transfer");
     case "done":
-      return transferFailed("leadership moved without an answer");
+      return transferFailed("the leader changed before the transfer was confirmed");
   }
 }
 
 const transferFailed = (message: string): NlError =>
-  nlError("transfer_failed", message, "nl status shows who leads; try again");
+  nlError("transfer_failed", message, "check the leader with nl status, then try again");

@@ -22,7 +22,13 @@ export function uuidOf(id: string): string {
 /** A UUID that no job of this cluster can have is a job that is not there. */
 export function jobIdOf(uuid: string): Result<JobId, NlError> {
   if (!UUID.test(uuid)) {
-    return err(nlError("invalid_argument", "job_id: must be a UUID", "use it as it was answered"));
+    return err(
+      nlError(
+        "invalid_argument",
+        "job_id: must be a UUID",
+        "use the id returned when the job was submitted",
+      ),
+    );
   }
   const all = uuid.replaceAll("-", "").toLowerCase();
   const hex = all.slice(0, 12) + all.slice(13, 16);
@@ -36,4 +42,4 @@ export function jobIdOf(uuid: string): Result<JobId, NlError> {
   return ok(id as JobId);
 }
 
-const unknown = (uuid: string): NlError => nlError("not_found", `there is no job ${uuid}`);
+const unknown = (uuid: string): NlError => nlError("not_found", `job ${uuid} not found`);

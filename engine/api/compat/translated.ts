@@ -63,6 +63,6 @@ function decode<Req>(rpc: Pick<Rpc<Req, never>, "requestDeserialize">, bytes: Bu
   try {
     return ok(rpc.requestDeserialize(bytes));
   } catch (error) {
-    return err(nlError("invalid_argument", `the request cannot be decoded: ${String(error)}`));
+    return err(nlError("invalid_argument", `cannot decode the request: ${String(error)}`));
   }
 }

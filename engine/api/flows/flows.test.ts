@@ -130,9 +130,9 @@ describe("flows", () => {
 
     expect(
       await refused({ a: specWith(["echo"], after("b")), b: specWith(["echo"], after("a")) }),
-    ).toBe("these jobs wait for one another: a → b → a");
+    ).toBe("dependency cycle: a → b → a");
     expect(await refused({ a: specWith(["echo"], after("bild")) })).toBe(
-      "a: after names bild, which is no job of this flow",
+      "a: after refers to bild, which is not a job of this flow",
     );
   });
 });
@@ -223,7 +223,7 @@ test("only what failed runs again where that is asked, also with changed fields"
   value(await client.rerunJob({ ...again, jobId: part, spec: changed }));
 
   expect(refused).toMatchObject({ error: { code: "wrong_state" } });
-  expect(early).toMatchObject({ error: { message: `job ${live} is not over yet` } });
+  expect(early).toMatchObject({ error: { message: `job ${live} has not finished` } });
   const job = await over(again.newJobId);
   expect([job.state, job.spec?.array?.only]).toEqual(["completed", [1]]);
 });

@@ -86,8 +86,8 @@ function isAsBefore(view: ClusterView, flow: SubmittedFlow): boolean {
 const flowConflict = (flowId: string): NlError =>
   nlError(
     "job_conflict",
-    `flow ${flowId} exists with other jobs`,
-    "submit the other work under an id of its own",
+    `flow ${flowId} already exists with different jobs`,
+    "use a different id",
   );
 
 function admitted(
@@ -107,8 +107,8 @@ async function propose(context: ApiContext, submitter: Submitter, flow: Submitte
   const { caller } = submitter;
   const bytes = flow.jobs.reduce((sum, { spec }) => sum + spec.length, 0);
   if (bytes > ENTRY_SPEC_BYTES_MAX) {
-    const words = `the flow has ${bytes} bytes; at most ${ENTRY_SPEC_BYTES_MAX} are taken`;
-    return err(nlError("too_large", words, "let one job submit the next part"));
+    const words = `the flow is too large: ${bytes} bytes (limit: ${ENTRY_SPEC_BYTES_MAX})`;
+    return err(nlError("too_large", words, "split it, and have a job submit the next part"));
   }
   const rejectIds = () =>
     rejectFlowIds(context.replica.view, authorOf(caller.principal), idsOf(flow));
@@ -116,7 +116,7 @@ async function propose(context: ApiContext, submitter: Submitter, flow: Submitte
   if (taken !== null) return err(rejectionError(taken));
   const submitted = await proposeOne(context, caller, {
     body: { kind: "submit-flow", flow, mayUseAll: submitter.mayUseAll },
-    subject: `the submission of flow ${flow.name}`,
+    subject: `submitting flow ${flow.name}`,
   });
   if (!submitted.ok) return submitted;
   // Below `ACCESS_LEVEL` nothing else notices an id that was taken while the entry was in flight.
@@ -295,44 +295,52 @@ function findFlow(view: ClusterView, text: string): Result<Flow, NlError> {
   const [first] = found;
   if (found.length === 1 && first !== undefined) return ok(first);
   return found.length === 0
-    ? err(nlError("not_found", `there is no flow ${text}`, "nl flow ls"))
+    ? err(nlError("not_found", `flow ${text} not found`, "list flows with nl flow ls"))
     : err(
-        nlError("ambiguous_id", `more than one flow begins with ${text}`, "give more characters"),
+        nlError("ambiguous_id", `more than one flow id starts with ${text}`, "use a longer prefix"),
       );
 }
 
 function rejectSize({ flowId, jobs }: SubmitFlowRequest): NlError | null {
   if (!isJobId(flowId)) return notAnId(flowId);
   if (jobs.length > 0 && jobs.length <= FLOW_JOBS_MAX) return null;
-  const words = `a flow has from 1 to ${FLOW_JOBS_MAX} jobs, and this one ${jobs.length}`;
-  return nlError("invalid_argument", words, "an array is many of one: array: 200");
+  const words = `a flow must have 1 to ${FLOW_JOBS_MAX} jobs, but this one has ${jobs.length}`;
+  return nlError("invalid_argument", words, "for many similar jobs, use an array: array: 200");
 }
 
 export function flowRejection(fault: FlowError): NlError {
   switch (fault.kind) {
     case "twice":
-      return nlError("invalid_spec", `two jobs of the flow are called ${fault.name}`, "rename one");
+      return nlError(
+        "invalid_spec",
+        `the flow has two jobs named ${fault.name}`,
+        "rename one of them",
+      );
     case "unknown": {
-      const words = `${fault.name}: after names ${fault.after}, which is no job of this flow`;
-      return nlError("invalid_spec", words, "a name from the same file, or the id of a job");
+      const words = `${fault.name}: after refers to ${fault.after}, which is not a job of this flow`;
+      return nlError("invalid_spec", words, "use a job name from the same file, or a job id");
     }
     case "cycle": {
-      const words = `these jobs wait for one another: ${fault.path.join(" → ")}`;
-      return nlError("invalid_spec", words, "take one of them out of an after");
+      const words = `dependency cycle: ${fault.path.join(" → ")}`;
+      return nlError("invalid_spec", words, "remove one of these dependencies from after");
     }
   }
 }
 
 const stepHasGone = (flow: Flow, step: string): NlError =>
-  nlError("expired", `${step} of flow ${flow.name} has expired`, "submit the flow anew");
+  nlError("expired", `${step} of flow ${flow.name} has expired`, "submit the flow again");
 
 /** What has not completed yet would run twice. */
 const stillRuns = ({ id, name }: Flow): NlError =>
   nlError(
     "wrong_state",
-    `flow ${name} still runs`,
-    `once it is over, or now: nl flow cancel ${id}`,
+    `flow ${name} is still running`,
+    `wait for it to finish, or cancel it: nl flow cancel ${id}`,
   );
 
 const nothingFailed = ({ name }: Flow): NlError =>
-  nlError("wrong_state", `every job of flow ${name} has completed`, `nl flow rerun ${name}`);
+  nlError(
+    "wrong_state",
+    `every job of flow ${name} has completed`,
+    `to rerun all jobs: nl flow rerun ${name}`,
+  );

@@ -40,7 +40,7 @@ export const FLOW_ROUTES: readonly Route[] = [
   },
   translated(FlowsService.listFlows, {
     summary: "Flows, newest first",
-    query: z.strictObject({ name: z.string().default("").describe("* stands for any text") }),
+    query: z.strictObject({ name: z.string().default("").describe("* matches any text") }),
     request: ({ query }) => ({ name: query.name, stale: false }),
     answer: z.looseObject({ flows: z.array(flow) }),
     show: ({ flows, index }) => ({ flows: flows.map(flowRecord), index }),
@@ -60,15 +60,17 @@ export const FLOW_ROUTES: readonly Route[] = [
     summary: "Cancel what is not over of a flow",
     query: NOTHING,
     body: {},
-    answer: { "application/json": made.describe("the jobs that were not over") },
+    answer: { "application/json": made.describe("the jobs that were still unfinished") },
     handle: cancel,
   },
   translated(FlowsService.rerunFlow, {
     summary: "Run a flow again",
     header: IDEMPOTENCY_KEY,
     body: z.strictObject({
-      id: ownId.optional().describe("of the new flow: repeat it, or a key, to try again safely"),
-      onlyFailed: flag.default(false).describe("only the jobs that did not complete"),
+      id: ownId
+        .optional()
+        .describe("id of the new flow; reuse it, or an idempotency key, to retry safely"),
+      onlyFailed: flag.default(false).describe("rerun only the jobs that did not complete"),
     }),
     request: ({ id, body, newId }) => ({
       flow: id,

@@ -18,7 +18,7 @@ export function chosenId(
   const key = request.headers.get("idempotency-key");
   if (key === null) return ok(mintJobId((n) => deps.platform.random.below(n)));
   if (key === "" || key.length > KEY_LENGTH_MAX) {
-    return err(invalid(`Idempotency-Key: takes 1 to ${KEY_LENGTH_MAX} characters`));
+    return err(invalid(`Idempotency-Key: must be 1 to ${KEY_LENGTH_MAX} characters`));
   }
   return ok(idFromKey(authorOf(caller.principal), key + part));
 }

@@ -43,6 +43,6 @@ function readCookie(request: Request, name: string): string | undefined {
 const nobody = (): NlError =>
   nlError(
     "unauthenticated",
-    "the request does not say who asks",
-    'make a token with nl token create, and send it: curl -H "Authorization: Bearer TOKEN"',
+    "authentication required",
+    'create a token with nl token create, and send it: curl -H "Authorization: Bearer TOKEN"',
   );

@@ -76,7 +76,7 @@ export function validate<Schema extends z.ZodType>(
   if (unknown !== undefined) {
     const close = nearest(unknown, fieldsOf(schema));
     const hint = close === null ? knownFields(schema) : `did you mean ${close}?`;
-    return err(invalid(`${unknown}: is not known here`, hint));
+    return err(invalid(`${unknown}: unknown field`, hint));
   }
   const { field, message, suggestion } = firstIssue(parsed.error.issues, () => null);
   return err(invalid(`${field === "" ? "the request" : field}: ${message}`, suggestion));
@@ -87,7 +87,7 @@ const fieldsOf = (schema: z.ZodType): readonly string[] =>
 
 export function knownFields(schema: z.ZodType): string {
   const fields = fieldsOf(schema).join(", ");
-  return fields === "" ? "leave it out: nothing is asked for here" : `known here: ${fields}`;
+  return fields === "" ? "remove it: this request takes no fields" : `known fields: ${fields}`;
 }
 
 /** URL parsing would replace such bytes with U+FFFD, and a job would get another value. */
@@ -99,7 +99,7 @@ export function rejectInvalidUtf8({ url, method }: Request): NlError | null {
     return !isUtf8(bytes) || (method === "POST" && bytes.includes("\uFFFD"));
   });
   if (wrong === undefined) return null;
-  return invalid(`the URL has bytes that are not UTF-8: ${wrong}`, "percent-encode UTF-8 text");
+  return invalid(`the URL contains invalid UTF-8: ${wrong}`, "percent-encode UTF-8 text");
 }
 
 /** Repeated names stand as one, with commas between their values. */
@@ -160,9 +160,16 @@ export async function readBytes(
     chunks.push(chunk);
     bytes += chunk.length;
     if (bytes > maxBytes) {
-      return err(nlError("too_large", `the body is larger than ${maxBytes} bytes`, "send less"));
+      return err(
+        nlError(
+          "too_large",
+          `the request body is larger than ${maxBytes} bytes`,
+          "send a smaller request",
+        ),
+      );
     }
-    if (performance.now() > giveUpAt) return err(nlError("timed_out", "the body came too slowly"));
+    if (performance.now() > giveUpAt)
+      return err(nlError("timed_out", "timed out reading the request body"));
   }
   return ok(Buffer.concat(chunks));
 }

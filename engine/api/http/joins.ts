@@ -56,7 +56,7 @@ export class Joins {
     try {
       return await this.#answer(request);
     } catch {
-      return failed(nlError("internal", "this request could not be answered"));
+      return failed(nlError("internal", "the request failed with an internal error"));
     }
   }
 
@@ -66,8 +66,7 @@ export class Joins {
     if (asked === null) return failed(MALFORMED);
     const isTooFast = this.#isTooFast(request.socket.remoteAddress ?? "");
     const leave = isTooFast ? null : this.#gate.enter();
-    if (leave === null)
-      return failed(nlError("overloaded", "too many nodes ask to join", "", 1_000));
+    if (leave === null) return failed(nlError("overloaded", "too many join requests", "", 1_000));
     try {
       const joined = await this.#join(asked);
       return joined.ok ? json(200, joined.value) : failed(joined.error);
@@ -94,9 +93,9 @@ export class Joins {
       ? authorities.value.find(({ certificatePem }) => certificatePem === shown)
       : undefined;
     if (!authorities.ok || authority === undefined) {
-      const why = authorities.ok ? "their authority has no key there" : authorities.error.kind;
+      const why = authorities.ok ? "the CA's private key is missing" : authorities.error.kind;
       const sentence = `node ${nodeId} cannot issue certificates: ${why}`;
-      return err(nlError("refused", sentence, "join at another server"));
+      return err(nlError("refused", sentence, "join through another server"));
     }
     const { secret, requestPem, ...node } = asked;
     const call = JoinRequest.encode({ ...node, secretHash: hashJoinSecret(secret) }).finish();
@@ -109,7 +108,7 @@ export class Joins {
     };
     const answer = await api.call(ClusterService.join.path, caller, Buffer.from(call));
     if (!answer.ok) {
-      logger.log("warn", "a node may not join", {
+      logger.log("warn", "join request rejected", {
         token: asked.tokenId.slice(0, TOKEN_ID_SHOWN_MAX),
         why: answer.error.message,
       });
@@ -124,7 +123,7 @@ export class Joins {
       requestPem,
     });
     if (!certificate.ok) return err(MALFORMED);
-    logger.log("info", "a node joins", { node: joined.nodeId, address: asked.rpcAddress });
+    logger.log("info", "join request accepted", { node: joined.nodeId, address: asked.rpcAddress });
     const caPem = authorities.value.map((one) => one.certificatePem).join("");
     const caKeyPem = authorities.value.map((one) => one.keyPem).join("");
     // Whoever holds the CA's key can make nodes and users: workers never get it.
@@ -135,7 +134,7 @@ export class Joins {
 
 const MALFORMED = nlError(
   "invalid_argument",
-  "the request to join cannot be understood",
+  "invalid join request",
   "install the version that the cluster runs",
 );
 

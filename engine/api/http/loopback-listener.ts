@@ -63,7 +63,8 @@ function tryServe(port: number, loadApp: () => Promise<WebApp>) {
           leave();
         }
       },
-      error: () => problemResponse(nlError("internal", "this request could not be answered")),
+      error: () =>
+        problemResponse(nlError("internal", "the request failed with an internal error")),
     });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") return null;

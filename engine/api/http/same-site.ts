@@ -14,8 +14,8 @@ export function rejectOtherSites(
   const host = request.headers.get("host") ?? "";
   if (onLoopback && !LOOPBACK.test(host)) {
     return refused(
-      "this address is for programs on this machine, under the name localhost or 127.0.0.1",
-      "a proxy in front of it sends: Host: localhost",
+      "this listener accepts only local requests addressed to localhost or 127.0.0.1",
+      "configure a reverse proxy to send Host: localhost",
     );
   }
   const origin = request.headers.get("origin");
@@ -30,6 +30,6 @@ const originHost = (origin: string): string =>
   /^https?:\/\/([^/]+)$/.exec(origin.toLowerCase())?.[1] ?? "";
 
 const foreign = (): NlError =>
-  refused("the request comes from a page of another site", "open the page at this node's address");
+  refused("cross-origin request rejected", "open the dashboard at this node's address");
 
 const refused = (sentence: string, hint: string): NlError => nlError("forbidden", sentence, hint);

@@ -67,7 +67,7 @@ export function listenSecurely(
   // Stays: an error after this one, such as too many open files, must not end the process.
   listener.on("error", (cause) => {
     const where = `${address.host}:${address.port}`;
-    resolve(err(nlError("refused", `no node can join at ${where}: ${cause.message}`)));
+    resolve(err(nlError("refused", `cannot accept join requests on ${where}: ${cause.message}`)));
   });
   listener.listen(address.port, address.host, () => {
     const bound = listener.address();

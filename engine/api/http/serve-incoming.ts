@@ -25,7 +25,7 @@ export async function serveIncoming(
   outgoing.end();
 }
 
-const STRANGE = nlError("invalid_argument", "the request's address cannot be understood");
+const STRANGE = nlError("invalid_argument", "invalid request URL");
 
 function requestOf(incoming: IncomingMessage, signal: AbortSignal): Request | null {
   const { method = "GET", headers, url = "/" } = incoming;

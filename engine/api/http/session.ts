@@ -12,8 +12,8 @@ export async function login(deps: WebDeps, request: Request): Promise<Response> 
   if (guest === null) {
     // A browser that it has let in is in; another one finds a page there that says how.
     if (isForPeople(request) || (await identify(deps, request)).ok) return turnTo();
-    const sentence = "this address opens once, and soon after it was made";
-    return problemResponse(nlError("unauthenticated", sentence, "make another: nl ui"));
+    const sentence = "this login link has expired or has already been used";
+    return problemResponse(nlError("unauthenticated", sentence, "create a new link: nl ui"));
   }
   const session = await deps.access.issueSession(guest);
   if (!session.ok) return problemResponse(session.error);

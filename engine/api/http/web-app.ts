@@ -61,13 +61,13 @@ function nothingFor(verb: string, path: string): Response {
   const verbs = ROUTES.filter((route) => isAt(route, path)).map((route) =>
     route.verb.toUpperCase(),
   );
-  const hint = "what there is: /v1/openapi.json";
-  if (verbs.length === 0) return problemResponse(nlError("not_found", "nothing is here", hint));
+  const hint = "see /v1/openapi.json for the available endpoints";
+  if (verbs.length === 0) return problemResponse(nlError("not_found", "no such endpoint", hint));
   const allowed = verbs.join(", ");
   const rejection = nlError(
     "method_not_allowed",
-    `${verb} is not for this address`,
-    `try ${allowed}`,
+    `method ${verb} is not allowed for this path`,
+    `use ${allowed}`,
   );
   const response = problemResponse(rejection);
   response.headers.set("allow", allowed);

@@ -72,7 +72,7 @@ describe("REST", () => {
     const replaced = await callApi("/v1/templates/custom/jobs?a=%EF%BF%BD", { method: "POST" });
 
     expect([latin.status, valid.status]).toEqual([400, 200]);
-    expect((await read(replaced)).detail).toContain("not UTF-8");
+    expect((await read(replaced)).detail).toContain("invalid UTF-8");
   });
 
   test("removes a job that is over; who waits for it still learns how it ended", async () => {
@@ -129,8 +129,8 @@ describe("REST", () => {
 
     const problems = await Promise.all(answers.map((answer) => answer.json()));
     expect(problems).toMatchObject([
-      { detail: "deadlineMillis: is not known here", hint: "known here: deadline, message" },
-      { code: "invalid_argument", hint: "known here: deadline, message" },
+      { detail: "deadlineMillis: unknown field", hint: "known fields: deadline, message" },
+      { code: "invalid_argument", hint: "known fields: deadline, message" },
       { detail: "role: must be one of admin, operator, submitter, viewer" },
       { code: "invalid_spec", hint: expect.stringContaining("application/jsonl") },
       { detail: "uses: must be at most 1000" },

@@ -2,11 +2,16 @@ import { nlError } from "../../model/error-code.ts";
 import { problemResponse } from "./problem.ts";
 import type { WebApp } from "./web-app.ts";
 
-const NO_LEADER = nlError("no_leader", "no leader answers this node: it gets no work", "", 1_000);
+const NO_LEADER = nlError(
+  "no_leader",
+  "this node cannot reach a leader and receives no jobs",
+  "",
+  1_000,
+);
 const NO_PAGES = nlError(
   "not_found",
-  "this node only works: pages, REST and metrics are at the servers",
-  "nl node ls names them",
+  "this node is a worker: the dashboard, REST API and metrics are on the servers",
+  "list the servers with nl node ls",
 );
 
 /** All that a node that only works says over HTTP, to supervisors on its machine. */

@@ -25,7 +25,7 @@ export async function cancelJob(
 
   const cancelled = await proposeOne(context, caller, {
     body: { kind: "cancel-job", jobId: id },
-    subject: `the cancellation of job ${id}`,
+    subject: `cancelling job ${id}`,
   });
   if (!cancelled.ok) return cancelled;
   const job = context.replica.view.jobs.get(id);

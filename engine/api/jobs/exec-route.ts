@@ -19,7 +19,7 @@ const WAIT_MILLIS = 2_000;
 
 const body = z.strictObject({
   command: z.array(z.string()).min(1).describe("the program and its arguments"),
-  input: z.string().default("").describe("what it reads"),
+  input: z.string().default("").describe("standard input of the program"),
 });
 
 export const execRoute: Route = {
@@ -32,7 +32,7 @@ export const execRoute: Route = {
       exitCode: z.number(),
       stdout: z.string(),
       stderr: z.string(),
-      cut: z.boolean().describe("it wrote more than 1 MiB, and was ended"),
+      cut: z.boolean().describe("the program was stopped because its output exceeded 1 MiB"),
     }),
   },
   handle: run,

@@ -33,7 +33,7 @@ export async function exec(
   if (!found.ok) return found;
   const { jobId, number: attempt, id, nodeId } = found.value;
   if (request.command.length > 0 && !caller.forwarded) {
-    context.onProgram({ by: authorOf(caller.principal), what: `a program beside ${id}` });
+    context.onProgram({ by: authorOf(caller.principal), what: `exec in ${id}` });
   }
   const exact = { ...request, jobId, attempt };
   if (nodeId === context.nodeId) return answerExec(context.taskPrograms, exact);
@@ -67,8 +67,7 @@ async function findAttempt(
   }
   const job = resolveJob(view, jobId);
   if (!job.ok) return job;
-  const rejection =
-    needsLevel(view, "programs beside a job") ?? rejectUnlessOwner(caller, rpc.path, job.value);
+  const rejection = needsLevel(view, "nl exec") ?? rejectUnlessOwner(caller, rpc.path, job.value);
   if (rejection !== null) return err(rejection);
   const found = view
     .attemptsOf(job.value.id)
@@ -83,9 +82,9 @@ function notRunning({ id, state, links }: Job): NlError {
     return nlError(
       "wrong_state",
       `job ${id} is an array`,
-      `nl exec ${id}/0 names its first element`,
+      `specify an element, such as nl exec ${id}/0`,
     );
   }
-  const sentence = `job ${id} is ${state}: programs run beside one that runs`;
+  const sentence = `job ${id} is ${state}: exec requires a running job`;
   return nlError("wrong_state", sentence, `nl inspect ${id}`);
 }

@@ -116,4 +116,8 @@ function answer({ context, caller }: Asked, job: Job, reading: Reading): GetJobR
 }
 
 export const gaveUp = (jobId: JobId): NlError =>
-  nlError("timed_out", `job ${jobId} is not over`, "wait longer, or see nl inspect");
+  nlError(
+    "timed_out",
+    `job ${jobId} has not finished`,
+    "use a longer timeout, or check the job with nl inspect",
+  );

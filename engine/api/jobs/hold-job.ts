@@ -40,7 +40,7 @@ async function change(
   if (rejection !== null) return err(rejection);
   const changed = await proposeOne(context, caller, {
     body: { kind: asked.kind, jobId: id },
-    subject: `the change of job ${id}`,
+    subject: `updating job ${id}`,
   });
   if (!changed.ok) return changed;
   const job = context.replica.view.jobs.get(id);
@@ -58,7 +58,7 @@ export async function dropDeadLetters(
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
   const { view } = reading.value;
-  const tooEarly = needsLevel(view, "dead letters");
+  const tooEarly = needsLevel(view, "the dead-letter queue");
   if (tooEarly !== null) return err(tooEarly);
   const jobIds = [];
   for (const id of request.jobIds) {
@@ -70,7 +70,7 @@ export async function dropDeadLetters(
   }
   const dropped = await proposeOne(context, caller, {
     body: { kind: "drop-dead-letters", jobIds },
-    subject: "the change",
+    subject: "updating the dead-letter queue",
   });
   return dropped.ok ? ok({ index: dropped.value.index }) : dropped;
 }

@@ -9,11 +9,13 @@ export const inputRoute: Route = {
   ...routeOf(JobsService.writeInput),
   query: NOTHING,
   summary: "What an interactive job reads, from its first byte on: to send the same again is safe",
-  body: { "application/octet-stream": z.string().describe("the bytes; the input ends with them") },
+  body: {
+    "application/octet-stream": z.string().describe("the data; standard input is closed after it"),
+  },
   answer: {
     "application/json": z.looseObject({
-      offset: z.number().describe("so many bytes were taken"),
-      closed: z.boolean().describe("the job reads no more"),
+      offset: z.number().describe("number of bytes accepted"),
+      closed: z.boolean().describe("the job has closed its standard input"),
     }),
   },
   handle: send,

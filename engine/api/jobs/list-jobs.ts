@@ -126,7 +126,7 @@ function parseCursor(text: string): Result<Submission | null, NlError> {
 }
 
 export const notACursor = (): NlError =>
-  nlError("invalid_argument", "this is not a cursor", "take it from the page before");
+  nlError("invalid_argument", "invalid cursor", "use the cursor returned with the previous page");
 
 const unknownState = (): NlError =>
-  nlError("invalid_argument", "there is no such state", `one of ${[...STATES].join(", ")}`);
+  nlError("invalid_argument", "unknown job state", `use one of ${[...STATES].join(", ")}`);

@@ -37,7 +37,7 @@ export async function removeJob(
   const { id } = found.value;
   const rejection = rejectUnlessOwner(caller, JobsService.removeJob.path, found.value);
   if (rejection !== null) return err(rejection);
-  const subject = `the removal of job ${id}`;
+  const subject = `removing job ${id}`;
   // First: while the array is there, a second try finds those that the first one has left.
   const elements = elementsOf(view, found.value);
   for (let at = 0; at < elements.length; at += ELEMENTS_PER_ENTRY) {
@@ -63,6 +63,6 @@ function elementsOf(view: ClusterView, job: Job): readonly JobId[] {
 const tooEarly = (): NlError =>
   nlError(
     "refused",
-    "jobs can be removed once every node of the cluster has this version of nl",
+    "removing jobs requires that every node runs this version of nl",
     "nl help upgrades",
   );

@@ -39,7 +39,7 @@ export async function rerunJob(
   if (!found.ok) return found;
   const job = found.value;
   const rejection =
-    needsLevel(view, "running a job again") ??
+    needsLevel(view, "rerunning a job") ??
     rejectUnlessOwner(caller, JobsService.rerunJob.path, job) ??
     rejectChanged(caller, job, request) ??
     rejectStreamed(job, request) ??
@@ -58,7 +58,7 @@ export async function rerunJob(
   if (!admitted.ok) return admitted;
   const submitted = await proposeOne(context, submitter.value.caller, {
     body: submission([{ ...admitted.value, rerunOf: job.id }], submitter.value.mayUseAll),
-    subject: `the submission of job ${newJobId}`,
+    subject: `submitting job ${newJobId}`,
   });
   if (!submitted.ok) return submitted;
   auditOnBehalf(context, caller, { owner: job, what: `rerun job ${job.id} as ${newJobId}` });
@@ -143,8 +143,8 @@ function rejectStreamed(job: Job, request: RerunJobRequest): NlError | null {
   return isStreamed
     ? nlError(
         "wrong_state",
-        `job ${job.id} read its input from a stream, which is gone`,
-        "submit it anew, with its input",
+        `cannot rerun job ${job.id}: its input was streamed and is not stored`,
+        "submit it again with its input",
       )
     : null;
 }
@@ -152,8 +152,16 @@ function rejectStreamed(job: Job, request: RerunJobRequest): NlError | null {
 /** What still runs has not failed, and would run twice. */
 const rejectLive = (job: Job, { onlyFailed }: RerunJobRequest): NlError | null =>
   onlyFailed && !isOver(job)
-    ? nlError("wrong_state", `job ${job.id} is not over yet`, `once it is: nl wait ${job.id}`)
+    ? nlError(
+        "wrong_state",
+        `job ${job.id} has not finished`,
+        `wait for it first: nl wait ${job.id}`,
+      )
     : null;
 
 const nothingFailed = ({ id }: Job): NlError =>
-  nlError("wrong_state", `nothing of job ${id} has failed`, `nl rerun ${id} runs it all again`);
+  nlError(
+    "wrong_state",
+    `job ${id} has no failures to rerun`,
+    `to rerun all of it: nl rerun ${id}`,
+  );

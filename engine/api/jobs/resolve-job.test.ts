@@ -12,7 +12,7 @@ test("an element that is still to come is told from one that the array does not 
 
   expect([0, 4, 5].map(found)).toEqual([
     0,
-    `element 4 of job ${job(1)} waits for those before it`,
+    `element 4 of job ${job(1)} is waiting for earlier elements`,
     `job ${job(1)} has no element 5`,
   ]);
   cluster.cancel(1);

@@ -42,12 +42,12 @@ function resolveElement(view: ClusterView, text: string, index: number): Result<
 
 function noElement({ id, links, spec, state }: Job, index: number): NlError {
   if (links === null || links.elements === null) {
-    return nlError("not_found", `job ${id} has no elements`, `nl inspect ${id}`);
+    return nlError("not_found", `job ${id} is not an array`, `nl inspect ${id}`);
   }
   const { array } = specOf(spec);
   const isToCome = !isJobFinished({ state }) && array !== null && indexesOf(array).includes(index);
   const words = isToCome
-    ? `element ${index} of job ${id} waits for those before it`
+    ? `element ${index} of job ${id} is waiting for earlier elements`
     : `job ${id} has no element ${index}`;
   return nlError("not_found", words, `nl ps --all --array ${id}`);
 }
@@ -55,8 +55,9 @@ function noElement({ id, links, spec, state }: Job, index: number): NlError {
 export const notAnId = (text: string): NlError =>
   nlError(
     "invalid_argument",
-    `"${text.slice(0, 20)}" is no job id: 12 characters of 0-9 and a-z without i, l, o and u`,
-    "give the whole id, or at least its first four characters",
+    `invalid job id "${text.slice(0, 20)}": an id is 12 characters of 0-9 and a-z without i, ` +
+      "l, o and u",
+    "use the full id, or at least its first four characters",
   );
 
 function ambiguous(text: string, found: readonly Job[]): NlError {
@@ -64,7 +65,7 @@ function ambiguous(text: string, found: readonly Job[]): NlError {
   const more = found.length > CANDIDATES_MAX ? ", …" : "";
   return nlError(
     "ambiguous_id",
-    `more than one job id begins with ${text}: ${ids.join(", ")}${more}`,
-    "give more characters",
+    `more than one job id starts with ${text}: ${ids.join(", ")}${more}`,
+    "use a longer prefix",
   );
 }

@@ -13,7 +13,9 @@ import { submitRoute } from "./submit/submit-route.ts";
 
 const PAGE_MAX = 1_000;
 
-const stale = flag.default(false).describe("answer from the asked node at once, without a quorum");
+const stale = flag
+  .default(false)
+  .describe("read this node's local state, without a quorum; the result may be stale");
 const whole = z.looseObject({ job: jobWithAttempts, index: z.number(), ageMillis: z.number() });
 
 type Found = ReturnType<typeof JobsService.getJob.responseDeserialize>;
@@ -34,18 +36,18 @@ export const JOB_ROUTES: readonly Route[] = [
       state: z
         .string()
         .default("")
-        .describe(`any of ${JOB_STATES.join(", ")}, with commas`),
+        .describe(`comma-separated list of ${JOB_STATES.join(", ")}`),
       node: z.string().default(""),
-      name: z.string().default("").describe("* stands for any text"),
-      label: z.string().default("").describe("KEY=VALUE or KEY, with commas: all of them"),
+      name: z.string().default("").describe("* matches any text"),
+      label: z.string().default("").describe("comma-separated KEY=VALUE or KEY; all must match"),
       since: since.optional().describe("submitted in the last 90s, 2h or 7d, or since a date"),
-      until: since.optional().describe("submitted before"),
-      command: z.string().default("").describe("text that is in its command line"),
-      flow: z.string().default("").describe("submitted with this flow (its id)"),
-      array: z.string().default("").describe("elements of this array (its id)"),
-      deadLetters: flag.default(false).describe("failed for good, and nobody has seen to it"),
+      until: since.optional().describe("submitted before this time"),
+      command: z.string().default("").describe("text in the job's command line"),
+      flow: z.string().default("").describe("jobs of the flow with this id"),
+      array: z.string().default("").describe("elements of the array with this id"),
+      deadLetters: flag.default(false).describe("jobs in the dead-letter queue"),
       limit: count(PAGE_MAX).default(100),
-      cursor: z.string().default("").describe("nextCursor of the page before"),
+      cursor: z.string().default("").describe("nextCursor of the previous page"),
       stale,
     }),
     request: ({ query }) => ({
@@ -65,8 +67,12 @@ export const JOB_ROUTES: readonly Route[] = [
     }),
     answer: z.looseObject({
       jobs: z.array(job),
-      nextCursor: z.string().describe("empty: this is the last page"),
-      total: z.number().describe("of all pages; 0: a filter has matches on several, not counted"),
+      nextCursor: z.string().describe("empty on the last page"),
+      total: z
+        .number()
+        .describe(
+          "total across all pages; 0 if a filtered result has several pages, which are not counted",
+        ),
     }),
     show: (response) => ({ ...response, jobs: response.jobs.map(jobRecord) }),
   }),
@@ -118,8 +124,12 @@ export const JOB_ROUTES: readonly Route[] = [
     summary: "Run a job again, under a new id",
     header: IDEMPOTENCY_KEY,
     body: z.strictObject({
-      id: ownId.optional().describe("of the new job: repeat it, or a key, to try again safely"),
-      onlyFailed: flag.default(false).describe("of an array: the elements that did not complete"),
+      id: ownId
+        .optional()
+        .describe("id of the new job; reuse it, or an idempotency key, to retry safely"),
+      onlyFailed: flag
+        .default(false)
+        .describe("for an array, rerun only the elements that did not complete"),
     }),
     request: ({ id, body, newId }) => ({
       jobId: id,

@@ -58,7 +58,7 @@ export async function signalHere(
   return told.ok ? ok({ jobId, signal }) : err(taskError(jobId, told.error));
 }
 
-const NOT_HERE = { kind: "refused", detail: "its program does not run at this moment" } as const;
+const NOT_HERE = { kind: "refused", detail: "its process is not running" } as const;
 
 function notRunning({ id, state, links }: Job, signal: string): NlError {
   if (links !== null && links.elements !== null) {
@@ -66,7 +66,7 @@ function notRunning({ id, state, links }: Job, signal: string): NlError {
   }
   return nlError(
     "wrong_state",
-    `job ${id} is ${state}: only one that runs takes signals`,
+    `job ${id} is ${state}: only running jobs can receive signals`,
     `nl inspect ${id}`,
   );
 }
@@ -74,6 +74,6 @@ function notRunning({ id, state, links }: Job, signal: string): NlError {
 const unknownSignal = (text: string): NlError =>
   nlError(
     "invalid_argument",
-    `there is no signal "${text.slice(0, 20)}" for jobs`,
-    `one of: ${TASK_SIGNALS.join(", ")}`,
+    `unsupported signal "${text.slice(0, 20)}"`,
+    `use one of ${TASK_SIGNALS.join(", ")}`,
   );

@@ -73,4 +73,8 @@ function someEnd(context: ApiContext, caller: Caller, jobIds: ReadonlySet<string
 }
 
 const tooMany = (count: number): NlError =>
-  nlError("too_large", `${count} jobs in one call; at most ${JOBS_MAX}`, "use several calls");
+  nlError(
+    "too_large",
+    `too many jobs in one call: ${count} (limit: ${JOBS_MAX})`,
+    "use several calls",
+  );

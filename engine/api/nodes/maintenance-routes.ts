@@ -18,7 +18,7 @@ export const MAINTENANCE_ROUTES: readonly Route[] = [
   }),
   translated(UpkeepService.rotateAuthority, {
     summary: "Trust a new authority, or drop the old",
-    body: z.strictObject({ finish: z.boolean().describe("true: the old one is dropped") }),
+    body: z.strictObject({ finish: z.boolean().describe("if true, stop trusting the old CA") }),
     request: ({ body }) => body,
     answer: z.looseObject({
       fingerprint: z.string(),

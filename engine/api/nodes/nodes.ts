@@ -54,7 +54,7 @@ export async function drainNode(
       deadlineMillis: request.deadlineMillis || DRAIN_DEADLINE_MILLIS,
       message: request.message,
     },
-    subject: `the drain of node ${nodeId.value}`,
+    subject: `draining node ${nodeId.value}`,
   });
   return drained.ok ? ok({ index: drained.value.index }) : drained;
 }
@@ -70,7 +70,7 @@ export async function undrainNode(
   if (rejection !== null) return err(rejection);
   const undrained = await proposeOne(context, caller, {
     body: { kind: "undrain-node", nodeId: nodeId.value },
-    subject: `the undrain of node ${nodeId.value}`,
+    subject: `undraining node ${nodeId.value}`,
   });
   return undrained.ok ? ok({ index: undrained.value.index }) : undrained;
 }
@@ -79,14 +79,18 @@ export async function undrainNode(
 const nodeName = (id: string): Result<NodeId, NlError> =>
   isName(id)
     ? ok(id as NodeId)
-    : err(nlError("invalid_argument", "this is not a node's id", "nl node ls lists them"));
+    : err(nlError("invalid_argument", "invalid node id", "list nodes with nl node ls"));
 
 function rejectDrain(request: DrainNodeRequest): NlError | null {
   if (request.deadlineMillis > DRAIN_DEADLINE_MILLIS_MAX) {
-    return nlError("invalid_argument", "deadline: at most 30 days", "give a shorter one");
+    return nlError(
+      "invalid_argument",
+      "deadline: must be at most 30 days",
+      "use a shorter deadline",
+    );
   }
   if (request.message.length > DRAIN_MESSAGE_LENGTH_MAX || request.message.includes("\uFFFD")) {
-    return nlError("invalid_argument", "message: at most 1,024 characters of valid UTF-8");
+    return nlError("invalid_argument", "message: must be at most 1,024 characters of valid UTF-8");
   }
   return null;
 }

@@ -31,7 +31,7 @@ export async function renewNode(
   const renewed = await certificates.renew();
   if (!renewed.ok) return err(unchanged(nodeId, renewed.error));
   const { id: serial, expiresAt } = renewed.value;
-  platform.logger.log("info", "this node has another certificate", { serial });
+  platform.logger.log("info", "node certificate renewed", { serial });
   return ok({ nodeId, serial, expiresAt });
 }
 
@@ -41,7 +41,8 @@ export async function holdAuthorities(
   _caller: Caller,
   { authorities }: HoldAuthoritiesRequest,
 ): Promise<Result<HoldAuthoritiesResponse, NlError>> {
-  if (authorities.length === 0) return err(nlError("invalid_argument", "no authority is named"));
+  if (authorities.length === 0)
+    return err(nlError("invalid_argument", "the request contains no CA certificate"));
   const { nodeId, certificates, platform } = context;
   const held = await certificates.hold(authorities);
   if (!held.ok) return err(unchanged(nodeId, held.error));

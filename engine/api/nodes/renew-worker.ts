@@ -43,12 +43,17 @@ export async function renewWorker(
     now: context.platform.clock.now(),
     requestPem: asked.value.requestPem ?? "",
   });
-  if (!certified.ok) return err(nlError("refused", `node ${nodeId} sent no request`, UPGRADE));
+  if (!certified.ok)
+    return err(nlError("refused", `node ${nodeId} sent no certificate signing request`, UPGRADE));
   return ask({ nodeId, certificatePem: certified.value });
 }
 
-const NO_KEY = nlError("refused", "this node has no authority with its key", "ask another server");
-const UPGRADE = "run the version there that the servers run";
+const NO_KEY = nlError(
+  "refused",
+  "this node does not have the CA certificate and its private key",
+  "try another server",
+);
+const UPGRADE = "run the same version of nl on that node as on the servers";
 
 /** The same at the node itself. */
 export async function renewHere(
@@ -77,6 +82,6 @@ export async function trustHere(
 export const unchanged = (nodeId: NodeId, { kind, path }: CertificateFileError): NlError =>
   nlError(
     "refused",
-    `node ${nodeId} keeps the certificates that it has: ${path} is ${kind}`,
+    `node ${nodeId} cannot replace its certificates: ${path} is ${kind}`,
     "make that file readable and its directory writable for the node",
   );

@@ -90,6 +90,7 @@ export const serversOf = ({ nodes }: ClusterView): readonly LinkedNode[] =>
 function taskFromWire(wire: TaskMessage): TaskStatus {
   const { nodeId: _, phase, ...task } = reportFromWire(wire);
   if (phase === "declined") throw new Error("a task cannot be declined");
-  if (phase === "exited" && task.end === null) throw new Error("a task ended without an end");
+  if (phase === "exited" && task.end === null)
+    throw new Error("the report of an exited task has no outcome");
   return { ...task, phase };
 }

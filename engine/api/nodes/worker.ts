@@ -77,7 +77,7 @@ const rejectServer = (nodeId: NodeId): Promise<Result<never, NlError>> =>
       nlError(
         "forbidden",
         `node ${nodeId} is not a server of this cluster`,
-        "a new server joins by nl cluster join",
+        "add a server with nl cluster join",
       ),
     ),
   );
@@ -90,8 +90,8 @@ export function readWire<T>(read: () => T): Result<T, NlError> {
     return err(
       nlError(
         "invalid_argument",
-        `the request cannot be understood: ${String(error)}`,
-        "bring this node to the version of the cluster",
+        `invalid request: ${String(error)}`,
+        "run the same version of nl on this node as on the cluster",
       ),
     );
   }
@@ -105,8 +105,8 @@ export const rejectOther = (caller: Caller): Promise<Result<never, NlError>> =>
     err(
       nlError(
         "forbidden",
-        `${authorOf(caller.principal)} may speak for itself only`,
-        "every node uses the certificate that was issued for it",
+        `${authorOf(caller.principal)} cannot act on behalf of another node`,
+        "each node must use the certificate that was issued for it",
       ),
     ),
   );

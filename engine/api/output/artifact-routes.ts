@@ -9,11 +9,11 @@ import { streamOf } from "../http/stream-of.ts";
 import { downloadHeaders } from "./download-headers.ts";
 
 const QUERY = z.strictObject({
-  attempt: count(1_000_000).default(0).describe("default: the newest that has ended"),
+  attempt: count(1_000_000).default(0).describe("default: the latest finished attempt"),
 });
 
 const artifact = z.looseObject({
-  path: z.string().describe("relative to the directory where the job started, or absolute"),
+  path: z.string().describe("absolute, or relative to the job's working directory"),
   sizeBytes: z.number(),
   executable: z.boolean(),
 });
@@ -32,7 +32,7 @@ export const ARTIFACT_ROUTES: readonly Route[] = [
     query: QUERY,
     body: {},
     summary: "One of the files that a job has left",
-    answer: { "application/octet-stream": z.string().describe("the file as the job wrote it") },
+    answer: { "application/octet-stream": z.string().describe("the file's contents") },
     handle: file,
   },
 ];
@@ -56,7 +56,7 @@ async function file(call: Call): Promise<Response> {
   const request = { jobId: call.id, attempt: query.value.attempt, path: call.path };
   for await (const head of call.deps.api.readArtifacts(call.caller, { ...request, list: true })) {
     if (!head.ok) return problemResponse(head.error);
-    if (head.value.path !== call.path) return problemResponse(invalid("path: that is a directory"));
+    if (head.value.path !== call.path) return problemResponse(invalid("path: is a directory"));
   }
   const reading = call.deps.api.readArtifacts(call.caller, { ...request, list: false });
   const chunks = await begin(call, reading);

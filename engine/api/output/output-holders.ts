@@ -49,13 +49,15 @@ async function* untilFailure<T>(
 
 const withoutCopy = (error: NlError): NlError => ({
   ...error,
-  message: `${error.message}; no other node that answers has a copy`,
-  hint: `${error.hint === "" ? "" : `${error.hint}; `}up to ${COPY_BYTES_MAX / 1024 / 1024} MiB are copied once a job has ended`,
+  message: `${error.message}; no other reachable node has a copy`,
+  hint:
+    `${error.hint === "" ? "" : `${error.hint}; `}up to ${COPY_BYTES_MAX / 1024 / 1024} MiB ` +
+    "are replicated after a job finishes",
 });
 
 const noSource = (attempt: Attempt): NlError =>
   nlError(
     "unreachable",
-    `node ${attempt.nodeId}, which ran attempt ${attempt.id}, is not in the cluster any more`,
-    "its output was only there",
+    `node ${attempt.nodeId}, which ran attempt ${attempt.id}, is no longer in the cluster`,
+    "the output was stored only on that node",
   );

@@ -38,7 +38,9 @@ export class OutputReplicator {
   start(): void {
     const { timers } = this.#context.platform;
     this.#cancelSweep = timers.after(SWEEP_MILLIS, () => {
-      void this.#sweep().catch((error: unknown) => this.#warn("old copies stay", error));
+      void this.#sweep().catch((error: unknown) =>
+        this.#warn("cannot remove old output copies", error),
+      );
       void this.#fetchLasting().catch((error: unknown) =>
         this.#warn("a directory is missing", error),
       );
@@ -89,7 +91,7 @@ export class OutputReplicator {
     const number = (this.#retries.get(id)?.number ?? 0) + 1;
     if (number > RETRIES_MAX || this.#retries.size > WAITING_MAX) {
       this.#retries.delete(id);
-      this.#warn(`there is no copy of what ${id} left`, error);
+      this.#warn(`there is no copy of the output of ${id}`, error);
       return;
     }
     const cancel = this.#context.platform.timers.after(RETRY_MILLIS * 2 ** (number - 1), () => {
@@ -117,7 +119,7 @@ export class OutputReplicator {
     const { view } = replica;
     const node = view.nodes.get(attempt.nodeId);
     if (node === undefined) return;
-    const hindrance = node.liveness === "alive" ? diskShortage() : `${node.id} is silent`;
+    const hindrance = node.liveness === "alive" ? diskShortage() : `${node.id} is not responding`;
     if (hindrance !== null) throw new Error(hindrance);
     const source = { nodeId: node.id, address: node.rpcAddress };
     const from = { attemptId: attempt.id, source, signal };
@@ -142,7 +144,7 @@ export class OutputReplicator {
   #removeAll(jobId: JobId, attempts: number): void {
     for (let number = 1; number <= attempts; number++) {
       const removing = this.#context.copies.remove(attemptId(jobId, number));
-      removing.catch((error: unknown) => this.#warn("an old copy stays for now", error));
+      removing.catch((error: unknown) => this.#warn("cannot remove an old output copy", error));
     }
   }
 

@@ -14,11 +14,11 @@ const TAIL_BYTES_MAX = 64 * 1024 * 1024;
 const STREAMS = ["", "stdout", "stderr"] as const;
 
 const QUERY = z.strictObject({
-  follow: flag.default(false).describe("go on until the job is over"),
-  stream: z.enum(["stdout", "stderr"]).optional().describe("only this one"),
-  attempt: count(1_000_000).default(0).describe("default: the newest"),
-  tail: count(TAIL_BYTES_MAX).default(0).describe("only about this many last bytes"),
-  since: z.string().default("").describe("the id of the last event seen"),
+  follow: flag.default(false).describe("stream until the job finishes"),
+  stream: z.enum(["stdout", "stderr"]).optional().describe("read only this stream"),
+  attempt: count(1_000_000).default(0).describe("default: the latest attempt"),
+  tail: count(TAIL_BYTES_MAX).default(0).describe("read only about this many bytes from the end"),
+  since: z.string().default("").describe("the id of the last event received"),
 });
 
 type Query = z.output<typeof QUERY>;
@@ -30,11 +30,12 @@ export const outputRoute: Route = {
   header: LAST_EVENT_ID,
   summary: "What a job wrote: as events with Accept: text/event-stream, else the bytes themselves",
   answer: {
-    "application/octet-stream": z.string().describe("the bytes as the job wrote them"),
+    "application/octet-stream": z.string().describe("the raw output"),
     [EVENTS_TYPE]: z
       .string()
       .describe(
-        "output {attempt, stream, offset, skippedBytes, data}, its data in base64; end, or broken with a Problem",
+        "events: output {attempt, stream, offset, skippedBytes, data} with data in base64; " +
+          "end; or broken with a Problem",
       ),
   },
   async handle(call) {
@@ -84,7 +85,7 @@ async function events(call: Call, query: Query): Promise<Response> {
   const since = resumePoint(call.request, query.since);
   if (since === ENDED) return new Response(null, { status: 204 });
   const position = parsePosition(since);
-  if (position === null) return problemResponse(invalid("since: not the id of an event"));
+  if (position === null) return problemResponse(invalid("since: invalid event id"));
   const chunks = await read(call, query, position);
   if (!chunks.ok) return problemResponse(chunks.error);
   const told = async function* (): AsyncGenerator<string> {

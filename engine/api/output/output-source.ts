@@ -99,7 +99,8 @@ async function* localOutput(
     yield err(
       nlError(
         "not_found",
-        `the output of attempt ${read.attemptId} cannot be read on node ${context.nodeId} (${error instanceof Error ? error.message : String(error)})`,
+        `cannot read the output of attempt ${read.attemptId} on node ${context.nodeId} ` +
+          `(${error instanceof Error ? error.message : String(error)})`,
       ),
     );
   }

@@ -90,7 +90,7 @@ async function* here(
     for await (const chunk of chunks) yield ok(chunk);
   } catch (error) {
     if (error instanceof InvariantError) throw error;
-    const what = `the artifacts of attempt ${request.attemptId} cannot be read`;
+    const what = `cannot read the artifacts of attempt ${request.attemptId}`;
     yield err(nlError("not_found", `${what} on node ${context.nodeId}`, String(error)));
   }
 }
@@ -115,7 +115,9 @@ export function endedAttempt(
   const found = attempts.findLast((one) => one.state === "exited" && isWanted(one));
   if (found !== undefined) return ok(found);
   const what = number === 0 ? `no attempt of job ${job.id}` : `attempt ${number} of job ${job.id}`;
-  const sentence = `${what} has ${number === 0 ? "" : "not "}ended here: artifacts are taken at its end`;
+  const sentence =
+    `${what} has ${number === 0 ? "" : "not "}finished: artifacts are collected when an ` +
+    "attempt finishes";
   return err(nlError("wrong_state", sentence, `nl wait ${job.id}`));
 }
 

@@ -343,7 +343,7 @@ describe("the output of an attempt whose node is away", () => {
     const [last] = await node.settle(collect(node, { follow: false }));
 
     expect(last).toMatchObject({ ok: false, error: { code: "unreachable" } });
-    expect(last?.ok ? "" : last?.error.message).toContain("no other node that answers has a copy");
+    expect(last?.ok ? "" : last?.error.message).toContain("no other reachable node has a copy");
   });
 });
 

@@ -122,7 +122,7 @@ function nothingThere(job: Job | undefined, cursor: Cursor): Result<ChunkMessage
     return err(
       nlError(
         "not_found",
-        `job ${job.id} has no attempt ${cursor.attempt}: it has had ${ran}`,
+        `job ${job.id} has no attempt ${cursor.attempt} (attempts so far: ${ran})`,
         `nl inspect ${job.id} shows every attempt`,
       ),
     );

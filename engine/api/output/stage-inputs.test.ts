@@ -98,7 +98,7 @@ test("what a silent node has is waited for as long as the job may take to start"
   node.cluster.world.advance(START_MILLIS);
 
   const given = await bring();
-  expect(given.ok && given.value.missing).toContain("what build left cannot be read: node n2 is");
+  expect(given.ok && given.value.missing).toContain("cannot read the files of build: node n2 is");
 });
 
 test("what a node had that has left the cluster is not waited for", async () => {
@@ -121,7 +121,7 @@ test("a result that is no JSON keeps the job after it from starting", async () =
   if (!given.ok) throw new Error(given.error);
 
   const told = decodeRequest(encodeRequest(given.value));
-  expect(told?.missing).toBe("after: the result of build is no JSON");
+  expect(told?.missing).toBe("after: the result of build is not valid JSON");
 });
 
 test("a job gets no files from the job of another user that it comes after", async () => {

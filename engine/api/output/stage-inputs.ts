@@ -191,7 +191,7 @@ async function gatherIn(
     const write = async (bytes: Uint8Array): Promise<void> => {
       totalBytes += bytes.length;
       if (totalBytes > UPLOAD_BYTES_MAX) {
-        throw new PermanentError("what the jobs before it have left is more than 1 GiB");
+        throw new PermanentError("the results and artifacts of its dependencies exceed 1 GiB");
       }
       hasher.update(bytes);
       await file.appendFile(bytes);
@@ -238,7 +238,7 @@ async function writeUpload(context: ApiContext, hash: string, write: Write): Pro
 async function* chunksOf({ uploads }: ApiContext, hash: string): AsyncGenerator<Uint8Array> {
   for (let offset = 0; ; ) {
     const chunk = await uploads.read(hash, offset);
-    if (chunk === null) throw new Error("no node that answers has its directory any more");
+    if (chunk === null) throw new Error("its upload is no longer available on any reachable node");
     yield chunk.data;
     offset += chunk.data.length;
     if (offset >= chunk.totalBytes) return;
@@ -260,7 +260,7 @@ async function writeLeaving(
   for await (const found of artifactsOf(context, attempt, request)) {
     if (!found.ok) throw unread(context, { directory, attempt }, found.error.message);
     const { path, sizeBytes, offset, data } = found.value;
-    if (offset === 0 && left > 0) throw new Error(`a file of ${directory} is shorter than it was`);
+    if (offset === 0 && left > 0) throw new Error(`a file of ${directory} is truncated`);
     await writeChunk(directory, found.value, write);
     left = sizeBytes - offset - data.length;
     if (path === result && sizeBytes <= RESULT_BYTES_MAX) value.push(data);
@@ -276,7 +276,7 @@ function unread(
   { directory, attempt }: Pick<Leaving, "directory" | "attempt">,
   why: string,
 ): Error {
-  const words = `what ${directory} left cannot be read: ${why}: nl rerun ${attempt.jobId} makes it again`;
+  const words = `cannot read the files of ${directory}: ${why}: recreate them with nl rerun ${attempt.jobId}`;
   const { view } = replica;
   const array = view.jobs.get(attempt.jobId)?.links?.array || attempt.jobId;
   const isComing = view.rerunsOf(array).some((again) => !isJobFinished(again));
@@ -298,6 +298,6 @@ function asJson(directory: string, bytes: Buffer): string {
   try {
     return JSON.stringify(parseExactJson(bytes));
   } catch {
-    throw new PermanentError(`the result of ${directory} is no JSON`);
+    throw new PermanentError(`the result of ${directory} is not valid JSON`);
   }
 }

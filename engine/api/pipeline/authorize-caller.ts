@@ -57,18 +57,23 @@ function roleOf(record: UserRecord, shown: PresentedCredential | null): Role | n
 }
 
 const ANOTHER = {
-  certificate: "an administrator makes another: nl certs issue --user NAME --role ROLE",
-  token: "make another: nl token create",
-  session: "open another: nl ui",
-  login: "get another one from its issuer",
+  certificate: "ask an administrator for a new one: nl certs issue --user NAME --role ROLE",
+  token: "create a new one: nl token create",
+  session: "start a new one: nl ui",
+  login: "get a new one from your identity provider",
 } as const;
 
 const disabled = (name: string): NlError =>
-  nlError("forbidden", `user ${name} is disabled`, `an administrator says: nl user enable ${name}`);
+  nlError(
+    "forbidden",
+    `user ${name} is disabled`,
+    `an administrator can enable the user: nl user enable ${name}`,
+  );
 
 const unknown = (name: string): NlError =>
   nlError(
     "forbidden",
     `the OpenID Connect token is valid, but ${name} is not a user of this cluster`,
-    `an administrator adds the user (nl user set ${name} --role viewer) or sets --oidc-require`,
+    `ask an administrator to add the user (nl user set ${name} --role viewer) or set ` +
+      "--oidc-require",
   );

@@ -47,7 +47,7 @@ async function answerWithRoom(
   one: Method,
   bytes: Buffer,
 ): Promise<Result<Uint8Array, NlError>> {
-  if (bytes.length > one.limitBytes) return err(nlError("too_large", "a request is too large"));
+  if (bytes.length > one.limitBytes) return err(nlError("too_large", "the request is too large"));
   for (;;) {
     const answer = await one.run(context, caller, bytes);
     if (answer.ok || answer.error.code !== "overloaded") return answer;
@@ -56,7 +56,11 @@ async function answerWithRoom(
 }
 
 const notForMany = (): NlError =>
-  nlError("invalid_argument", "this method does not take many calls in one", "call it alone");
+  nlError("invalid_argument", "this method cannot be batched", "call it separately");
 
 const tooMany = (count: number): NlError =>
-  nlError("too_large", `${count} calls in one; at most ${CALLS_MAX}`, "send less at once");
+  nlError(
+    "too_large",
+    `too many calls in one batch: ${count} (limit: ${CALLS_MAX})`,
+    "send smaller batches",
+  );

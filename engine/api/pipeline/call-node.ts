@@ -60,8 +60,8 @@ export async function callRunningNode<Req, Res>(
   { nodeId, ...asked }: Asked<Req, Res> & { readonly nodeId: NodeId },
 ): Promise<Result<Res, NlError>> {
   const node = context.replica.view.nodes.get(nodeId);
-  const sentence = `node ${nodeId}, which runs the job, cannot be reached`;
-  const away = err(nlError("unreachable", sentence, "nl status shows which nodes are there"));
+  const sentence = `node ${nodeId}, which runs the job, is unreachable`;
+  const away = err(nlError("unreachable", sentence, "check the nodes with nl status"));
   if (node === undefined || caller.forwarded) return away;
   const answer = await callNode(context, caller, { ...asked, node, timeoutMillis: RUNNER_MILLIS });
   return !answer.ok && answer.error.code === "no_leader" ? away : answer;
@@ -86,6 +86,6 @@ function callNode<Req, Res>(
 const silent = (nodeId: string): NlError =>
   nlError(
     "unreachable",
-    `node ${nodeId} does not answer`,
-    "start it again and repeat this, or remove it: nl cluster leave NODE",
+    `node ${nodeId} is not responding`,
+    "restart it and try again, or remove it: nl cluster leave NODE",
   );

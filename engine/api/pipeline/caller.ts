@@ -8,6 +8,7 @@ import type { PresentedCredential } from "../../security/presented-credential.ts
 import { accessOf } from "../../security/roles.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "./errors.ts";
+import { permissionDenied } from "./permission-denied.ts";
 
 /** Who asks, and how long they wait for the answer. */
 export type Caller = {
@@ -36,7 +37,8 @@ export const actorOf = ({ principal }: Caller, method: string): Required<Actor> 
 
 /** Null when the caller may use `method` on this object. Call `rejectMethod` first. */
 export function rejectUnlessOwner(caller: Caller, method: string, object: Owned): NlError | null {
-  if (!mayAccess(actorOf(caller, method), object)) return forbidden(caller, method);
+  if (!mayAccess(actorOf(caller, method), object))
+    return permissionDenied(caller.principal, method);
   caller.onOwnerCheck?.(method, object);
   return null;
 }
@@ -47,7 +49,7 @@ export const rejectNode = (caller: Caller, method: string, nodeId: NodeId): NlEr
 
 /** Null when the caller may use `method` at all. */
 export const rejectMethod = (caller: Caller, method: string): NlError | null =>
-  accessOf(caller.principal, method) === "none" ? forbidden(caller, method) : null;
+  accessOf(caller.principal, method) === "none" ? permissionDenied(caller.principal, method) : null;
 
 /** What a node asks for a user, with the code at which that user's client turns to another node. */
 const RELAYED: ReadonlyMap<string, ErrorCode> = new Map<string, ErrorCode>([
@@ -65,16 +67,5 @@ export function rejectFormer(
   const { nodeId } = principal;
   const code = RELAYED.get(path);
   if (code === undefined) return rejectionError({ kind: "removed-node", nodeId });
-  return nlError(code, `node ${nodeId} has left this cluster`, "ask another node: --addr");
-}
-
-function forbidden(caller: Caller, method: string): NlError {
-  const { principal } = caller;
-  const who =
-    principal.kind === "node" ? authorOf(principal) : `${principal.name} (${principal.role})`;
-  return nlError(
-    "forbidden",
-    `${who} may not call ${method.slice(method.lastIndexOf(".") + 1)}`,
-    "use a certificate or a token with a role that may",
-  );
+  return nlError(code, `node ${nodeId} has left this cluster`, "try another node: --addr");
 }

@@ -14,38 +14,39 @@ export const noLeader = (): NlError =>
   nlError(
     "no_leader",
     "the cluster has no leader at the moment",
-    "a majority of the servers must be up and reach each other: nl status",
+    "a majority of the servers must be running and connected to each other: nl status",
     RETRY_SOON_MILLIS,
   );
 
 export const draining = (nodeId: string): NlError =>
-  nlError("draining", `node ${nodeId} is stopping`, "ask another node", RETRY_SOON_MILLIS);
+  nlError("draining", `node ${nodeId} is stopping`, "try another node", RETRY_SOON_MILLIS);
 
 export const unknownJob = (id: string): NlError =>
-  nlError("not_found", `there is no job ${id}`, "nl ps lists the jobs that are known");
+  nlError("not_found", `job ${id} not found`, "list jobs with nl ps --all");
 
 /** As long as it is remembered. */
 export const expiredJob = ({ id, removedAt, rule }: ExpiredJob): NlError =>
   nlError(
     "expired",
-    `job ${id} expired on ${new Date(removedAt).toISOString().slice(0, 10)} by ${RULES[rule]}`,
-    `nl wait ${id} still exits as it did`,
+    `job ${id} expired on ${new Date(removedAt).toISOString().slice(0, 10)} because of ` +
+      `${RULES[rule]}`,
+    `nl wait ${id} still returns its exit code`,
   );
 
 const RULES: Readonly<Record<ExpiryRule, string>> = {
-  age: "age (nl agent --keep-jobs)",
+  age: "its age (nl agent --keep-jobs)",
   room: "the limit on finished jobs",
   request: "nl rm",
 };
 
 export const unknownNode = (id: string): NlError =>
-  nlError("not_found", `there is no node ${id}`, "nl node ls lists the nodes of this cluster");
+  nlError("not_found", `node ${id} not found`, "list nodes with nl node ls");
 
 export const overloaded = (): NlError =>
   nlError(
     "overloaded",
-    "too many requests wait to enter the log",
-    "nothing was done; try again a little later",
+    "too many requests are waiting to be written to the log",
+    "nothing was changed; try again later",
     RETRY_SOON_MILLIS,
   );
 
@@ -71,17 +72,21 @@ export function proposeError(failure: Unproposed, subject: string): NlError {
       return nlError(
         "low_disk",
         failure.shortage,
-        "nothing was done; make room there, then try again",
+        "nothing was changed; free up disk space on that node, then try again",
         RETRY_WHEN_ROOM_MILLIS,
       );
     case "rejected":
       return failure.error;
     case "too-large":
-      return nlError("too_large", `${subject} does not fit into one log entry`, "make it smaller");
+      return nlError(
+        "too_large",
+        `${subject} failed: the request does not fit in one log entry`,
+        "send a smaller request",
+      );
     case "indefinite":
       return indefinite(subject);
     case "stopped":
-      return nlError("unreachable", "this node has stopped working on its log", "ask another node");
+      return nlError("unreachable", "Raft has stopped on this node", "try another node");
     default:
       return unreachable(failure);
   }
@@ -90,8 +95,8 @@ export function proposeError(failure: Unproposed, subject: string): NlError {
 export const indefinite = (subject: string): NlError =>
   nlError(
     "indefinite",
-    `${subject} was not confirmed in time: it may still happen`,
-    "ask for it by id, or repeat it with the same id: that is safe",
+    `${subject} was not confirmed in time: it may still take effect`,
+    "look it up by id, or retry with the same id, which is safe",
     RETRY_SOON_MILLIS,
   );
 
@@ -112,8 +117,8 @@ export function rejectionError(rejection: Rejection): NlError {
     case "wrong-store":
       return nlError(
         "refused",
-        `node ${rejection.nodeId} does not show the data directory it was known by`,
-        "a wiped node joins again under a new id",
+        `node ${rejection.nodeId} is not using the data directory that it joined with`,
+        "a node whose data was erased must join again under a new id",
       );
     case "leaving":
     case "not-leaving":
@@ -140,8 +145,8 @@ export function rejectionError(rejection: Rejection): NlError {
     case "feature-level":
       return nlError(
         "refused",
-        `the cluster runs at feature level ${rejection.featureLevel}`,
-        "bring this node to the version of the cluster",
+        `the cluster is at feature level ${rejection.featureLevel}`,
+        "run the same version of nl on this node as on the cluster",
       );
     default:
       return scheduleRejection(rejection);
@@ -153,7 +158,7 @@ export const notYourUpload = (hash: string): NlError =>
   nlError(
     "forbidden",
     `upload: you have not uploaded ${hash}, or it has expired`,
-    "send it yourself first: --upload DIR, or POST its tar to /v1/uploads/HASH",
+    "upload it first: use --upload DIR, or POST the tar archive to /v1/uploads/HASH",
   );
 
 type JobRejection = Extract<
@@ -182,8 +187,8 @@ function jobRejection(rejection: JobRejection): NlError {
     case "job-conflict":
       return nlError(
         "job_conflict",
-        `job ${rejection.jobId} exists with another spec`,
-        "submit the other work under an id of its own",
+        `job ${rejection.jobId} already exists with a different spec`,
+        "use a different id",
       );
     case "unknown-job":
       return unknownJob(rejection.jobId);
@@ -192,25 +197,25 @@ function jobRejection(rejection: JobRejection): NlError {
     case "not-waiting":
       return nlError(
         "wrong_state",
-        `job ${rejection.jobId} is ${rejection.state}: only what waits can be held and released`,
+        `job ${rejection.jobId} is ${rejection.state}: only pending jobs can be held or released`,
         `${isJobFinished(rejection) ? "nl rerun" : "nl cancel"} ${rejection.jobId}`,
       );
     case "key-taken":
       return nlError(
         "wrong_state",
-        `job ${rejection.jobId} has the concurrency key ${rejection.key}`,
-        `nl wait ${rejection.jobId}; with overlap: queue this one waits for its turn`,
+        `job ${rejection.jobId} holds the concurrency key ${rejection.key}`,
+        `nl wait ${rejection.jobId}, or set overlap: queue to queue the new job`,
       );
     case "not-over":
       return nlError(
         "wrong_state",
-        `job ${rejection.jobId} is ${rejection.state}: only what is over can be removed`,
+        `job ${rejection.jobId} is ${rejection.state}: only finished jobs can be removed`,
         `nl cancel ${rejection.jobId}`,
       );
     case "still-needed":
       return nlError(
         "wrong_state",
-        `job ${rejection.by} gets the files of job ${rejection.jobId}, and is not over`,
+        `job ${rejection.by} has not finished and needs the files of job ${rejection.jobId}`,
         `nl wait ${rejection.by}, or nl cancel ${rejection.by}`,
       );
     default:
@@ -219,7 +224,7 @@ function jobRejection(rejection: JobRejection): NlError {
 }
 
 const jobsLeft = (count: number): string =>
-  count === 1 ? "1 job that is not over" : `${count} jobs that are not over`;
+  count === 1 ? "1 unfinished job" : `${count} unfinished jobs`;
 
 type CapacityRejection = Extract<
   Rejection,
@@ -231,22 +236,23 @@ function capacityRejection(rejection: CapacityRejection): NlError {
     case "queue-full":
       return nlError(
         "overloaded",
-        `the queue holds its limit of ${rejection.limit} jobs`,
-        "wait until some have run: those that ended first make room",
+        `the queue has reached its limit of ${rejection.limit} jobs`,
+        "try again after some jobs have finished",
         1_000,
       );
     case "over-quota":
       return nlError(
         "overloaded",
-        `${rejection.principal.replace(/^user\//, "")} has ${jobsLeft(rejection.limit)}, which is the quota`,
-        "wait until some have ended; an operator changes it: nl quota set",
+        `${rejection.principal.replace(/^user\//, "")} has reached the quota of ` +
+          `${jobsLeft(rejection.limit)}`,
+        "wait for jobs to finish, or ask an operator to raise the quota: nl quota set",
         1_000,
       );
     case "too-many-quotas":
       return nlError(
         "refused",
-        `the cluster keeps its limit of ${rejection.limit} quotas`,
-        "nl quota rm USER makes room; * stands for everybody",
+        `the cluster has reached its limit of ${rejection.limit} quotas`,
+        "remove one with nl quota rm USER; a quota for * covers all other users",
       );
     default:
       return unreachable(rejection);
@@ -263,24 +269,24 @@ function secretRejection(rejection: SecretRejection): NlError {
     case "too-many-secrets":
       return nlError(
         "refused",
-        `the cluster keeps its limit of ${rejection.limit} secrets`,
-        "nl secret rm NAME makes room",
+        `the cluster has reached its limit of ${rejection.limit} secrets`,
+        "remove a secret first: nl secret rm NAME",
       );
     case "unknown-secret": {
       const { name } = rejection;
-      return nlError("not_found", `there is no secret ${name}`, `nl secret set ${name} FILE`);
+      return nlError("not_found", `secret ${name} not found`, `nl secret set ${name} FILE`);
     }
     case "not-your-secret":
       return nlError(
         "forbidden",
-        `secret ${rejection.name} was set by somebody else`,
-        "they, or an administrator, may change it: nl secret ls",
+        `secret ${rejection.name} belongs to another user`,
+        "only its owner or an administrator can change it: nl secret ls",
       );
     case "secret-of-others":
       return nlError(
         "forbidden",
-        `your jobs may not have secret ${rejection.name}`,
-        "whoever sets it names its users: nl secret set --users",
+        `your jobs are not allowed to use secret ${rejection.name}`,
+        "ask its owner to add you: nl secret set --users",
       );
     default:
       return unreachable(rejection);
@@ -307,50 +313,54 @@ function memberRejection(rejection: MemberRejection): NlError {
     case "leaving":
       return nlError(
         "wrong_state",
-        `node ${rejection.nodeId} is leaving the cluster, and that is not taken back`,
-        "afterwards it can join again under a new name: nl cluster join",
+        `node ${rejection.nodeId} is leaving the cluster, which cannot be undone`,
+        "after it has left, it can join again under a new name: nl cluster join",
       );
     case "not-leaving":
       return nlError("wrong_state", `node ${rejection.nodeId} is not leaving`, "nl cluster leave");
     case "still-working":
-      return nlError("wrong_state", `work still runs on node ${rejection.nodeId}`, "let it drain");
+      return nlError(
+        "wrong_state",
+        `jobs are still running on node ${rejection.nodeId}`,
+        "wait for the drain to finish",
+      );
     case "not-a-server":
       return nlError(
         "wrong_state",
-        `node ${rejection.nodeId} is only a worker: it has no seat in the Raft group`,
-        "nl cluster members lists the servers",
+        `node ${rejection.nodeId} is a worker, not a member of the Raft group`,
+        "list the servers with nl cluster members",
       );
     case "name-taken":
-      return nlError(
-        "refused",
-        `there is a node ${rejection.nodeId} already`,
-        "choose another name",
-      );
+      return nlError("refused", `node ${rejection.nodeId} already exists`, "choose another name");
     case "removed-node":
       return nlError(
         "refused",
-        `${rejection.nodeId} was removed from this cluster, and its name does not come back`,
-        "join again under a new name, in an empty directory: nl cluster join",
+        `${rejection.nodeId} was removed from this cluster, and its name cannot be reused`,
+        "join again with a new name and an empty data directory: nl cluster join",
       );
     case "too-many-tokens":
       return nlError(
         "refused",
-        `${rejection.limit} join tokens are remembered already`,
-        "they are forgotten a week after they expire",
+        `the cluster has reached its limit of ${rejection.limit} join tokens`,
+        "a token is deleted one week after it expires",
       );
     case "bad-token":
-      return nlError("forbidden", TOKEN_TROUBLE[rejection.why], "a new one: nl cluster join");
+      return nlError(
+        "forbidden",
+        TOKEN_TROUBLE[rejection.why],
+        "create a new token: nl cluster join",
+      );
     default:
       return unreachable(rejection);
   }
 }
 
 const TOKEN_TROUBLE = {
-  unknown: "this cluster knows no such join token",
+  unknown: "unknown join token",
   // A wrong secret looks like an unknown token to who guesses.
-  "wrong-secret": "this cluster knows no such join token",
+  "wrong-secret": "unknown join token",
   expired: "this join token has expired",
-  "used-up": "this join token has been used already",
+  "used-up": "this join token has already been used",
   revoked: "this join token was revoked",
 } as const;
 

@@ -16,7 +16,9 @@ export async function answerForwarded(
   const request = decode(bytes);
   const asking = request && askingIn(request);
   if (request === null || asking === null) {
-    return err(nlError("invalid_argument", "a forwarded call names who asks, and for what"));
+    return err(
+      nlError("invalid_argument", "a forwarded call must specify the caller and the method"),
+    );
   }
   const caller = { ...hop, ...asking, forwarded: true };
   const answer = await call(request.method, caller, asBuffer(request.request));

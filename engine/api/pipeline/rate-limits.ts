@@ -37,8 +37,9 @@ export class CallRates {
     const waitMillis = Math.ceil(((1 - bucket.calls) * 1_000) / perSecond);
     return nlError(
       "overloaded",
-      `${principal.name} asks more often than ${perSecond} times a second, or for what it may not`,
-      "send many jobs in one call; the limit of a node is --call-rate",
+      `${principal.name} exceeded the rate limit of ${perSecond} calls per second, or made too ` +
+        "many denied calls",
+      "submit jobs in batches; the limit per node is set with --call-rate",
       Math.max(waitMillis, 1),
     );
   }

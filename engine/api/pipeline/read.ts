@@ -72,4 +72,4 @@ function barrier(context: ApiContext): Promise<"no-leader" | "timed-out" | "stop
 }
 
 const stoppedHere = (): NlError =>
-  nlError("unreachable", "this node has stopped working on its log", "ask another node");
+  nlError("unreachable", "Raft has stopped on this node", "try another node");

@@ -41,8 +41,8 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
   const { nodeId, isServer } = options;
   const elsewhere = nlError(
     "refused",
-    `${nodeId} only works`,
-    "ask a server: nl node ls names them",
+    `${nodeId} is a worker and does not serve this call`,
+    "use a server: nl node ls lists them",
   );
   const reject = ({ principal }: Caller): NlError | null =>
     principal.kind === "node" && isServer(principal.nodeId) ? null : elsewhere;

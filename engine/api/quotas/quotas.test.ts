@@ -27,6 +27,6 @@ test("who has jobs is listed with the quota that holds for them", async () => {
   ]);
   expect(refused).toMatchObject({
     ok: false,
-    error: { message: "bob has 1 job that is not over, which is the quota" },
+    error: { message: "bob has reached the quota of 1 unfinished job" },
   });
 });

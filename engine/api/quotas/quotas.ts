@@ -71,12 +71,12 @@ export async function setQuota(
   caller: Caller,
   { user, running, jobs, share }: SetQuotaRequest,
 ): Promise<Result<SetQuotaResponse, NlError>> {
-  const tooEarly = needsLevel(context.replica.view, "a quota");
+  const tooEarly = needsLevel(context.replica.view, "setting a quota");
   if (tooEarly !== null) return err(tooEarly);
   if (user !== EVERYBODY && !isProject(user) && !isName(user)) return err(NO_NAME);
   const set = await proposeOne(context, caller, {
     body: { kind: "set-quota", user, running, jobs, share },
-    subject: `the quota of ${user}`,
+    subject: `setting the quota of ${user}`,
   });
   return set.ok ? ok({ index: set.value.index, existed: set.value.existed }) : set;
 }
@@ -88,6 +88,6 @@ const isProject = (text: string): boolean =>
 
 const NO_NAME = nlError(
   "invalid_argument",
-  "a quota is of a user, of * for everybody without one, or of a label project=NAME",
+  "a quota applies to a user, to * (all users without their own) or to a label project=NAME",
   "nl user ls",
 );

@@ -7,11 +7,11 @@ import { type Route, translated } from "../http/route.ts";
 const limit = z.int().min(0).max(1_000_000).default(0);
 
 const quota = z.looseObject({
-  user: z.string().describe("a name, or * for everybody without a quota of their own"),
-  running: z.number().describe("jobs that have a node; 0: no limit"),
-  jobs: z.number().describe("jobs that are not over; 0: no limit"),
-  share: z.number().describe("of a full cluster, beside the others"),
-  isOwn: z.boolean().describe("false: a user with jobs, for whom that of * holds"),
+  user: z.string().describe("a user name, or * for all users without their own quota"),
+  running: z.number().describe("maximum jobs assigned to a node or running; 0 means no limit"),
+  jobs: z.number().describe("maximum unfinished jobs; 0 means no limit"),
+  share: z.number().describe("relative share of a full cluster"),
+  isOwn: z.boolean().describe("false for a user with jobs to whom the quota of * applies"),
 });
 
 const usage = z.looseObject({
@@ -19,7 +19,7 @@ const usage = z.looseObject({
   subject: z.string().describe("such as user/alice, or team=finance"),
   attempts: z.number(),
   failures: z.number(),
-  coreHours: z.number().describe("as they were reserved"),
+  coreHours: z.number().describe("based on the reserved amount"),
 });
 
 const HOUR_MILLIS = 3_600_000;
@@ -28,8 +28,8 @@ export const QUOTA_ROUTES: readonly Route[] = [
   translated(SharesService.listUsage, {
     summary: "What jobs have had, by day",
     query: z.strictObject({
-      since: since.optional().describe("from the day of this time on"),
-      byLabel: flag.default(false).describe("by label, else by user"),
+      since: since.optional().describe("start from the day that contains this time"),
+      byLabel: flag.default(false).describe("group by this label instead of by user"),
     }),
     request: ({ query }) => ({ since: query.since ?? 0, byLabel: query.byLabel }),
     answer: z.looseObject({ days: z.array(usage) }),

@@ -25,7 +25,9 @@ export class UserGate {
     const open = this.#open.get(user) ?? 0;
     if (open >= this.#limit) {
       const sentence = `you have ${open} ${this.#noun} on this node, which is the limit per user`;
-      return err(nlError("overloaded", sentence, "close some, or use another node", RETRY_MILLIS));
+      return err(
+        nlError("overloaded", sentence, "close some of them, or use another node", RETRY_MILLIS),
+      );
     }
     this.#open.set(user, open + 1);
     let isInside = true;

@@ -83,7 +83,7 @@ export async function runSchedule(
       jobIds,
       mayChangeAny: actor.anyOwner,
     },
-    subject: `the start of schedule ${name}`,
+    subject: `starting schedule ${name}`,
   });
   if (!ran.ok) return ran;
   // Apply records a rejected submission in the history instead of rejecting the command.

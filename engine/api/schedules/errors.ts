@@ -3,7 +3,7 @@ import type { ScheduleRejection } from "../../state/schedules/schedule-command.t
 import { templateRejection } from "../templates/errors.ts";
 
 export const unknownSchedule = (name: string): NlError =>
-  nlError("not_found", `there is no schedule ${name}`, "nl schedule ls");
+  nlError("not_found", `schedule ${name} not found`, "list schedules with nl schedule ls");
 
 /** What concerns schedules, or comes after them. */
 export function scheduleRejection(
@@ -15,25 +15,25 @@ export function scheduleRejection(
     case "not-your-schedule":
       return nlError(
         "forbidden",
-        `schedule ${rejection.name} is somebody else's`,
-        "they, or an administrator, may change it: nl schedule ls",
+        `schedule ${rejection.name} belongs to another user`,
+        "only its owner or an administrator can change it: nl schedule ls",
       );
     case "too-many-schedules":
       return nlError(
         "refused",
-        `the cluster keeps its limit of ${rejection.limit} schedules`,
-        "nl schedule rm NAME makes room",
+        `the cluster has reached its limit of ${rejection.limit} schedules`,
+        "remove a schedule first: nl schedule rm NAME",
       );
     case "firing-outdated":
       return nlError(
         "wrong_state",
-        `schedule ${rejection.name} was changed at the same time`,
+        `schedule ${rejection.name} was modified concurrently`,
         `nl schedule get ${rejection.name}`,
       );
     case "schedule-still-runs":
       return nlError(
         "wrong_state",
-        `schedule ${rejection.name} still runs job ${rejection.jobId}`,
+        `schedule ${rejection.name} is still running job ${rejection.jobId}`,
         `nl wait ${rejection.jobId}, or nl cancel ${rejection.jobId}`,
       );
     default:

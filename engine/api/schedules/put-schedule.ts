@@ -47,7 +47,8 @@ export async function putSchedule(
   const { view } = context.replica;
   const tooOld = needsLevel(view, "scheduling jobs");
   if (tooOld !== null) return err(tooOld);
-  if (schedule === undefined) return err(nlError("invalid_argument", "there is no schedule"));
+  if (schedule === undefined)
+    return err(nlError("invalid_argument", "the request contains no schedule"));
   const actor = actorOf(caller, SchedulesService.putSchedule.path);
   const known = view.records(SCHEDULE).get(schedule.name);
   if (known !== undefined && !mayAccess(actor, known)) {
@@ -141,7 +142,7 @@ function orderOf(
   const isSame = known !== undefined && isSameTime(known, { when, timezone });
   const startsAt = isSame ? known.startsAt : now;
   const nextAt = isSame ? known.nextAt : nextInstant({ when, timezone, startsAt }, now);
-  if (nextAt === null && !isSame) return err(invalid(specError("at", "is over already")));
+  if (nextAt === null && !isSame) return err(invalid(specError("at", "is in the past")));
   const order = { when, timezone, startsAt, overlap, catchUpMax, jitterMillis, jobs: jobs.value };
   return ok({ kind: "put-schedule", name, order, paused, nextAt });
 }

@@ -27,7 +27,7 @@ const putQuery = z.strictObject({ dryRun: flag.default(false) });
 
 const put = z.looseObject({
   change: z.enum(["created", "changed", "same"]),
-  fields: z.array(z.string()).describe("what is different, by its name in the document"),
+  fields: z.array(z.string()).describe("names of the changed fields, as in the schedule file"),
   nextAt: time.nullable(),
 });
 
@@ -53,7 +53,7 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
     summary: "Create or change a schedule",
     query: putQuery,
     body: {
-      "application/yaml": z.string().describe("as it stands in a file under its name"),
+      "application/yaml": z.string().describe("the schedule, as written under its name in a file"),
       "application/json": scheduleDocument,
     },
     answer: { "application/json": put },

@@ -9,7 +9,10 @@ import { type Call, callApi, json, type Route, routeOf, translated } from "../ht
 const users = z
   .string()
   .default("")
-  .describe("whose jobs may have it, with commas; empty: as before, or yours");
+  .describe(
+    "comma-separated users whose jobs may use it; if empty, unchanged, or only you for a new " +
+      "secret",
+  );
 
 const setQuery = z.strictObject({ users });
 
@@ -17,7 +20,7 @@ const secret = z.looseObject({
   name: z.string(),
   users: z.array(z.string()),
   updatedAt: z.number(),
-  principal: z.string().describe("who set it last, such as user/alice"),
+  principal: z.string().describe("the user who last set it, such as user/alice"),
 });
 
 /** Values come in as a body, byte by byte what they are, and never go out. */
@@ -32,7 +35,7 @@ export const SECRET_ROUTES: readonly Route[] = [
     ...routeOf(SecretsService.setSecret),
     summary: "Keep a value for jobs",
     query: setQuery,
-    body: { "application/octet-stream": z.string().describe("the value, as it is") },
+    body: { "application/octet-stream": z.string().describe("the raw value") },
     answer: { "application/json": done.extend({ existed: z.boolean() }) },
     handle: set,
   },

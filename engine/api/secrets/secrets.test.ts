@@ -45,11 +45,11 @@ describe("a secret", () => {
     expect(await given(admin, wanting("db", "echo"))).toEqual(opened);
     expect(await submit(bob, wanting("db", "echo"))).toMatchObject({
       ok: false,
-      error: { code: "forbidden", message: "your jobs may not have secret db" },
+      error: { code: "forbidden", message: "your jobs are not allowed to use secret db" },
     });
     expect(await submit(alice, wanting("none", "echo"))).toMatchObject({
       ok: false,
-      error: { code: "not_found", message: "there is no secret none" },
+      error: { code: "not_found", message: "secret none not found" },
     });
   });
 
@@ -96,7 +96,7 @@ describe("a secret", () => {
     value(await admin.undrainNode(node));
     value(await alice.waitJob(jobId, new AbortController().signal));
 
-    const why = "secret late is for other users now";
+    const why = "access to secret late was revoked";
     expect(cluster.nodes[0]?.tasks.secretsOf(jobId)).toEqual([
       { kind: "refused", name: "late", why },
     ]);

@@ -85,8 +85,8 @@ export async function removeSecret(
 
 const NO_NAME = nlError(
   "invalid_argument",
-  "this cannot be the name of a secret",
-  "a-z 0-9 _ . -, at most 63 of them",
+  "invalid secret name",
+  "use at most 63 characters from a-z 0-9 _ . -",
 );
 
 /** Also, change them. */
@@ -97,7 +97,7 @@ function rejectLevel({ featureLevel }: ClusterView): NlError | null {
   if (featureLevel >= SECRET.level) return null;
   return nlError(
     "refused",
-    `secrets need feature level ${SECRET.level}; this cluster runs at level ${featureLevel}`,
+    `secrets require feature level ${SECRET.level}, but the cluster is at level ${featureLevel}`,
     "upgrade every node: nl help upgrades",
   );
 }
@@ -106,14 +106,18 @@ function rejectSetting(name: string, value: Uint8Array, users: readonly string[]
   if (!isSecretName(name)) return NO_NAME;
   if (value.length === 0) {
     const hint = `printf %s VALUE | nl secret set ${name}`;
-    return nlError("invalid_argument", `secret ${name} would be empty`, hint);
+    return nlError("invalid_argument", `the value of secret ${name} is empty`, hint);
   }
   if (value.length > SECRET_BYTES_MAX) {
-    const sentence = `a secret has ${SECRET_BYTES_MAX / 1024} KiB at most`;
-    return nlError("too_large", sentence, "keep a key here, and what it opens elsewhere");
+    const sentence = `a secret must be at most ${SECRET_BYTES_MAX / 1024} KiB`;
+    return nlError(
+      "too_large",
+      sentence,
+      "store large data encrypted elsewhere, and keep only its key in a secret",
+    );
   }
   if (users.length > USERS_MAX || !users.every(isName)) {
-    return nlError("invalid_argument", `users: at most ${USERS_MAX} names`, "alice,bob");
+    return nlError("invalid_argument", `users: must have at most ${USERS_MAX} names`, "alice,bob");
   }
   return null;
 }
@@ -130,7 +134,7 @@ export function openSecrets(
     const secret = view.records(SECRET).get(name);
     if (secret === undefined) return refused(name, `secret ${name} was removed`);
     if (job === undefined || !mayStillUse(view, secret, job)) {
-      return refused(name, `secret ${name} is for other users now`);
+      return refused(name, `access to secret ${name} was revoked`);
     }
     const opened = await vault.open(name, secret);
     return opened.ok ? { kind: "open", name, value: opened.value } : refused(name, opened.error);

@@ -29,7 +29,7 @@ const parameter = z.looseObject({
 
 const template = z.looseObject({
   name: z.string(),
-  version: z.number().describe("0: it comes with nl"),
+  version: z.number().describe("0 for a built-in template"),
   description: z.string(),
   parameters: z.array(parameter),
   updatedAt: z.number(),
@@ -74,11 +74,11 @@ export const TEMPLATE_ROUTES: readonly Route[] = [
     ...routeOf(TemplatesService.renderTemplate),
     summary: "Submit a job by a template",
     header: IDEMPOTENCY_KEY,
-    query: z.looseObject({}).describe("its parameters, by their names"),
+    query: z.looseObject({}).describe("parameter values, by name"),
     body: {
       "application/octet-stream": z
         .string()
-        .describe("the payload, at most 4 MiB; a JSON object of parameters gives them, too"),
+        .describe("the payload, at most 4 MiB; a JSON object also sets the parameters"),
     },
     answer: {
       "application/json": z.looseObject({ id: z.string(), existed: z.boolean() }),

@@ -32,7 +32,8 @@ export async function specByType(ask: Ask, typed: TypedJob): Promise<Result<JobS
   });
   if (!rendered.ok) return rendered;
   const { spec: message, payloadPlace } = rendered.value;
-  if (message === undefined) return err(nlError("internal", `template ${name} gave no job`));
+  if (message === undefined)
+    return err(nlError("internal", `template ${name} did not produce a job`));
   const spec = specFromMessage(message);
   if (!spec.ok) return err(nlError("invalid_spec", spec.error));
   return isLarge ? withUpload(ask, spec.value, { payload, place: payloadPlace }) : spec;
@@ -45,8 +46,8 @@ async function withUpload(
 ): Promise<Result<JobSpec, NlError>> {
   const carried = carryLargePayload(spec, place);
   if (carried === null) {
-    const sentence = `the payload is larger than the 64 KiB that this template takes at ${place}`;
-    return err(nlError("too_large", sentence, "payload: /work/input in the template"));
+    const sentence = `the payload exceeds the 64 KiB that this template accepts at ${place}`;
+    return err(nlError("too_large", sentence, "set payload: /work/input in the template"));
   }
   const tar = payloadTar(carried, payload);
   const hash = createHash("sha256").update(tar).digest("hex");

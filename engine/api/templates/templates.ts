@@ -66,12 +66,16 @@ function changeOf(view: ClusterView, name: string, definition: string): PutTempl
 
 async function rejectPut(name: string, definition: string): Promise<NlError | null> {
   if (!NAME.test(name)) {
-    const sentence = `"${name}" cannot be the name of a template`;
-    return nlError("invalid_argument", sentence, "a-z 0-9 _ . -, at most 63 of them");
+    const sentence = `invalid template name "${name}"`;
+    return nlError("invalid_argument", sentence, "use at most 63 characters from a-z 0-9 _ . -");
   }
   if (Buffer.byteLength(definition) > DEFINITION_BYTES_MAX) {
     const sentence = `template ${name} is larger than ${DEFINITION_BYTES_MAX / 1024} KiB`;
-    return nlError("too_large", sentence, "put large data where the job can fetch it");
+    return nlError(
+      "too_large",
+      sentence,
+      "store large data outside the spec, and have the job fetch it",
+    );
   }
   const template = await read(definition);
   if (!template.ok) return wrong(name, template.error);
@@ -127,7 +131,11 @@ export async function removeTemplate(
 }
 
 const builtIn = (name: string): NlError =>
-  nlError("refused", `template ${name} comes with nl`, "one of the same name goes before it");
+  nlError(
+    "refused",
+    `template ${name} is built in and cannot be removed`,
+    "to override it, apply a template with the same name",
+  );
 
 /** The job that comes of it, with labels that say of which template and version it is. */
 export async function renderTemplate(
@@ -208,7 +216,7 @@ async function messageOf(record: TemplateRecord): Promise<TemplateMessage> {
 
 /** Written by a later nl. */
 const UNREADABLE: Pick<Template, "description" | "parameters"> = {
-  description: "this nl cannot read it",
+  description: "(cannot be read by this version of nl)",
   parameters: [],
 };
 

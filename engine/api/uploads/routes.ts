@@ -11,10 +11,10 @@ export const uploadRoute: Route = {
   query: NOTHING,
   summary:
     "A directory for jobs, as a tar; {id} is its SHA-256 in hex, and what a spec calls `upload`",
-  body: { "application/x-tar": z.string().describe("the tar, with its length beforehand") },
+  body: { "application/x-tar": z.string().describe("the tar archive; Content-Length is required") },
   answer: {
     "application/json": z.looseObject({
-      offset: z.number().describe("so many bytes are here"),
+      offset: z.number().describe("number of bytes received"),
       complete: z.boolean(),
     }),
   },
@@ -53,8 +53,8 @@ async function* chunksOf(request: Request) {
 
 const NO_LENGTH = nlError(
   "invalid_argument",
-  "the request does not say how long the tar is",
-  "send a file: curl --data-binary @folder.tar",
+  "the request has no Content-Length header",
+  "send a file: curl --data-binary @directory.tar",
 );
 
-const CUT_OFF = nlError("invalid_argument", "a part of the tar is missing", "send it again");
+const CUT_OFF = nlError("invalid_argument", "the tar archive is incomplete", "send it again");

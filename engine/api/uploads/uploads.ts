@@ -65,7 +65,7 @@ export async function hasUploadAt(
     const { complete, perUser = false } = responseDeserialize(Buffer.from(answer.value));
     return ok(complete && (perUser || trustsOlder));
   }
-  const sentence = `node ${node.id}, which may have upload ${hash}, does not answer`;
+  const sentence = `node ${node.id}, which may have upload ${hash}, is not responding`;
   return err(nlError("unreachable", sentence, "try again, or send the upload again"));
 }
 
@@ -78,13 +78,13 @@ export async function readUpload(
   // A worker hears of an attempt from the leader, possibly before this server has applied it.
   if (!mayRead(context, caller, hash)) await readView(context, caller, false);
   if (!mayRead(context, caller, hash)) {
-    const sentence = `no attempt that is assigned to ${authorOf(caller.principal)} uses this upload`;
+    const sentence = `no attempt assigned to ${authorOf(caller.principal)} uses this upload`;
     return err(
-      nlError("forbidden", sentence, "a worker reads only the uploads of its own attempts"),
+      nlError("forbidden", sentence, "a worker can read only the uploads of its own attempts"),
     );
   }
   const found = /^[0-9a-f]{64}$/.test(hash) ? await context.uploads.read(hash, offset) : null;
-  if (found === null) return err(nlError("not_found", `there is no upload ${hash} on this node`));
+  if (found === null) return err(nlError("not_found", `upload ${hash} not found on this node`));
   return ok({ data: Buffer.from(found.data), totalBytes: found.totalBytes });
 }
 

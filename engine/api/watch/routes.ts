@@ -14,15 +14,17 @@ import type { WatchSession } from "./watch-hub.ts";
 const FINISHED_MAX = 10_000;
 
 const QUERY = z.strictObject({
-  jobs: flag.default(true).describe("0: without them"),
-  nodes: flag.default(true).describe("0: without them"),
-  status: flag.default(true).describe("once a second, how the cluster is; 0: without it"),
-  events: flag.default(false).describe("every change by itself as well, in order"),
-  job: z.string().default("").describe("only this one, with its attempts"),
-  finished: count(FINISHED_MAX).default(0).describe("so many that are over; default 1000"),
-  wholeArrays: flag.default(false).describe("an array is one row: its elements are left out"),
-  array: z.string().default("").describe("only the elements of this one"),
-  since: z.string().default("").describe("the id of the last event seen: go on after it"),
+  jobs: flag.default(true).describe("0 to omit them"),
+  nodes: flag.default(true).describe("0 to omit them"),
+  status: flag.default(true).describe("cluster status once per second; 0 to omit it"),
+  events: flag.default(false).describe("also send each change as an event, in order"),
+  job: z.string().default("").describe("only this job, with its attempts"),
+  finished: count(FINISHED_MAX)
+    .default(0)
+    .describe("number of finished jobs to include; default 1000"),
+  wholeArrays: flag.default(false).describe("send each array as one row, without its elements"),
+  array: z.string().default("").describe("only the elements of this array"),
+  since: z.string().default("").describe("resume after the event with this id"),
 });
 
 export const watchRoute: Route = {
@@ -35,8 +37,9 @@ export const watchRoute: Route = {
     [EVENTS_TYPE]: z
       .string()
       .describe(
-        "snapshot (the last says done) and delta {jobs, nodes, removedJobs, removedNodes}: what is in " +
-          "them replaces what had the same id; status; resync: forget all, it begins anew; end with a Problem",
+        "events: snapshot (the last has done set) and delta {jobs, nodes, removedJobs, " +
+          "removedNodes}, whose records replace those with the same id; status; resync (discard " +
+          "all state, a new snapshot follows); end with a Problem",
       ),
   },
   handle: async (call) => {

@@ -234,7 +234,9 @@ export class WatchHub {
   #judge(subscriber: Subscriber, group: Group, blockedMillis: number): void {
     if (blockedMillis >= END_AFTER_MILLIS) {
       this.#leave(subscriber, group);
-      subscriber.end(nlError("overloaded", "the reader takes nothing", "watch again", 1_000));
+      subscriber.end(
+        nlError("overloaded", "the client stopped reading the stream", "start a new watch", 1_000),
+      );
     } else if (blockedMillis >= RESYNC_AFTER_MILLIS) {
       subscriber.requireResync("the reader was too slow");
     }
@@ -287,7 +289,7 @@ export class WatchHub {
 const tooManyWatchers = (): NlError =>
   nlError(
     "overloaded",
-    `this node serves ${SUBSCRIBERS_MAX} watchers already`,
-    "watch another node",
+    `this node has reached its limit of ${SUBSCRIBERS_MAX} watchers`,
+    "try another node",
     5_000,
   );

@@ -61,5 +61,5 @@ function revisionOf(text: string): Result<Revision | null, NlError> {
   if (text === "") return ok(null);
   const revision = parseRevision(text);
   if (revision !== null) return ok(revision);
-  return err(nlError("invalid_argument", "this is not a revision", "take it from the last event"));
+  return err(nlError("invalid_argument", "invalid revision", "use the revision of the last event"));
 }

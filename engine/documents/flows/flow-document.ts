@@ -14,7 +14,7 @@ export type FlowDocument = {
 const NAME = /^[A-Za-z0-9_][A-Za-z0-9_. -]{0,127}$/;
 /** Unlike the names of its jobs, that of a flow never becomes a directory or a variable. */
 const FLOW_NAME = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_. -]{0,127}$/u;
-const NAME_RULE = "digits, spaces, _ . and -, and begin with a letter, a digit or _";
+const NAME_RULE = "digits, spaces, _ . and -, starting with a letter, a digit or _";
 const EXAMPLE = "jobs: {build: {run: make}, test: {run: make test, after: build}}";
 
 /** The error names the first field that is wrong, from the document's top. */
@@ -22,16 +22,14 @@ export function parseFlow(
   input: unknown,
   written: Written = () => null,
 ): Result<FlowDocument, SpecError> {
-  if (!isMapping(input)) return err(specError("", "a flow is a mapping of fields", EXAMPLE));
+  if (!isMapping(input)) return err(specError("", "a flow must be a mapping", EXAMPLE));
   const { name = "flow", jobs, notify, ...others } = input;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) {
     return err(specError(unknown, "is not a field of a flow", "fields: name, jobs, notify"));
   }
   if (typeof name !== "string" || !FLOW_NAME.test(name)) {
-    return err(
-      specError("name", `must be text of 1 to 128 letters, ${NAME_RULE}`, "name: nightly"),
-    );
+    return err(specError("name", `must be 1 to 128 letters, ${NAME_RULE}`, "name: nightly"));
   }
   const parsed = parseJobs(jobs, notify, (path) => written(["jobs", ...path]));
   return parsed.ok ? ok({ name, jobs: parsed.value }) : parsed;
@@ -44,13 +42,13 @@ export function parseJobs(
   written: Written = () => null,
 ): Result<FlowDocument["jobs"], SpecError> {
   if (!isMapping(input) || Object.keys(input).length === 0) {
-    return err(specError("jobs", "must be a mapping of names and jobs", EXAMPLE));
+    return err(specError("jobs", "must be a mapping of names to jobs", EXAMPLE));
   }
   const jobs: FlowDocument["jobs"][number][] = [];
   for (const [name, document] of Object.entries(input)) {
     const field = `jobs.${name}`;
     if (!NAME.test(name)) {
-      return err(specError(field, `must be named with 1 to 128 ASCII letters, ${NAME_RULE}`));
+      return err(specError(field, `must have a name of 1 to 128 ASCII letters, ${NAME_RULE}`));
     }
     const shared = notify === undefined ? {} : { notify };
     const whole = isMapping(document) ? { name, ...shared, ...document } : document;
@@ -69,7 +67,7 @@ function sharedResult(jobs: FlowDocument["jobs"]): SpecError | null {
     const before = spec.after.map(({ job }) => job).filter((job) => withResult.has(job));
     for (const [variable, names] of Map.groupBy(before, resultVariable)) {
       if (names.length === 1) continue;
-      const message = `names ${names.join(" and ")}, whose results would share ${variable}`;
+      const message = `refers to ${names.join(" and ")}, whose results would share ${variable}`;
       return specError(`jobs.${name}.after`, message, "rename one of them");
     }
   }

@@ -55,18 +55,18 @@ describe("a schedule in a file", () => {
     [{ cron: "@every 5m" }, "every: 5m, without cron"],
     [{ cron: "*/90 * * * *" }, "every: 90m, without cron"],
     [{ cron: "@dayly" }, 'did you mean "@daily"?'],
-    [{ cron: "0 0 30 2 *" }, 'cron: "0 0 30 2 *" never comes'],
+    [{ cron: "0 0 30 2 *" }, 'cron: "0 0 30 2 *" never matches a date'],
     [{ cron: "@daily", timezone: "Paris" }, "did you mean Europe/Paris?"],
     [{ cron: "@daily", timezone: "Europe/Pari" }, "did you mean Europe/Paris?"],
-    [{ cron: "@daily", every: "1h" }, "cron: stands beside every"],
+    [{ cron: "@daily", every: "1h" }, "cron: cannot be combined with every"],
     [{}, "cron: is missing"],
-    [{ cron: 15 }, 'cron: must be text; quote it: "15"'],
+    [{ cron: 15 }, 'cron: must be a string; quote it: "15"'],
     [{ every: "5" }, "every: needs a unit"],
     [{ every: "10ms" }, "every: must be from 1s to 366d"],
     [{ cron: "2:15" }, 'cron: "2:15" is not a cron expression; did you mean "15 2 * * *"?'],
-    [{ at: "2:15" }, 'at: "2:15" is no time; each day: cron: "15 2 * * *"'],
+    [{ at: "2:15" }, 'at: "2:15" is not a valid time; to run daily, use cron: "15 2 * * *"'],
     [{ cron: "@daily", paused: "yes" }, "paused: must be one of true, false"],
-    [{ at: "2026-02-30 10:00" }, 'at: "2026-02-30 10:00" is no time'],
+    [{ at: "2026-02-30 10:00" }, 'at: "2026-02-30 10:00" is not a valid time'],
     [{ cron: "@daily", overlap: "skipp" }, "did you mean skip?"],
     [{ cron: "@daily", catch_up: "last" }, "catch_up: must be one of latest, all, none"],
     [{ cron: "@daily", catch_up: 101 }, "catch_up: must be at most 100"],
@@ -77,7 +77,7 @@ describe("a schedule in a file", () => {
     ],
     [{ cron: "@daily", comand: ["true"] }, "did you mean command?"],
     [{ cron: "@daily", timeout: "2" }, "timeout: needs a unit"],
-    [{ cron: "@daily", jobs: { a: { run: "true" } } }, "run: stands beside jobs"],
+    [{ cron: "@daily", jobs: { a: { run: "true" } } }, "run: cannot be combined with jobs"],
   ])("%j is refused with a way out", (fields, sentence) => {
     expect(faultOf({ run: "true", ...fields })).toContain(sentence);
   });
@@ -106,6 +106,6 @@ describe("notify beside jobs", () => {
     const jobs = { build: { run: "make" } };
 
     expect(faultOf({ cron: "@daily", notify: "nobody", jobs })).toStartWith("notify: ");
-    expect(faultOf({ cron: "@daily", image: "a", jobs })).toContain("write it in each of the jobs");
+    expect(faultOf({ cron: "@daily", image: "a", jobs })).toContain("set it in each job instead");
   });
 });

@@ -32,7 +32,7 @@ export function parseSchedule(
   written: Written = () => null,
 ): Result<ScheduleDefinition, SpecError> {
   if (!isMapping(input)) {
-    return err(specError("", "a schedule is a mapping of fields", 'cron: "15 2 * * *"'));
+    return err(specError("", "a schedule must be a mapping", 'cron: "15 2 * * *"'));
   }
   const reader = new FieldReader(input);
   const timezone = reader.text("timezone") ?? "UTC";
@@ -63,7 +63,7 @@ function jobsOf(name: string, input: Fields, written: Written): Result<Jobs, Spe
   if (jobs === undefined) return jobOf(name, Object.fromEntries(own), written);
   const beside = own.find(([field]) => field !== "notify");
   if (beside !== undefined) {
-    return err(specError(beside[0], "stands beside jobs", "write it in each of the jobs"));
+    return err(specError(beside[0], "cannot be combined with jobs", "set it in each job instead"));
   }
   return parseJobs(jobs, notify, (path) => written(["jobs", ...path]));
 }
@@ -95,7 +95,7 @@ class FieldReader {
   text(field: string): string | null {
     const value = this.#fields[field];
     if (value === undefined || typeof value === "string") return value ?? null;
-    this.#reject(specError(field, "must be text", `quote it: "${String(value)}"`));
+    this.#reject(specError(field, "must be a string", `quote it: "${String(value)}"`));
     return null;
   }
 
@@ -112,9 +112,9 @@ class FieldReader {
     const given = ["cron", "every", "at"].filter((field) => this.#fields[field] !== undefined);
     const [cron, everyMillis] = [this.text("cron"), this.duration("every")];
     if (given.length !== 1) {
-      const message = given.length === 0 ? "is missing" : `stands beside ${given[1]}`;
+      const message = given.length === 0 ? "is required" : `cannot be combined with ${given[1]}`;
       const wrong = given.length === 0 ? "cron" : (given[0] ?? "");
-      this.#reject(specError(wrong, message, "one of cron, every and at says when"));
+      this.#reject(specError(wrong, message, "set exactly one of cron, every and at"));
     }
     if (cron !== null) return { kind: "cron", cron: cron.trim().replace(/\s+/g, " ") };
     if (everyMillis !== null) return { kind: "every", everyMillis };
@@ -151,8 +151,8 @@ class FieldReader {
     const at = this.fault === null ? instantOf(text, timezone) : null;
     if (at === null) {
       const daily = dailyAt(text);
-      const hint = daily === null ? "at: 2026-12-24 18:00" : `each day: cron: "${daily}"`;
-      this.#reject(specError("at", `"${text}" is no time`, hint));
+      const hint = daily === null ? "at: 2026-12-24 18:00" : `to run daily, use cron: "${daily}"`;
+      this.#reject(specError("at", `"${text}" is not a valid time`, hint));
     }
     return { kind: "at", at: at ?? (0 as NonNullable<typeof at>) };
   }

@@ -32,11 +32,11 @@ const isScheduleName = (name: string): boolean => NAME.test(name);
 const RULES: readonly Rule[] = [checkNames, checkZone, checkWhen, checkCatchUp, checkJitter];
 
 function checkNames({ name, jobs }: Ruled): SpecError | null {
-  if (jobs.length === 0) return specError("jobs", "are none", "run: echo hello");
-  if (jobs.length > JOBS_MAX) return specError("jobs", `are over ${JOBS_MAX}`);
+  if (jobs.length === 0) return specError("jobs", "must not be empty", "run: echo hello");
+  if (jobs.length > JOBS_MAX) return specError("jobs", `must have at most ${JOBS_MAX} entries`);
   if (isScheduleName(name)) return null;
-  const message = `"${name}" cannot be the name of a schedule`;
-  return specError("", message, "1 to 63 of letters, digits, _ . -");
+  const message = `"${name}" is not a valid schedule name`;
+  return specError("", message, "use 1 to 63 letters, digits, _ . or -");
 }
 
 function checkZone({ timezone }: Ruled): SpecError | null {
@@ -56,7 +56,7 @@ function checkWhen({ when, timezone }: Ruled): SpecError | null {
   if (fault !== null) return specError("cron", fault.message, fault.suggestion);
   const timing = { when, timezone, startsAt: 0 as UnixMillis };
   if (nextInstants(timing, 0 as UnixMillis, 1).length > 0) return null;
-  return specError("cron", `"${when.cron}" never comes`, "no month has that day");
+  return specError("cron", `"${when.cron}" never matches a date`, "no month has that day");
 }
 
 function checkCatchUp({ catchUpMax }: Ruled): SpecError | null {
@@ -76,5 +76,5 @@ function checkJitter({ jitterMillis, when, timezone }: Ruled): SpecError | null 
   );
   const pauses = instants.slice(1).map((at, i) => at - (instants[i] ?? 0));
   if (Number.isSafeInteger(jitterMillis) && jitterMillis < Math.min(...pauses)) return null;
-  return specError("jitter", "must be shorter than the time between two instants");
+  return specError("jitter", "must be shorter than the interval between runs");
 }

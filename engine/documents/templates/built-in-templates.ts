@@ -9,9 +9,9 @@ const FETCH_PARAMETERS = [
   {
     name: "allow_hosts",
     default: "",
-    description: "Hosts that may be asked, with commas; without it only that of the URL",
+    description: "Comma-separated hosts that may be contacted (default: only the host of the URL)",
   },
-  { name: "max_bytes", type: "integer", default: 10_485_760, description: "Of what is fetched" },
+  { name: "max_bytes", type: "integer", default: 10_485_760, description: "Maximum download size" },
 ];
 
 /** A script for nl's own runtime, which process sandboxes have, so that no image is needed. */
@@ -27,23 +27,42 @@ const script = (name: string, text: string) => ({
 });
 
 const IMAGE_PROCESSING = {
-  description: "An image from the payload or a URL, changed, on standard output",
+  description: "Transform an image from the payload or a URL and write it to standard output",
   parameters: [
-    { name: "url", default: "", description: "Instead of a payload; needs --network bridge" },
-    { name: "width", type: "integer", default: 0, description: "Pixels; 0: as the height says" },
-    { name: "height", type: "integer", default: 0, description: "Pixels; 0: as the width says" },
+    {
+      name: "url",
+      default: "",
+      description: "Image URL, instead of a payload; requires --network bridge",
+    },
+    {
+      name: "width",
+      type: "integer",
+      default: 0,
+      description: "Width in pixels; 0 scales with the height",
+    },
+    {
+      name: "height",
+      type: "integer",
+      default: 0,
+      description: "Height in pixels; 0 scales with the width",
+    },
     {
       name: "fit",
       type: "choice",
       choices: ["inside", "fill"],
       default: "inside",
-      description: "With both: fit inside, or fill exactly",
+      description: "If both width and height are set: fit inside them, or fill them exactly",
     },
     { name: "rotate", type: "choice", choices: ["0", "90", "180", "270"], default: "0" },
     { name: "grayscale", type: "boolean", default: false },
     { name: "format", type: "choice", choices: ["same", "jpeg", "png", "webp"], default: "same" },
-    { name: "quality", type: "integer", default: 80, description: "Of jpeg and webp, 1 to 100" },
-    { name: "ops", type: "json", default: {}, description: "The same as fields of an object" },
+    {
+      name: "quality",
+      type: "integer",
+      default: 80,
+      description: "JPEG and WebP quality, 1 to 100",
+    },
+    { name: "ops", type: "json", default: {}, description: "The same options as a JSON object" },
     ...FETCH_PARAMETERS,
   ],
   ...script("process-image.mjs", processImage),
@@ -51,12 +70,20 @@ const IMAGE_PROCESSING = {
 };
 
 const WEB_SCRAPING = {
-  description: "What a selector or a pattern finds on a page, a line each",
+  description: "Print the matches of a CSS selector or a pattern on a web page, one per line",
   parameters: [
-    { name: "url", description: "http or https; https without a scheme" },
-    { name: "selector", default: "", description: "CSS, such as h2.title" },
-    { name: "attribute", default: "", description: "Of what is selected, instead of its text" },
-    { name: "regex", default: "", description: "Its first group, where it has one" },
+    { name: "url", description: "HTTP or HTTPS URL; the default scheme is https" },
+    { name: "selector", default: "", description: "CSS selector, such as h2.title" },
+    {
+      name: "attribute",
+      default: "",
+      description: "Attribute to print instead of the element's text",
+    },
+    {
+      name: "regex",
+      default: "",
+      description: "Regular expression; prints the first capture group if there is one",
+    },
     ...FETCH_PARAMETERS,
   ],
   ...script("scrape-page.mjs", scrapePage),
@@ -66,20 +93,20 @@ const WEB_SCRAPING = {
 
 const DATA_ANALYSIS = {
   description:
-    "Numbers of each column of a CSV or of JSON; or a command of yours, after --, reads it",
-  parameters: [{ name: "delimiter", default: ",", description: "Between the fields of a CSV" }],
+    "Print statistics for each column of CSV or JSON data, or pass the data to a command after --",
+  parameters: [{ name: "delimiter", default: ",", description: "CSV field separator" }],
   ...script("summarize-data.mjs", summarizeData),
 };
 
 const TEST_SLEEP = {
-  description: "Sleeps, and ends when it is told to",
+  description: "Sleep for a given time, or until stopped",
   parameters: [{ name: "seconds", type: "number", default: 30 }],
   // biome-ignore lint/suspicious/noTemplateCurlyInString: it is a place of the template.
   command: ["sleep", "${seconds}"],
 };
 
 const CUSTOM = {
-  description: "Runs its payload: a script for sh, or for what its #! names",
+  description: "Run the payload as a script, with sh or the interpreter in its #! line",
   payload: "/work/payload",
   run: `if [ ! -e /work/payload ]; then
   echo "there is nothing to run: --payload FILE" >&2

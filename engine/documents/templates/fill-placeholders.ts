@@ -97,7 +97,9 @@ function valueAt(place: string, name: string, { path, values }: Here): string {
     throw new BadPlaceholder(unknownPlaceholder(field, name, values));
   }
   if (SHORT_FORMS.has(path[0] ?? "") && value.includes(":")) {
-    throw new BadPlaceholder(specError(name, `must have no ":", for it stands in ${field}`));
+    throw new BadPlaceholder(
+      specError(name, `must not contain ":", because it is used in ${field}`),
+    );
   }
   return value;
 }
@@ -110,9 +112,9 @@ function rejectInside(text: string, field: string, { values }: Here): void {
   const found = text.matchAll(PLACE).find(([, name = ""]) => values.has(name));
   if (found === undefined) return;
   const [place, name] = found;
-  const message = `has ${place} in the middle of a text that a program reads`;
+  const message = `has ${place} inside a string that a program interprets`;
   throw new BadPlaceholder(
-    specError(field, message, `the job has it in the variable NL_PARAM_${name}`),
+    specError(field, message, `read it from the environment variable NL_PARAM_${name}`),
   );
 }
 
@@ -120,14 +122,14 @@ function rejectPlaceholder(key: string, path: readonly string[], values: Values)
   const found = key.matchAll(PLACE).find(([, name = ""]) => values.has(name));
   if (found === undefined) return;
   const field = [...path, key].join(".");
-  const message = `has ${found[0]} in a name, and a parameter fills only values`;
+  const message = `has ${found[0]} in a key, but parameters can be used only in values`;
   throw new BadPlaceholder(specError(field, message));
 }
 
 function unknownPlaceholder(field: string, name: string, values: Values): SpecError {
   const close = nearest(name, [...values.keys()]);
   const suggestion = close === null ? `parameters: [{name: ${name}}]` : `did you mean ${close}?`;
-  return specError(field, `has \${${name}}, which is no parameter`, suggestion);
+  return specError(field, `uses the undefined parameter \${${name}}`, suggestion);
 }
 
 /** As the schema would have read it in the document. */

@@ -18,7 +18,8 @@ export function valuesOf(
     const { name, required } = parameter;
     const value = Object.hasOwn(given, name) ? given[name] : parameter.default;
     if (value === null || value === undefined) {
-      if (required) return err(specError(name, `is missing: ${kindOf(parameter)}`, `-p ${name}=…`));
+      if (required)
+        return err(specError(name, `is required: ${kindOf(parameter)}`, `-p ${name}=…`));
       values.set(name, "");
       continue;
     }
@@ -31,8 +32,13 @@ export function valuesOf(
 
 function unknownParameter(name: string, names: readonly string[]): SpecError {
   const close = nearest(name, names);
-  const known = names.length === 0 ? "there are none" : `there are ${names.join(", ")}`;
-  return specError(name, "is no parameter", close === null ? known : `did you mean ${close}?`);
+  const known =
+    names.length === 0 ? "the template has no parameters" : `known parameters: ${names.join(", ")}`;
+  return specError(
+    name,
+    "is not a parameter of this template",
+    close === null ? known : `did you mean ${close}?`,
+  );
 }
 
 /** Null: the parameter takes it. */
@@ -68,9 +74,9 @@ function kindOf({ type, choices }: Parameter): string {
     case "boolean":
       return "a boolean, true or false";
     case "choice":
-      return `a choice of ${choices.join(", ")}`;
+      return `one of ${choices.join(", ")}`;
     case "json":
-      return "a json value";
+      return "a JSON value";
     default:
       return "a string";
   }

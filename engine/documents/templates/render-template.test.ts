@@ -51,7 +51,7 @@ describe("a template", () => {
     expect(words).toMatchObject({ value: { command: ["echo", NASTY, "-"], image: "" } });
     expect(line).toMatchObject({ value: { command: ["bash", "-ec", 'echo "${NL_PARAM_a}"'] } });
     expect(sentence(render(volume, { a: "x:/etc" }))).toBe(
-      'a must have no ":", for it stands in volumes.0',
+      'a must not contain ":", because it is used in volumes.0',
     );
   });
 
@@ -94,11 +94,11 @@ describe("a template", () => {
 
     expect(said).toEqual([
       'n must be an integer, not "1.5"',
-      'kind must be a choice of png, webp, not "gif"',
+      'kind must be one of png, webp, not "gif"',
       'on must be a boolean, true or false, not "yes"',
-      'data must be a json value, not "{"',
-      "url is missing: a string",
-      "ur is no parameter",
+      'data must be a JSON value, not "{"',
+      "url is required: a string",
+      "ur is not a parameter of this template",
     ]);
   });
 
@@ -113,7 +113,7 @@ describe("a template", () => {
     expect(faults).toEqual([
       undefined,
       "is not a field of a job spec",
-      "has ${b}, which is no parameter",
+      "has ${b}, which is not a parameter of this template",
     ]);
   });
 });

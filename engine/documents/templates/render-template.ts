@@ -109,5 +109,11 @@ function withPayload(
     return ok({ ...spec, files: [...spec.files, file] });
   }
   if (spec.stdin === "") return ok({ ...spec, stdin: content });
-  return err(specError("stdin", "is the template's own: it takes no payload", "payload: /work/in"));
+  return err(
+    specError(
+      "stdin",
+      "is set by the template, which therefore accepts no payload",
+      "payload: /work/in",
+    ),
+  );
 }

@@ -21,7 +21,10 @@ export function withVariables(
   const [, first] = script.matchAll(PLACE).find(([, name = ""]) => isParameter(name)) ?? [];
   if (first === undefined) return ok(script);
   if (/<<|\$\(\(/.test(script)) {
-    return err({ parameter: first, where: "beside << or $((, where it cannot be quoted" });
+    return err({
+      parameter: first,
+      where: "in a script with << or $((, where it cannot be quoted",
+    });
   }
   const { output, hazards, commands } = new ShellScanner(script, isParameter);
   const hazard = [...hazards, ...commands.flatMap(hazardsOf), ...generatedScripts(commands)].find(

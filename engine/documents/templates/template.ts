@@ -92,7 +92,13 @@ function parametersOf(
   given: readonly z.infer<typeof parameter>[],
 ): Result<readonly Parameter[], SpecError> {
   if (given.length > PARAMETERS_MAX) {
-    return err(specError("parameters", `are over ${PARAMETERS_MAX}`, "one of type json has many"));
+    return err(
+      specError(
+        "parameters",
+        `must have at most ${PARAMETERS_MAX} entries`,
+        "use a parameter of type json for more values",
+      ),
+    );
   }
   const parameters: Parameter[] = [];
   for (const [at, one] of given.entries()) {
@@ -111,11 +117,20 @@ function parametersOf(
 function faultOf(one: Parameter, before: readonly Parameter[]): SpecError | null {
   const { name, type, choices } = one;
   if (!NAME.test(name)) {
-    return specError("name", "is no name", "a letter, then at most 39 letters, digits and _");
+    return specError(
+      "name",
+      "is not a valid parameter name",
+      "use a letter followed by at most 39 letters, digits or _",
+    );
   }
-  if (before.some((other) => other.name === name)) return specError("name", `${name} comes twice`);
+  if (before.some((other) => other.name === name))
+    return specError("name", `${name} is defined twice`);
   if ((type === "choice") !== choices.length > 0) {
-    return specError("choices", "belong to the type choice", "type: choice, choices: [a, b]");
+    return specError(
+      "choices",
+      "must be set if and only if the type is choice",
+      "type: choice, choices: [a, b]",
+    );
   }
   if (one.default === null) return null;
   const fault = valueError(one, one.default);
@@ -136,5 +151,5 @@ export function readTemplate(definition: string): Result<Template, SpecError> {
   } catch {
     // Told below, like other values that are no mapping.
   }
-  return err(specError("", "is not a mapping in JSON", '{"run": "echo hello"}'));
+  return err(specError("", "is not a JSON object", '{"run": "echo hello"}'));
 }

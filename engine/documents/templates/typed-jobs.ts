@@ -156,7 +156,11 @@ function inDocument(fault: SpecError, { parameters }: Template, given: Fields): 
     return specError(`parameters.${name}`, fault.message, `parameters: {${name}: …}`);
   }
   if (Object.hasOwn(given, name)) return { ...fault, field: `parameters.${name}` };
-  return { ...fault, field: "type", message: `gives no job: ${fault.field}: ${fault.message}` };
+  return {
+    ...fault,
+    field: "type",
+    message: `does not produce a valid job: ${fault.field}: ${fault.message}`,
+  };
 }
 
 const mapping = (value: unknown): Fields => (isMapping(value) ? value : {});

@@ -15,7 +15,7 @@ export function explainYaml(text: string, error: YAMLError): Result<never, Docum
     if (code !== undefined && code !== error.code) return false;
     return (says?.test(error.message) ?? true) && (looks?.test(line) ?? true);
   });
-  if (cause === undefined) return errorAt(at, `cannot be read: ${error.message}`);
+  if (cause === undefined) return errorAt(at, `cannot be parsed: ${error.message}`);
   return errorAt(at, cause.sentence, cause.isQuotable === true ? quotedLine(at) : "");
 }
 
@@ -31,14 +31,13 @@ const lineOf = (text: string, offset: number): string =>
 
 /** Characters that look right, or came along from where the text was copied. */
 function typedOddly(line: string): string | null {
-  if (/^\s*(?:```|~~~)/.test(line))
-    return "is the fence of a text it was copied from: leave it out";
-  if (/^\s*\/[/*]/.test(line)) return "has a comment that does not begin with #";
+  if (/^\s*(?:```|~~~)/.test(line)) return "is a Markdown code fence: remove it";
+  if (/^\s*\/[/*]/.test(line)) return "has a comment that does not start with #";
   const quote = line.split(/[\s:[{,]+/).find((word) => oddQuote(word) !== null);
   return oddSpace(line) ?? (quote === undefined ? null : oddQuote(quote));
 }
 
-const NO_FIELD = 'is no field: write "name: value", with a space behind the colon';
+const NO_FIELD = 'is not a field: write "name: value", with a space after the colon';
 
 type Cause = {
   readonly code?: YAMLError["code"];
@@ -55,38 +54,39 @@ const CAUSES: readonly Cause[] = [
   {
     code: "BLOCK_AS_IMPLICIT_KEY",
     line: /:\s.*:(?:\s|$)/,
-    sentence: 'has ": " inside of a value: quote the whole value',
+    sentence: 'has ": " inside a value: quote the whole value',
     isQuotable: true,
   },
   {
     says: /at node end$/,
     line: /["'\]}]\s*[^\s,]/,
-    sentence: "goes on where its value has ended: quote the whole value",
+    sentence: "has extra text after the value: quote the whole value",
     isQuotable: true,
   },
   {
     code: "BAD_SCALAR_START",
-    sentence: "begins a value with a character that needs quotes",
+    sentence: "starts a value with a character that must be quoted",
     isQuotable: true,
   },
   {
     code: "BAD_DQ_ESCAPE",
-    sentence: "has a \\ in double quotes that means nothing: use single quotes, or write \\\\",
+    sentence: "has an invalid \\ escape in double quotes: use single quotes, or write \\\\",
   },
   { code: "TAB_AS_INDENT", sentence: "is indented with a tab: use spaces" },
-  { says: /^Missing closing/, sentence: "has a quote that does not end" },
+  { says: /^Missing closing/, sentence: "has an unterminated quote" },
   { says: /^Missing , between/, sentence: "needs a comma before it" },
-  { code: "BLOCK_IN_FLOW", sentence: "lacks a comma between two values" },
-  { says: /^Unexpected flow-\w+-end/, sentence: "closes a bracket that was not opened" },
+  { code: "BLOCK_IN_FLOW", sentence: "is missing a comma between two values" },
+  { says: /^Unexpected flow-\w+-end/, sentence: "has an unmatched closing bracket" },
   { says: /^Comments must/, sentence: "needs a space before #, or quotes around the value" },
   { says: /^Implicit map keys need/, sentence: NO_FIELD },
-  { code: "BAD_INDENT", sentence: "does not begin in the column of the lines that it belongs to" },
+  { code: "BAD_INDENT", sentence: "is not aligned with the other lines of its block" },
   {
     code: "BLOCK_AS_IMPLICIT_KEY",
-    sentence: "is followed by a line that is indented deeper: fields begin in the same column",
+    sentence:
+      "is followed by a line that is indented further: fields must start in the same column",
   },
   {
     code: "MULTILINE_IMPLICIT_KEY",
-    sentence: "does not fit to the next line: fields begin in the same column",
+    sentence: "is not aligned with the next line: fields must start in the same column",
   },
 ];

@@ -41,11 +41,11 @@ function checkKeys({ text }: Source, map: YAMLMap.Parsed): Checked {
   const names = new Set<string>();
   for (const { key } of map.items) {
     const at = { text, offset: key.range[0] };
-    if (!isScalar(key)) return errorAt(at, "has a list or a mapping as the name of a field");
+    if (!isScalar(key)) return errorAt(at, "uses a list or a mapping as a key");
     const name = nameOf(key);
     const odd = key.type === Scalar.PLAIN ? (oddSpace(name) ?? oddQuote(name)) : null;
     if (odd !== null) return errorAt(at, odd);
-    if (names.has(name)) return errorAt(at, `has the key ${JSON.stringify(name)} twice`);
+    if (names.has(name)) return errorAt(at, `has the duplicate key ${JSON.stringify(name)}`);
     names.add(name);
   }
   return ok(null);
@@ -66,5 +66,5 @@ function checkScalar(
     return odd === null ? ok(null) : errorAt(at, odd);
   }
   const isBroken = isFlow && /(?<!\\)\n/.test(text.slice(range[0], range[1]));
-  return isBroken ? errorAt(at, "has a line break in quotes: write \\n") : ok(null);
+  return isBroken ? errorAt(at, "has a line break inside quotes: write \\n") : ok(null);
 }

@@ -13,8 +13,9 @@ export function checkTokens(text: string): Result<null, DocumentError> {
   for (const { type, token, offset } of tokensOf(text)) {
     const at = { text, offset };
     count += 1;
-    if (count > TOKENS_MAX) return errorAt(at, "is too far for YAML: write so much as JSON");
-    if (isUnclosed(type, token)) return errorAt(at, "has a quote that does not end");
+    if (count > TOKENS_MAX)
+      return errorAt(at, "exceeds the size limit for YAML: use JSON for large documents");
+    if (isUnclosed(type, token)) return errorAt(at, "has an unterminated quote");
     const rejection = check.refuse(type, offset);
     if (rejection === null) continue;
     const where = { text, offset: rejection.offset ?? offset };
@@ -63,11 +64,11 @@ const BLANK: ReadonlySet<TokenType> = new Set([
 ]);
 
 const REFUSED: ReadonlyMap<TokenType, string> = new Map([
-  ["anchor", "begins a value with & (an anchor, which is not read): quote it"],
-  ["alias", "begins a value with * (an alias, which is not read): quote it"],
-  ["tag", "begins a value with ! (a tag, which is not read): quote it"],
+  ["anchor", "starts a value with & (anchors are not supported): quote it"],
+  ["alias", "starts a value with * (aliases are not supported): quote it"],
+  ["tag", "starts a value with ! (tags are not supported): quote it"],
   ["explicit-key-ind", "has a complex key (? …)"],
-  ["directive-line", "begins with %, a directive: leave it out"],
+  ["directive-line", "starts with % (directives are not supported): remove it"],
 ]);
 
 class TokenCheck {
@@ -87,7 +88,7 @@ class TokenCheck {
     if (BLANK.has(type)) return null;
     this.#hasContent = true;
     if (this.#endedAt !== null) {
-      const sentence = "begins another document: write one job per file";
+      const sentence = "starts a second document: write one job per file";
       return { sentence, offset: this.#endedAt };
     }
     const sentence = REFUSED.get(type);
@@ -100,7 +101,7 @@ class TokenCheck {
     const bracket = this.#brackets.at(-1);
     if (bracket === undefined) return null;
     const [open, close] = bracket.type === "flow-map-start" ? ["{", "}"] : ["[", "]"];
-    const sentence = `has a ${open} without its ${close}, or with lines after it that are not indented`;
+    const sentence = `has an unclosed ${open}: add ${close}, or indent the lines that follow`;
     return { sentence, offset: bracket.offset };
   }
 

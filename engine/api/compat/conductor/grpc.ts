@@ -29,6 +29,6 @@ export function registerConductor(server: Server, options: CompatOptions): void 
 
 const NO_WORKERS = nlError(
   "not_served",
-  "workers of Conductor do not join a cluster of nl: start nl agent --roles worker instead",
+  "Conductor workers cannot join an nl cluster: run nl agent --roles worker instead",
   "nl help conductor",
 );

@@ -113,7 +113,7 @@ export async function retryFromDlq(
   if (!found.ok) return found;
   const { state } = found.value;
   if (state !== "failed") {
-    return err(nlError("wrong_state", `job ${jobId} is ${state}: only what failed is tried again`));
+    return err(nlError("wrong_state", `job ${jobId} is ${state}: only failed jobs can be retried`));
   }
   const newJobId = mintJobId((n) => compatCall.platform.random.below(n));
   const request = { jobId, newJobId, spec: undefined, onlyFailed: false };
@@ -145,8 +145,8 @@ async function listPart(
   // Their SDK filters and counts on its side, with a limit of 0 (all) or 10,000.
   const limit = asked.limit > 0 ? asked.limit : Math.max(READ_MAX - offset, 1);
   if (offset + limit > READ_MAX) {
-    const sentence = `offset: at most ${READ_MAX} jobs are read`;
-    return err(nlError("invalid_argument", sentence, "all of them: nl ps"));
+    const sentence = `offset: at most ${READ_MAX} jobs can be listed`;
+    return err(nlError("invalid_argument", sentence, "to list all jobs, use nl ps"));
   }
   const jobs: Job[] = [];
   let [cursor, total] = ["", 0];

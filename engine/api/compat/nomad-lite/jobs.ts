@@ -27,7 +27,7 @@ export async function submitJob(
   const bytes = Buffer.byteLength(command);
   if (command.trim() === "" || bytes > COMMAND_BYTES_MAX) {
     const sentence = `command: must have 1 to ${COMMAND_BYTES_MAX} bytes, not ${bytes}`;
-    return err(nlError("invalid_argument", sentence, "longer ones: nl submit"));
+    return err(nlError("invalid_argument", sentence, "use nl submit for longer commands"));
   }
   const { random, clock } = compatCall.platform;
   const jobId = mintJobId((n) => random.below(n));

@@ -62,8 +62,9 @@ const indexBytes = (count: number): number => count * 3;
 export const tooNew = (level: number, featureLevel: number): NlError =>
   nlError(
     "refused",
-    `the spec uses fields of feature level ${level}; this cluster runs at level ${featureLevel}`,
-    "upgrade every node, or leave out what is new: nl help upgrades",
+    `the spec uses fields that require feature level ${level}, but the cluster is at level ` +
+      `${featureLevel}`,
+    "upgrade every node, or remove the newer fields: nl help upgrades",
   );
 
 function remember(key: string, canonical: Admitted): void {
@@ -142,6 +143,6 @@ function invalid(error: SpecError): NlError {
 const tooLarge = (bytes: number): NlError =>
   nlError(
     "too_large",
-    `the job spec has ${bytes} bytes; at most ${SPEC_BYTES_MAX} are taken`,
-    "put large data where the job can fetch it",
+    `the job spec is too large: ${bytes} bytes (limit: ${SPEC_BYTES_MAX})`,
+    "store large data outside the spec, and have the job fetch it",
   );

@@ -89,14 +89,15 @@ function readSequence(reader: BinaryReader): number {
 }
 
 function pushWithin(limit: number, submissions: Submission[], reader: BinaryReader): void {
-  if (submissions.length >= limit) throw new RangeError(`at most ${limit} jobs are taken at once`);
+  if (submissions.length >= limit)
+    throw new RangeError(`at most ${limit} jobs can be submitted at once`);
   submissions.push(readNested(reader));
 }
 
 function readNested(reader: BinaryReader): Submission {
   const length = reader.uint32();
   const end = reader.pos + length;
-  if (end > reader.len) throw new RangeError("a submission ends before its length");
+  if (end > reader.len) throw new RangeError("a submission is shorter than its declared length");
   return readFields(reader, end);
 }
 
@@ -109,6 +110,6 @@ function readFields(reader: BinaryReader, end: number): Submission {
     else if (tag === FIELD_2_BYTES) spec = reader.bytes();
     else reader.skip(tag & 7);
   }
-  if (reader.pos !== end) throw new RangeError("a submission is longer than its length");
+  if (reader.pos !== end) throw new RangeError("a submission is longer than its declared length");
   return { jobId, spec };
 }

@@ -181,7 +181,7 @@ export function outcomeMessage(
   i: number,
 ): SubmitOutcome {
   if (!applied.ok) {
-    const error = proposeError(applied.error, `the submission of job ${job.jobId}`);
+    const error = proposeError(applied.error, `submitting job ${job.jobId}`);
     return refusedOutcome(job.jobId, error);
   }
   const outcome = applied.value.outcomes[i];

@@ -44,7 +44,11 @@ async function* answers(call: Call): AsyncGenerator<string> {
   }
 }
 
-const UNANSWERED = nlError("internal", "this line was not answered", "send it again with its id");
+const UNANSWERED = nlError(
+  "internal",
+  "no response was received for this line",
+  "send it again with the same id",
+);
 
 /** With the id that it would have had: to send it again under the same one is safe. */
 const rejection = (line: number, id: string | null, error: NlError) =>
@@ -78,7 +82,11 @@ function readLine(
 }
 
 const tooLong = (): NlError =>
-  nlError("too_large", `the line is longer than ${LINE_LENGTH_MAX} characters`, "one spec a line");
+  nlError(
+    "too_large",
+    `the line is longer than ${LINE_LENGTH_MAX} characters`,
+    "send one spec per line",
+  );
 
 /** Null stands for a line that is too long to be kept. */
 async function* linesOf(

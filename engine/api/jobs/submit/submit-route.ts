@@ -11,7 +11,9 @@ import { isLines, submitLines } from "./submit-lines.ts";
 const DOCUMENT_BYTES_MAX = 256 * 1024;
 
 const QUERY = z.strictObject({
-  interactive: flag.default(false).describe("it reads what is sent to /v1/jobs/{id}/input"),
+  interactive: flag
+    .default(false)
+    .describe("the job reads its standard input from /v1/jobs/{id}/input"),
 });
 
 export const submitRoute: Route = {
@@ -22,13 +24,13 @@ export const submitRoute: Route = {
   body: {
     "application/json": jobDocument,
     "application/yaml": z.string(),
-    "application/jsonl": z.string().describe("one spec a line, each with an id if you like"),
+    "application/jsonl": z.string().describe("one spec per line, each with an optional id"),
   },
   answer: {
     "application/json": z.looseObject({ id: z.string(), existed: z.boolean(), index: z.number() }),
     "application/jsonl": z
       .string()
-      .describe("one answer a line, in the order of the specs; to be read while they are sent"),
+      .describe("one result per line, in the order of the specs; read them while sending"),
   },
   async handle(call) {
     const query = validate(QUERY, queryOf(call.request.url));
@@ -39,15 +41,18 @@ export const submitRoute: Route = {
   },
 };
 
-const ONE_READS = invalid("interactive: is for one job", "send each by itself");
+const ONE_READS = invalid(
+  "interactive: applies only to a single job",
+  "submit each job in its own request",
+);
 
 /** Each begins a line, and the type of the body does not say so. */
 const SEVERAL = /^\s*\{.*\}[ \t]*\r?\n\s*\{/;
 
 const NOT_ONE = nlError(
   "invalid_spec",
-  "the body has several specs",
-  "send them as lines: curl -H 'Content-Type: application/jsonl'",
+  "the request body contains several specs",
+  "send them as JSON Lines: curl -H 'Content-Type: application/jsonl'",
 );
 
 async function submitOne(call: Call, interactive: boolean): Promise<Response> {

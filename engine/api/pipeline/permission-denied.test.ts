@@ -1,0 +1,25 @@
+import { expect, test } from "bun:test";
+import type { Role } from "../../security/identity.ts";
+import { permissionDenied } from "./permission-denied.ts";
+
+const denied = (role: Role, method: string) =>
+  permissionDenied({ kind: "user", name: "alice", role }, `/nl.v1.${method}`);
+
+test("names the action and the roles that allow it", () => {
+  expect(denied("viewer", "Cluster/CreateJoinToken")).toMatchObject({
+    code: "forbidden",
+    message: "permission denied: alice (viewer) may not create join tokens",
+    hint: "this requires the role admin: nl help roles",
+  });
+});
+
+test("names ownership as the cause when the role allows the action on the user's own jobs", () => {
+  expect(denied("submitter", "Jobs/ReadOutput")).toMatchObject({
+    message: "permission denied: alice (submitter) may not read the output of jobs of other users",
+    hint: "access to what other users own requires the role operator or admin: nl help roles",
+  });
+});
+
+test("suggests no role for a call that only nodes may make", () => {
+  expect(denied("admin", "Forward/Call").hint).toBe("this call is internal to the cluster");
+});

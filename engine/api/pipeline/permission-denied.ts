@@ -1,0 +1,50 @@
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { type Principal, ROLES } from "../../security/identity.ts";
+import { accessOf } from "../../security/roles.ts";
+
+/** Actions for the methods whose names do not read as a verb and a noun. */
+const ACTIONS: Readonly<Record<string, string>> = {
+  SubmitStream: "submit jobs",
+  SubmitNewer: "submit jobs",
+  PutUpload: "upload files",
+  ReadOutput: "read the output of jobs",
+  ReadArtifacts: "read the artifacts of jobs",
+  WriteInput: "send input to jobs",
+  Exchange: "run commands in jobs",
+  DropDeadLetters: "drop failed jobs",
+  PutTemplate: "apply templates",
+  PutSchedule: "apply schedules",
+  TransferLeader: "transfer leadership",
+  ListLog: "read the Raft log",
+  RenewNode: "rotate the certificates of nodes",
+  RotateAuthority: "rotate the CA",
+};
+
+/** Says what was denied and which role allows it, without naming the RPC. */
+export function permissionDenied(principal: Principal, method: string): NlError {
+  const name = method.slice(method.lastIndexOf("/") + 1);
+  const who =
+    principal.kind === "node"
+      ? `node/${principal.nodeId}`
+      : `${principal.name} (${principal.role})`;
+  const denied = (action: string, hint: string): NlError =>
+    nlError("forbidden", `permission denied: ${who} may not ${action}`, hint);
+  const roles = ROLES.filter(
+    (role) => accessOf({ kind: "user", name: "", role }, method) === "all",
+  );
+  const internal = `call ${method.slice(method.lastIndexOf(".") + 1)}`;
+  if (principal.kind === "node") return denied(internal, "use a user's certificate or token");
+  if (roles.length === 0) return denied(internal, "this call is internal to the cluster");
+  const action = ACTIONS[name] ?? actionOf(name);
+  const required = `requires the role ${roles.toReversed().join(" or ")}: nl help roles`;
+  return accessOf(principal, method) === "own"
+    ? denied(`${action} of other users`, `access to what other users own ${required}`)
+    : denied(action, `this ${required}`);
+}
+
+/** `CreateJoinToken` becomes "create join tokens". */
+const actionOf = (name: string): string =>
+  name
+    .replace(/\B[A-Z]/g, " $&")
+    .toLowerCase()
+    .replace(/s?$/, "s");
