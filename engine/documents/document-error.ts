@@ -1,12 +1,12 @@
 import { err, type Result } from "../lib/result.ts";
 
-/** What is wrong in a document, in the words of who wrote it. */
+/** An error in a document, worded for its author. */
 export type DocumentError = {
-  /** From 1; 0: the document as a whole. */
+  /** 1-based; 0 for the document as a whole. */
   readonly line: number;
-  /** Goes on after "line 3", or after the document's name. */
+  /** Completes a sentence that starts with "line 3" or the document's name. */
   readonly sentence: string;
-  /** What to write instead; empty: the sentence says it. */
+  /** What to write instead; empty if the sentence already includes it. */
   readonly suggestion: string;
 };
 
@@ -15,7 +15,7 @@ export type SpecDocument = {
   readonly value: unknown;
   /** A scalar as it was written: `3.10` is the number 3.1. Null: there is none at this path. */
   readonly written: Written;
-  /** From 1; 0: not known. */
+  /** 1-based; 0 if unknown. */
   readonly lineOf: (path: readonly string[]) => number;
 };
 
@@ -33,6 +33,6 @@ export const errorAt = (
   suggestion = "",
 ): Result<never, DocumentError> => err({ line: lineAt(text, offset), sentence, suggestion });
 
-/** "line 3 has the key "run" twice" */
+/** For example: line 3 has the duplicate key "run" */
 export const describeDocumentError = ({ line, sentence }: DocumentError): string =>
   line === 0 ? sentence : `line ${line} ${sentence}`;

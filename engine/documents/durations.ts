@@ -13,8 +13,8 @@ const WHOLE = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$/;
 const LENGTH_MAX = 40;
 
 /**
- * `90s`, `1h30m`, `500ms`, `2d`, or 0. Any other number needs its unit, as text and as a number: to
- * one tool it is seconds, to the next milliseconds. The error is one sentence.
+ * Parses `90s`, `1h30m`, `500ms`, `2d`, or 0. Any other number needs a unit, because some tools
+ * mean seconds and others milliseconds. The error is one sentence.
  */
 export function parseDuration(value: unknown): Result<number, string> {
   if (typeof value !== "string" && typeof value !== "number") {

@@ -9,10 +9,7 @@ import {
 
 type Parsed = { readonly text: string; readonly value: unknown };
 
-/**
- * The values of a JSON text, also with the comments and last commas that editors let pass. Null: it
- * is not JSON.
- */
+/** Parses JSON, allowing comments and trailing commas. Returns null if the text is not JSON. */
 export function readJson(text: string): Result<SpecDocument, DocumentError> | null {
   const parsed = parse(text) ?? (MAY_BE_JSON.test(text) ? parse(withoutExtras(text)) : null);
   if (parsed === null) return null;
@@ -28,14 +25,14 @@ function parse(text: string): Parsed | null {
   try {
     return { text, value: JSON.parse(text) };
   } catch {
-    return null; // Where it ends to be JSON is told by who reads it as YAML.
+    return null; // The YAML reader reports the position of the error.
   }
 }
 
 const COMMENTS = /"(?:[^"\\]|\\.)*"|\/\/.*|\/\*[\s\S]*?(?:\*\/|$)/g;
 const LAST_COMMAS = /"(?:[^"\\]|\\.)*"|,(?=\s*[}\]])/g;
 
-/** Blanks in their place, so that lines and columns stay. */
+/** Replaces comments and trailing commas with spaces, which preserves lines and columns. */
 function withoutExtras(text: string): string {
   const blank = (found: string): string =>
     found.startsWith('"') ? found : found.replace(/[^\n]/g, " ");
@@ -44,7 +41,7 @@ function withoutExtras(text: string): string {
 
 const TOKENS = /"(?:[^"\\]|\\.)*"|[{}[\]:]/g;
 
-/** The parser keeps the last of two equal keys in silence, and follows any nesting. */
+/** `JSON.parse` silently keeps the last of duplicate keys, and has no nesting limit. */
 function checkStructure(text: string): Result<null, DocumentError> {
   const open: Set<string>[] = [];
   let name = "";
@@ -61,11 +58,11 @@ function checkStructure(text: string): Result<null, DocumentError> {
   return ok(null);
 }
 
-/** Both spellings of a key are one key. */
+/** Escaped and unescaped spellings of a key are the same key. */
 const plainKey = (quoted: string): string =>
   quoted.includes("\\") ? JSON.stringify(JSON.parse(quoted)) : quoted;
 
-/** Read once more, and only when a value is refused. */
+/** Parses the text a second time, which is needed only when a value is rejected. */
 function sourceAt(text: string, path: readonly string[]): string | null {
   let found: unknown = JSON.parse(text, sourceOf);
   for (const key of path) found = Reflect.get(Object(found), key);

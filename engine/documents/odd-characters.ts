@@ -1,4 +1,4 @@
-/** What word processors, chats and web pages make of quotes and blanks; null: nothing of it. */
+/** Special spaces that word processors, chats and web pages insert into copied text. */
 
 const ODD_SPACE = /[\u00A0\u1680\u2000-\u200B\u202F\u205F\u3000\uFEFF]/;
 
@@ -9,6 +9,6 @@ export function oddSpace(text: string): string | null {
   return `has a non-breaking or other special space (U+${code}): use a plain space`;
 }
 
-/** Where a value begins; within a text they are as good as others. */
+/** Curly quotes are an error only at the start of a value; inside text they are ordinary. */
 export const oddQuote = (text: string): string | null =>
   /^[“”„‟‘‚]/.test(text) ? "has curly quotes: use straight quotes" : null;

@@ -1,10 +1,10 @@
-/** Longer ones are no suggestion any more. */
+/** A longer line is not useful as a suggestion. */
 const LENGTH_MAX = 200;
 
 /** `name: value`, with or without the name, after the dashes of a list. */
 const LINE = /^\s*(?:- +)*(?:([^\s:'"{[][^:]*): +)?(\S.*?)\s*$/;
 
-/** The line at this offset with its value in quotes; empty where that may not be what is meant. */
+/** The line at this offset with its value quoted; empty if that might change its meaning. */
 export function quotedLine({
   text,
   offset,

@@ -1,7 +1,7 @@
 import { err, ok, type Result } from "../lib/result.ts";
 import { parseDuration } from "./durations.ts";
 
-/** A day, or a time of that day, which may name its zone. */
+/** A date, optionally with a time and a time zone. */
 const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/;
 
 /** Unix milliseconds of "2h" ago, or of a date. The error is one sentence. */
@@ -14,11 +14,13 @@ export function parseSince(text: string, now: number): Result<number, string> {
   return ok(Math.max(now - ago.value, 0));
 }
 
-/** Null: it is none. One that names no zone is in `zone`: `Z`, or empty for that of this machine. */
+/**
+ * Null if the text is not a date. A date without a zone uses `zone`: `Z`, or empty for local time.
+ */
 export function parseDate(text: string, zone: "Z" | ""): number | null {
   const [, day = "", time = "00:00", own = zone] = DATE.exec(text) ?? [];
   const [at, asked] = [Date.parse(`${day}T${time}${own}`), Date.parse(day)];
-  // February 31 would be a day of March.
+  // February 31 would roll over into March.
   if (Number.isNaN(at) || !new Date(asked).toISOString().startsWith(day)) return null;
   return Math.max(at, 0);
 }

@@ -16,9 +16,9 @@ const SIZE = /^(\d{1,15}(?:\.\d{1,6})?)\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$/;
 const MILLIS = /^(\d{1,9})m$/;
 const CORES = /^\d{1,6}(?:\.\d{1,3})?$/;
 
-/** As Docker and others write units; a small `m` could also mean thousandths. */
+/** Units as Docker and other tools spell them; a lowercase `m` could also mean thousandths. */
 const OTHER_SPELLING = /^(\d{1,15}(?:\.\d{1,6})?)\s*([kmgt])i?b?$/i;
-/** Nobody means so few bytes: the unit was left out. */
+/** A smaller number of bytes almost certainly has a missing unit. */
 const PLAIN_BYTES_MIN = 1_024;
 
 /** `256Mi`, `1.5Gi`, `500M`, or a number of bytes. The error is one sentence. */

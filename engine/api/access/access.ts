@@ -20,7 +20,7 @@ import { readNote, recordCredential } from "./record-credential.ts";
 
 const LIFETIME_MILLIS_MAX = 366 * 24 * 3_600_000;
 
-/** Runs at the leader, which lists it. Every server can sign, and look whether one has signed. */
+/** Runs on the leader, which records the token. Every server can sign and verify tokens. */
 export async function createToken(
   context: ApiContext,
   caller: Caller,
@@ -51,7 +51,7 @@ export async function createToken(
   if (!issued.ok) return issued;
   const { token, id, expiresAt } = issued.value;
   const { name, role } = grant.value.user;
-  // A cluster that is being upgraded has no list yet.
+  // A cluster that is being upgraded has no credentials table yet.
   if (context.replica.view.featureLevel >= CREDENTIAL.level) {
     const listed = await recordCredential(context, caller, {
       kind: "add-credential",
@@ -66,7 +66,7 @@ export async function createToken(
   return ok({ token, tokenId: id, user: name, role, expiresAt });
 }
 
-/** The code is known to this node only, so it is this node's address that is answered. */
+/** Only this node knows the login code, so the response has this node's address. */
 export function createLogin(
   context: ApiContext,
   caller: Caller,
@@ -86,7 +86,7 @@ export function createLogin(
   return Promise.resolve(ok({ url: `${address}/login?code=${code}`, expiresAt }));
 }
 
-/** As everybody sees them who has heard all that was acked before. */
+/** Returns the caller's identity after a linearizable read, so every node gives the same answer. */
 export async function whoAmI(
   context: ApiContext,
   caller: Caller,

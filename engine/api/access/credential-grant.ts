@@ -30,7 +30,7 @@ type Kind = CredentialRequest["kind"];
 const HOUR_MILLIS = 3_600_000;
 /** A working day: someone who has left the identity provider soon loses access. */
 const LOGIN_MILLIS = 12 * HOUR_MILLIS;
-/** No login has more time left than this, even where clocks differ. */
+/** Upper bound on the remaining lifetime of a login, allowing for clock skew. */
 const LOGIN_MILLIS_MAX = LOGIN_MILLIS + HOUR_MILLIS;
 
 const DEFAULT_MILLIS: Readonly<Record<Kind, number>> = {
@@ -91,7 +91,7 @@ const sameUser = (principal: User, shown: PresentedCredential | null): User =>
     ? { ...principal, role: shown.role }
     : principal;
 
-/** Certificates and sessions take the role of the user's record, which a token may be made to lack. */
+/** Certificates and sessions get the role in the user's record, which may exceed a token's role. */
 function rejectParent(kind: Kind, shown: PresentedCredential | null): NlError | null {
   if (kind === "token" || kind === "join-token") return null;
   if (kind === "login") return shown?.kind === "login" ? null : NO_LOGIN;

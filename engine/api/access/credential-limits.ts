@@ -13,13 +13,15 @@ export type NewRecord = Pick<CredentialRecord, "id" | "user" | "principal" | "ex
  * the second for tokens that administrators create, the last for certificates that they issue.
  */
 const RESERVED = 300;
-/** The same of one user's share, so that a user with too many tokens can still log in or renew. */
+/**
+ * The equivalent reserve per user, so that a user with too many tokens can still log in or renew.
+ */
 const RESERVED_OF_USER = 20;
 /** Each is remembered until its session would have expired, twelve hours at most. */
 const LOGOUTS_MAX = 200;
 
 /**
- * Null if the table of credentials has room for `record`. Revoked credentials count until they
+ * Null if the credentials table has capacity for `record`. Revoked credentials count until they
  * expire, because they must be remembered that long; expired ones never count.
  */
 export function rejectRecord(

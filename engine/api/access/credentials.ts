@@ -39,7 +39,7 @@ import { needsLevel } from "./errors.ts";
 import { readUser } from "./read-user.ts";
 import { readNote, recordCredential } from "./record-credential.ts";
 
-/** Runs at the leader. Of the request only its key counts: the names are those that are asked for. */
+/** Runs on the leader. Only the key of the signing request is used; its subject is ignored. */
 export async function issueCertificate(
   context: ApiContext,
   caller: Caller,
@@ -53,7 +53,7 @@ export async function issueCertificate(
   return certify(context, caller, { wanted, requestPem: request.requestPem, note: note.value });
 }
 
-/** Runs at the leader. As long as somebody has a certificate they need nobody for the next one. */
+/** Runs on the leader. A user with a valid certificate can renew it without an administrator. */
 export function renewCertificate(
   context: ApiContext,
   caller: Caller,
@@ -64,7 +64,9 @@ export function renewCertificate(
   return certify(context, caller, { wanted: { kind: "renewal" }, requestPem, note });
 }
 
-/** Runs at the leader, too. The role stays what was shown: it holds when the user's record is gone. */
+/**
+ * Runs on the leader. The certificate gets the presented role, which applies without a user record.
+ */
 export async function logIn(
   context: ApiContext,
   caller: Caller,
@@ -110,7 +112,7 @@ async function certify(
   return ok({ certificatePem: certified.value, caPem, serial, expiresAt });
 }
 
-/** Those that the caller may revoke. */
+/** Lists the credentials that the caller may revoke. */
 export async function listCredentials(
   context: ApiContext,
   caller: Caller,
@@ -129,7 +131,7 @@ export async function listCredentials(
   return ok({ credentials, index: view.appliedIndex });
 }
 
-/** As the cluster makes them; a serial number may be that of another tool. */
+/** Matches ids issued by the cluster, and serial numbers of certificates issued by other tools. */
 const CREDENTIAL_ID = /^(?:token\/[\w-]{16}|certificate\/[0-9a-f]{16,40}|session\/[0-9a-f]{32})$/;
 const TOKEN_MILLIS_MAX = 366 * 24 * 3_600_000;
 
@@ -149,7 +151,7 @@ export async function revokeCredential(
     ? shown.expiresAt
     : ((context.platform.clock.now() + longest) as UnixMillis);
   const body = { kind: "revoke-credential", credentialId: id, expiresAt } as const;
-  // A session is on no list until it ends, so any user adds a record by logging out.
+  // A session is not recorded until it ends, so any user adds a record by logging out.
   const revoked =
     isSelf && !view.records(CREDENTIAL).has(id)
       ? await recordCredential(context, caller, body)
@@ -171,7 +173,7 @@ function rejectRevoking(context: ApiContext, caller: Caller, id: string): NlErro
     return nlError("forbidden", `you cannot revoke ${id.replace("/", " ")}`, hint);
   }
   if (shown === null || shown.kind === "token" || credentialOf(shown) !== id) return null;
-  // Else the last administrator could lock everybody out.
+  // Otherwise the last administrator could lock everybody out.
   const sentence = "cannot revoke the certificate that you are using";
   return nlError("wrong_state", sentence, "use another certificate to revoke it: nl certs issue");
 }

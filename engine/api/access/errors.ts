@@ -4,7 +4,7 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Rejection } from "../../state/command.ts";
 import { FLOWS_LEVEL } from "../../state/feature-level.ts";
 
-/** What concerns users, and what they show. */
+/** Rejections that concern users and their credentials. */
 export type AccessRejection = Extract<
   Rejection,
   {
@@ -48,7 +48,7 @@ export function accessRejection(rejection: AccessRejection): NlError {
   }
 }
 
-/** Null when the cluster has reached the level that brought something. */
+/** Null if the cluster has reached the feature level that `what` requires. */
 export function needsLevel(
   { featureLevel }: ClusterView,
   what: string,

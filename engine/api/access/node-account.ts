@@ -44,7 +44,7 @@ function specToStore(job: SubmittedJob, caller: Caller, view: ClusterView): Uint
   return wasRestricted ? restrictSpec(job.spec) : restrictFor(caller, job.spec);
 }
 
-/** A program beside a job, and the job's input, get all the rights that the job has. */
+/** An exec session in a job, and the job's input, have all the rights of that job. */
 export function rejectEntry(caller: Caller, view: ClusterView, attempt: Attempt): NlError | null {
   const job = view.jobs.get(attempt.jobId);
   const node = view.nodes.get(attempt.nodeId);

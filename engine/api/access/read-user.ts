@@ -3,7 +3,7 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { isName, ROLES } from "../../security/identity.ts";
 import type { User } from "../../security/tokens/tokens.ts";
 
-/** A user and a role as somebody has typed them. */
+/** Validates a user name and a role from a request. */
 export function readUser(asked: {
   readonly user: string;
   readonly role: string;

@@ -25,16 +25,16 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { needsLevel } from "./errors.ts";
 
-/** From this level on a secret can be sealed anew. */
+/** The feature level from which a secret can be re-encrypted. */
 const RESEALING = { level: 3 };
 
 type Authorities = readonly Authority[];
 type Done = Result<unknown, NlError>;
 
 /**
- * Runs at the leader. What has been reached is in the files of the servers: their first authority
- * signs, and all are trusted. Each step is done by all of them before the next one begins, so that
- * nobody ever shows what another one does not trust; where one does not answer it is done again.
+ * Runs on the leader. Progress is stored in the servers' CA files: the first CA signs, and all are
+ * trusted. All servers complete each step before the next starts, so that no node presents a
+ * certificate that another does not trust. If a server does not respond, the step is repeated.
  */
 export async function rotateAuthority(
   context: ApiContext,
@@ -63,7 +63,7 @@ async function trustNew(
 ): Promise<Result<RotateAuthorityResponse, NlError>> {
   const [signing, other] = held;
   if (signing === undefined) return err(NO_KEY);
-  // Changes nothing, but shows that everybody is there.
+  // This changes nothing, but verifies that every server is reachable.
   const present = await tellAll(context, caller, held);
   if (!present.ok) return present;
   const added =
@@ -74,7 +74,7 @@ async function trustNew(
   return resealed.ok ? ok(answer(context, added.value)) : resealed;
 }
 
-/** In the order that it is to have: the new one is trusted by all before it signs anything. */
+/** The order matters: all servers must trust the new CA before it signs anything. */
 async function addAuthority(
   context: ApiContext,
   caller: Caller,
@@ -82,7 +82,7 @@ async function addAuthority(
 ): Promise<Result<Authorities, NlError>> {
   const { clusterId } = old;
   const { clock, timers } = context.platform;
-  // A certificate knows seconds only: what is given from this one on is of the new authority.
+  // Certificate times are whole seconds: those issued from this second on come from the new CA.
   const since = ((Math.floor(clock.now() / 1_000) + 1) * 1_000) as UnixMillis;
   const made = await createAuthority({ clusterId, now: since });
   if (!made.ok) return err(NO_KEY);
@@ -91,7 +91,7 @@ async function addAuthority(
     timers.after(Math.max(0, since - clock.now()), resolve);
   });
   if (trusted.ok) return ok([made.value, old]);
-  // Nobody has used it: the next try makes another one.
+  // The new CA has not been used, so the next attempt creates another.
   await tellAll(context, caller, [old]);
   return trusted;
 }
@@ -117,12 +117,12 @@ async function dropOld(
 }
 
 /**
- * Where it was done: the answer may be lost with a connection that the old authority had made, and then
- * the same is asked again.
+ * Records the completed rotation: the response may be lost with a connection that relied on the
+ * old CA, and the client then repeats the request.
  */
 const finished = new WeakSet<ApiContext>();
 
-/** A leader that ended in the middle may have left them in the other order. */
+/** A leader that stopped during a rotation may have left the CAs in the reverse order. */
 const newestFirst = (held: Authorities): Authorities =>
   [...held].sort((a, b) => madeAt(b) - madeAt(a));
 
@@ -142,7 +142,7 @@ const WOULD_LOCK_OUT = nlError(
   "get a certificate from the new CA first: nl certs rotate",
 );
 
-/** What is on no list is older than the list. */
+/** An unrecorded credential predates the credentials table. */
 function endsWithOld({ replica }: ApiContext, { shown }: Caller, signing: Authority): boolean {
   const given = shown === null ? null : replica.view.records(CREDENTIAL).get(credentialOf(shown));
   return (given?.createdAt ?? 0) < madeAt(signing);
@@ -161,10 +161,10 @@ function answer(context: ApiContext, [signing]: Authorities): RotateAuthorityRes
   return { fingerprint: caFingerprint(certificatePem), expiresAt, ending };
 }
 
-/** Fewer than there are channels to other nodes. */
+/** Fewer than the number of channels to other nodes. */
 const ASKED_TOGETHER = 16;
 
-/** This server comes last: as long as another one has not answered, it knows what is left to do. */
+/** This server is updated last, so its files show what remains to do if another server fails. */
 async function askAll(
   context: ApiContext,
   ask: (node: NodeRecord) => Promise<Done>,
@@ -186,7 +186,7 @@ async function askAll(
 function tellAll(context: ApiContext, caller: Caller, authorities: Authorities) {
   const self = asThisNode(context, caller);
   return askAll(context, (node): Promise<Done> => {
-    // Whoever holds the key of an authority can make nodes and users.
+    // The CA's private key can issue certificates for any node or user.
     const keyOf = ({ keyPem }: Authority): string => (isWorker(node) ? "" : keyPem);
     const request = {
       authorities: authorities.map((one) => ({
@@ -202,14 +202,14 @@ function tellAll(context: ApiContext, caller: Caller, authorities: Authorities) 
 const renewAll = (context: ApiContext, caller: Caller) =>
   askAll(context, ({ id }) => renewNode(context, asThisNode(context, caller), { nodeId: id }));
 
-/** So that the old key opens nothing that is still in use. */
+/** Re-encrypts all secrets, so that the old key decrypts nothing that is still in use. */
 async function resealSecrets(context: ApiContext, caller: Caller): Promise<Result<void, NlError>> {
   const { vault, replica } = context;
   for (const secret of [...replica.view.records(SECRET).values()]) {
     if (await vault.isNewest(secret)) continue;
     const { id: name, sealed: was } = secret;
     const opened = await vault.open(name, secret);
-    // It could not be opened before either.
+    // This secret could not be decrypted before the rotation either.
     if (!opened.ok) continue;
     const sealed = await vault.seal(name, opened.value);
     if (!sealed.ok) return sealed;

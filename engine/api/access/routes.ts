@@ -6,7 +6,7 @@ import { type Route, translated } from "../http/route.ts";
 
 const role = z.enum(["", ...ROLES]);
 
-/** Who may come in, and by what. */
+/** Routes for users, tokens and certificates. */
 export const ACCESS_ROUTES: readonly Route[] = [
   translated(AccessService.listUsers, {
     summary: "Users whose role the cluster keeps",

@@ -24,7 +24,7 @@ import { isOwner } from "./as-owner.ts";
 import { needsLevel } from "./errors.ts";
 import { NO_NAME, NO_ROLE } from "./read-user.ts";
 
-/** Those of whom the cluster says something: others come in with the role that they show. */
+/** Lists the users that have a record. Other users get the role in their credential. */
 export async function listUsers(
   context: ApiContext,
   caller: Caller,
@@ -63,7 +63,7 @@ export async function removeUser(
   { name }: RemoveUserRequest,
 ): Promise<Result<RemoveUserResponse, NlError>> {
   if (!isName(name)) return err(NO_NAME);
-  // A cluster of the first level has none, and does not know the command.
+  // A cluster at feature level 1 has no users and does not know the command.
   if (!context.replica.view.records(USER).has(name)) {
     return err(rejectionError({ kind: "unknown-user", name }));
   }

@@ -13,15 +13,15 @@ import type { Leadership } from "../pipeline/leadership.ts";
 import { latencyMessage } from "./latency.ts";
 
 const POLL_MILLIS = 1_000;
-/** Nobody has looked at it for so long: then it is asked for more rarely. */
+/** After this long without a read, the digest is fetched less often. */
 const UNUSED_MILLIS = 10_000;
 const UNUSED_POLL_MILLIS = 5_000;
-/** A digest that is older says nothing any more. */
+/** An older digest is ignored. */
 const DIGEST_AGE_MILLIS_MAX = 10_000;
 
 type Received = {
   readonly digest: Digest;
-  /** When the leader was asked: what it answered is at least as new. */
+  /** When the request was sent: the leader's response is at least this recent. */
   readonly askedAtMillis: number;
   readonly leader: NodeId;
 };
@@ -29,16 +29,17 @@ type Received = {
 type Told = { readonly logWrite: Latency | undefined; readonly atMillis: number };
 
 /**
- * What only the leader knows, on every other node: asked for once a second while somebody looks,
- * with its age. On the leader itself there is nothing to ask; it learns how the logs of the others do.
+ * Caches the leader-only state on every other node, with its age. It is fetched once a second
+ * while it is being read. The leader fetches nothing; it records the log write latency of the
+ * other servers.
  */
 export class DigestCache {
   readonly #deps: ApiDeps;
   readonly #leadership: Leadership;
   #received: Received | null = null;
-  /** By who asked this node, while it leads. */
+  /** Reports by the server that requested a digest while this node was the leader. */
   readonly #told = new Map<NodeId, Told>();
-  /** Null: since this node started, nobody has confirmed what it holds. */
+  /** Null if this node's state has not been confirmed since it started. */
   #freshAtMillis: number | null = null;
   #usedAtMillis: number;
   #askedAtMillis = Number.NEGATIVE_INFINITY;
@@ -65,8 +66,8 @@ export class DigestCache {
   }
 
   /**
-   * At most this long ago, this node's state held everything that was committed; null: unknown. A
-   * leader is asked, too: it may have been frozen, and another one be at work.
+   * Upper bound on the time since this node's state included every committed entry; null if
+   * unknown. This also applies to a leader, which may have been paused and replaced.
    */
   ageMillis(): number | null {
     const now = this.#noteUse();
@@ -79,7 +80,7 @@ export class DigestCache {
     this.#freshAtMillis = Math.max(this.#freshAtMillis ?? millis, millis);
   }
 
-  /** What the leader has heard of the nodes; empty when that is not known. */
+  /** The leader's contact state for each node; empty if unknown. */
   hearings(): ReadonlyMap<NodeId, NodeContact> {
     if (this.#leadership.leads) return this.#deps.duties.hearings();
     const known = this.#current();
@@ -95,12 +96,12 @@ export class DigestCache {
     return hearings;
   }
 
-  /** Another server asks, and says how long writes to its log take. */
+  /** Records the log write latency that another server reports with its digest request. */
   hear(nodeId: NodeId, logWrite: Latency | undefined): void {
     this.#told.set(nodeId, { logWrite, atMillis: this.#deps.platform.clock.monotonicMillis() });
   }
 
-  /** As that server said last; undefined once that is too long ago. */
+  /** The latency last reported by that server; undefined if the report is too old. */
   logWriteOf(nodeId: NodeId): Latency | undefined {
     const told = this.#told.get(nodeId);
     if (told === undefined) return undefined;
@@ -176,7 +177,8 @@ function decodeDigest(bytes: Uint8Array): Digest | null {
   try {
     return Digest.decode(bytes);
   } catch {
-    // A leader of another version may answer what this node cannot read: then nothing is known.
+    // A leader of another version may send a digest that this node cannot decode: treat it as
+    // unknown.
     return null;
   }
 }

@@ -25,14 +25,14 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { rejectionError } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 
-/** From this level on every server knows them. */
+/** The feature level from which every server supports worker nodes. */
 const WORKERS_LEVEL = 3;
 const LIFETIME_MILLIS_MAX = 30 * 24 * 3_600_000;
 export const USES_MAX = 1_000;
 /** The lifetime counts from the time of the log entry, which is taken a moment later. */
 const PROPOSAL_MILLIS = 1_000;
 
-/** Runs at the leader. The secret leaves it in this answer only; the log gets its hash. */
+/** Runs on the leader. The secret appears only in this response; the log stores its hash. */
 export async function createJoinToken(
   context: ApiContext,
   caller: Caller,
@@ -43,7 +43,8 @@ export async function createJoinToken(
   if (role !== "server" && role !== "worker") {
     return err(nlError("invalid_argument", "role: must be server or worker"));
   }
-  // An older server would take a worker's certificate for a newcomer's, who may lead the cluster.
+  // An older server would treat a worker's certificate as that of a new server, which may become
+  // the leader.
   if (role === "worker" && context.replica.view.featureLevel < WORKERS_LEVEL) {
     const sentence = `worker nodes require feature level ${WORKERS_LEVEL}`;
     return err(nlError("refused", sentence, "upgrade every node: nl help upgrades"));
@@ -100,7 +101,7 @@ export async function revokeJoinToken(
   return revoked.ok ? ok({ index: revoked.value.index }) : revoked;
 }
 
-/** Runs at the leader, for the server that a node has asked. */
+/** Runs on the leader, on behalf of the server that received the join request. */
 export async function join(
   context: ApiContext,
   caller: Caller,
@@ -110,7 +111,7 @@ export async function join(
   if (!node.ok) return node;
   const { tokenId, secretHash } = request;
   const token = context.replica.view.joinTokens.get(tokenId);
-  // Guesses cost no log entry, and tell nothing of the secret by their time.
+  // A wrong guess creates no log entry, and its timing reveals nothing about the secret.
   if (token === undefined || !isSameHash(token.secretHash, secretHash)) {
     return err(rejectionError({ kind: "bad-token", why: "unknown" }));
   }
@@ -123,7 +124,8 @@ export async function join(
   if (joined === undefined) {
     return err(nlError("refused", "this node has been removed from the cluster", "join again"));
   }
-  // It has had its answer. Store ids are no secret, and a certificate would make another machine it.
+  // The node has already joined. Store ids are not secret, so a second certificate would let
+  // another machine impersonate it.
   if (joined.registered) return err(USED_HERE);
   const { clusterId, clusterName } = context.replica.view;
   const { id: nodeId, peerId } = joined;
@@ -134,7 +136,7 @@ export async function join(
   return ok({ nodeId, peerId, role: token.role, clusterId, clusterName, servers });
 }
 
-/** A code of its own: who asked with what is left of an old try must begin anew. */
+/** This has its own error code: a node that used the data of an earlier attempt must start over. */
 const USED_HERE = nlError(
   "wrong_state",
   "this join token has already been used",
@@ -152,7 +154,7 @@ const STORE_ID = /^[0-9a-z]{16,64}$/;
 const ADDRESS = /^(\[[0-9a-fA-F:]{2,45}\]|[A-Za-z0-9.-]{1,253}):\d{1,5}$/;
 const VERSION = /^[\w.+-]{0,64}$/;
 
-/** What a node says of itself stands in every log and on every screen: only plain words do. */
+/** Validates the node's self-description strictly, because it appears in logs and on screens. */
 function readNode(request: JoinRequest): Result<JoiningNode, NlError> {
   const { name, storeId, rpcAddress, httpAddress, featureLevel, version } = request;
   if (name !== "" && !isName(name))

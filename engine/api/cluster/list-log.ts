@@ -16,7 +16,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 const LIMIT_DEFAULT = 50;
 const LIMIT_MAX = 1_000;
 
-/** The log as this node holds it: also what is not committed yet, and said to be so. */
+/** Lists this node's log, including uncommitted entries, which are marked as such. */
 export async function listLog(
   context: ApiContext,
   _caller: Caller,

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../model/ids.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 
-/** The servers that live, beginning with the one after this: every node finds the same next one. */
+/** The live servers, starting after this one, so that every node computes the same successor. */
 export function membersAfter(view: ClusterView, nodeId: NodeId): readonly NodeRecord[] {
   const nodes = [...view.nodes.values()].filter(
     ({ id, liveness, roles }) => id !== nodeId && liveness === "alive" && roles.includes("server"),

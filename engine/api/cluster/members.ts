@@ -21,14 +21,14 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { LEADER_POLL_MILLIS } from "../pipeline/read.ts";
 import { statusMessage } from "./status.ts";
 
-/** As for a drain: running work may finish until then. */
+/** As for a drain: the time allowed for running jobs to finish. */
 const LEAVE_DEADLINE_MILLIS = 3_600_000;
 const LEAVE_DEADLINE_MILLIS_MAX = 30 * 24 * 3_600_000;
 const FORMER_SHOWN_MAX = 100;
-/** Who has just begun to lead has heard from nobody: so long the others have to answer it. */
+/** A new leader has had no contact with its peers yet: they have this long to respond. */
 const HEARING_MILLIS = 1_000;
 
-/** The group as the leader sees it: runs there. */
+/** Runs on the leader, and returns its view of the Raft group. */
 export async function listMembers(
   context: ApiContext,
   _caller: Caller,
@@ -46,7 +46,7 @@ export async function listMembers(
       seat: node.seat,
       rpcAddress: node.rpcAddress,
       httpAddress: node.httpAddress,
-      // Who knows it of a newcomer can become it with a used token, until it has registered.
+      // Until a new node registers, its store id and a used token are enough to impersonate it.
       storeId: node.registered ? node.storeId : "",
       matchIndex: peer?.matchIndex ?? 0,
       lag: peer?.lag ?? 0,
@@ -68,7 +68,7 @@ export async function listMembers(
   });
 }
 
-/** Records that the node is to vote; the leader makes it a voter once it has caught up. */
+/** Marks the node for promotion; the leader makes it a voter once it has caught up. */
 export async function promoteMember(
   context: ApiContext,
   caller: Caller,
@@ -83,7 +83,7 @@ export async function promoteMember(
   return promoted.ok ? ok({ index: promoted.value.index }) : promoted;
 }
 
-/** Records that the node is to leave; what follows is the leader's, also the next one's. */
+/** Marks the node for removal. The leader, or its successor, performs the remaining steps. */
 export async function removeMember(
   context: ApiContext,
   caller: Caller,
@@ -131,7 +131,7 @@ function findNode(context: ApiContext, name: string): Result<NodeRecord, NlError
     const sentence = `node ${name} has already left the cluster`;
     return err(nlError("not_found", sentence, "list members with nl cluster members"));
   }
-  // No guess: n1 to n9 look alike, and the wrong one would be removed.
+  // Suggest no similar name: n1 to n9 look alike, and the wrong node could be removed.
   return err(unknownNode(name.replaceAll(/[^\w.-]/g, "?").slice(0, 64)));
 }
 
@@ -148,7 +148,7 @@ async function rejectionOnceHeard(context: ApiContext, node: NodeRecord): Promis
   }
 }
 
-/** The rest must be able to agree, with who answers now. */
+/** The remaining voters that currently respond must form a quorum. */
 function rejectRemoval(context: ApiContext, node: NodeRecord): NlError | null {
   const { raft } = context.replica.status();
   const { nodes } = context.replica.view;

@@ -24,7 +24,7 @@ const deadline = duration
   .default(DRAIN_MILLIS)
   .describe("time allowed for running jobs to finish, such as 1h");
 
-/** Nodes, and the Raft group behind them. */
+/** Routes for nodes and the Raft group. */
 export const CLUSTER_ROUTES: readonly Route[] = [
   translated(NodesService.listNodes, {
     summary: "The nodes and what they have room for",

@@ -10,7 +10,7 @@ import { readView } from "../pipeline/read.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 
-/** Everything that was acked before the call, at the pace of its reader. */
+/** Streams every write acknowledged before the call, at the pace of the reader. */
 export async function* saveSnapshot(
   context: ApiContext,
   caller: Caller & { readonly signal: AbortSignal },

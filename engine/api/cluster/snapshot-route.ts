@@ -30,7 +30,7 @@ async function* fileOf(
   chunks: AsyncIterable<Result<SavedPiece, NlError>>,
 ): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
-    // Half a file must not pass for a whole one: the connection breaks here.
+    // Abort the connection, so that the client cannot mistake a partial file for a complete one.
     if (!chunk.ok) throw new Error(chunk.error.message);
     const { kind } = chunk.value;
     if (kind?.$case === "snapshot") yield encodeSnapshotHead(kind.value);

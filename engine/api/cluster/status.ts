@@ -17,10 +17,10 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
 import { latencyMessage } from "./latency.ts";
 
-/** After a start of all nodes they have said by then what they support. */
+/** Time within which all nodes have registered their feature level after a cluster restart. */
 const REGISTERED_MILLIS = 10_000;
 
-/** What this node sees, at once: also without a leader, also while damaged. */
+/** Returns this node's local view immediately, even without a leader or with a damaged log. */
 export function getStatus(
   context: ApiContext,
   _caller: Caller,
@@ -30,8 +30,8 @@ export function getStatus(
 }
 
 /**
- * Runs at the leader; other servers ask it once a second, and count from then how old their own
- * state may be: a leader that was deposed without knowing must not answer.
+ * Runs on the leader. Other servers call it once a second and measure the staleness of their own
+ * state from it, so a leader that was deposed without noticing must not answer.
  */
 export async function getDigest(
   context: ApiContext,
@@ -54,7 +54,7 @@ export async function getDigest(
   return ok({ status: statusMessage(context), nodes });
 }
 
-/** By the round that the next tick makes anyway: who asks once a second is in no hurry. */
+/** Waits for the heartbeat round of the next tick: a once-a-second poll needs no extra round. */
 async function isStillLeader({ replica, leadership }: ApiContext): Promise<boolean> {
   const isConfirmed = await new Promise<boolean>((resolve) => {
     replica.readBarrier((done) => resolve(done.ok), { isPatient: true });
@@ -95,7 +95,7 @@ export function statusMessage(context: ApiContext): ClusterStatus {
   };
 }
 
-/** What only concerns the node that answers. */
+/** The status fields that describe only this node. */
 function ownLog(context: ApiContext, { raft }: ReplicaStatus) {
   const { logWrite, commit, apply, loopLag } = context.replica.latencies();
   return {
@@ -145,10 +145,10 @@ function warnings(
   return found;
 }
 
-/** Who keeps the cluster from fields and commands that this nl knows: perhaps it is gone for good. */
+/** The nodes that hold back the feature level. Such a node may be permanently down. */
 function heldBackBy({ featureLevel, nodes }: ClusterView): string {
   if (featureLevel >= FEATURE_LEVEL) return "";
-  // 0: a founder that has not said yet what it supports.
+  // Level 0 is a bootstrap node that has not registered its feature level yet.
   const older = [...nodes.values()].filter(
     (node) => node.featureLevel > 0 && node.featureLevel < FEATURE_LEVEL,
   );
@@ -158,7 +158,7 @@ function heldBackBy({ featureLevel, nodes }: ClusterView): string {
   return `feature level ${featureLevel}; ${names} ${what} it back`;
 }
 
-/** Every member of the configuration; what only the leader knows comes from it, or is not known. */
+/** Every member of the configuration. Leader-only fields come from the leader, or are unknown. */
 function peerMessages(
   context: ApiContext,
   status: ReplicaStatus,
@@ -224,7 +224,7 @@ function self(status: ReplicaStatus, isLearner: boolean): Progress {
   };
 }
 
-/** What the leader tells this node about itself. */
+/** The leader's view of this node. */
 function sentTo(told: PeerStatus | undefined): Partial<Progress> {
   if (told === undefined) return {};
   const { progress, inflight, inflightBytes, session, heartbeat, clockAheadMillis } = told;
@@ -251,7 +251,7 @@ function seen(status: ReplicaStatus, id: PeerId, isLearner: boolean): Progress {
   };
 }
 
-/** Without word from a leader nobody can say whether another member is there. */
+/** Without a digest from the leader, the liveness of other members is unknown. */
 function unseen(status: ReplicaStatus, id: PeerId, isLearner: boolean): Progress {
   const voter = status.leader === id ? "leader" : "unknown";
   return {

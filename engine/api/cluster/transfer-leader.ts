@@ -12,7 +12,7 @@ import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader, unknownNode } from "../pipeline/errors.ts";
 
-/** Runs at the leader. */
+/** Runs on the leader. */
 export async function transferLeader(
   context: ApiContext,
   _caller: Caller,
@@ -50,7 +50,7 @@ function named(context: ApiContext, to: string): Result<NodeRecord, NlError> {
   );
 }
 
-/** Who drains would give leadership away again at once. */
+/** Skips draining nodes, which would immediately transfer leadership again. */
 function mostCaughtUp({ replica }: ApiContext): Result<NodeRecord, NlError> {
   const nodes = [...replica.view.nodes.values()].filter(({ drain }) => drain === null);
   for (const peerId of replica.successors()) {

@@ -8,7 +8,7 @@ import type { Random } from "../../platform/random.ts";
 import type { Api } from "../pipeline/api.ts";
 import type { Caller } from "../pipeline/caller.ts";
 
-/** Who asks, and the node that they ask. */
+/** The caller, and the node that serves the call. */
 export type CompatCall = {
   readonly api: Api;
   readonly caller: Caller;
@@ -22,7 +22,7 @@ type Rpc<Req, Res> = {
   readonly responseDeserialize: (bytes: Buffer) => Res;
 };
 
-/** By the same door as everybody: there the caller is judged and the request measured. */
+/** Calls through the normal pipeline, which authorizes the caller and limits the request size. */
 export async function callApi<Req, Res>(
   { api, caller }: CompatCall,
   rpc: Rpc<Req, Res>,
@@ -32,10 +32,10 @@ export async function callApi<Req, Res>(
   return answer.ok ? ok(rpc.responseDeserialize(asBuffer(answer.value))) : answer;
 }
 
-/** Nodes by the numbers that Raft knows them by; the clients of nomad-lite know no names. */
+/** Maps nodes to their numeric Raft ids, because nomad-lite clients do not use node names. */
 export type Numbers = {
   readonly of: (nodeId: string) => number;
-  /** Undefined: no node has it. */
+  /** Undefined if no node has this number. */
   readonly named: (number: number) => string | undefined;
 };
 

@@ -18,7 +18,7 @@ import { cancelJob, getJobStatus, submitJob } from "./nomad-lite/jobs.ts";
 import { listJobs, streamJobs } from "./nomad-lite/list-jobs.ts";
 import { type CompatOptions, compatCall, translated } from "./translated.ts";
 
-/** Serves the clients of nomad-lite: each of their calls is one or a few of nl's own. */
+/** Serves nomad-lite clients by translating each call into one or more nl calls. */
 function registerNomadLite(server: Server, options: CompatOptions): void {
   const rpc = SchedulerServiceService;
   server.addService(inBytes(rpc), {
@@ -39,7 +39,7 @@ function registerNomadLite(server: Server, options: CompatOptions): void {
   });
 }
 
-/** Those of the settings. */
+/** Registers the compatibility services that the settings enable. */
 export function registerCompat(
   server: Server,
   { clients }: CompatSettings,
@@ -49,7 +49,7 @@ export function registerCompat(
   if (clients.includes("conductor")) registerConductor(server, options);
 }
 
-/** Who everybody is that shows neither certificate nor token. */
+/** The identity of a caller that presents neither a certificate nor a token. */
 export const plainCaller = ({ role, clients }: CompatSettings): Principal => ({
   kind: "user",
   name: clients[0] ?? "nobody",
@@ -58,7 +58,7 @@ export const plainCaller = ({ role, clients }: CompatSettings): Principal => ({
 
 const HOST = "127.0.0.1";
 
-/** Without TLS, and so for this machine only. Null: the port is taken. */
+/** Listens without TLS, and therefore on loopback only. Returns null if the port is in use. */
 export async function listenPlainly(
   port: number,
   settings: CompatSettings,

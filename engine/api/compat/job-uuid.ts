@@ -3,7 +3,7 @@ import type { NlError } from "../../model/error-code.ts";
 import { nlError } from "../../model/error-code.ts";
 import { BASE32, type JobId } from "../../model/ids.ts";
 
-/** The clients of nomad-lite know jobs by UUIDs. Of these, 60 bits are the job's id; the rest never changes. */
+/** nomad-lite clients identify jobs by UUID. 60 bits of it are the job id; the rest is constant. */
 const REST = "80006e6c00000000";
 const BITS_A_LETTER = 5n;
 const HEX_DIGITS = 15;
@@ -19,7 +19,7 @@ export function uuidOf(id: string): string {
   return all.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
-/** A UUID that no job of this cluster can have is a job that is not there. */
+/** A UUID that cannot belong to a job of this cluster is reported as not found. */
 export function jobIdOf(uuid: string): Result<JobId, NlError> {
   if (!UUID.test(uuid)) {
     return err(

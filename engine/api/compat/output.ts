@@ -1,9 +1,9 @@
 import { type Job, ReadOutputRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import type { CompatCall } from "./call-api.ts";
 
-/** A client of nomad-lite takes 4 MiB; text that is no UTF-8 may become three times as long. */
+/** A nomad-lite client accepts 4 MiB, and replacing invalid UTF-8 can triple the size. */
 const OUTPUT_BYTES_MAX = 1024 * 1024;
-/** From a node that hangs, the answer comes without its output. */
+/** If the job's node hangs for this long, the response is sent without the output. */
 const OUTPUT_MILLIS_MAX = 5_000;
 
 const STDERR = 2;
@@ -11,7 +11,7 @@ const STDERR = 2;
 type Chunks = { readonly output: Buffer; readonly error: string };
 type Both = { readonly output: string; readonly error: string };
 
-/** What a job has written so far, its end if that is long; of a failed one also why. */
+/** The job's output so far (the tail, if it is long) and, for a failed job, the reason. */
 export async function readBoth(
   compatCall: CompatCall,
   job: Job,
@@ -21,7 +21,7 @@ export async function readBoth(
   return { output: output.toString("utf8"), error };
 }
 
-/** Standard output as it is. */
+/** The raw standard output. */
 export async function readBytes(
   { api, caller }: CompatCall,
   job: Job,

@@ -21,10 +21,10 @@ import { readBoth } from "./output.ts";
 
 export type Bound = { Bindings: Arrival };
 type Answer = (compatCall: CompatCall, context: Context<Bound>) => Promise<Response>;
-/** A path whose answer is told who asks. */
+/** A handler that receives the caller's identity. */
 export type Answering = (answer: Answer) => (context: Context<Bound>) => Promise<Response>;
 
-/** The REST of other schedulers, beside nl's own. */
+/** Serves the REST APIs of other schedulers alongside nl's own. */
 export function serveCompat(app: Hono<Bound>, deps: WebDeps, compat: CompatSettings): void {
   const answering: Answering = (answer) => async (context) => {
     const caller = await callerOf(deps, compat, context);
@@ -45,7 +45,7 @@ function serveNomadLite(app: Hono<Bound>, answering: Answering): void {
   app.delete("/api/jobs/:id", answering(cancel));
 }
 
-/** Who shows nothing may come in from this machine, where the settings say so. */
+/** Allows unauthenticated requests from this machine, if the settings permit it. */
 async function callerOf(
   deps: WebDeps,
   compat: CompatSettings,
@@ -84,7 +84,7 @@ async function showCluster(compatCall: CompatCall): Promise<Response> {
   });
 }
 
-/** Their page asks every two seconds, for all jobs with all output. */
+/** Their dashboard polls every two seconds for all jobs with all output. */
 const JOBS_SHOWN = 100;
 const OUTPUT_SHOWN_BYTES = 4 * 1024;
 

@@ -29,7 +29,7 @@ type Rpc<Req, Res> = {
   readonly responseSerialize: (response: Res) => Buffer;
 };
 
-/** A call of somebody else's protocol, answered by nl's own. */
+/** Handles a call of another scheduler's protocol by translating it to nl calls. */
 export const translated = <Req, Res>(
   options: CompatOptions,
   rpc: Rpc<Req, Res>,
@@ -44,7 +44,7 @@ export const translated = <Req, Res>(
     return answer.ok ? ok(rpc.responseSerialize(answer.value)) : answer;
   });
 
-/** A token says more exactly who asks than the port or the certificate that it came by. */
+/** A token takes precedence over the port or the certificate of the connection. */
 async function byToken(
   { access }: CompatOptions,
   metadata: Metadata,

@@ -43,7 +43,7 @@ import { readView } from "../pipeline/read.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { rerunDependencies } from "./rerun-dependencies.ts";
 
-/** They come in with one entry of the log. */
+/** All jobs of a flow are submitted in one log entry. */
 const FLOW_JOBS_MAX = 256;
 
 type Submitting = Promise<Result<SubmitFlowResponse, NlError>>;
@@ -71,7 +71,10 @@ export async function submitFlow(
     : submitted;
 }
 
-/** Whoever lost the answer asks again; other jobs under the same id would come to nothing, unsaid. */
+/**
+ * A client that lost the response retries. Different jobs under the same id would be silently
+ * ignored, so they are rejected.
+ */
 function isAsBefore(view: ClusterView, flow: SubmittedFlow): boolean {
   const known = view.records(FLOW).get(flow.flowId)?.jobs ?? [];
   return (
@@ -126,7 +129,7 @@ async function propose(context: ApiContext, submitter: Submitter, flow: Submitte
   return ok({ flowId: flow.flowId, ...submitted.value, jobs });
 }
 
-/** Who asks once more, for lack of an answer, may by now mean the new flow by its name. */
+/** When a client retries after a lost response, the name may already refer to the new flow. */
 export async function rerunFlow(
   context: ApiContext,
   caller: Caller,
@@ -182,12 +185,12 @@ function flowAgain(
     if (job === undefined) return err(stepHasGone(flow, name));
     // A flow from below `ACCESS_LEVEL` may list another user's job that took the id of a step.
     if (!mayAccess(flow, job)) return err(rejectionError({ kind: "id-taken", id: jobId }));
-    // What runs again is waited for as the first time; the rest has ended as it has.
+    // Dependencies on rerun jobs are kept; the other jobs keep their earlier outcome.
     const after = specOf(job.spec).after.flatMap((dependency): JobSpec["after"] => {
       const step = names.get(dependency.job);
       if (step === undefined) return rerunDependencies(view, [dependency], flow.principal);
       const link = { job: step, when: dependency.when };
-      // Elements that completed do not run again: what they left is found by way of the array of then.
+      // Completed elements are not rerun: their results are found through the original array.
       const isPart = request.onlyFailed && isArray(view, dependency.job);
       return isPart ? [{ job: dependency.job, when: "any" }, link] : [link];
     });
@@ -200,7 +203,7 @@ function flowAgain(
   return bound.ok ? bound : err(flowRejection(bound.error));
 }
 
-/** One that ran again in part has only those jobs: the flow before it had all. */
+/** A partial rerun contains only the rerun jobs; the original flow has all of them. */
 function wholeOf(view: ClusterView, flow: Flow): Flow {
   const [first] = flow.jobs;
   const rerunOf = view.jobs.get(first?.jobId ?? ("" as JobId))?.links?.rerunOf ?? "";
@@ -271,7 +274,7 @@ function infoOf(view: ClusterView, flow: Flow): FlowInfo {
   return { id, name, submittedAt, principal, schedule, state: stateFrom(counts), counts };
 }
 
-/** One that nobody remembers has ended long ago. */
+/** A job without any record finished long ago. */
 const stateOf = (view: ClusterView, id: JobId): JobState =>
   (view.jobs.get(id) ?? view.expired(id))?.state ?? "completed";
 
@@ -283,7 +286,7 @@ function stateFrom(counts: Readonly<Record<string, number>>): string {
 
 const PREFIX = /^[0-9a-hjkmnp-tv-z]{4,12}$/;
 
-/** By its id, by how that begins, or by name: then the newest one. */
+/** Finds a flow by id, id prefix or name. A name selects the newest flow. */
 function findFlow(view: ClusterView, text: string): Result<Flow, NlError> {
   const flows = view.records(FLOW);
   const known = flows.get(text);
@@ -330,7 +333,7 @@ export function flowRejection(fault: FlowError): NlError {
 const stepHasGone = (flow: Flow, step: string): NlError =>
   nlError("expired", `${step} of flow ${flow.name} has expired`, "submit the flow again");
 
-/** What has not completed yet would run twice. */
+/** Jobs that have not finished yet would run twice. */
 const stillRuns = ({ id, name }: Flow): NlError =>
   nlError(
     "wrong_state",

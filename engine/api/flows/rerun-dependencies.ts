@@ -6,9 +6,9 @@ import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 
 /**
- * What another try of a job waits for. Where a job before it has run again since, by the same user, the
- * newest run counts, and of an array that ran again in part every run. What is over keeps nobody a second
- * time, however it ended.
+ * The dependencies of a rerun job. If the same user has rerun a dependency since, its newest run
+ * counts; for a partially rerun array, every run counts. A finished dependency does not block the
+ * job again, whatever its outcome.
  */
 export function rerunDependencies<When extends string>(
   view: ClusterView,
@@ -24,10 +24,10 @@ export function rerunDependencies<When extends string>(
   return [...again.values()];
 }
 
-/** The last whole run of this job and those of parts of it since, oldest first. */
+/** The last full run of this job and the partial runs since, oldest first. */
 function runsOf(view: ClusterView, first: JobId, principal: string): readonly JobId[] {
   const runs = new Set([first]);
-  // What is found is looked at as well: a run that ran again.
+  // Runs added during the loop are visited too, because a rerun can itself be rerun.
   for (const run of runs) {
     for (const again of rerunsOf(view, run))
       if (mayAccess({ principal }, again)) runs.add(again.id);
@@ -39,8 +39,8 @@ function runsOf(view: ClusterView, first: JobId, principal: string): readonly Jo
 }
 
 /**
- * Also of its elements alone. They are looked for among what ran again: an array may have a hundred
- * thousand, and a hundred jobs that waited for it run again at a time.
+ * Includes reruns of single elements. It searches the reruns rather than the elements: an array
+ * may have 100,000 elements, and a hundred of its dependents may be rerun at once.
  */
 function rerunsOf(view: ClusterView, id: JobId): readonly Job[] {
   const job = view.jobs.get(id);
@@ -49,7 +49,7 @@ function rerunsOf(view: ClusterView, id: JobId): readonly Job[] {
   return [id, ...elements].flatMap((one) => view.rerunsOf(one));
 }
 
-/** One that has gone is known by its index, which its next run has kept. */
+/** A removed element is identified by its index, which its rerun keeps. */
 function isElementOf(view: ClusterView, array: JobId, id: JobId): boolean {
   const job = view.jobs.get(id);
   if (job !== undefined) return job.links?.array === array;

@@ -86,7 +86,7 @@ async function cancel(call: Call): Promise<Response> {
   const found = await callApi(call, FlowsService.getFlow, { flow: call.id, stale: false });
   if (!found.ok) return problemResponse(found.error);
   const jobs: object[] = [];
-  // The last ones first: else the end of one would let the next begin.
+  // Cancel in reverse order, or cancelling one job could start its dependents.
   for (const { name, job } of found.value.steps.toReversed()) {
     if (job === undefined) continue;
     const { id: jobId } = job;

@@ -2,13 +2,12 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { Call } from "./route.ts";
 
-/** Longer than it takes to find a job, and to see that the caller may not read it. */
+/** Longer than it takes to look up a job and reject an unauthorized reader. */
 const REFUSED_WITHIN_MILLIS = 500;
 
 /**
- * The items of an answer that comes chunk by chunk. A refusal is an answer with its own status, not
- * half a stream: it is waited for a little. What is silent at first must not keep its reader waiting
- * for the beginning of the answer.
+ * Starts a streamed response. It briefly waits for an early error, which must be sent as an HTTP
+ * status rather than as a broken stream. A stream that is idle at first must not delay the headers.
  */
 export async function begin<T>(
   { caller, deps }: Call,
@@ -16,7 +15,7 @@ export async function begin<T>(
 ): Promise<Result<AsyncGenerator<Result<T, NlError>>, NlError>> {
   const iterator = items[Symbol.asyncIterator]();
   const first = iterator.next();
-  // Also when the reader has left before the first chunk: a generator that nobody began ends nothing.
+  // Also needed if the reader left before the first chunk: an unstarted generator runs no cleanup.
   const end = (): void => {
     iterator.return?.().catch(deps.onBug);
   };
@@ -31,7 +30,7 @@ export async function begin<T>(
   return err(early.value.error);
 }
 
-/** Goes on where the first item has been asked for already. */
+/** Continues a stream whose first item has already been requested. */
 async function* resumed<T>(
   first: Promise<IteratorResult<T>>,
   rest: AsyncIterator<T>,

@@ -8,8 +8,8 @@ import { invalid } from "./input.ts";
 import type { WebDeps } from "./web-deps.ts";
 
 /**
- * The id of what a request makes: it follows from its `Idempotency-Key`, or is a new one. `part` tells
- * apart what one key makes.
+ * The id of the object that a request creates: derived from its `Idempotency-Key`, or random.
+ * `part` distinguishes several objects created with one key.
  */
 export function chosenId(
   { request, caller, deps }: ChoosingCall,

@@ -5,7 +5,7 @@ import { problemResponse } from "./problem.ts";
 import { callApi } from "./route.ts";
 import type { WebDeps } from "./web-deps.ts";
 
-/** Whether this node can serve: for load balancers and supervisors, who show no token. */
+/** Reports whether this node can serve. Load balancers and supervisors call it without a token. */
 export async function health(deps: WebDeps): Promise<Response> {
   const caller = {
     principal: { kind: "node", nodeId: deps.nodeId } as const,

@@ -5,12 +5,12 @@ import type { WebDeps } from "./web-deps.ts";
 
 export type WebCaller = Caller & { readonly signal: AbortSignal };
 
-/** Longer than any call with one answer lasts. */
+/** Longer than any unary call. */
 export const DEADLINE_MILLIS = 35_000;
 
 /**
- * Who is calling over HTTP: the bearer of a token, or a browser with a session. Certificates count
- * on gRPC only: the web server does not see them.
+ * Authenticates an HTTP request by bearer token or session cookie. Client certificates work only
+ * over gRPC, because the web server does not see them.
  */
 export async function identify(
   { access, clusterId, platform }: WebDeps,
@@ -32,7 +32,7 @@ export async function identify(
   });
 }
 
-/** Browsers tell no ports apart: two clusters on one machine need names of their own. */
+/** Cookies are not scoped by port, so two clusters on one machine need different cookie names. */
 export const sessionCookie = (clusterId: string): string => `nl-${clusterId}`;
 
 function readCookie(request: Request, name: string): string | undefined {

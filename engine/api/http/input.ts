@@ -15,7 +15,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, JOB_ID_LENGTH } from "../../model/ids.ts";
 
-/** What people write in a query or a small body, and what it means. */
+/** Parsing and validation of query strings and small request bodies. */
 
 /** `?stale`, `?stale=1`, `?stale=true`; in a body `true`. */
 export const flag = z
@@ -33,7 +33,7 @@ const FLAGS: ReadonlyMap<string, boolean> = new Map([
   ...["0", "false"].map((text) => [text, false] as const),
 ]);
 
-/** Of a job or flow that a request makes. */
+/** A client-chosen id for a new job or flow. */
 export const ownId = z
   .string()
   .refine(isJobId, `must be ${JOB_ID_LENGTH} characters of 0-9 a-z without i, l, o, u`);
@@ -56,7 +56,7 @@ export const duration = z
     return z.NEVER;
   });
 
-/** A time: how long ago, or a date. */
+/** A point in time: a duration before now, or a date. */
 export const since = z.string().transform((text, context) => {
   const parsed = parseSince(text, Date.now());
   if (parsed.ok) return parsed.value;
@@ -64,7 +64,7 @@ export const since = z.string().transform((text, context) => {
   return z.NEVER;
 });
 
-/** A value as its schema understands it; an error names the first field that is wrong. */
+/** Parses a value with its schema; an error names the first invalid field. */
 export function validate<Schema extends z.ZodType>(
   schema: Schema,
   value: unknown,
@@ -102,7 +102,7 @@ export function rejectInvalidUtf8({ url, method }: Request): NlError | null {
   return invalid(`the URL contains invalid UTF-8: ${wrong}`, "percent-encode UTF-8 text");
 }
 
-/** Repeated names stand as one, with commas between their values. */
+/** The values of a repeated parameter are joined with commas. */
 export function queryOf(url: string): Readonly<Record<string, string>> {
   const query: Record<string, string> = {};
   for (const [name, value] of new URL(url).searchParams) {
@@ -112,7 +112,7 @@ export function queryOf(url: string): Readonly<Record<string, string>> {
   return query;
 }
 
-/** The values of a document alone. */
+/** Returns only the values of a document. */
 export async function readDocument(
   request: Request,
   maxBytes: number,
@@ -121,7 +121,7 @@ export async function readDocument(
   return document.ok ? ok(document.value.value) : document;
 }
 
-/** A document as JSON or YAML, whatever its type says: `curl -d` calls everything a form. */
+/** Reads JSON or YAML regardless of Content-Type, because `curl -d` labels everything as a form. */
 export async function readSpecDocument(
   request: Request,
   maxBytes: number,
@@ -138,7 +138,7 @@ export const badDocument = (fault: DocumentError): NlError =>
 export const badSpec = ({ field, message, suggestion }: SpecError): NlError =>
   nlError("invalid_spec", `${field === "" ? "" : `${field}: `}${message}`, suggestion);
 
-/** Who sends a byte now and then is not waited for longer than this. */
+/** Limits the time to read a body, so that a slow client cannot hold the request open. */
 const BODY_MILLIS_MAX = 30_000;
 
 export async function readText(

@@ -16,14 +16,14 @@ import { Gate } from "../pipeline/gate.ts";
 export type JoinsOptions = {
   readonly api: Pick<Api, "call">;
   readonly nodeId: NodeId;
-  /** With their keys: every server holds them. */
+  /** The CAs with their private keys, which every server holds. */
   readonly authorities: LoadAuthorities;
   readonly tls: TlsIdentity;
   readonly clock: Clock;
   readonly logger: Logger;
 };
 
-/** What a node says when it joins; everything else is the cluster's to decide. */
+/** The fields that a joining node supplies; the cluster decides everything else. */
 type Asked = {
   readonly tokenId: string;
   readonly secret: string;
@@ -32,19 +32,21 @@ type Asked = {
 
 const BODY_BYTES_MAX = 16 * 1024;
 const AT_A_TIME_MAX = 8;
-/** From one address. */
+/** Join requests per second from one address. */
 const PER_SECOND_MAX = 20;
 export const ANSWER_MILLIS = 10_000;
-/** In the log, of what strangers send. */
+/** Limits how much of an unauthenticated token id is logged. */
 const TOKEN_ID_SHOWN_MAX = 16;
 
 export type Answer = { readonly status: number; readonly type: string; readonly text: string };
 
-/** Gives a node's certificate to who shows a token. */
+/** Issues a node certificate to a caller that presents a valid join token. */
 export class Joins {
   readonly #options: JoinsOptions;
   readonly #gate = new Gate(AT_A_TIME_MAX);
-  /** In this second, by address: who only guesses must not keep the others out. */
+  /**
+   * Requests in this second, by address, so that one client guessing tokens cannot block others.
+   */
   readonly #asked = new Map<string, number>();
   #second = 0;
 
@@ -61,7 +63,7 @@ export class Joins {
   }
 
   async #answer(request: IncomingMessage): Promise<Answer> {
-    // Before it takes a place: who sends slowly must not keep others out.
+    // Read the body before taking a slot, so that a slow client cannot block others.
     const asked = readAsked(await readJson(request));
     if (asked === null) return failed(MALFORMED);
     const isTooFast = this.#isTooFast(request.socket.remoteAddress ?? "");
@@ -87,7 +89,7 @@ export class Joins {
   async #join(asked: Asked) {
     const { api, nodeId, clock, logger, tls } = this.#options;
     const authorities = await this.#options.authorities();
-    // The one whose certificates the other nodes show: all clients trust it.
+    // Use the CA that issued the other nodes' certificates: all clients trust it.
     const [shown] = certificatesIn(tls.caPem);
     const authority = authorities.ok
       ? authorities.value.find(({ certificatePem }) => certificatePem === shown)
@@ -126,7 +128,7 @@ export class Joins {
     logger.log("info", "join request accepted", { node: joined.nodeId, address: asked.rpcAddress });
     const caPem = authorities.value.map((one) => one.certificatePem).join("");
     const caKeyPem = authorities.value.map((one) => one.keyPem).join("");
-    // Whoever holds the CA's key can make nodes and users: workers never get it.
+    // The CA's private key can issue certificates for any node or user, so workers never get it.
     const key = joined.role === "server" ? { caKeyPem } : {};
     return ok({ ...joined, certificatePem: certificate.value, caPem, ...key });
   }
@@ -158,7 +160,7 @@ async function readJson(request: IncomingMessage): Promise<unknown> {
     }
     return JSON.parse(Buffer.concat(chunks).toString("utf8"));
   } catch {
-    return null; // Whoever sends this is told that it makes no sense.
+    return null; // The caller reports an invalid request.
   }
 }
 

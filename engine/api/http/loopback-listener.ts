@@ -12,7 +12,7 @@ export type LoopbackListener = {
 
 const HOST = "127.0.0.1";
 const PORT_STEP = 100;
-/** From here on the system lends ports to connections: one of them could be taken at any time. */
+/** The start of the ephemeral port range, where an outgoing connection could take any port. */
 const LENT_PORTS_FROM = 32_768;
 const ANY_PORT = 0;
 
@@ -21,8 +21,8 @@ const REQUESTS_MAX = 4_000;
 const SILENCE_SECONDS_MAX = 45;
 
 /**
- * Plain HTTP for programs and browsers on this machine. Where the port is taken, it moves on: nobody
- * but people knows it. Null: no port is free.
+ * Plain HTTP for programs and browsers on this machine. If the port is in use, it tries the next:
+ * no other node depends on the port number. Returns null if no port is free.
  */
 export function listenOnLoopback(
   port: number,
@@ -49,7 +49,7 @@ function tryServe(port: number, loadApp: () => Promise<WebApp>) {
       hostname: HOST,
       development: false,
       idleTimeout: SILENCE_SECONDS_MAX,
-      // Said, because outside of development Bun would share the port with another cluster.
+      // Set explicitly: outside development mode, Bun would share the port with another cluster.
       reusePort: false,
       maxRequestBodySize: Number.MAX_SAFE_INTEGER,
       async fetch(request, server) {

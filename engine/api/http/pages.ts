@@ -2,16 +2,18 @@ import type { Hono } from "hono";
 
 export type Asset = { readonly type: string; readonly body: Uint8Array<ArrayBuffer> };
 
-/** Path → what a browser gets there; the page itself stands at `/`. */
+/** Static assets by path; the HTML page is at `/`. */
 export type Assets = ReadonlyMap<string, Asset>;
 
-/** The page finds out by itself where it stands: each of these addresses gets the same one. */
+/** Routing happens in the browser, so all these paths serve the same page. */
 const PAGES = [
   ...["/", "/jobs", "/jobs/:id", "/flows/:id", "/schedules"],
   ...["/submit", "/help", "/help/:topic"],
 ];
 
-/** Nothing but what this node serves, and nothing in the page itself: what a job writes stays text. */
+/**
+ * Allows only resources from this node and nothing inline, so job output cannot run as a script.
+ */
 const POLICY = [
   "default-src 'none'",
   ...["script-src", "style-src", "img-src", "connect-src"].map((kind) => `${kind} 'self'`),
@@ -24,7 +26,7 @@ const HEADERS = {
   "content-security-policy": POLICY,
   "x-content-type-options": "nosniff",
   "referrer-policy": "no-referrer",
-  // Checked each time: a node that was upgraded serves another page.
+  // Always revalidate: an upgraded node serves a different page.
   "cache-control": "no-cache",
 };
 

@@ -1,6 +1,6 @@
 import { ERROR_CODES, type NlError } from "../../model/error-code.ts";
 
-/** A refusal as RFC 9457 has it, with nl's own code and hint beside. */
+/** An error as RFC 9457 problem details, with nl's code and hint as extensions. */
 export const problemOf = ({ code, message, hint, retryAfterMillis }: NlError) => ({
   type: `urn:nl:error:${code}`,
   title: code.replaceAll("_", " "),

@@ -3,9 +3,9 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 const LOOPBACK = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d{1,5})?$/i;
 
 /**
- * Null: no page of another site is behind this request. A name that somebody else's DNS points at
- * this machine (rebinding) is refused by the Host that the browser shows; a page of another origin,
- * also one of another port here, by its Origin. Programs send neither.
+ * Null unless the request comes from another site's page. DNS rebinding is rejected by the Host
+ * header, and another origin (including another port on this host) by the Origin header. Programs
+ * other than browsers trigger neither check.
  */
 export function rejectOtherSites(
   request: Request,
@@ -19,7 +19,7 @@ export function rejectOtherSites(
     );
   }
   const origin = request.headers.get("origin");
-  // Who follows a link comes from anywhere: that shows a page, and changes nothing.
+  // A link may be followed from any site: it only loads a page and changes nothing.
   if (request.method === "GET" && request.headers.get("sec-fetch-mode") === "navigate") return null;
   const site = request.headers.get("sec-fetch-site");
   if (origin !== null && originHost(origin) !== host.toLowerCase()) return foreign();

@@ -17,30 +17,30 @@ import type { WebApp } from "./web-app.ts";
 
 export type SecureListenerOptions = JoinsOptions & {
   readonly loadApp: () => Promise<WebApp>;
-  /** Shown to whoever asks for another name than the cluster's own; null: there will be none. */
+  /** Served for any server name (SNI) other than the cluster's own; null if none is configured. */
   readonly ownCertificate: OwnCertificate | null;
-  /** Where people say who they are; null: nowhere. */
+  /** The OpenID Connect issuer; null if none is configured. */
   readonly issuer: () => { readonly url: string; readonly audience: string } | null;
   /** How long a TLS handshake may take; 5 s when not given. */
   readonly handshakeMillis?: number;
-  /** How long a connection may last without a caller who is known; 20 s when not given. */
+  /** How long a connection may stay unauthenticated; 20 s by default. */
   readonly connectionMillis?: number;
 };
 
 export type SecureListener = {
   readonly port: number;
-  /** The node's certificate has changed: newcomers see the new one. */
+  /** Call after the node's certificate changes, so that new connections get the new one. */
   renew(): void;
   stop(): void;
 };
 
-/** In all: who sends a byte now and then must not hold a place for ever. */
+/** A total limit, so that a slow client cannot hold a connection slot forever. */
 const CONNECTION_MILLIS = ANSWER_MILLIS + 10_000;
 
 /**
- * The web listener that other machines reach: HTTPS. Nodes join here before they have a certificate:
- * it gives the CA's to everybody, and a node's to who shows a join token. Everything else is the web
- * app's, for callers that it knows.
+ * The HTTPS listener for other machines. Nodes join here before they have a certificate: it serves
+ * the CA certificate to anyone, and issues a node certificate in exchange for a join token. All
+ * other requests go to the web app, which authenticates them.
  */
 export function listenSecurely(
   address: { readonly host: string; readonly port: number },
@@ -64,7 +64,7 @@ export function listenSecurely(
     guard.endAll();
   };
   const { promise, resolve } = Promise.withResolvers<Result<SecureListener, NlError>>();
-  // Stays: an error after this one, such as too many open files, must not end the process.
+  // Keep this handler: a later error, such as too many open files, must not crash the process.
   listener.on("error", (cause) => {
     const where = `${address.host}:${address.port}`;
     resolve(err(nlError("refused", `cannot accept join requests on ${where}: ${cause.message}`)));
@@ -77,7 +77,7 @@ export function listenSecurely(
   return promise;
 }
 
-/** Nodes that join, and clients of nl, trust the cluster's authority only, and ask for its names. */
+/** Joining nodes and nl clients trust only the cluster's CA, and request its server names. */
 function choosing(own: OwnCertificate) {
   return (name: string, choose: (error: Error | null, context?: SecureContext) => void): void => {
     if (isServerNameOfCluster(name)) {
@@ -94,8 +94,8 @@ function choosing(own: OwnCertificate) {
 type Connection = { readonly leave: () => void; cancelEnd: () => void };
 
 /**
- * Of one address and in all there are as many connections of strangers as may shake hands at a time,
- * and each ends soon. One that has shown a caller who is known lasts while it is used.
+ * Limits unauthenticated connections, per address and in total, to the number of concurrent
+ * handshakes, and times them out. An authenticated connection stays open while it is in use.
  */
 class Connections {
   readonly #limits = new HandshakeLimits();
@@ -126,14 +126,14 @@ class Connections {
     http.emit("connection", socket);
   }
 
-  /** Somebody known asks: the answer may take as long as it likes. */
+  /** An authenticated request is in progress: its response has no time limit. */
   keep(socket: object): void {
     const connection = this.#open.get(socket);
     connection?.cancelEnd();
     connection?.leave();
   }
 
-  /** Nothing of somebody known is under way. */
+  /** No authenticated request is in progress. */
   expire(socket: { destroy(): void }): void {
     const connection = this.#open.get(socket);
     if (connection === undefined) return;
@@ -164,7 +164,7 @@ function answering(options: SecureListenerOptions, connections: Connections) {
       await serveIncoming(request, response, arrival);
       connections.expire(socket);
     } catch {
-      // Half an answer must not pass for a whole one.
+      // The client must not mistake a partial response for a complete one.
       socket.destroy();
     }
   };

@@ -1,4 +1,4 @@
-/** One server-sent event. `id` is what a browser shows again when it comes back (Last-Event-ID). */
+/** One server-sent event. A browser sends `id` as Last-Event-ID when it reconnects. */
 export const sentEvent = (name: string, data: object, id = ""): string =>
   `${id === "" ? "" : `id: ${id}\n`}event: ${name}\ndata: ${JSON.stringify(data)}\n\n`;
 
@@ -7,10 +7,10 @@ export const EVENTS_TYPE = "text/event-stream";
 export const EVENT_HEADERS = {
   "content-type": EVENTS_TYPE,
   "cache-control": "no-store",
-  // Proxies that gather an answer before they pass it on would hold events back.
+  // A buffering proxy would delay the events.
   "x-accel-buffering": "no",
 };
 
-/** Where the reader was when it was cut off: as the browser says it, else as the query does. */
+/** The position to resume from: the Last-Event-ID header, or else the query parameter. */
 export const resumePoint = (request: Request, since: string): string =>
   request.headers.get("last-event-id") ?? since;

@@ -4,7 +4,7 @@ import { nlError } from "../../model/error-code.ts";
 import { problemResponse } from "./problem.ts";
 import type { Arrival, WebApp } from "./web-app.ts";
 
-/** Answers a request of node's HTTP server by the web app, at the pace of its reader. */
+/** Passes a node:http request to the web app, and streams the response with backpressure. */
 export async function serveIncoming(
   incoming: IncomingMessage,
   outgoing: ServerResponse,

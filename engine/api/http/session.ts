@@ -10,7 +10,7 @@ export async function login(deps: WebDeps, request: Request): Promise<Response> 
   const url = new URL(request.url);
   const guest = deps.access.redeemCode(url.searchParams.get("code") ?? "");
   if (guest === null) {
-    // A browser that it has let in is in; another one finds a page there that says how.
+    // A browser with a session is already logged in; any other gets a page with instructions.
     if (isForPeople(request) || (await identify(deps, request)).ok) return turnTo();
     const sentence = "this login link has expired or has already been used";
     return problemResponse(nlError("unauthenticated", sentence, "create a new link: nl ui"));

@@ -1,6 +1,6 @@
 /**
- * A body that is produced as fast as it is read, but for `waitingBytes` that go ahead of the reader. (A
- * stream of type "direct" would be faster, and fill the memory with what a slow reader does not take.)
+ * A response body that is produced as fast as it is read, with up to `waitingBytes` buffered. A
+ * stream of type "direct" would be faster, but would buffer without limit for a slow reader.
  */
 export function streamOf(
   items: AsyncGenerator<string | Uint8Array>,

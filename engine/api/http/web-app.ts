@@ -15,10 +15,10 @@ import { rejectOtherSites } from "./same-site.ts";
 import { endSession, login } from "./session.ts";
 import type { WebDeps } from "./web-deps.ts";
 
-/** What a listener says of a request beside the request itself. */
+/** Connection details that a listener passes along with a request. */
 export type Arrival = {
   readonly onLoopback: boolean;
-  /** To be called once it is known who asks. */
+  /** Call once the caller has been authenticated. */
   readonly identified: () => void;
   readonly lastsLong: () => void;
 };
@@ -77,7 +77,7 @@ function nothingFor(verb: string, path: string): Response {
 const isAt = (route: Route, path: string): boolean =>
   new RegExp(`^${route.path.replace("{id}", "[^/]+").replace("{path}", ".+")}/?$`).test(path);
 
-/** Numbers only, but those of a whole company's jobs: from another machine they take a token. */
+/** Metrics describe the jobs of all users, so requests from other machines need a token. */
 async function metrics(deps: WebDeps, request: Request, env: Arrival): Promise<Response> {
   if (!env.onLoopback) {
     const caller = await identify(deps, request);
@@ -98,7 +98,7 @@ async function answer(
   deps.metrics.onIdentified(caller.ok);
   if (!caller.ok) return problemResponse(caller.error);
   env.identified();
-  // Before anything is read of what they send; the operations look again.
+  // Authorize before reading the request body; the operations check again.
   for (const method of route.serves) {
     const rejection = await deps.api.refuse(caller.value, method);
     if (rejection !== null) return problemResponse(rejection);

@@ -7,22 +7,22 @@ import type { Access } from "../../security/tokens/access.ts";
 import type { Api } from "../pipeline/api.ts";
 import type { Assets } from "./pages.ts";
 
-/** What the web pages and REST of a node work with. */
+/** The dependencies of a node's dashboard and REST API. */
 export type WebDeps = {
   readonly api: Api;
   readonly access: Access;
   readonly clusterId: string;
   readonly nodeId: NodeId;
   readonly platform: { readonly clock: Clock; readonly timers: Timers; readonly random: Random };
-  /** The dashboard, as a browser takes it. */
+  /** Loads the dashboard's static assets. */
   readonly loadAssets: () => Promise<Assets>;
   readonly metrics: {
     /** For Prometheus. */
     text(): Promise<string>;
     onIdentified(isKnown: boolean): void;
   };
-  /** Whether nomad-lite's paths are served; null = not. */
+  /** Null if the compatibility routes are disabled. */
   readonly compat: CompatSettings | null;
-  /** Told of every exception that is nobody's expected failure. */
+  /** Called with every unexpected exception. */
   readonly onBug: (bug: unknown) => void;
 };

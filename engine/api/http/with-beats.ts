@@ -1,10 +1,12 @@
 import type { Timers } from "../../platform/timers.ts";
 
 const BEAT_MILLIS = 10_000;
-/** A comment, which no reader hears of: it keeps proxies and servers from taking silence for the end. */
+/**
+ * An SSE comment, which clients ignore. It stops proxies and servers from closing an idle stream.
+ */
 const BEAT = ": beat\n\n";
 
-/** The same events, and a sign of life when there are none for a while. */
+/** Adds a keep-alive comment whenever the stream has been idle for a while. */
 export async function* withBeats(
   events: AsyncGenerator<string>,
   timers: Timers,

@@ -14,7 +14,7 @@ const NO_PAGES = nlError(
   "list the servers with nl node ls",
 );
 
-/** All that a node that only works says over HTTP, to supervisors on its machine. */
+/** The only HTTP endpoint of a worker node: health checks for supervisors on its machine. */
 export const workerHealth =
   (isLed: () => boolean): WebApp =>
   async (request) => {

@@ -9,7 +9,7 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { resolveJob } from "./resolve-job.ts";
 
-/** Runs at the leader. Repeating it is safe: an acked cancel stays as it is. */
+/** Runs on the leader. Idempotent: repeating an acknowledged cancel changes nothing. */
 export async function cancelJob(
   context: ApiContext,
   caller: Caller,

@@ -13,7 +13,7 @@ import { problemResponse } from "../http/problem.ts";
 import { type Call, callApi, json, NOTHING, type Route, routeOf } from "../http/route.ts";
 
 const BODY_BYTES_MAX = 1024 * 1024;
-/** Of both streams: whoever needs more has the program write a file. */
+/** Limit for both streams together. For more output, the program must write a file. */
 const OUTPUT_BYTES_MAX = 1024 * 1024;
 const WAIT_MILLIS = 2_000;
 
@@ -49,7 +49,7 @@ async function run(call: Call): Promise<Response> {
   const begun = await exec({ command });
   if (!begun.ok) return problemResponse(begun.error);
   const { attempt } = begun.value;
-  // It may end without reading it.
+  // The program may exit without reading its input.
   void exec({ attempt, input: Buffer.from(input), inputEnd: true });
   const ended = await readToEnd(exec, { attempt, gone: call.request.signal });
   return ended.ok ? json(ended.value) : problemResponse(ended.error);

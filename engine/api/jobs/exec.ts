@@ -21,8 +21,8 @@ import { taskError } from "./task-error.ts";
 const rpc = ProgramsService.exchange;
 
 /**
- * A program beside that of a running job: begun, typed to and listened to by calls that may all come
- * again. Nothing of it is in the log, and its output is not kept.
+ * Runs a program inside a running job. The calls that start it, send input and read output can all
+ * be retried. Nothing is written to the Raft log, and the output is not stored.
  */
 export async function exec(
   context: ApiContext,
@@ -40,7 +40,7 @@ export async function exec(
   return callRunningNode(context, caller, { nodeId, rpc, request: exact });
 }
 
-/** On the node that runs the job. */
+/** Runs on the node that runs the job. */
 export async function answerExec(
   programs: TaskExec,
   { jobId, attempt, ...call }: ExchangeRequest,
@@ -53,7 +53,7 @@ export async function answerExec(
   return ok({ ...rest, exitCode, output: chunks, attempt });
 }
 
-/** One that is known here needs no round through the cluster for each chunk. */
+/** An attempt that is known locally needs no read barrier for each chunk. */
 async function findAttempt(
   context: ApiContext,
   caller: Caller,

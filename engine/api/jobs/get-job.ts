@@ -17,9 +17,9 @@ import { redactJob } from "./redact-job.ts";
 import { resolveJob } from "./resolve-job.ts";
 import { whyWaiting } from "./why-waiting.ts";
 
-/** A wait is answered after this time at the latest, from a fresh read: the client asks again. */
+/** A wait returns after this time at the latest, with a fresh read; the client then calls again. */
 export const WAIT_MILLIS_MAX = 30_000;
-/** Calls that may wait for jobs at the same time. */
+/** Maximum number of concurrent calls that wait for jobs. */
 export const WAITERS_MAX = 10_000;
 
 export async function getJob(
@@ -33,7 +33,7 @@ export async function getJob(
   return job.ok ? ok(answer({ context, caller }, job.value, reading.value)) : job;
 }
 
-/** Answers when the job is over, or, when that takes too long, with the job as it is then. */
+/** Returns when the job finishes or, after a timeout, with the job's current state. */
 export async function waitJob(
   context: ApiContext,
   caller: Caller,
@@ -49,7 +49,7 @@ export async function waitJob(
   return orEnd(context, jobId, await answerNow(context, caller, jobId));
 }
 
-/** A job whose record has gone has ended all the same: who waits for it gets its end. */
+/** An expired job has still finished, so a waiting caller gets its outcome. */
 function orEnd(
   { replica: { view } }: ApiContext,
   jobId: string,
@@ -61,11 +61,11 @@ function orEnd(
   return ok({ job: endMessage(expired), index: view.appliedIndex, ageMillis: 0 });
 }
 
-/** What is remembered of a job that has gone. */
+/** The remembered outcome of an expired job. */
 export const endMessage = ({ id, state, reason, exitCode, signal }: ExpiredJob): JobMessage =>
   JobMessage.fromPartial({ id, state, reason, exitCode: exitCode ?? undefined, signal });
 
-/** From the local state when it says that the job is over: that never changes. Else read afresh. */
+/** Uses the local state if the job has finished, which is final; otherwise does a fresh read. */
 async function answerNow(
   context: ApiContext,
   caller: Caller,

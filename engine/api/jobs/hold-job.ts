@@ -17,7 +17,7 @@ import { resolveJob } from "./resolve-job.ts";
 
 type Holding = Promise<Result<HoldJobResponse, NlError>>;
 
-/** Run at the leader, and safe to repeat: a held job stays held. */
+/** Runs on the leader. Idempotent: a held job stays held. */
 export const holdJob = (context: ApiContext, caller: Caller, request: HoldJobRequest): Holding =>
   change(context, caller, { ...request, kind: "hold-job", path: JobsService.holdJob.path });
 
@@ -49,7 +49,9 @@ async function change(
   return ok({ jobId: id, state, reason, index: changed.value.index });
 }
 
-/** All of them or, when one is not there, none; those that are no dead letters any more are done with. */
+/**
+ * Drops all the jobs, or none if one does not exist. Skips those that are no longer dead letters.
+ */
 export async function dropDeadLetters(
   context: ApiContext,
   caller: Caller,

@@ -21,7 +21,7 @@ export const inputRoute: Route = {
   handle: send,
 };
 
-/** As fast as the job reads: what waits here is one chunk. */
+/** Sends as fast as the job reads, buffering at most one chunk. */
 async function send(call: Call): Promise<Response> {
   call.lastsLong();
   let offset = 0;
@@ -31,7 +31,7 @@ async function send(call: Call): Promise<Response> {
       const answer = await write(call, { offset, data, end: false });
       if (!answer.ok) return problemResponse(answer.error);
       if (answer.value.closed) return json(answer.value);
-      // More than this chunk, when the same bytes had been sent before.
+      // This can exceed the chunk if the same bytes were sent before.
       const taken = Math.min(Math.max(answer.value.offset - offset, 0), rest.length);
       rest = rest.subarray(taken);
       offset += taken;
@@ -40,7 +40,7 @@ async function send(call: Call): Promise<Response> {
   return end(call, offset);
 }
 
-/** A job that has not started takes no end either. */
+/** A job that has not started cannot accept the end of input either. */
 async function end(call: Call, offset: number): Promise<Response> {
   for (;;) {
     const last = await write(call, { offset, data: Buffer.alloc(0), end: true });

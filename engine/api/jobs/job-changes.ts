@@ -2,13 +2,13 @@ import { type JobId, parseAttemptId } from "../../model/ids.ts";
 import type { Fact } from "../../state/fact.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 
-/** Tells those who wait for one job that something about it was applied. No polling, no timer. */
+/** Notifies waiters when an applied entry changes their job, without polling or timers. */
 export class JobChanges {
   readonly #waiting = new Map<JobId, Set<() => void>>();
   readonly #ends = new Set<(jobId: JobId | null) => void>();
   #count = 0;
 
-  /** Calls back after every batch of facts that touches the job. Returns the cancellation. */
+  /** Calls back after each batch of facts that affects the job. Returns an unsubscribe function. */
   listen(jobId: JobId, callback: () => void): () => void {
     const callbacks = this.#waiting.get(jobId) ?? new Set();
     callbacks.add(callback);
@@ -23,7 +23,10 @@ export class JobChanges {
     };
   }
 
-  /** Calls back for each job that ends or goes; with null when each of them may have. Returns the cancellation. */
+  /**
+   * Calls back for each job that finishes or is removed, or with null when any job may have.
+   * Returns an unsubscribe function.
+   */
   listenToEnds(callback: (jobId: JobId | null) => void): () => void {
     this.#ends.add(callback);
     return () => void this.#ends.delete(callback);
@@ -43,7 +46,7 @@ export class JobChanges {
     });
   }
 
-  /** The number of those who wait. */
+  /** The number of waiters. */
   get size(): number {
     return this.#count + this.#ends.size;
   }

@@ -11,8 +11,8 @@ const LABELS_FIELD = 16;
 type Test = (job: Job) => boolean;
 
 /**
- * What a request says of the jobs that it wants; without their earliest time, which ends the list.
- * Decoding whole specs would stall the node.
+ * Builds a predicate from the request's filters, except the earliest time, which ends the scan. It
+ * avoids decoding whole specs, which would stall the node.
  */
 export function jobMatcher(request: ListJobsRequest): Test {
   const { nodeId, name, labels, flow, array, submittedBefore, command } = request;
@@ -21,7 +21,7 @@ export function jobMatcher(request: ListJobsRequest): Test {
   if (states.size > 0) tests.push((job) => states.has(job.state));
   if (nodeId !== "") tests.push((job) => job.run?.nodeId === nodeId);
   if (flow !== "") tests.push(({ links }) => links?.flow === flow);
-  // An array stands for its elements, which may be a hundred thousand.
+  // An array is listed instead of its elements, of which there may be 100,000.
   tests.push(({ links }) => (links?.array ?? "") === array);
   if (name !== "") tests.push(nameTest(name));
   if (submittedBefore > 0) tests.push(({ submittedAt }) => submittedAt < submittedBefore);

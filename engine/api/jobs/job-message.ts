@@ -12,10 +12,13 @@ import { sizeOf } from "../../state/flows/arrays.ts";
 
 /** In a summary a command is cut after about this many characters. */
 const SUMMARY_COMMAND_LENGTH = 256;
-/** Labels are told until they have so many characters together. */
+/** Labels are included up to this total length. */
 const SUMMARY_LABELS_LENGTH = 128;
 
-/** Decoded specs kept: a decoded one is several times its bytes, so not one per pending job. */
+/**
+ * Size of the decoded-spec cache. A decoded spec is several times larger than its bytes, so there
+ * cannot be one for every pending job.
+ */
 const DECODED_MAX = 1_024;
 
 /** Equal specs share one record, so most rows of a list cost no decoding. */
@@ -40,7 +43,7 @@ export function jobMessage(job: Job, view: ClusterView, waitingFor = ""): JobMes
   };
 }
 
-/** The environment shows its names only, files their paths. */
+/** Keeps only the names of environment variables and the paths of files. */
 export function withoutSecrets(message: JobMessage): JobMessage {
   const { spec } = message;
   return spec === undefined ? message : { ...message, spec: specWithoutSecrets(spec) };
@@ -65,7 +68,10 @@ export function hideAddress(to: string): string {
 /** A job with its whole spec, without its attempts. */
 export const jobListMessage = (job: Job): JobMessage => row(job, specMessage(job.spec));
 
-/** A job as a table shows it: no attempts, environment, files or notices, many labels and a long command cut; of an array how large it is. */
+/**
+ * A job for a table row: without attempts, environment, files or notifications, and with labels
+ * and command truncated. An array includes its size.
+ */
 export const jobSummaryMessage = (job: Job, view: ClusterView): JobMessage => ({
   ...row(job, summary(job.spec)),
   submittedOrder: view.orderOf(job.id),
@@ -119,7 +125,7 @@ function summary(spec: SpecRecord): SpecMessage {
   return message;
 }
 
-/** As many as a table could show. */
+/** Keeps as many labels as a table could show. */
 function firstOf(labels: SpecMessage["labels"]): SpecMessage["labels"] {
   let room = SUMMARY_LABELS_LENGTH;
   const shown = Object.entries(labels).filter(([name, value]) => {

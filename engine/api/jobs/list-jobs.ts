@@ -56,7 +56,7 @@ export async function listJobs(
   });
 }
 
-/** Dead letters have a list of their own, the others are looked through. */
+/** Dead letters have their own index; other jobs are scanned. */
 function* chosen(
   view: ClusterView,
   { deadLetters }: ListJobsRequest,
@@ -82,7 +82,7 @@ function collect(
   let scanned = 0;
   let last: Job | null = null;
   for (const job of candidates) {
-    // Times never go back in the order of submission: all that follow are older.
+    // Submission times are monotonic, so all following jobs are older.
     const isOlder = job.submittedAt < request.submittedSince;
     if (isOlder && !request.deadLetters) break;
     const isFull = jobs.length >= limit || bytes >= PAGE_BYTES_MAX || scanned >= SCAN_MAX;
@@ -96,21 +96,21 @@ function collect(
   return { jobs, nextCursor: "" };
 }
 
-/** All jobs in these states; with a filter that has no index: 0, "not counted". */
+/** Counts the jobs in these states. Returns 0 ("not counted") for a filter without an index. */
 function countOf(view: ClusterView, request: ListJobsRequest): number {
   const { nodeId, name, labels, flow, array, command, deadLetters } = request;
   if (nodeId + name + flow + array + command !== "" || labels.length > 0) return 0;
   if (request.submittedSince > 0 || request.submittedBefore > 0) return 0;
   if (deadLetters) return request.states.length === 0 ? view.records(DEAD_LETTER).size : 0;
   let total = 0;
-  // An array is one of them, as in the list.
+  // An array counts as one job, as in the list.
   for (const state of request.states.length === 0 ? STATES : new Set(request.states)) {
     total += view.counts[state as JobState] - view.elementCounts[state as JobState];
   }
   return total;
 }
 
-/** The last job of the page before. */
+/** The cursor is the last job of the previous page. */
 export const formatCursor = (job: {
   readonly submittedIndex: number;
   readonly id: string;

@@ -21,7 +21,7 @@ import { whyWaiting } from "./why-waiting.ts";
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000;
 
-/** What waits, in the order in which it starts. */
+/** Lists pending jobs in the order in which they will start. */
 export async function listQueue(
   context: ApiContext,
   caller: Caller,
@@ -51,7 +51,7 @@ export async function listQueue(
   return ok({ jobs, total: view.counts.pending, index: view.appliedIndex, nextCursor });
 }
 
-/** Jobs start and go between two pages, but the order of two of them never changes. */
+/** Jobs may leave the queue between pages, but the relative order of two jobs never changes. */
 type QueuePosition = Pick<Waiting, "submittedAt" | "queueKey">;
 
 function parseCursor(text: string): Result<QueuePosition | null, NlError> {

@@ -4,7 +4,9 @@ import type { Job } from "../../state/cluster-state.ts";
 import { actorOf, type Caller } from "../pipeline/caller.ts";
 import { withoutSecrets } from "./job-message.ts";
 
-/** Environment values, payloads and webhook addresses are visible to those who may read output. */
+/**
+ * Environment values, payloads and webhook URLs are visible to callers that may read the output.
+ */
 export const maySeeValues = (caller: Caller, object: Owned): boolean =>
   mayAccess(actorOf(caller, JobsService.readOutput.path), object);
 

@@ -17,10 +17,10 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { resolveJob } from "./resolve-job.ts";
 
-/** What one entry removes: to apply it takes no node long. */
+/** Elements removed per log entry, so that applying an entry stays fast. */
 const ELEMENTS_PER_ENTRY = 1_000;
 
-/** Runs at the leader. Repeating it is safe: what somebody has removed stays removed. */
+/** Runs on the leader. Idempotent: a removed job stays removed. */
 export async function removeJob(
   context: ApiContext,
   caller: Caller,
@@ -38,7 +38,7 @@ export async function removeJob(
   const rejection = rejectUnlessOwner(caller, JobsService.removeJob.path, found.value);
   if (rejection !== null) return err(rejection);
   const subject = `removing job ${id}`;
-  // First: while the array is there, a second try finds those that the first one has left.
+  // Remove the elements first: while the array exists, a retry can find the remaining ones.
   const elements = elementsOf(view, found.value);
   for (let at = 0; at < elements.length; at += ELEMENTS_PER_ENTRY) {
     const jobIds = elements.slice(at, at + ELEMENTS_PER_ENTRY);
@@ -53,7 +53,7 @@ export async function removeJob(
   return removed.ok ? ok({ jobId: id, index: removed.value.index }) : removed;
 }
 
-/** Of an array that is over and may go: nobody would find them without it. */
+/** The elements of a finished, removable array, which could not be found once it is removed. */
 function elementsOf(view: ClusterView, job: Job): readonly JobId[] {
   const { array } = specOf(job.spec);
   if (array === null || !isJobFinished(job) || view.neededBy(job) !== null) return [];

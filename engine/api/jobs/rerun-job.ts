@@ -88,7 +88,7 @@ function specBytes(
   return ok(spec === undefined ? encodeSpec(again) : changedSpec(spec, job, { again, isPart }));
 }
 
-/** Somebody's own spec for it. What it says of other jobs as the job did holds as for every other try. */
+/** Applies the caller's replacement spec. Unchanged dependencies are resolved as for any rerun. */
 function changedSpec(
   spec: SpecMessage,
   job: Job,
@@ -109,7 +109,7 @@ function changedSpec(
   }).finish();
 }
 
-/** The spec of another try, with what it waits for this time. */
+/** The spec of a rerun, with its updated dependencies. */
 export function rerunSpec(
   view: ClusterView,
   job: Job,
@@ -126,13 +126,13 @@ function arrayAgain(
   onlyFailed: boolean,
 ): ArraySpec | null {
   if (array === null) return null;
-  // An element alone keeps its index.
+  // An element that is rerun alone keeps its index.
   if (job.links !== null && isElement(job)) return { ...array, only: [job.links.index] };
   if (!onlyFailed) return array;
   const isDone = (index: number): boolean => {
     const element = view.element(job.id, index) ?? expiredElement(view, job, index);
     if (element?.state === "completed") return true;
-    // It may complete yet.
+    // It may still complete.
     return !isJobFinished(job) && (element === undefined || !isJobFinished(element));
   };
   return { ...array, only: indexesOf(array).filter((index) => !isDone(index)) };
@@ -149,7 +149,7 @@ function rejectStreamed(job: Job, request: RerunJobRequest): NlError | null {
     : null;
 }
 
-/** What still runs has not failed, and would run twice. */
+/** An unfinished job has not failed, and would run twice. */
 const rejectLive = (job: Job, { onlyFailed }: RerunJobRequest): NlError | null =>
   onlyFailed && !isOver(job)
     ? nlError(

@@ -8,12 +8,12 @@ import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { expiredJob, unknownJob } from "../pipeline/errors.ts";
 
-/** Base32 without i, l, o, u: anything else, broken UTF-8 included, is no id. */
+/** Base32 without i, l, o, u. Anything else, including invalid UTF-8, is not an id. */
 const PREFIX = /^[0-9a-hjkmnp-tv-z]{4,12}$/;
 const ELEMENT = /^([0-9a-hjkmnp-tv-z]{4,12})\/(\d{1,6})$/;
 const CANDIDATES_MAX = 5;
 
-/** The job with this id, or the only one whose id begins so. */
+/** Finds the job with this id, or the only one with this id prefix. */
 export function resolveJob(view: ClusterView, text: string): Result<Job, NlError> {
   const [, array, index] = ELEMENT.exec(text) ?? [];
   if (array !== undefined) return resolveElement(view, array, Number(index));

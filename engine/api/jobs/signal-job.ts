@@ -17,8 +17,8 @@ import { resolveJob } from "./resolve-job.ts";
 import { taskError } from "./task-error.ts";
 
 /**
- * Tells the program of a job something, at the node that runs it. Nothing of it is in the log: what
- * the program makes of it is its own doing, its end included.
+ * Sends a signal to a job's process on the node that runs it. Nothing is written to the Raft log:
+ * the process decides how to react, which may be to exit.
  */
 export async function signalJob(
   context: ApiContext,
@@ -44,7 +44,7 @@ export async function signalJob(
   return callRunningNode(context, caller, { nodeId, rpc, request: exact });
 }
 
-/** Also on a node that only works. Null: none of its attempts runs here. */
+/** Also runs on worker nodes. Null means that no attempt of the job runs here. */
 export async function signalHere(
   { taskSignaller }: Pick<ApiContext, "taskSignaller">,
   attemptId: AttemptId | null,

@@ -12,10 +12,10 @@ import { endMessage, gaveUp, isOver, WAIT_MILLIS_MAX, WAITERS_MAX } from "./get-
 import { jobSummaryMessage } from "./job-message.ts";
 
 const JOBS_MAX = 5_000;
-/** After the first end: those that come with it need no answer of their own. */
+/** Delay after the first job finishes, so that jobs finishing together share one response. */
 const GATHER_MILLIS = 100;
 
-/** For who waits for thousands of jobs: one call instead of one for each. */
+/** Waits for any of thousands of jobs in one call, instead of one call per job. */
 export async function waitAny(
   context: ApiContext,
   caller: Caller,
@@ -33,7 +33,7 @@ export async function waitAny(
   return ended(context.replica.view, jobIds);
 }
 
-/** What this node has applied of an end never changes. */
+/** A locally applied final state never changes. */
 function ended(view: ClusterView, jobIds: readonly string[]): Result<WaitAnyResponse, NlError> {
   const jobs: JobMessage[] = [];
   for (const id of jobIds) {
@@ -46,7 +46,7 @@ function ended(view: ClusterView, jobIds: readonly string[]): Result<WaitAnyResp
   return ok({ jobs });
 }
 
-/** Resolves a moment after the first end of them, or when nobody may wait any longer. */
+/** Resolves shortly after the first job finishes, or when the wait must end. */
 function someEnd(context: ApiContext, caller: Caller, jobIds: ReadonlySet<string>): Promise<void> {
   const { clock, timers } = context.platform;
   const left = Math.min(WAIT_MILLIS_MAX, caller.deadlineMillis - clock.monotonicMillis());

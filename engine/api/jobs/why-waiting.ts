@@ -1,7 +1,7 @@
 import { WhyWaiting } from "../../scheduler/why-waiting.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
-/** On any node: what only the leader knows of the others is as old as its last word. */
+/** Runs on any node. Leader-only information about nodes is as old as the last digest. */
 export function whyWaiting({ replica, digests }: ApiContext): WhyWaiting {
   const hearings = [...digests.hearings()];
   return new WhyWaiting({

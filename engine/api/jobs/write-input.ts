@@ -15,12 +15,12 @@ import { readView } from "../pipeline/read.ts";
 import { isOver } from "./get-job.ts";
 import { resolveJob } from "./resolve-job.ts";
 
-/** A job that has not started is waited for so long; then the client asks again. */
+/** How long to wait for a job to start before the client must call again. */
 const START_MILLIS = 2_000;
 
 /**
- * A chunk of the input of a job with `interactive`, for the node that runs it. Nothing of it is in
- * the log: who sends it keeps a chunk until it is taken, and may send it again through any node.
+ * Sends an input chunk to the node that runs an `interactive` job. Nothing is written to the Raft
+ * log: the sender keeps a chunk until it is accepted, and may resend it through any node.
  */
 export async function writeInput(
   context: ApiContext,
@@ -31,7 +31,7 @@ export async function writeInput(
   if (!found.ok) return found;
   const rejection = rejectUnlessOwner(caller, JobsService.writeInput.path, found.value);
   if (rejection !== null) return err(rejection);
-  // A few characters may be enough here, but not where no list of jobs is.
+  // Use the full id: a worker node has no job table with which to resolve a prefix.
   const exact = { ...request, jobId: found.value.id };
   const attempt = await startedAttempt(context, found.value.id);
   if (attempt === "over") return ok({ offset: request.offset, closed: true });
@@ -53,7 +53,7 @@ export async function writeInput(
   return taken.ok ? taken : err(nlError("unreachable", taken.error, "submit the job again"));
 }
 
-/** A job that this node knows needs no round through the cluster for each chunk. */
+/** A job that is known locally needs no read barrier for each chunk. */
 async function findJob(
   context: ApiContext,
   caller: Caller,

@@ -13,7 +13,7 @@ import { registerToWire, reportToWire } from "../../state/command-codec.ts";
 import { decodeRequest, decodeSecrets } from "../../task-host/wire.ts";
 import type { Api } from "../pipeline/api.ts";
 
-/** A call with one answer, by its full name; on a server by its own API, elsewhere to any server. */
+/** Makes a unary call by full name: on a server through its own API, otherwise to any server. */
 export type CallServer = (path: string, request: Buffer) => Promise<Result<Uint8Array, NlError>>;
 
 /** A report is repeated anyway; waiting longer for one answer gains nothing. */
@@ -103,7 +103,7 @@ function ordersFromWire(wire: HoldTasksResponse): HostOrders {
   };
 }
 
-/** In the words of a report, which knows no way to a start or to an end. */
+/** Encodes a task with the states of a report, which has none for starting or stopping. */
 function taskToWire(nodeId: NodeId, { phase, fence, ...task }: TaskStatus): AttemptReportMessage {
   const told = { preparing: "starting", stopping: "running" } as const;
   const reported = phase === "preparing" || phase === "stopping" ? told[phase] : phase;

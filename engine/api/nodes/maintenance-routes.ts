@@ -2,7 +2,7 @@ import { z } from "zod";
 import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { type Route, translated } from "../http/route.ts";
 
-/** What keeps nodes going for years without a restart. */
+/** Routes that rotate certificates and reload settings without a restart. */
 export const MAINTENANCE_ROUTES: readonly Route[] = [
   translated(UpkeepService.renewNode, {
     summary: "Give a node a new certificate",

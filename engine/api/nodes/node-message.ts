@@ -2,7 +2,7 @@ import type { Node as NodeMessage } from "../../../proto/gen/nl/v1/nodes.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import type { NodeContact } from "../pipeline/leader-duties.ts";
 
-/** A node as every screen shows it. `hearing` is what the leader knows; undefined = not known. */
+/** A node as clients see it. `hearing` is the leader's contact state; undefined if unknown. */
 export function nodeMessage(
   node: NodeRecord,
   view: ClusterView,

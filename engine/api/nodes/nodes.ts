@@ -17,7 +17,7 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { nodeMessage } from "./node-message.ts";
 
-/** Running work may finish until then. */
+/** The time allowed for running jobs to finish. */
 const DRAIN_DEADLINE_MILLIS = 3_600_000;
 const DRAIN_DEADLINE_MILLIS_MAX = 30 * 24 * 3_600_000;
 const DRAIN_MESSAGE_LENGTH_MAX = 1_024;
@@ -75,7 +75,7 @@ export async function undrainNode(
   return undrained.ok ? ok({ index: undrained.value.index }) : undrained;
 }
 
-/** Whether the node exists is decided at apply; that the text can be a name, here. */
+/** Checks only the name's syntax; whether the node exists is decided at apply. */
 const nodeName = (id: string): Result<NodeId, NlError> =>
   isName(id)
     ? ok(id as NodeId)

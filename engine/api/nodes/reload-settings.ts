@@ -19,7 +19,7 @@ export async function reloadSettings(
   return callNamedNode(context, caller, { rpc: UpkeepService.reloadSettings, request });
 }
 
-/** Also of a node that only works. */
+/** Also runs on worker nodes. */
 export async function reloadHere({
   nodeId,
   reloadSettings: reload,

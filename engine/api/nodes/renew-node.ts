@@ -35,7 +35,7 @@ export async function renewNode(
   return ok({ nodeId, serial, expiresAt });
 }
 
-/** The leader tells each server. Whoever holds the key of an authority can make nodes and users. */
+/** The leader calls this on each server. The CA's key can issue any node or user certificate. */
 export async function holdAuthorities(
   context: ApiContext,
   _caller: Caller,

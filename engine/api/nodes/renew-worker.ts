@@ -16,12 +16,12 @@ import { asThisNode, callOneNode } from "../pipeline/call-node.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
-/** A node that only works has no authority's key: it makes a request, which a server certifies. */
+/** A worker has no CA key: it creates a signing request, which a server signs. */
 
 export const isWorker = ({ roles }: Pick<NodeRecord, "roles">): boolean =>
   roles.length > 0 && !roles.includes("server");
 
-/** Runs at any server. */
+/** Runs on any server. */
 export async function renewWorker(
   context: ApiContext,
   caller: Caller,
@@ -55,7 +55,7 @@ const NO_KEY = nlError(
 );
 const UPGRADE = "run the same version of nl on that node as on the servers";
 
-/** The same at the node itself. */
+/** The part of the renewal that runs on the worker. */
 export async function renewHere(
   nodeId: NodeId,
   certificates: HeldCertificates,

@@ -16,7 +16,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { openSecrets } from "../secrets/secrets.ts";
 import { isSelf, readWire, rejectOther } from "./worker.ts";
 
-/** Runs at the leader, for a node that has no replicated state. */
+/** Runs on the leader, for a node that has no replicated state. */
 export async function holdTasks(
   context: ApiContext,
   caller: Caller,
@@ -43,10 +43,10 @@ export async function holdTasks(
   });
 }
 
-/** The answer renews a lease: what is not gathered by then comes with one of the next. */
+/** The response renews a lease, so inputs that are not staged by then go with a later one. */
 const GATHER_MILLIS = 1_000;
 
-/** With its secrets, and with what the jobs before it have left, in an upload that is here. */
+/** Adds the job's secrets, and its dependencies' files as an upload stored on this node. */
 async function withInputs(
   context: ApiContext,
   start: TaskRequest,
@@ -81,7 +81,7 @@ function noteGathered(
 
 type HoldDone = Parameters<ApiContext["duties"]["holdTasks"]>[1];
 
-/** Where a node that is none of them finds the cluster. */
+/** The server addresses through which a worker reaches the cluster. */
 export const serversOf = ({ nodes }: ClusterView): readonly LinkedNode[] =>
   [...nodes.values()]
     .filter(({ roles, rpcAddress }) => roles.includes("server") && rpcAddress !== "")

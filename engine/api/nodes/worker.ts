@@ -15,7 +15,7 @@ import { registerFromWire, reportFromWire } from "../../state/command-codec.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 
-/** Runs at the leader. A node speaks for itself only. */
+/** Runs on the leader. A node may send heartbeats only for itself. */
 export function heartbeat(
   context: ApiContext,
   caller: Caller,
@@ -65,7 +65,7 @@ export function register(
   );
 }
 
-/** Servers are told by the table of members: a server may relay calls of every user. */
+/** Only the member table grants the server role, because a server may forward any user's calls. */
 function mayHaveRoles({ replica }: ApiContext, { nodeId, roles }: RegisterNode): boolean {
   if (!roles.includes("server")) return true;
   return replica.view.nodes.get(nodeId)?.roles.includes("server") ?? false;
@@ -82,7 +82,7 @@ const rejectServer = (nodeId: NodeId): Promise<Result<never, NlError>> =>
     ),
   );
 
-/** The codec throws at a word it does not know; here that is a node of another version. */
+/** The codec throws on an unknown enum value, which here means a node of another version. */
 export function readWire<T>(read: () => T): Result<T, NlError> {
   try {
     return ok(read());

@@ -64,7 +64,7 @@ async function file(call: Call): Promise<Response> {
   call.lastsLong();
   const bytes = async function* (): AsyncGenerator<Uint8Array> {
     for await (const chunk of chunks.value) {
-      // Half a file must not pass for a whole one: the connection breaks here.
+      // Abort the connection, so that the client cannot mistake a partial file for a complete one.
       if (!chunk.ok) throw new Error(chunk.error.message);
       if (chunk.value.data.length > 0) yield asBuffer(chunk.value.data);
     }

@@ -1,6 +1,6 @@
 /**
  * For bytes that a job controls. A browser must save them and never render them: a page or script
- * would run on the dashboard's origin, with the session of whoever opened it.
+ * would run on the dashboard's origin, with the session of the user who opened it.
  */
 export function downloadHeaders(path: string): Readonly<Record<string, string>> {
   const name = path.slice(path.lastIndexOf("/") + 1).replaceAll(/[\p{C}\\]/gu, "_");

@@ -9,8 +9,8 @@ import type { ApiContext } from "../pipeline/context.ts";
 type Source = { readonly nodeId: string; readonly address: string } | null;
 
 /**
- * What an attempt has left: from the node that ran it, or else from one that has a copy. `read` is
- * asked anew for each, and goes on where the one before it ended.
+ * Reads an attempt's output or artifacts from the node that ran it, or else from a node with a
+ * copy. `read` is called for each source, and resumes where the previous one stopped.
  */
 export async function* fromHolders<T>(
   context: ApiContext,
@@ -27,12 +27,12 @@ export async function* fromHolders<T>(
   yield err(attempt.state === "exited" ? withoutCopy(failure) : failure);
 }
 
-/** One that is known to be lost is asked last: to find that out again takes long. */
+/** A node that is known to be lost is tried last, because the call would take long to fail. */
 function holdersOf({ replica }: ApiContext, attempt: Attempt): readonly NodeRecord[] {
   const { view } = replica;
   const ran = view.nodes.get(attempt.nodeId);
   const first = ran === undefined ? [] : [ran];
-  // Nothing is copied before the end.
+  // Copies are made only after the attempt finishes.
   const others = attempt.state === "exited" ? membersAfter(view, attempt.nodeId) : [];
   return ran?.liveness === "lost" ? [...others, ...first] : [...first, ...others];
 }

@@ -9,20 +9,23 @@ import { membersAfter } from "../cluster/members-after.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { fetchUpload } from "../uploads/uploads.ts";
 
-/** Behind by more, the oldest are not copied: their nodes have most likely stayed. */
+/**
+ * With a larger backlog, the oldest attempts are not copied: their nodes are most likely still up.
+ */
 const WAITING_MAX = 10_000;
-/** What ended longer ago is known from a log that is read again: it was copied then, or never. */
+/** An attempt that finished earlier comes from log replay: it was copied at the time, or never. */
 const RECENT_MILLIS = 10 * 60_000;
 const SWEEP_MILLIS = 10 * 60_000;
-/** What could not be copied is tried again after this, which doubles: for an hour in all. */
+/** The first retry delay for a failed copy. It doubles, for one hour in total. */
 const RETRY_MILLIS = 60_000;
 const RETRIES_MAX = 6;
 
 type Retry = { readonly number: number; readonly cancel: () => void };
 
 /**
- * Copies to this node what attempts on the node before it have left, so that it survives that node.
- * One after the other, when they have ended: no job waits for it. And the directories that schedules need.
+ * Replicates the output and artifacts of the preceding node's attempts to this node, so that they
+ * survive the loss of that node. Attempts are copied one at a time after they finish, and no job
+ * waits for this. Also replicates the uploads that schedules need.
  */
 export class OutputReplicator {
   readonly #context: ApiContext;
@@ -140,7 +143,7 @@ export class OutputReplicator {
     });
   }
 
-  /** Copies go with the record of their job. */
+  /** Copies are removed together with their job. */
   #removeAll(jobId: JobId, attempts: number): void {
     for (let number = 1; number <= attempts; number++) {
       const removing = this.#context.copies.remove(attemptId(jobId, number));
@@ -148,7 +151,7 @@ export class OutputReplicator {
     }
   }
 
-  /** Those of jobs that went while this node was away, or while they were copied. */
+  /** Removes copies of jobs that were removed while this node was down, or during the copy. */
   async #sweep(): Promise<void> {
     const { copies, replica } = this.#context;
     for (const id of await copies.list()) {
@@ -157,7 +160,7 @@ export class OutputReplicator {
     }
   }
 
-  /** What schedules need outlives the servers that took it: each one has it. */
+  /** Every server keeps the uploads of schedules, which outlive the servers that received them. */
   async #fetchLasting(): Promise<void> {
     const { diskShortage, replica, stopping } = this.#context;
     for (const hash of pinnedUploads(replica.view)) {

@@ -46,7 +46,7 @@ export const outputRoute: Route = {
   },
 };
 
-/** Everything from there on; a refusal comes at once. */
+/** Reads from that position on; an early error is returned before the stream starts. */
 function read(call: Call, query: Query, at: Position) {
   const { follow } = query;
   const tailBytes = at === START ? query.tail : 0;
@@ -56,7 +56,7 @@ function read(call: Call, query: Query, at: Position) {
   return begin(call, call.deps.api.readOutput(call.caller, request));
 }
 
-/** In the output of a job: an attempt, and an offset in it. */
+/** A position in a job's output: an attempt, and an offset in it. */
 type Position = { readonly attempt: number; readonly offset: number };
 
 const START: Position = { attempt: 0, offset: 0 };
@@ -67,7 +67,7 @@ async function bytes(call: Call, query: Query): Promise<Response> {
   call.lastsLong();
   const wanted = async function* (): AsyncGenerator<Uint8Array> {
     for await (const chunk of chunks.value) {
-      // Half an answer must not pass for a whole one: the connection breaks here.
+      // Abort the connection, so that the client cannot mistake partial output for all of it.
       if (!chunk.ok) throw new Error(chunk.error.message);
       const { stream, data } = chunk.value;
       const isWanted = query.stream === undefined || query.stream === STREAMS[stream];
@@ -78,7 +78,7 @@ async function bytes(call: Call, query: Query): Promise<Response> {
   return new Response(streamOf(wanted()), { headers });
 }
 
-/** What a browser sends that has seen the end: answered so that it does not come again. */
+/** The event id that a browser sends after the end. The response stops it from reconnecting. */
 const ENDED = "end";
 
 async function events(call: Call, query: Query): Promise<Response> {

@@ -60,7 +60,7 @@ async function* remoteOutput(
   }
 }
 
-/** Where what this machine holds is read. */
+/** The readers for output that is stored on this machine. */
 export type HeldHere = Pick<
   ApiContext,
   "nodeId" | "outputReader" | "artifactReader" | "stopping"
@@ -69,7 +69,7 @@ export type HeldHere = Pick<
   readonly platform: Pick<ApiContext["platform"], "clock">;
 };
 
-/** `Worker.ReadLocalOutput`: what this machine holds, for another node. */
+/** `Worker.ReadLocalOutput`: serves output stored on this machine to another node. */
 export async function* readLocalOutput(
   context: HeldHere,
   caller: Caller & { readonly signal: AbortSignal },
@@ -81,7 +81,7 @@ export async function* readLocalOutput(
   const id = attemptId(request.jobId, number);
   const wanted = { attemptId: id, offset, tailBytes, follow, holds, signal };
   yield* localOutput(context, { number, nodeId: context.nodeId }, wanted);
-  // The task goes on without this process: an end without a word would pass for that of its output.
+  // The task outlives this process: ending the stream silently would look like the end of output.
   if (context.stopping.aborted) yield err(draining(context.nodeId));
 }
 

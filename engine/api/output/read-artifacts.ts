@@ -45,7 +45,7 @@ export async function* readArtifacts(
   if (!isThere) yield err(noArtifact(job.value, request.path));
 }
 
-/** From the node that ran the attempt, or from where a copy is. */
+/** Reads from the node that ran the attempt, or from a node with a copy. */
 export async function* artifactsOf(
   context: ApiContext,
   attempt: Attempt,
@@ -67,7 +67,7 @@ export async function* artifactsOf(
   }
 }
 
-/** `Worker.ReadLocalArtifacts`: what this machine holds, for another node. */
+/** `Worker.ReadLocalArtifacts`: serves artifacts stored on this machine to another node. */
 export async function* readLocalArtifacts(
   context: HeldHere,
   { jobId, attempt, path, list }: ReadArtifactsRequest,
@@ -95,7 +95,7 @@ async function* here(
   }
 }
 
-/** A copy has the same chunks in the same order: it goes on where the node that ran the job went. */
+/** A copy has the same chunks in the same order, so reading resumes where the first node failed. */
 async function* from<T>(place: number, chunks: AsyncIterable<Result<T, NlError>>) {
   let count = 0;
   for await (const chunk of chunks) {
@@ -104,7 +104,7 @@ async function* from<T>(place: number, chunks: AsyncIterable<Result<T, NlError>>
   }
 }
 
-/** Artifacts are taken when an attempt has ended. */
+/** Artifacts are collected when an attempt finishes. */
 export function endedAttempt(
   view: ClusterView,
   job: Job,

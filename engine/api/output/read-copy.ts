@@ -8,7 +8,7 @@ import type { OutputChunk } from "../../platform/output-reader.ts";
 
 type Range = { readonly offset: number; readonly tailBytes: number };
 
-/** As the node that ran the attempt would answer. */
+/** Reads a copy, with the same chunks that the attempt's node would return. */
 export async function* outputOfCopy(
   { output }: AttemptCopy,
   { offset, tailBytes }: Range,
@@ -25,7 +25,7 @@ export async function* outputOfCopy(
   }
 }
 
-/** What lies before `from` is known, also of a gap. */
+/** The reader already has everything before `from`, even if that is inside a gap. */
 function since(chunk: OutputChunk, from: number): OutputChunk {
   const known = Math.min(Math.max(0, from - chunk.offset), chunk.data.length);
   const offset = chunk.offset + known;

@@ -17,20 +17,20 @@ import { attemptOutput } from "./output-source.ts";
 
 type Chunks = AsyncGenerator<Result<ChunkMessage, NlError>>;
 
-/** Where the reading of one job's output stands. */
+/** The position of a reader in one job's output. */
 type Cursor = {
   /** Read this attempt; 0 = the newest that has started. */
   attempt: number;
-  /** True: a later attempt will do as well, because this one is read. */
+  /** True if a later attempt is acceptable too, because this one has been read. */
   orLater: boolean;
   offset: number;
   tailBytes: number;
-  /** Failures to reach the node that holds the output of an attempt that is over, in a row. */
+  /** Consecutive failures to reach the node that holds a finished attempt's output. */
   failures: number;
 };
 
 const RETRY_MILLIS = 1_000;
-/** An attempt that is over and whose node cannot be reached is given up after so many tries. */
+/** Maximum tries to reach the node of a finished attempt. */
 const RETRIES_MAX = 5;
 
 /**
@@ -101,7 +101,7 @@ function nextStep(
   return { kind: "end", last: nothingThere(job, cursor) };
 }
 
-/** The wanted attempt; one that ended without ever starting has no output and is passed over. */
+/** Picks the requested attempt, skipping those that ended without starting and have no output. */
 function chooseAttempt(view: ClusterView, jobId: JobId, cursor: Cursor): Attempt | undefined {
   const attempts = view.attemptsOf(jobId);
   if (cursor.attempt === 0) return attempts.findLast(hasStarted) ?? attempts.at(-1);
@@ -143,7 +143,7 @@ const emptyChunk = (cursor: Cursor): ChunkMessage => ({
   written: [],
 });
 
-/** Sends what one attempt wrote. `ended`: the whole reading is over. */
+/** Sends the output of one attempt. `ended` means that the whole read is complete. */
 async function* readAttempt(
   reading: Reading,
   attempt: Attempt,
@@ -156,17 +156,17 @@ async function* readAttempt(
     if (chunk.value.complete) return afterEnd(reading, cursor);
   }
   if (reading.signal.aborted) return "ended";
-  // The source ended without its last chunk: what there was has been sent.
+  // The source ended without a final chunk: everything available has been sent.
   yield* shown(reading, emptyChunk(cursor));
   return afterEnd(reading, cursor);
 }
 
-/** True: the end of an attempt is not the end of the reading. */
+/** True if the read continues after an attempt ends. */
 const goesOn = ({ request }: Reading): boolean => request.follow && request.untilJobOver;
 
 function* shown(reading: Reading, chunk: ChunkMessage): Generator<Result<ChunkMessage, NlError>> {
   if (!(goesOn(reading) && chunk.complete)) yield ok(chunk);
-  // The end of an attempt says what is missing there.
+  // The final chunk of an attempt reports missing output.
   else if (chunk.data.length > 0 || chunk.skippedCause !== "")
     yield ok({ ...chunk, complete: false });
 }
@@ -198,8 +198,8 @@ function goOnAfter(cursor: Cursor): "again" {
 }
 
 /**
- * A follower of the whole job outlives the node that ran an attempt of it: while that attempt is
- * not over its node may come back with it, and once it is over there may be another one.
+ * A reader that follows the whole job survives the loss of an attempt's node: while the attempt is
+ * unfinished the node may return, and afterwards there may be another attempt.
  */
 async function* onFailure(
   reading: Reading,
@@ -226,7 +226,7 @@ async function* onFailure(
   return "ended";
 }
 
-/** There is a later attempt than this one, or may be. */
+/** Whether a later attempt exists or may still be created. */
 function hasNext(view: ClusterView, jobId: JobId, attempt: number): boolean {
   const job = view.jobs.get(jobId);
   return job !== undefined && (!isOver(job) || (job.run?.attempt ?? 0) > attempt);

@@ -27,7 +27,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { fetchUpload } from "../uploads/uploads.ts";
 import { artifactsOf, endedAttempt } from "./read-artifacts.ts";
 
-/** What a job that ended before has left, and the directory in which it is found. */
+/** The output and artifacts of a dependency, and the directory in which the job finds them. */
 type Leaving = {
   readonly directory: string;
   readonly isElement: boolean;
@@ -35,26 +35,27 @@ type Leaving = {
   readonly result: string;
 };
 
-/** A JSON value goes into the environment as well. */
+/** A JSON result up to this size is also passed in the environment. */
 const RESULT_BYTES_MAX = 64 * 1024;
 
-/** By what they were made of: the elements of an array all get the same. */
+/** Staged inputs, keyed by their sources: all elements of an array get the same inputs. */
 const gathered = new Map<string, Promise<Result<MergedSettings, Failure>>>();
 const GATHERED_MAX = 64;
-/** Who asks again within this time is told the same: to find out that a node is silent takes long. */
+/** A failure is cached for this long, because detecting an unresponsive node is slow. */
 const FAILURE_MILLIS = 5_000;
 
 type MergedSettings = { readonly hash: string; readonly env: JobSpec["env"] };
 
 type Failure = { readonly why: string; readonly isLasting: boolean };
 
-/** Another try would end in the same way. */
+/** A retry would fail in the same way. */
 class PermanentError extends Error {}
 
 /**
- * Brings what goes along with a job to this node: the directory that was uploaded for it, and what the jobs
- * before it have left, each in a directory with its name. The error is one sentence, and holds for now: what
- * cannot be had at all, or not for as long as the job may take to start, is `missing` in its request.
+ * Stages a job's inputs on this node: its uploaded directory, and the files of each dependency in
+ * a directory named after it. An error is one sentence and is temporary. Inputs that are
+ * permanently unavailable, or still unavailable at the start timeout, are reported as `missing` in
+ * the request.
  */
 export async function stageInputs(
   context: ApiContext,
@@ -79,7 +80,7 @@ function isLate({ replica }: ApiContext, { attemptId, spec }: TaskRequest): bool
   return replica.time() - assignedAt >= spec.startTimeoutMillis;
 }
 
-/** Gathered once for all that start with the same, and again when it was swept since. */
+/** Staged once for all jobs with the same inputs, and again if garbage collection removed them. */
 async function shared(
   context: ApiContext,
   key: string,
@@ -111,7 +112,7 @@ function remember(key: string, inputs: Promise<Result<MergedSettings, Failure>>)
   }
 }
 
-/** Of the same user only: what somebody else's job has left is theirs. */
+/** Only dependencies of the same user count: the files of other users' jobs are private. */
 function leavingsFor(view: ClusterView, id: JobId): readonly Leaving[] {
   const job = view.jobs.get(id);
   if (job === undefined) return [];
@@ -121,12 +122,12 @@ function leavingsFor(view: ClusterView, id: JobId): readonly Leaving[] {
       ? runsOf(view, before).flatMap((run) => leavingsOf(view, run))
       : [];
   });
-  // An element that ran again stands behind its former self, and takes its place.
+  // A rerun element comes after the original, and replaces it.
   const last = new Map(leavings.map((leaving) => [leaving.directory, leaving]));
   return leavings.filter((one) => !one.isElement || last.get(one.directory) === one);
 }
 
-/** With what has run again since, and completed: of a single job the last run alone counts. */
+/** Includes completed reruns. For a single job, only the last run counts. */
 function runsOf(view: ClusterView, job: Job): readonly Job[] {
   const again = view
     .rerunsOf(job.id)
@@ -155,7 +156,7 @@ function leavingOf(
   return attempt.ok ? [{ ...place, attempt: attempt.value }] : [];
 }
 
-/** One directory of all: first to disk, because an upload goes by the hash of the whole. */
+/** Builds one archive of all inputs, on disk first, because an upload is named by its hash. */
 async function gather(
   context: ApiContext,
   upload: string,
@@ -248,7 +249,7 @@ async function* chunksOf({ uploads }: ApiContext, hash: string): AsyncGenerator<
 const gunzipped = (chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> =>
   pipeline(Readable.from(chunks), createGunzip(), () => undefined);
 
-/** Returns what goes into the environment: `NL_RESULT_BUILD` of the job `build`. */
+/** Returns the environment variables to set, such as `NL_RESULT_BUILD` for the job `build`. */
 async function writeLeaving(
   context: ApiContext,
   { directory, attempt, result }: Leaving,
@@ -270,7 +271,7 @@ async function writeLeaving(
     : { [resultVariable(directory)]: asJson(directory, Buffer.concat(value)) };
 }
 
-/** A node that has left the cluster never comes back; but what it had may be on its way again. */
+/** A node that has left the cluster never returns, but a rerun may be recreating its files. */
 function unread(
   { replica }: ApiContext,
   { directory, attempt }: Pick<Leaving, "directory" | "attempt">,
@@ -293,7 +294,7 @@ async function writeChunk(directory: string, chunk: ArtifactChunk, write: Write)
   if (offset + data.length === size) await write(Buffer.alloc(paddingAfter(size)));
 }
 
-/** In one line. */
+/** The value as single-line JSON. */
 function asJson(directory: string, bytes: Buffer): string {
   try {
     return JSON.stringify(parseExactJson(bytes));

@@ -6,7 +6,7 @@ import type { ApiContext } from "./context.ts";
 import { draining } from "./errors.ts";
 import { readView } from "./read.ts";
 
-/** The one gate of every call: the caller as the cluster sees them today, if they may make it. */
+/** The entry check of every call: returns the caller with their current role, if authorized. */
 export function admitCaller<C extends Caller>(
   context: ApiContext,
   caller: C,
@@ -18,8 +18,8 @@ export function admitCaller<C extends Caller>(
 }
 
 /**
- * For who was refused by `admitCaller`'s rule on a node that may be behind: what they were given a moment
- * ago counts, once it was acked.
+ * Retries `admitCaller` after a read barrier, for a caller rejected by a node that may be behind.
+ * A permission must take effect as soon as its grant is acknowledged.
  */
 export async function admitAfterAll<C extends Caller>(
   context: ApiContext,
@@ -40,7 +40,7 @@ export function authorize<C extends Caller>(
   return stopping.aborted ? err(draining(nodeId)) : reauthorize(context, caller, path);
 }
 
-/** For a stream that is open: it may last for days, and goes on while the node stops. */
+/** Rechecks an open stream, which may last for days and continues while the node stops. */
 export function reauthorize<C extends Caller>(
   { replica, platform }: ApiContext,
   caller: C,
@@ -52,7 +52,7 @@ export function reauthorize<C extends Caller>(
   return rejection === null ? judged : err(rejection);
 }
 
-/** Of those who may not, whatever they ask for. Others are told what is wrong with it. */
+/** Records authentication and authorization failures only; other errors are just returned. */
 export function noteRejection(
   { onRefused, rates }: ApiContext,
   caller: Caller,
@@ -61,7 +61,7 @@ export function noteRejection(
   const { code } = rejection;
   if (code !== "forbidden" && code !== "unauthenticated") return;
   rates.chargeRejection(caller);
-  // The path is a stranger's word until its method is known.
+  // The path is untrusted input until it matches a method.
   const what = path.slice(path.lastIndexOf(".") + 1).slice(0, 100);
   onRefused({ by: authorOf(caller.principal), what, code });
 }

@@ -9,16 +9,18 @@ import type { LeaderRoute } from "./leadership.ts";
 import type { Method } from "./method.ts";
 import { LEADER_POLL_MILLIS, LEADER_WAIT_MILLIS } from "./read.ts";
 
-/** No call waits longer for the leader's answer, whatever its caller would accept. */
+/** Maximum wait for the leader's response, regardless of the caller's deadline. */
 const HOP_MILLIS_MAX = 15_000;
-/** Nor less: what is broken off counts against a connection that everybody's calls share. */
+/** Minimum wait: a cancelled call counts against the connection that all forwarded calls share. */
 const HOP_MILLIS_MIN = 2_000;
-/** A deposed leader that lives still answers what it had begun: it applies it like everyone. */
+/**
+ * A deposed leader that is still running answers its pending calls when it applies their entries.
+ */
 const DEPOSED_GRACE_MILLIS = 500;
 
 /**
- * Answers a call where the leader is: here, or one hop away with the caller's identity. Where there
- * was none it had no effect, so it is tried again until a leader is found or the wait is over.
+ * Runs a call on the leader: locally, or one hop away with the caller's identity. A call that
+ * finds no leader has no effect, so it is retried until there is one or the wait times out.
  */
 export async function callAtLeader(
   context: ApiContext,
@@ -37,7 +39,7 @@ export async function callAtLeader(
   }
 }
 
-/** Refused without effect, because there is no leader or because it is about to be another one. */
+/** The call was rejected without effect, because there is no leader or leadership is changing. */
 const isLeaderGone = ({ code }: NlError): boolean => code === "no_leader" || code === "draining";
 
 function callOnce(
@@ -58,7 +60,7 @@ function callOnce(
   });
 }
 
-/** A leader that was deposed because it froze will not answer: nobody waits for it much longer. */
+/** A leader that was deposed because it froze will not answer, so the wait for it is cut short. */
 function hop(
   context: ApiContext,
   leader: Extract<LeaderRoute, { kind: "other" }>,

@@ -9,9 +9,9 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Caller } from "./caller.ts";
 
 /**
- * The caller as the cluster sees them today: with the role that their record says, and refused when
- * they are disabled, or when what they show has been revoked. Whoever passes a call on sends what was
- * shown, not this, so that the next node judges for itself.
+ * Returns the caller with the role in their user record. Rejects a disabled user or a revoked
+ * credential. A forwarding node sends the presented credential rather than this result, so that
+ * the next node authorizes independently.
  */
 export function authorizeCaller<C extends Caller>(
   caller: C,
@@ -39,7 +39,7 @@ function rejectPresented(
   now: UnixMillis,
 ): NlError | null {
   const { kind, expiresAt } = shown;
-  // A connection may last longer than the certificate that opened it.
+  // A connection may outlive the certificate that opened it.
   if (expiresAt <= now) {
     return nlError("unauthenticated", `the ${kind} has expired`, ANOTHER[kind]);
   }
@@ -48,10 +48,10 @@ function rejectPresented(
   return nlError("unauthenticated", `the ${kind} was revoked`, ANOTHER[kind]);
 }
 
-/** Null: what the caller shows decides. */
+/** Null if the role in the presented credential applies. */
 function roleOf(record: UserRecord, shown: PresentedCredential | null): Role | null {
   if (record.role === "") return null;
-  // A token may have been made to open less than its user may do: it never opens more.
+  // A token may have a lower role than its user, and never gains a higher one.
   const isLess = shown?.kind === "token" && outranks(record.role, shown.role);
   return isLess ? null : record.role;
 }

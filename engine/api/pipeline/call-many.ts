@@ -9,10 +9,10 @@ import type { ApiContext } from "./context.ts";
 import { type Method, method } from "./method.ts";
 
 const CALLS_MAX = 1_024;
-/** Half of what may wait for the log: calls of others find room beside them. */
+/** Half of the proposal queue, which leaves capacity for other callers. */
 const AT_ONCE = 128;
 
-/** Many calls of one of these methods in one: each is judged and answered on its own. */
+/** Runs a batch of calls to one method. Each call is authorized and answered separately. */
 export const callMany = (methods: ReadonlyMap<string, Method>): Method =>
   method(CallsService.many, async (context, caller, { method: path, requests }) => {
     const one = methods.get(path);
@@ -40,7 +40,9 @@ async function ask(
   return { response: Buffer.alloc(0), failure: { ...answer.error } };
 }
 
-/** Others of the same batch are in the log already: this one waits for room instead of being refused. */
+/**
+ * Waits for capacity instead of failing, because other calls of the batch are already in the log.
+ */
 async function answerWithRoom(
   context: ApiContext,
   caller: Caller,

@@ -15,12 +15,12 @@ type Rpc<Req, Res> = {
 
 type Asked<Req, Res> = { readonly rpc: Rpc<Req, Res>; readonly request: Req };
 
-/** It may have to write to a slow disk. */
+/** The node may have to write to a slow disk. */
 const ANSWER_MILLIS = 10_000;
-/** Longer than a task host waits for room. */
+/** Longer than a task host waits for buffer space. */
 const RUNNER_MILLIS = 5_000;
 
-/** What a server asks of others in its own name, for a caller whom it has judged. */
+/** The identity with which a server calls other nodes on behalf of a caller it has authorized. */
 export const asThisNode = ({ nodeId }: ApiContext, caller: Caller): Caller => ({
   ...caller,
   principal: { kind: "node", nodeId },
@@ -28,7 +28,7 @@ export const asThisNode = ({ nodeId }: ApiContext, caller: Caller): Caller => ({
   forwarded: false,
 });
 
-/** By the name that somebody gave. */
+/** Calls the node that the request names. */
 export function callNamedNode<Req extends { readonly nodeId: string }, Res>(
   context: ApiContext,
   caller: Caller,
@@ -41,7 +41,7 @@ export function callNamedNode<Req extends { readonly nodeId: string }, Res>(
   return Promise.resolve(err(unknownNode(shown)));
 }
 
-/** Asks one node for what only that one can do. It judges the caller for itself. */
+/** Calls one node for something that only it can do. That node authorizes the caller itself. */
 export async function callOneNode<Req, Res>(
   context: ApiContext,
   caller: Caller,
@@ -53,7 +53,7 @@ export async function callOneNode<Req, Res>(
   return err(code === "no_leader" || code === "indefinite" ? silent(asked.node.id) : answer.error);
 }
 
-/** To the node that runs a job, which asks again whether this caller may. */
+/** Calls the node that runs a job, which authorizes the caller again. */
 export async function callRunningNode<Req, Res>(
   context: ApiContext,
   caller: Caller,
@@ -67,7 +67,7 @@ export async function callRunningNode<Req, Res>(
   return !answer.ok && answer.error.code === "no_leader" ? away : answer;
 }
 
-/** `no_leader`: nobody answered. The link speaks of the leader, to which it mostly leads. */
+/** `no_leader` here means no response: the link is mostly used to reach the leader. */
 function callNode<Req, Res>(
   context: ApiContext,
   caller: Caller,

@@ -10,22 +10,22 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { rejectionError } from "./errors.ts";
 import { permissionDenied } from "./permission-denied.ts";
 
-/** Who asks, and how long they wait for the answer. */
+/** The caller's identity and deadline. */
 export type Caller = {
   readonly principal: Principal;
-  /** Null: a node, a user for whom an older server asks, or a port where nobody shows anything. */
+  /** Null for a node, for a user forwarded by an older server, and on an unauthenticated port. */
   readonly shown: PresentedCredential | null;
-  /** On this node's monotonic clock: nobody waits for the answer after it. */
+  /** The deadline on this node's monotonic clock. */
   readonly deadlineMillis: number;
-  /** Aborted when the caller is gone. Only calls that may last carry one. */
+  /** Aborted when the caller disconnects. Only long-lived calls have one. */
   readonly signal: AbortSignal | null;
-  /** True when another node sent the call here: it goes no further. */
+  /** True if another node forwarded the call; it is never forwarded again. */
   readonly forwarded: boolean;
-  /** Set on calls that last: told of each ownership check, to repeat it when roles change. */
+  /** Set on long-lived calls: records each ownership check, to repeat it when roles change. */
   readonly onOwnerCheck?: (method: string, object: Owned) => void;
 };
 
-/** How a caller stands in the log: without the role, which may be another one tomorrow. */
+/** The caller's name in the log. It omits the role, which may change. */
 export const authorOf = (principal: Principal): string =>
   principal.kind === "node" ? `node/${principal.nodeId}` : `user/${principal.name}`;
 
@@ -51,13 +51,15 @@ export const rejectNode = (caller: Caller, method: string, nodeId: NodeId): NlEr
 export const rejectMethod = (caller: Caller, method: string): NlError | null =>
   accessOf(caller.principal, method) === "none" ? permissionDenied(caller.principal, method) : null;
 
-/** What a node asks for a user, with the code at which that user's client turns to another node. */
+/**
+ * Calls that a node relays for a user, with the error code that makes the client try another node.
+ */
 const RELAYED: ReadonlyMap<string, ErrorCode> = new Map<string, ErrorCode>([
   [ForwardService.call.path, "unreachable"],
   [WorkerService.readLocalOutput.path, "draining"],
 ]);
 
-/** A node's certificate outlives its membership: the replicated table says when it is worth nothing. */
+/** Rejects a removed node, whose certificate outlives its membership. */
 export function rejectFormer(
   { principal }: Caller,
   path: string,

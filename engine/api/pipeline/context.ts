@@ -38,15 +38,15 @@ export type ApiDeps = {
   readonly outputLink: OutputLink;
   /** Output of attempts that ran on this machine. */
   readonly outputReader: OutputReader;
-  /** What such attempts have left. */
+  /** Artifacts of attempts that ran on this machine. */
   readonly artifactReader: ArtifactReader;
-  /** To attempts that run on this machine. */
+  /** Writes to the standard input of attempts on this machine. */
   readonly inputWriter: InputWriter;
   readonly taskSignaller: TaskSignaller;
-  /** Beside attempts that run on this machine. */
+  /** Runs exec sessions in attempts on this machine. */
   readonly taskPrograms: TaskExec;
   readonly uploads: UploadStore;
-  /** Of what attempts on other nodes have left. */
+  /** Copies of the output and artifacts of attempts on other nodes. */
   readonly copies: CopyStore;
   readonly platform: {
     readonly clock: Clock;
@@ -54,39 +54,41 @@ export type ApiDeps = {
     readonly random: Random;
     readonly logger: Logger;
   };
-  /** Null while there is room on this node's disk; else one sentence: no new jobs are taken. */
+  /**
+   * Null unless the disk is low on space; then a one-sentence reason, and new jobs are rejected.
+   */
   readonly diskShortage: () => string | null;
-  /** What this node shows, and the cluster's authorities. */
+  /** This node's certificate and the cluster's CAs. */
   readonly certificates: HeldCertificates;
   readonly access: Access;
   readonly vault: Vault;
-  /** `http://127.0.0.1:PORT`, where this node's web listener is; empty = nowhere. */
+  /** The address of this node's web listener, `http://127.0.0.1:PORT`; empty if it has none. */
   readonly webAddress: () => string;
-  /** What people should know about this node, one sentence each. */
+  /** Warnings about this node, one sentence each. */
   readonly warnings: () => readonly string[];
-  /** Whom this node tells of the ends of jobs while it leads. */
+  /** The settings for the notifications that this node sends while it is the leader. */
   readonly notifications: NotificationSettings;
-  /** Of one user, at this node. */
+  /** The rate limit per user on this node. */
   readonly callsPerSecond: () => number;
   /** Reads this node's settings again. */
   readonly reloadSettings: ReloadSettings;
-  /** Told of every call of who asks too often. */
+  /** Called for every rate-limited call. */
   readonly onRateLimited: () => void;
-  /** Told of everybody who may not do what they ask. */
+  /** Called for every call that fails authentication or authorization. */
   readonly onRefused: (refused: Denial) => void;
   /** For the audit log: `nl exec`, and who triggered an entry that is in another user's name. */
   readonly onProgram: (begun: { readonly by: string; readonly what: string }) => void;
-  /** Told of every exception that is nobody's expected failure: the node stops. */
+  /** Called with every unexpected exception; the node then stops. */
   readonly onBug: (bug: unknown) => void;
 };
 
-/** What every operation works with. */
+/** The dependencies and shared state of all operations. */
 export type ApiContext = ApiDeps & {
   readonly leadership: Leadership;
   readonly jobChanges: JobChanges;
-  /** One node at a time is told to leave: two that may go alone may be too many together. */
+  /** Serializes node removals: two that are each safe may break the quorum together. */
   readonly removals: Gate;
-  /** One change of the authority at a time. */
+  /** Serializes CA rotations. */
   readonly rotations: Gate;
   /** Orders the proposals of one user that must be checked first. */
   readonly turns: KeyedQueue;
@@ -95,6 +97,6 @@ export type ApiContext = ApiDeps & {
   readonly digests: DigestCache;
   readonly rates: CallRates;
   readonly startedAtMillis: number;
-  /** Aborted when this node stops accepting calls: whoever waits is sent elsewhere. */
+  /** Aborted when this node stops accepting calls; waiting callers are sent to another node. */
   readonly stopping: AbortSignal;
 };

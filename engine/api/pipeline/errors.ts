@@ -24,7 +24,7 @@ export const draining = (nodeId: string): NlError =>
 export const unknownJob = (id: string): NlError =>
   nlError("not_found", `job ${id} not found`, "list jobs with nl ps --all");
 
-/** As long as it is remembered. */
+/** The error for an expired job that is still remembered. */
 export const expiredJob = ({ id, removedAt, rule }: ExpiredJob): NlError =>
   nlError(
     "expired",
@@ -50,16 +50,18 @@ export const overloaded = (): NlError =>
     RETRY_SOON_MILLIS,
   );
 
-/** Why something is not in the log. Low on disk: it had no effect. */
+/** Why a command did not reach the log. A `low-disk` failure had no effect. */
 export type Unproposed =
   | ProposeFailure
   | { readonly kind: "low-disk"; readonly shortage: string }
-  /** By a check of the API, before it was proposed. */
+  /** Rejected by a check in the API, before it was proposed. */
   | { readonly kind: "rejected"; readonly error: NlError };
 
 const RETRY_WHEN_ROOM_MILLIS = 5_000;
 
-/** What a failed proposal means to the one who asked. `subject` says what may still happen. */
+/**
+ * Converts a failed proposal to an API error. `subject` names the action, such as "removing job X".
+ */
 export function proposeError(failure: Unproposed, subject: string): NlError {
   switch (failure.kind) {
     case "not-leader":
@@ -100,7 +102,7 @@ export const indefinite = (subject: string): NlError =>
     RETRY_SOON_MILLIS,
   );
 
-/** What the state machine's refusal means to the one who asked. */
+/** Converts a rejection by the state machine to an API error. */
 export function rejectionError(rejection: Rejection): NlError {
   switch (rejection.kind) {
     case "id-taken":
@@ -357,7 +359,7 @@ function memberRejection(rejection: MemberRejection): NlError {
 
 const TOKEN_TROUBLE = {
   unknown: "unknown join token",
-  // A wrong secret looks like an unknown token to who guesses.
+  // A wrong secret looks like an unknown token, so that guessing reveals nothing.
   "wrong-secret": "unknown join token",
   expired: "this join token has expired",
   "used-up": "this join token has already been used",

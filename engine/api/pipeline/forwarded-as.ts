@@ -3,7 +3,7 @@ import { formatPrincipal } from "../../security/identity.ts";
 import { formatPresented } from "../../security/presented-credential.ts";
 import type { Caller } from "./caller.ts";
 
-/** The caller as they came here, for the node that answers: it judges them by what it knows. */
+/** The caller as presented to this node. The target node authorizes them from its own state. */
 export function forwardedAs({
   principal,
   shown,

@@ -7,7 +7,7 @@ import { parsePrincipal } from "../../security/identity.ts";
 import { parsePresented } from "../../security/presented-credential.ts";
 import type { Caller } from "./caller.ts";
 
-/** Answers a call of the principal inside, authorised like any other; it goes no further. */
+/** Runs a forwarded call as its original principal. It is authorized again, but not forwarded. */
 export async function answerForwarded(
   call: (path: string, caller: Caller, bytes: Buffer) => Promise<Result<Uint8Array, NlError>>,
   hop: Caller,
@@ -26,7 +26,7 @@ export async function answerForwarded(
   return ok(ForwardResponse.encode({ response: answer.value }).finish());
 }
 
-/** Older servers do not say what was shown. What is said must be understood: it may be revoked. */
+/** Older servers do not send the credential. One that is sent must be parsed: it may be revoked. */
 function askingIn(request: ForwardRequest): Pick<Caller, "principal" | "shown"> | null {
   const principal = parsePrincipal(request.principal);
   if (principal === null) return null;
@@ -41,7 +41,7 @@ function decode(bytes: Buffer): ForwardRequest | null {
   try {
     return ForwardRequest.decode(bytes);
   } catch {
-    // The caller is told that its request makes no sense; why does not matter to a node.
+    // The caller gets an invalid-request error; a node does not need the details.
     return null;
   }
 }

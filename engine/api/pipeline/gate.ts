@@ -1,4 +1,4 @@
-/** Lets a bounded number in at the same time. */
+/** A non-blocking semaphore that limits concurrent calls. */
 export class Gate {
   readonly #capacity: number;
   #inside = 0;
@@ -7,7 +7,7 @@ export class Gate {
     this.#capacity = capacity;
   }
 
-  /** Null when full; else how to leave, which counts once. */
+  /** Returns null when full, or else an idempotent release function. */
   enter(): (() => void) | null {
     if (this.#inside >= this.#capacity) return null;
     this.#inside += 1;

@@ -10,27 +10,27 @@ type Orders = Omit<HostOrders, "starts" | "servers"> & {
   readonly starts: readonly TaskRequest[];
 };
 
-/** What the leader has heard of a node since it began to lead. */
+/** The leader's contact with a node since it became the leader. */
 export type NodeContact = {
   readonly lastHeardMillis: number;
-  /** Silent for so long that it gets no new work. */
+  /** The node has been unresponsive for so long that it gets no new jobs. */
   readonly suspect: boolean;
-  /** Has so little room on its disk that it gets none either. */
+  /** The node is low on disk space, so it gets no new jobs. */
   readonly lowOnDisk: boolean;
 };
 
 /**
- * The part of the leader's duties that calls reach. While this node does not lead, every call is
- * answered `no_leader` and there is nothing to know.
+ * The leader functions that API calls use. While this node is not the leader, every call fails
+ * with `no_leader` and every query is empty.
  */
 export interface LeaderDuties {
   heartbeat(beat: Heartbeat, done: Done<HeartbeatAnswer, NlError>): void;
-  /** What starts is without its secrets. */
+  /** The returned start requests do not include secrets. */
   holdTasks(beat: HostBeat, done: Done<Orders, NlError>): void;
   report(reports: readonly AttemptReport[], done: Done<Index, NlError>): void;
   register(node: RegisterNode, done: Done<Index, NlError>): void;
   /** Empty while this node does not lead. */
   hearings(): ReadonlyMap<NodeId, NodeContact>;
-  /** What another server says of the room on its disk. */
+  /** Records another server's report of its free disk space. */
   hearDisk(nodeId: NodeId, isLow: boolean): void;
 }

@@ -13,8 +13,8 @@ const SELF: LeaderRoute = { kind: "self" };
 const UNKNOWN: LeaderRoute = { kind: "unknown" };
 
 /**
- * Knows who leads, from the replica's role events: asking the replica for its status would build
- * the whole progress table on every call.
+ * Tracks the leader from the replica's role events. Reading the replica's status instead would
+ * build the whole progress table on every call.
  */
 export class Leadership {
   readonly #replica: Replica;
@@ -33,7 +33,7 @@ export class Leadership {
     });
   }
 
-  /** Call it once the replica has started: what happened before is asked for. */
+  /** Call once the replica has started; it reads the current role to cover earlier events. */
   start(): void {
     const status = this.#replica.status();
     this.#learn(status.role === "leader", status.leader);
@@ -43,7 +43,7 @@ export class Leadership {
     return this.#leads;
   }
 
-  /** The node that leads, as far as this node knows; `undefined` = nobody, or not in the table. */
+  /** The leader as known to this node; `undefined` if there is none or it is not in the table. */
   leaderNode(): NodeRecord | undefined {
     if (this.#leader === NOBODY) return undefined;
     const nodes = this.#replica.view.nodes;
@@ -69,7 +69,7 @@ export class Leadership {
     return this.#version;
   }
 
-  /** Calls back at every change of role or leader. Returns the cancellation. */
+  /** Calls back on every change of role or leader. Returns an unsubscribe function. */
   listen(callback: () => void): () => void {
     this.#waiting.add(callback);
     return () => this.#waiting.delete(callback);

@@ -23,13 +23,13 @@ type LongLived = {
   readonly end: (why: NlError) => void;
 };
 
-/** Timers know no longer times than some weeks; and a clock may be set. */
+/** Timer delays are limited to a few weeks, and the clock may be adjusted. */
 const POLL_MILLIS = 3_600_000;
 
-/** Calls that may last, some for days. Each ends when its caller may not make it any more. */
+/** Tracks calls that may last for days, and ends each when its caller loses authorization. */
 export class LongLivedCalls {
   readonly #context: ApiContext;
-  /** Each with what cancels its next look at the clock. */
+  /** Each open call, with the function that cancels its next expiry check. */
   readonly #open = new Map<LongLived, () => void>();
 
   constructor(context: ApiContext) {
@@ -40,7 +40,7 @@ export class LongLivedCalls {
     if (facts.some(isAboutAccess)) this.judgeAll();
   }
 
-  /** Also after a snapshot was installed: no facts tell what it changed. */
+  /** Also called after a snapshot is installed, because no facts describe what it changed. */
   judgeAll(): void {
     for (const one of [...this.#open.keys()]) this.#judge(one);
   }
@@ -67,7 +67,7 @@ export class LongLivedCalls {
       this.#open.set(one, () => {});
       return;
     }
-    // What somebody shows expires without an entry in the log.
+    // A credential expires without a log entry.
     const leftMillis = Math.max(0, shown.expiresAt - clock.now());
     const look = (): void => {
       this.#keep(one);
@@ -88,7 +88,7 @@ export class LongLivedCalls {
     return early.ok ? early : admitAfterAll(this.#context, caller, path);
   }
 
-  /** Counts from the first item that is asked for to the last, or to the reader's end. */
+  /** Tracks a stream from the first requested item until the last, or until the reader leaves. */
   async *read<T>(
     reader: Reader,
     { path, gate }: { readonly path: string; readonly gate: Gate },
@@ -116,8 +116,8 @@ export class LongLivedCalls {
   }
 
   /**
-   * A call with one answer that may be long in coming, and that can be repeated. It is repeated if
-   * the caller's role changed meanwhile, because the role decides what the answer shows.
+   * Runs a long-polling unary call that is safe to repeat. It is repeated if the caller's role
+   * changed meanwhile, because the role decides what the response contains.
    */
   async answer<T>(
     asking: Caller,

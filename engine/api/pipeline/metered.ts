@@ -3,7 +3,7 @@ import type { Api } from "./api.ts";
 
 type CallMeters = { onCall(path: string, code: string, millis: number): void };
 
-/** The same API, whose calls are counted: those of gRPC and those of REST, as both come by here. */
+/** Wraps the API to record metrics for all calls, from both gRPC and REST. */
 export function metered(api: Api, meters: CallMeters, clock: Clock): Api {
   return {
     ...api,

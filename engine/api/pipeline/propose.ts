@@ -13,7 +13,7 @@ import { authorOf, type Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import { notYourUpload, proposeError, rejectionError, type Unproposed } from "./errors.ts";
 
-/** What only adds to a cluster; everything else makes work end, or keeps the cluster going. */
+/** Commands that only add data. All others finish work or keep the cluster running. */
 const ADDING: ReadonlySet<CommandBody["kind"]> = new Set([
   "submit-jobs",
   "submit-flow",
@@ -22,9 +22,9 @@ const ADDING: ReadonlySet<CommandBody["kind"]> = new Set([
 ]);
 
 /**
- * Proposes in the caller's name; answered after commit and apply. A leader that is low on disk takes
- * nothing that only adds. Every command passes here, so this is where the uploads that it names
- * and the per-user limits are checked.
+ * Proposes in the caller's name, and resolves after commit and apply. A leader that is low on disk
+ * space rejects commands that only add data. Every command passes through here, so this is where
+ * uploads and per-user limits are checked.
  */
 export function propose(
   context: ApiContext,
@@ -81,7 +81,7 @@ function withinLimits(
   body: CommandBody,
 ): Promise<Result<Applied, Unproposed>> {
   if (!isAddition(body) || !hasLimits(caller)) return toLog(context, caller, body);
-  // One at a time, or concurrent requests would all see the same free place.
+  // One at a time, or concurrent requests would all see the same free slot.
   return context.turns.run(`records ${authorOf(caller.principal)}`, async () => {
     const error = rejectOverLimit(context.replica.view, caller, body);
     return error === null ? toLog(context, caller, body) : rejected(error);
@@ -120,7 +120,7 @@ function withOwnIds(
   return { ...applied, outcomes };
 }
 
-/** Proposes a command with one outcome. `subject` names in errors what may still happen. */
+/** Proposes a command with one outcome. `subject` names the action in errors. */
 export async function proposeOne(
   context: ApiContext,
   caller: Caller,

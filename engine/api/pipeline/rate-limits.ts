@@ -2,18 +2,18 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { Caller } from "./caller.ts";
 
-/** Users of whom it is known how much they have asked; a forgotten one begins anew. */
+/** Maximum number of tracked users. An evicted user starts with a full bucket. */
 const USERS_MAX = 10_000;
-/** What may come at once, in seconds of the rate. */
+/** The burst size, in seconds at the configured rate. */
 const BURST_SECONDS = 2;
-/** Whoever is refused again and again is soon told to wait. */
+/** The cost of a denied call, so that a caller that is repeatedly denied is soon rate-limited. */
 const REJECTION_CALLS = 100;
 
 type Bucket = { calls: number; atMillis: number };
 
 /**
- * How often a user may call this node: a bucket of calls that fills up again. Jobs of one submission or
- * one stream are one call, and what other nodes ask is never held up.
+ * A token bucket per user that limits calls to this node. A batch or stream of jobs counts as one
+ * call, and calls from other nodes are never limited.
  */
 export class CallRates {
   readonly #perSecond: () => number;
@@ -25,7 +25,7 @@ export class CallRates {
     this.#clock = clock;
   }
 
-  /** Null: the call was taken out of the bucket. A call that another node sent was counted there. */
+  /** Null if the call is allowed. A forwarded call was counted by the node that forwarded it. */
   refuse({ principal, forwarded }: Caller): NlError | null {
     if (principal.kind === "node" || forwarded) return null;
     const bucket = this.#bucketOf(principal.name);
@@ -61,7 +61,7 @@ export class CallRates {
       return bucket;
     }
     const filled = ((now - known.atMillis) * perSecond) / 1_000;
-    // A wait is two seconds at most, however much was asked before.
+    // The wait is at most two seconds, however many calls were made before.
     known.calls = Math.min(full, Math.max(known.calls, -full) + filled);
     known.atMillis = now;
     return known;

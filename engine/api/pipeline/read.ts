@@ -6,12 +6,14 @@ import type { Caller } from "./caller.ts";
 import type { ApiContext } from "./context.ts";
 import { noLeader } from "./errors.ts";
 
-/** How long a call waits for a leader to appear before it is refused. */
+/** How long a call waits for a leader before it fails. */
 export const LEADER_WAIT_MILLIS = 2_000;
-/** Between two looks at a cluster without a leader, when no event tells. */
+/** The polling interval while there is no leader, in case no event arrives. */
 export const LEADER_POLL_MILLIS = 100;
 
-/** A stale answer of this age or more asks for a newer confirmation first, for no longer than that. */
+/**
+ * A stale read of at least this age first requests a new confirmation, and waits at most this long.
+ */
 const CONFIRMED_MILLIS = 1_000;
 const CONFIRM_WAIT_MILLIS = 100;
 

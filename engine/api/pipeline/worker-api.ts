@@ -33,9 +33,8 @@ export type WorkerApiOptions = HeldHere & {
 type Answering = (request: Buffer) => Promise<Result<Uint8Array, NlError>>;
 
 /**
- * What a node that only works can be asked, and by servers alone: what its jobs have written and left,
- * to pass on what they read and are told, and to read its settings again. Whether the user behind it
- * may, the server has judged.
+ * The API of a worker node, which only servers may call: read output and artifacts, send input and
+ * signals, and reload settings. The server has already authorized the user.
  */
 export function createWorkerApi(options: WorkerApiOptions): Api {
   const { nodeId, isServer } = options;
@@ -76,13 +75,13 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
   };
 }
 
-/** What goes to the program of a job that runs here, and to the node itself. */
+/** The handlers for calls to a job that runs here, and to the node itself. */
 function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
   const { nodeId, inputWriter, taskPrograms, runningAttempt, certificates } = options;
   return new Map([
     answering(JobsService.writeInput, async ({ jobId, ...chunk }) => {
       const attemptId = runningAttempt(jobId);
-      // What has ended reads no more.
+      // A finished job reads no more input.
       if (attemptId === null) return ok({ offset: chunk.offset, closed: true });
       const taken = await inputWriter.writeInput({ attemptId, ...chunk });
       return taken.ok ? taken : err(nlError("unreachable", taken.error, "submit the job again"));

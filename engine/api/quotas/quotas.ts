@@ -20,7 +20,7 @@ import { readView } from "../pipeline/read.ts";
 
 const DAY_MILLIS = 86_400_000;
 
-/** The newest days first; of a day who had most first. */
+/** Sorted by day, newest first, and within a day by highest usage. */
 export async function listUsage(
   context: ApiContext,
   caller: Caller,
@@ -41,7 +41,7 @@ function dayOf({ id, ...had }: Usage): UsageOfDay {
   return { day: Number(id.slice(0, space)) * DAY_MILLIS, subject: id.slice(space + 1), ...had };
 }
 
-/** Also those who have jobs and no quota of their own: for them holds that of everybody. */
+/** Includes users with jobs but no quota of their own, to whom the default quota applies. */
 export async function listQuotas(
   context: ApiContext,
   caller: Caller,

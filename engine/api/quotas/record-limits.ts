@@ -14,7 +14,7 @@ type Table = {
   readonly records: (view: ClusterView) => ReadonlyMap<string, Owned>;
 };
 
-/** By the command that adds a record to the table. */
+/** Keyed by the command that adds a record to the table. */
 const TABLES = {
   "set-secret": {
     noun: "secret",
@@ -35,14 +35,16 @@ const TABLES = {
 
 type Addition = { readonly kind: keyof typeof TABLES; readonly name: string };
 
-/** Administrators can remove what anybody has, so a limit would protect nobody from them. */
+/**
+ * Administrators are exempt: they can remove anyone's records, so a limit would protect nothing.
+ */
 export const hasLimits = ({ principal }: Caller): boolean =>
   principal.kind === "user" && principal.role !== "admin";
 
 export const isAddition = (body: CommandBody): body is CommandBody & Addition =>
   Object.hasOwn(TABLES, body.kind);
 
-/** Null when the record exists already, or the caller has room for one more. */
+/** Null if the record already exists, or the caller is below the limit. */
 export function rejectOverLimit(
   view: ClusterView,
   caller: Caller,

@@ -18,7 +18,7 @@ export class UserGate {
     this.#noun = noun;
   }
 
-  /** Returns how to leave, which counts once. */
+  /** Returns an idempotent release function. */
   enter(caller: Caller): Result<() => void, NlError> {
     if (!hasLimits(caller)) return ok(() => {});
     const user = authorOf(caller.principal);

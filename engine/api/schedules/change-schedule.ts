@@ -27,7 +27,7 @@ export async function removeSchedule(
   caller: Caller,
   { name }: RemoveScheduleRequest,
 ): Promise<Result<RemoveScheduleResponse, NlError>> {
-  // A cluster of an earlier level has none, and does not know the command.
+  // A cluster at a lower feature level has no schedules and does not know the command.
   if (!context.replica.view.records(SCHEDULE).has(name)) return err(unknownSchedule(name));
   const mayChangeAny = actorOf(caller, SchedulesService.removeSchedule.path).anyOwner;
   const removed = await proposeOne(context, caller, {
@@ -50,7 +50,7 @@ export async function pauseSchedule(
   });
 }
 
-/** Runs at the leader, as if this were one of its times; the next one stays. */
+/** Runs on the leader. Starts a run as if it were due now; the next scheduled run is unchanged. */
 export async function runSchedule(
   context: ApiContext,
   caller: Caller,
@@ -96,7 +96,7 @@ export async function runSchedule(
   return ok({ index: ran.value.index, jobIds: [...startedBy(context, name, jobId)] });
 }
 
-/** Those that apply let in; none while they wait for others. */
+/** The jobs that apply admitted; none if the run is queued behind another. */
 function startedBy({ replica }: ApiContext, name: string, id: JobId): readonly JobId[] {
   const schedule = replica.view.records(SCHEDULE).get(name);
   const [first] = firingIds(id, schedule?.jobs.length ?? 1);

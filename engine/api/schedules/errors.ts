@@ -5,7 +5,7 @@ import { templateRejection } from "../templates/errors.ts";
 export const unknownSchedule = (name: string): NlError =>
   nlError("not_found", `schedule ${name} not found`, "list schedules with nl schedule ls");
 
-/** What concerns schedules, or comes after them. */
+/** Converts schedule rejections, and delegates the remaining kinds. */
 export function scheduleRejection(
   rejection: ScheduleRejection | Parameters<typeof templateRejection>[0],
 ): NlError {

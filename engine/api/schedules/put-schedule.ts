@@ -38,7 +38,9 @@ import { whenOf, withDefaults } from "./schedule-message.ts";
 
 type PutSchedule = Extract<ScheduleCommand, { kind: "put-schedule" }>;
 
-/** Runs at the leader, which chooses the first instant. What is there already costs no entry. */
+/**
+ * Runs on the leader, which computes the first run time. An unchanged schedule creates no entry.
+ */
 export async function putSchedule(
   context: ApiContext,
   caller: Caller,
@@ -74,7 +76,7 @@ export async function putSchedule(
   return ok({ index: put.value.index, ...answer });
 }
 
-/** What apply would answer. */
+/** Returns the rejection that apply would produce. */
 function rejectTheirSecrets(view: ClusterView, owner: Caller, body: PutSchedule): NlError | null {
   const secrets = body.order.jobs.flatMap((job) => job.secrets);
   const author = { state: view, principal: authorOf(owner.principal) };
@@ -101,7 +103,7 @@ function ownedAfter(
   if (jobs.length === known.jobs.length && jobs.every(isSame)) {
     return ok({ owner: inNameOf(caller, known, known.mayUseAll), jobs: known.jobs });
   }
-  // From one administrator to another it gains nothing.
+  // A change by one administrator to another administrator's schedule grants no new rights.
   if (known.mayUseAll && ownerRights(view, known.principal).mayBeAdmin) return own;
   const message = `schedule ${known.id} belongs to ${nameOf(known)}: only its owner can change its jobs`;
   const hint = `to replace it with your own, remove it first: nl schedule rm ${known.id}`;
@@ -123,7 +125,7 @@ function compared(
   return { change: fields.length > 0 ? "changed" : "same", fields };
 }
 
-/** Its times go on as they were, unless they are others. */
+/** The run times continue unchanged unless the timing itself has changed. */
 function orderOf(
   context: ApiContext,
   message: DefinitionMessage,
@@ -179,7 +181,7 @@ const isSameTime = (one: Times, other: Times): boolean =>
 
 const textOf = (when: Schedule["when"]): string => Object.values(when).join(" ");
 
-/** What a file would have to say otherwise, by the names of its fields. */
+/** The names of the fields that differ, as they are written in a schedule file. */
 function differences(
   known: Schedule,
   { order, paused }: Omit<PutSchedule, "mayUseAll">,
@@ -205,7 +207,7 @@ function differences(
   ];
 }
 
-/** Without a field: it is the whole job. */
+/** A difference without a field name applies to the whole job. */
 function jobDifferences(
   known: Uint8Array | undefined,
   wanted: Uint8Array | undefined,

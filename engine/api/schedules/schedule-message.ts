@@ -10,10 +10,10 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Firing, Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
 import { specWithoutSecrets } from "../jobs/job-message.ts";
 
-/** So many of the newest starts stand in a list of schedules. */
+/** The number of recent runs included for each schedule in a list. */
 const LISTED_MAX = 8;
 
-/** How much is told of what the jobs of a schedule do. */
+/** How much detail about a schedule's jobs is returned. */
 export type Detail = "names" | "hidden" | "all";
 
 export const scheduleMessage = (
@@ -26,7 +26,7 @@ export const scheduleMessage = (
   updatedAt: schedule.updatedAt,
   nextAt: schedule.nextAt ?? 0,
   lastAt: schedule.lastAt,
-  // What waited stands in the record where it has started, after later times.
+  // A queued run is recorded when it starts, so it may follow runs that were due later.
   history: schedule.history
     .toSorted((a, b) => a.instant - b.instant)
     .slice(detail === "names" ? -LISTED_MAX : 0)
@@ -63,13 +63,13 @@ const firingMessage = ({ instant, outcome, detail, jobIds }: Firing, view: Clust
   jobs: jobIds.map((id) => ({ id, state: (view.jobs.get(id) ?? view.expired(id))?.state ?? "" })),
 });
 
-/** Zero and empty mean "not said": the times of a schedule are never zero. */
+/** Zero and empty mean unset: the times of a schedule are never zero. */
 export const whenOf = ({ cron, everyMillis, at }: DefinitionMessage): When => {
   if (cron !== "") return { kind: "cron", cron };
   return everyMillis > 0 ? { kind: "every", everyMillis } : { kind: "at", at: at as UnixMillis };
 };
 
-/** What other people's clients did not say. */
+/** Fills in the fields that third-party clients omit. */
 export const withDefaults = (message: DefinitionMessage): DefinitionMessage => ({
   ...message,
   timezone: message.timezone || SCHEDULE_DEFAULTS.timezone,

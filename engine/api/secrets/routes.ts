@@ -23,7 +23,7 @@ const secret = z.looseObject({
   principal: z.string().describe("the user who last set it, such as user/alice"),
 });
 
-/** Values come in as a body, byte by byte what they are, and never go out. */
+/** A secret's value is sent as the raw request body, and is never returned. */
 export const SECRET_ROUTES: readonly Route[] = [
   translated(SecretsService.listSecrets, {
     summary: "The secrets you may use, without values",

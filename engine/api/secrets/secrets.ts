@@ -27,7 +27,7 @@ import { readView } from "../pipeline/read.ts";
 
 const USERS_MAX = 100;
 
-/** Runs at the leader. The clear value goes no further than this. */
+/** Runs on the leader. The plaintext value does not leave this function. */
 export async function setSecret(
   context: ApiContext,
   caller: Caller,
@@ -72,7 +72,7 @@ export async function removeSecret(
   { name }: RemoveSecretRequest,
 ): Promise<Result<RemoveSecretResponse, NlError>> {
   if (!isSecretName(name)) return err(NO_NAME);
-  // A cluster of the first level has none, and does not know the command.
+  // A cluster at feature level 1 has no secrets and does not know the command.
   if (!context.replica.view.records(SECRET).has(name)) {
     return err(rejectionError({ kind: "unknown-secret", name }));
   }
@@ -89,7 +89,7 @@ const NO_NAME = nlError(
   "use at most 63 characters from a-z 0-9 _ . -",
 );
 
-/** Also, change them. */
+/** Whether the caller may use, and also change, the secrets of all users. */
 export const mayUseAll = ({ principal }: Caller): boolean =>
   accessOf(principal, SecretsService.setSecret.path) === "all";
 
@@ -122,7 +122,7 @@ function rejectSetting(name: string, value: Uint8Array, users: readonly string[]
   return null;
 }
 
-/** For a job that starts here, or at a node that only works: a server opens its secrets. */
+/** A server decrypts the secrets of a job that starts on it or on a worker node. */
 export function openSecrets(
   { replica, vault }: Pick<ApiContext, "replica" | "vault">,
   { attemptId, spec }: TaskRequest,

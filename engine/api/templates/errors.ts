@@ -7,7 +7,7 @@ export const unknownTemplate = (name: string): NlError =>
 
 type TemplateRejection = Extract<Rejection, { kind: "too-many-templates" | "unknown-template" }>;
 
-/** What concerns templates, or who may come in. */
+/** Converts template rejections, and delegates access rejections. */
 export function templateRejection(rejection: TemplateRejection | AccessRejection): NlError {
   if (rejection.kind === "unknown-template") return unknownTemplate(rejection.name);
   if (rejection.kind !== "too-many-templates") return accessRejection(rejection);

@@ -12,7 +12,7 @@ import type { Rpc } from "../http/route.ts";
 export const PAYLOAD_BYTES_MAX = 4 * 1024 * 1024;
 const CHUNK_BYTES = 1024 * 1024;
 
-/** Asks the API as the caller. */
+/** Calls the API as the caller. */
 type Ask = <Req, Res>(rpc: Rpc<Req, Res>, request: Req) => Promise<Result<Res, NlError>>;
 
 type TypedJob = {
@@ -21,7 +21,7 @@ type TypedJob = {
   readonly payload: Uint8Array;
 };
 
-/** The job that a template gives, for protocols that have types of jobs. */
+/** Renders a template to a job spec, for protocols that have job types. */
 export async function specByType(ask: Ask, typed: TypedJob): Promise<Result<JobSpec, NlError>> {
   const { name, parameters, payload } = typed;
   const isLarge = payload.length > SPEC_FILES_BYTES_MAX;

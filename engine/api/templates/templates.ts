@@ -34,7 +34,7 @@ import { templateWithoutValues } from "./template-values.ts";
 const NAME = /^[a-z0-9](?:[a-z0-9_.-]{0,61}[a-z0-9])?$/;
 const DEFINITION_BYTES_MAX = 64 * 1024;
 
-/** What it says is judged here, once: every later use finds a template that can be one. */
+/** Validates the template once, here, so that every later use finds a valid template. */
 export async function putTemplate(
   context: ApiContext,
   caller: Caller,
@@ -56,7 +56,7 @@ export async function putTemplate(
   return ok({ index, version, unchanged });
 }
 
-/** As the state machine would answer. */
+/** Returns the result that the state machine would produce. */
 function changeOf(view: ClusterView, name: string, definition: string): PutTemplateResponse {
   const known = view.records(TEMPLATE).get(name);
   const unchanged = known?.definition === definition;
@@ -118,7 +118,7 @@ export async function removeTemplate(
   caller: Caller,
   { name }: RemoveTemplateRequest,
 ): Promise<Result<RemoveTemplateResponse, NlError>> {
-  // A cluster of an earlier level has none, and does not know the command.
+  // A cluster at a lower feature level has no templates and does not know the command.
   if (!context.replica.view.records(TEMPLATE).has(name)) {
     const isBuiltIn = BUILT_IN.has(name);
     return err(isBuiltIn ? builtIn(name) : unknownTemplate(name));
@@ -137,7 +137,7 @@ const builtIn = (name: string): NlError =>
     "to override it, apply a template with the same name",
   );
 
-/** The job that comes of it, with labels that say of which template and version it is. */
+/** Renders the job spec, with labels for the template's name and version. */
 export async function renderTemplate(
   context: ApiContext,
   caller: Caller,
@@ -164,7 +164,7 @@ export async function renderTemplate(
   return ok({ spec: message, payloadPlace: template.value.payload });
 }
 
-/** One of the cluster's own goes before one that comes with nl. */
+/** A stored template takes precedence over a built-in one. */
 function find(view: ClusterView, name: string): TemplateRecord | undefined {
   const own = view.records(TEMPLATE);
   const newest = own.get(name) ?? BUILT_IN.get(name);
@@ -187,7 +187,7 @@ async function read(definition: string): Promise<Result<Template, SpecError>> {
   return readTemplate(definition);
 }
 
-/** Whoever may submit jobs from a template gets its values with them; others do not see them. */
+/** A template's values are visible only to callers that may submit jobs from it. */
 async function shownTo(caller: Caller, record: TemplateRecord): Promise<TemplateMessage> {
   const message = await messageOf(record);
   const isBuiltIn = record.version === 0;
@@ -214,7 +214,7 @@ async function messageOf(record: TemplateRecord): Promise<TemplateMessage> {
   };
 }
 
-/** Written by a later nl. */
+/** Shown for a template that a newer version of nl wrote. */
 const UNREADABLE: Pick<Template, "description" | "parameters"> = {
   description: "(cannot be read by this version of nl)",
   parameters: [],

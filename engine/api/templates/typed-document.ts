@@ -6,11 +6,11 @@ import type { NlError } from "../../model/error-code.ts";
 import { badSpec } from "../http/input.ts";
 import { type Call, callApi } from "../http/route.ts";
 
-/** Asked for as the caller, and each once in a request. */
+/** Fetches templates as the caller, each at most once per request. */
 export const templatesFor = (call: Call): FindTemplate =>
   templatesBy((name) => callApi(call, TemplatesService.getTemplate, { name }));
 
-/** A document whose jobs that say `type: NAME` have what the template gives them. */
+/** Expands the document's jobs that have `type: NAME` with the fields of that template. */
 export async function typedDocument(
   document: SpecDocument,
   find: FindTemplate,

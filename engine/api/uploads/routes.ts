@@ -21,7 +21,7 @@ export const uploadRoute: Route = {
   handle: take,
 };
 
-/** To send the same again is safe, and goes on where it was cut off. */
+/** Resending is safe, and resumes an interrupted upload. */
 async function take(call: Call): Promise<Response> {
   const totalBytes = Number(call.request.headers.get("content-length") ?? 0);
   if (totalBytes === 0) return problemResponse(NO_LENGTH);

@@ -57,7 +57,8 @@ export async function foreignUploads(
   const { view } = context.replica;
   const ofOthers = removeOwn(view, { principal: authorOf(principal) }, open);
   for (const hash of open) {
-    // During an upgrade the upload may be on an older server only. Its word never opens another user's.
+    // During an upgrade the upload may be only on an older server. That server's answer never
+    // grants access to another user's upload.
     const trustsOlder = !ofOthers.has(hash);
     const isOwn = await anyYes(
       membersAfter(view, context.nodeId).map((node) =>

@@ -26,7 +26,7 @@ import { hasLimits } from "../quotas/record-limits.ts";
 
 const HOP_MILLIS = 5_000;
 
-/** A chunk of a directory that goes along with jobs: kept here and, as far as that works, on one more node. */
+/** Stores a chunk of an uploaded directory on this node and, best effort, on one more. */
 export async function putUpload(
   context: ApiContext,
   caller: Caller,
@@ -34,7 +34,7 @@ export async function putUpload(
 ): Promise<Result<PutUploadResponse, NlError>> {
   const { principal, forwarded } = caller;
   assert(principal.kind === "user", "only users may send uploads");
-  // Asking what is here takes no space, and the leader asks before it accepts a job.
+  // A query takes no disk space, and the leader sends one before it accepts a job.
   const shortage = forwarded && request.data.length === 0 ? null : context.diskShortage();
   if (shortage !== null) return err(nlError("low_disk", shortage, "upload through another node"));
   const limitBytes = hasLimits(caller) ? USER_LIMITS.uploadBytes : Number.POSITIVE_INFINITY;
@@ -46,8 +46,8 @@ export async function putUpload(
 }
 
 /**
- * Whether the caller has sent this upload to another server. Asks as a client does, so that every
- * version answers. An older server only knows that somebody has: `trustsOlder` accepts that.
+ * Whether the caller has sent this upload to another server. Uses the client RPC, so that every
+ * version answers. An older server knows only that some user sent it, which `trustsOlder` accepts.
  */
 export async function hasUploadAt(
   context: ApiContext,
@@ -69,13 +69,13 @@ export async function hasUploadAt(
   return err(nlError("unreachable", sentence, "try again, or send the upload again"));
 }
 
-/** For the node that runs the job. */
+/** Streams an upload to the node that runs the job. */
 export async function readUpload(
   context: ApiContext,
   caller: Caller,
   { hash, offset }: ReadUploadRequest,
 ): Promise<Result<ReadUploadResponse, NlError>> {
-  // A worker hears of an attempt from the leader, possibly before this server has applied it.
+  // A worker learns of an attempt from the leader, possibly before this server has applied it.
   if (!mayRead(context, caller, hash)) await readView(context, caller, false);
   if (!mayRead(context, caller, hash)) {
     const sentence = `no attempt assigned to ${authorOf(caller.principal)} uses this upload`;
@@ -99,8 +99,8 @@ function mayRead({ replica, gatheredFor }: ApiContext, caller: Caller, hash: str
 }
 
 /**
- * Brings an upload here from whichever member has it. That none has it is for the task host to say: it
- * looks for the file, and the job then fails with that reason.
+ * Fetches an upload from any member that has it. If none has it, the task host reports the missing
+ * file, and the job fails with that reason.
  */
 export async function fetchUpload(context: ApiContext, hash: string): Promise<void> {
   if ((await context.uploads.read(hash, 0)) !== null) return;
@@ -117,13 +117,13 @@ async function fetchFrom(context: ApiContext, node: NodeRecord, hash: string): P
     const { data, totalBytes } = responseDeserialize(Buffer.from(answer.value));
     const taken = await context.uploads.put({ hash, totalBytes, offset, data });
     if (!taken.ok || taken.value.complete) return taken.ok;
-    // Somebody else sends it here as well, or it had begun before.
+    // Another transfer of the same upload is in progress, or was started earlier.
     if (taken.value.offset === offset && data.length === 0) return false;
     offset = taken.value.offset;
   }
 }
 
-/** The next member that lives. When it misses a chunk its copy stays unfinished, and is swept later. */
+/** Copies to the next live member. If it misses a chunk, its partial copy is deleted later. */
 async function copy(context: ApiContext, caller: Caller, request: PutUploadRequest): Promise<void> {
   const [next] = others(context);
   if (next === undefined) return;

@@ -5,7 +5,7 @@ import { isAfter, type Revision } from "./revision.ts";
 /** A fact with the replicated time at which it was applied. */
 export type Change = { readonly fact: Fact; readonly at: UnixMillis };
 
-/** The last changes in their order: where a watch resumes that was cut. */
+/** A ring buffer of recent changes, from which an interrupted watch resumes. */
 export class ChangeRing {
   readonly #capacity: number;
   #changes: Change[] = [];
@@ -15,14 +15,14 @@ export class ChangeRing {
   #floor: Revision;
   #newest: Revision;
 
-  /** `start`: what is applied already and will not be told. */
+  /** `start` is the position already applied; earlier changes are not reported. */
   constructor(capacity: number, start: Revision) {
     this.#capacity = capacity;
     this.#floor = start;
     this.#newest = start;
   }
 
-  /** The revision that has seen everything told so far. */
+  /** The revision that includes every change recorded so far. */
   get newest(): Revision {
     return this.#newest;
   }

@@ -33,7 +33,7 @@ export type RowSource = {
   readonly hearings: ReadonlyMap<NodeId, NodeContact>;
   /** Jobs that have no row are left out. */
   readonly shows: (job: Job) => boolean;
-  /** True: rows carry attempts and the whole spec, but for what only some readers may see. */
+  /** True if rows include attempts and the full spec, except values restricted to some readers. */
   readonly isDetailed: boolean;
   readonly waitingFor: (jobId: JobId) => string;
 };
@@ -54,9 +54,9 @@ export function nodeRow(
 }
 
 /**
- * The changes as delta frames, each row in its present state. Whoever saw but a part of the rows
- * resumes before all of them, so no frame has a revision before the events, which come last: there
- * it is that of the frame's last event, so that none comes again.
+ * Encodes changes as delta frames, each row in its current state. A reader that received only some
+ * of the rows must resume before all of them, so row frames have no revision. Event frames come
+ * last and carry the revision of their last event, so that no event is repeated.
  */
 export function deltaFrames(source: RowSource, pending: PendingChanges): readonly SharedFrame[] {
   const deltas: WatchDelta[] = [];

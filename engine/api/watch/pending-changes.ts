@@ -13,7 +13,7 @@ export type WatchFilter = {
   readonly jobId: JobId | null;
   /** True: an array is one row. */
   readonly wholeArrays: boolean;
-  /** Of this array only the elements; null = whatever job. */
+  /** Watch only the elements of this array; null for any job. */
   readonly array: JobId | null;
 };
 
@@ -28,7 +28,7 @@ export class PendingChanges {
   readonly jobs = new Set<JobId>();
   readonly nodes = new Set<NodeId>();
   readonly events: Change[] = [];
-  /** Of the newest change considered, also when nothing of it was wanted. */
+  /** The revision of the newest change seen, even if the filter excluded it. */
   revision: Revision | null = null;
 
   get size(): number {

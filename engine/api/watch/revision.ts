@@ -12,7 +12,7 @@ export const isAfter = (a: Revision, b: Revision): boolean =>
 export const formatRevision = (revision: Revision): string =>
   `${revision.index}.${revision.ordinal}`;
 
-/** Null when the text is no revision. */
+/** Null if the text is not a valid revision. */
 export function parseRevision(text: string): Revision | null {
   const [, index, ordinal] = /^(\d{1,16})\.(\d{1,9})$/.exec(text) ?? [];
   if (index === undefined || ordinal === undefined) return null;

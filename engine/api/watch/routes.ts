@@ -60,10 +60,10 @@ async function watch(call: Call, query: z.output<typeof QUERY>): Promise<Respons
   return new Response(reader.body, { headers: EVENT_HEADERS });
 }
 
-/** What may wait for a reader before the watch holds back. */
+/** Bytes buffered for a reader before the watch applies backpressure. */
 const WAITING_BYTES_MAX = 64 * 1024;
 
-/** The end of a watch that a browser reads. */
+/** Sends a watch to a browser as server-sent events. */
 class Reader implements WatchSink {
   readonly body: ReadableStream<Uint8Array>;
   readonly #isDetailed: boolean;
@@ -115,7 +115,7 @@ class Reader implements WatchSink {
   }
 }
 
-/** Written once for all readers of the same frame. */
+/** Each frame is serialized once for all its readers. */
 const written = new WeakMap<SharedFrame, string>();
 
 function textOf(frame: SharedFrame, isDetailed: boolean): string {
@@ -127,7 +127,7 @@ function textOf(frame: SharedFrame, isDetailed: boolean): string {
   return text;
 }
 
-/** Jobs that were submitted at one time are told apart by their order. */
+/** Jobs with the same submission time are distinguished by their order. */
 const jobRow = (job: Job) => ({ ...jobRecord(job), submittedOrder: job.submittedOrder });
 
 function dataOf(kind: NonNullable<SharedFrame["message"]["kind"]>, isDetailed: boolean): object {

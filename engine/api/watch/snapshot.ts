@@ -7,7 +7,7 @@ import { FRAME_ROWS_MAX, jobRow, nodeRow, type RowSource, SharedFrame } from "./
 import { isShown, type WatchFilter } from "./pending-changes.ts";
 import type { Revision } from "./revision.ts";
 
-/** Jobs that are not over: beyond these a screen pages through ListJobs. */
+/** Maximum unfinished jobs in a snapshot; a client gets more through ListJobs. */
 const UNFINISHED_MAX = 10_000;
 const FINISHED_DEFAULT = 1_000;
 const FINISHED_MAX = 10_000;
@@ -76,7 +76,7 @@ function totalOf(view: ClusterView, { array, wholeArrays }: WatchFilter): number
 
 const sumOf = (counts: JobCounts): number => Object.values(counts).reduce((sum, n) => sum + n, 0);
 
-/** Everything that is not over, up to a cap, and the newest that are. */
+/** All unfinished jobs, up to a limit, and the newest finished ones. */
 function chooseJobs(
   view: ClusterView,
   filter: WatchFilter,
@@ -121,7 +121,7 @@ function* newestFinished(view: ClusterView): Iterable<Job> {
   }
 }
 
-/** Where there are too many, those that failed and those that are not over come before the others. */
+/** If there are too many elements, failed and unfinished ones take priority. */
 function elementsOf(view: ClusterView, array: JobId, limit: number): readonly JobId[] {
   const job = view.jobs.get(array);
   const elements = job?.links?.elements ?? null;

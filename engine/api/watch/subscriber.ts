@@ -5,7 +5,7 @@ import { PendingChanges, type WatchFilter } from "./pending-changes.ts";
 import type { Revision } from "./revision.ts";
 import { SnapshotWalk } from "./snapshot.ts";
 
-/** The reader's end of a watch, whatever carries it. */
+/** The reader's end of a watch, independent of the transport. */
 export interface WatchSink {
   /** False: the reader is behind. Nothing more is sent before `WatchSession.drained`. */
   send(frame: SharedFrame): boolean;
@@ -13,7 +13,7 @@ export interface WatchSink {
   end(error: NlError): void;
 }
 
-/** Rows that wait for a slow reader; more of them cost it a new snapshot. */
+/** Maximum rows queued for a slow reader; beyond this it gets a new snapshot. */
 const BACKLOG_MAX = 10_000;
 
 /** One reader: first a snapshot or the changes since its revision, then deltas as it takes them. */
@@ -25,7 +25,7 @@ export class Subscriber {
   readonly #backlog = new PendingChanges();
   #walk: SnapshotWalk | null = null;
   #resync = "";
-  /** Since when the reader has not taken anything; null = it keeps up. */
+  /** When the reader stopped reading; null while it keeps up. */
   #blockedAtMillis: number | null = null;
 
   constructor(options: {
@@ -40,7 +40,7 @@ export class Subscriber {
     this.#sink = options.sink;
   }
 
-  /** True when a frame for everybody is a frame for this reader. */
+  /** True if the reader is up to date, so it can be sent the group's shared frames. */
   get isCurrent(): boolean {
     return (
       this.#blockedAtMillis === null &&

@@ -14,18 +14,18 @@ import { isShown, PendingChanges, type WatchFilter } from "./pending-changes.ts"
 import { endOf, isAfter, type Revision } from "./revision.ts";
 import { Subscriber, type WatchSink } from "./subscriber.ts";
 
-/** Changes kept for readers that come back. */
+/** The number of changes kept for readers that reconnect. */
 const RING_CAPACITY = 10_000;
 const SUBSCRIBERS_MAX = 1_000;
-/** Changes of this time make one frame, and the last state of a row wins. */
+/** Changes within this window form one frame, with the latest state of each row. */
 const WINDOW_MILLIS = 100;
 const BEAT_MILLIS = 1_000;
-/** A reader that takes nothing for so long gets a new snapshot, then is let go. */
+/** A reader that is blocked for this long gets a new snapshot, and is later disconnected. */
 const RESYNC_AFTER_MILLIS = 10_000;
 const END_AFTER_MILLIS = 60_000;
 
 export type WatchSession = {
-  /** The reader takes frames again. */
+  /** The reader has resumed reading. */
   readonly drained: () => void;
   readonly close: () => void;
 };
@@ -38,11 +38,11 @@ type Group = {
   isFlushDue: boolean;
 };
 
-/** Tells every watcher of this node what was applied here. */
+/** Sends the changes applied on this node to all its watchers. */
 export class WatchHub {
   readonly #context: ApiContext;
   readonly #groups = new Map<string, Group>();
-  /** The groups of one job each; they are told at once. */
+  /** Groups that watch a single job; they are notified immediately. */
   readonly #byJob = new Map<JobId, Set<Group>>();
   readonly #ring: ChangeRing;
   #count = 0;
@@ -213,7 +213,9 @@ export class WatchHub {
     });
   }
 
-  /** Once a second: a ping for everyone, the status for who wants it, patience with the slow. */
+  /**
+   * Once a second: pings every reader, sends the status if requested, and times out slow readers.
+   */
   #beat(): void {
     const now = this.#now();
     const sentAt = this.#context.platform.clock.now();
@@ -276,7 +278,7 @@ export class WatchHub {
       hearings: digests.hearings(),
       shows: (job) => filter.jobId !== null || isShown(filter, job),
       isDetailed: filter.jobId !== null,
-      // Without the place in the queue, which changes while the job does not.
+      // Omits the queue position, which changes even when the job does not.
       waitingFor: (jobId) => why.of(jobId)?.words ?? "",
     };
   }

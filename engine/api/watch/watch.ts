@@ -23,8 +23,8 @@ export async function watch(
     ? await readView(context, caller, false)
     : null;
   const jobId = jobOf(context, request.jobId);
-  // Without a leader the watch begins all the same, from what this node knows; but a job that it does
-  // not know may exist.
+  // Without a leader the watch still starts from local state, but a job that is unknown here may
+  // exist.
   if (!jobId.ok) {
     return reading?.ok === false && jobId.error.code === "not_found" ? reading : jobId;
   }

@@ -1,12 +1,12 @@
 type Fields = Readonly<Record<string, unknown>>;
 
-/** What a document says of one job, and where. */
+/** Transforms one job of a document, given its fields and its path. */
 type Change = (job: Fields, path: readonly string[]) => unknown;
 
-/** Where jobs stand by their names. */
+/** The parts of a document that contain jobs by name. */
 export const JOB_PARTS = ["schedules", "jobs"] as const;
 
-/** A document with each of its jobs changed, one after the other: it may be one itself. */
+/** Transforms each job of a document in turn. The document may itself be a single job. */
 export async function eachJob(
   value: unknown,
   change: Change,

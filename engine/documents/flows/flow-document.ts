@@ -17,7 +17,7 @@ const FLOW_NAME = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_. -]{0,127}$/u;
 const NAME_RULE = "digits, spaces, _ . and -, starting with a letter, a digit or _";
 const EXAMPLE = "jobs: {build: {run: make}, test: {run: make test, after: build}}";
 
-/** The error names the first field that is wrong, from the document's top. */
+/** The error names the first invalid field, by its path from the document's root. */
 export function parseFlow(
   input: unknown,
   written: Written = () => null,
@@ -35,7 +35,7 @@ export function parseFlow(
   return parsed.ok ? ok({ name, jobs: parsed.value }) : parsed;
 }
 
-/** What stands in `jobs`; `notify` beside it holds for each job that has none of its own. */
+/** Parses `jobs`. A sibling `notify` applies to each job that has none of its own. */
 export function parseJobs(
   input: unknown,
   notify: unknown,
@@ -74,7 +74,7 @@ function sharedResult(jobs: FlowDocument["jobs"]): SpecError | null {
   return null;
 }
 
-/** A fault in what all jobs share is not one of the job. */
+/** An error in a field that all jobs share is reported at that field, not at the job. */
 function placeOf(wrong: string, job: string, document: unknown): string {
   if (wrong === "") return job;
   const isOwn = isMapping(document) && document["notify"] !== undefined;

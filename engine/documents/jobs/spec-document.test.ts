@@ -46,17 +46,17 @@ describe("parseSpecDocument", () => {
   });
 
   test.each([
-    ["run: a\nrun: b", 'line 2 has the key "run" twice'],
-    ['run: a\n"run": b', "line 2 has the key"],
-    ["env:\n  A: '1'\n  A: '2'", "line 3 has the key"],
+    ["run: a\nrun: b", 'line 2 has the duplicate key "run"'],
+    ['run: a\n"run": b', "line 2 has the duplicate key"],
+    ["env:\n  A: '1'\n  A: '2'", "line 3 has the duplicate key"],
     ["env: {A: '1', A: '2'}", "has the duplicate key"],
     ["command: [sh, {a: 1, 'a': 2}]", "has the duplicate key"],
     ['{"run":"a","run":"b"}', "has the duplicate key"],
     ['{"run":"a","r\\u0075n":"b"}', "has the duplicate key"],
     ['{"env":{"A":"1"},"labels":[{"x":1,"x":2}]}', "has the duplicate key"],
-    ["run: |\n  a\nrun: b", "line 3 has the key"],
-    ["run: 'a\n  b'\nrun: c", "line 3 has the key"],
-    ["jobs:\n- run: a\n  run: b", "line 3 has the key"],
+    ["run: |\n  a\nrun: b", "line 3 has the duplicate key"],
+    ["run: 'a\n  b'\nrun: c", "line 3 has the duplicate key"],
+    ["jobs:\n- run: a\n  run: b", "line 3 has the duplicate key"],
     ["a: &x [1]\nb: 2", "are not supported"],
     ["a: [&x 1]", "are not supported"],
     ["a: [*x]", "are not supported"],
@@ -77,28 +77,28 @@ describe("parseSpecDocument", () => {
   });
 
   test.each([
-    ['run: "x"\nrun: echo "a: b"', 'line 2 has ": " inside of a value', `run: 'echo "a: b"'`],
-    ['run: "my prog" --all', "line 1 goes on where its value has ended", `run: '"my prog" --all'`],
-    ["name: x\nrun: *.sh", "line 2 begins a value with *", "run: '*.sh'"],
-    ["run: @daily it's", "line 1 begins a value with a character", "run: '@daily it''s'"],
-    ['name:\u00A0x\nrun: "true"', "line 1 has a no-break space", ""],
-    ["env:\n\u00A0\u00A0A: b", "line 2 has a no-break space", ""],
-    ["run:\u00A0x", "line 1 has a no-break space", ""],
+    ['run: "x"\nrun: echo "a: b"', 'line 2 has ": " inside a value', `run: 'echo "a: b"'`],
+    ['run: "my prog" --all', "line 1 has extra text after the value", `run: '"my prog" --all'`],
+    ["name: x\nrun: *.sh", "line 2 starts a value with *", "run: '*.sh'"],
+    ["run: @daily it's", "line 1 starts a value with a character", "run: '@daily it''s'"],
+    ['name:\u00A0x\nrun: "true"', "line 1 has a non-breaking", ""],
+    ["env:\n\u00A0\u00A0A: b", "line 2 has a non-breaking", ""],
+    ["run:\u00A0x", "line 1 has a non-breaking", ""],
     ["name: x\nrun: “echo x”", "line 2 has curly quotes", ""],
     ["{“run”: “x”}", "line 1 has curly quotes", ""],
-    ["```yaml\nrun: x\n```", "line 1 is the fence", ""],
-    ["run: x\n```\n", "line 2 is the fence", ""],
+    ["```yaml\nrun: x\n```", "line 1 is a Markdown code fence", ""],
+    ["run: x\n```\n", "line 2 is a Markdown code fence", ""],
     ["env:\n\tA: b", "line 2 is indented with a tab", ""],
     ["name: x\nrun: [a, b\nimage: y", "line 2 has an unclosed [: add ]", ""],
-    ['{\n  "run": "x"\n', "line 1 has a { without its }", ""],
+    ['{\n  "run": "x"\n', "line 1 has an unclosed {", ""],
     ['{"run": "x"\n "name": "y"}', "line 2 needs a comma", ""],
-    ['{"run": "a\nb"}', "line 1 has a line break in quotes", ""],
+    ['{"run": "a\nb"}', "line 1 has a line break inside quotes", ""],
     ['name: x\nrun: "abc\n', "line 2 has an unterminated quote", ""],
-    ["name:x\nrun:y", "line 1 is no field", "run: echo hello"],
-    ["name: x\nrun", "line 2 is no field", ""],
-    ["env:\n  A: b\n C: d", "line 3 does not begin in the column", ""],
-    ["run: a\n  name: b", "line 1 is followed by a line that is indented deeper", ""],
-    ['run: "C:\\dir"', "line 1 has a \\ in double quotes", ""],
+    ["name:x\nrun:y", "line 1 is not a field", "run: echo hello"],
+    ["name: x\nrun", "line 2 is not a field", ""],
+    ["env:\n  A: b\n C: d", "line 3 is not aligned with the other", ""],
+    ["run: a\n  name: b", "line 1 is followed by a line that is indented further", ""],
+    ['run: "C:\\dir"', "line 1 has an invalid \\ escape in double quotes", ""],
     ["name: x\nrun: a\uFFFDb", "line 2 has a byte that is not UTF-8", "save the file as UTF-8"],
   ])("%j is refused with its line and the cause", async (text, sentence, suggestion) => {
     const result = await parseSpecDocument(text);
@@ -113,7 +113,7 @@ describe("parseSpecDocument", () => {
 
     expect(await read(text)).toEqual({ run: "curl http://x /* y */, ]", name: "x" });
     expect(await fault('{\n"run": "a", // b\n"run": "c",\n}')).toBe(
-      'line 3 has the key "run" twice',
+      'line 3 has the duplicate key "run"',
     );
   });
 
@@ -185,7 +185,7 @@ describe("parseSpecDocument", () => {
         expect(typeof value === "object" ? Object.keys(Object(value)) : value).toEqual(
           pairs.map(([name]) => name),
         );
-        expect(await fault([...lines, `${repeated}: again`].join("\n"))).toContain("twice");
+        expect(await fault([...lines, `${repeated}: again`].join("\n"))).toContain("duplicate key");
       }),
     );
   });

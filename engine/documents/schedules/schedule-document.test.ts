@@ -59,7 +59,7 @@ describe("a schedule in a file", () => {
     [{ cron: "@daily", timezone: "Paris" }, "did you mean Europe/Paris?"],
     [{ cron: "@daily", timezone: "Europe/Pari" }, "did you mean Europe/Paris?"],
     [{ cron: "@daily", every: "1h" }, "cron: cannot be combined with every"],
-    [{}, "cron: is missing"],
+    [{}, "cron: is required"],
     [{ cron: 15 }, 'cron: must be a string; quote it: "15"'],
     [{ every: "5" }, "every: needs a unit"],
     [{ every: "10ms" }, "every: must be from 1s to 366d"],

@@ -25,7 +25,7 @@ type Fields = Readonly<Record<string, unknown>>;
 const isMapping = (value: unknown): value is Fields =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** One schedule as it is written in a file; the error names its field, from the schedule on. */
+/** Parses one schedule of a file. The error's field path is relative to the schedule. */
 export function parseSchedule(
   name: string,
   input: unknown,
@@ -68,13 +68,13 @@ function jobsOf(name: string, input: Fields, written: Written): Result<Jobs, Spe
   return parseJobs(jobs, notify, (path) => written(["jobs", ...path]));
 }
 
-/** Its name stands before it: a field of that name says something else in lists. */
+/** A schedule is named by its key; a `name` field would show a different name in job lists. */
 function jobOf(name: string, fields: unknown, written: Written): Result<Jobs, SpecError> {
   const spec = parseJobSpec(isMapping(fields) ? { name, ...fields } : fields, written);
   return spec.ok ? ok([{ name, spec: spec.value }]) : spec;
 }
 
-/** Fields of a job are judged as such. */
+/** Job fields are validated by the job schema. */
 function misspelt(field: string): SpecError | null {
   if (Object.hasOwn(FIELD_DESCRIPTIONS, field)) return null;
   const meant = nearest(field, FIELDS);
@@ -83,7 +83,7 @@ function misspelt(field: string): SpecError | null {
     : specError(field, "is not a field of a schedule", `did you mean ${meant}?`);
 }
 
-/** Reads one field after the other, and keeps the first fault. */
+/** Reads fields one at a time, and keeps the first error. */
 class FieldReader {
   readonly #fields: Fields;
   fault: SpecError | null = null;

@@ -9,16 +9,16 @@ const NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
 const SECOND = 1_000;
 const YEAR = 366 * 86_400 * SECOND;
 const JOBS_MAX = 100;
-/** So many instants tell how close they come. */
+/** The number of run times sampled to find the shortest interval. */
 const INSTANTS_SEEN = 10;
 
-/** Of its jobs only the names: what they do has rules of its own. */
+/** Includes only the names of the jobs; their specs are validated separately. */
 type Ruled = Omit<ScheduleDefinition, "jobs"> & {
   readonly jobs: readonly { readonly name: string }[];
 };
 type Rule = (schedule: Ruled) => SpecError | null;
 
-/** What a schedule may say, whoever wrote it. Null: all is well. */
+/** Validates a schedule from any source. Returns null if it is valid. */
 export function rejectSchedule(schedule: Ruled): SpecError | null {
   for (const rule of RULES) {
     const fault = rule(schedule);
@@ -66,7 +66,7 @@ function checkCatchUp({ catchUpMax }: Ruled): SpecError | null {
     : specError("catch_up", `must be at most ${CATCH_UP_MAX}`, "catch_up: latest");
 }
 
-/** Else an instant would begin after the next one. */
+/** A larger jitter could start a run after the next one. */
 function checkJitter({ jitterMillis, when, timezone }: Ruled): SpecError | null {
   if (jitterMillis === 0 || when.kind === "at") return null;
   const instants = nextInstants(

@@ -19,7 +19,7 @@ const script = (name: string, text: string) => ({
   driver: "process",
   env: { BUN_BE_BUN: "1" },
   command: [RUNTIME_PATH, `/run/nl/${name}`],
-  // In base64: these texts have places of their own.
+  // Base64, because the scripts contain `${…}` that are not placeholders.
   files: {
     "/run/nl/fetch-bytes.mjs": { base64: toBase64(fetchBytes) },
     [`/run/nl/${name}`]: { base64: toBase64(text) },
@@ -115,7 +115,7 @@ fi
 exec /work/payload`,
 };
 
-/** Templates that every cluster has, as JSON. One of the cluster's own goes before its namesake here. */
+/** The built-in templates, as JSON. A stored template with the same name takes precedence. */
 export const BUILT_IN_TEMPLATES: Readonly<Record<string, string>> = Object.fromEntries(
   Object.entries({
     image_processing: IMAGE_PROCESSING,

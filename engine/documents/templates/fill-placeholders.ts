@@ -8,13 +8,13 @@ import type { Hazard } from "./shell-scanner.ts";
 
 export type Filling = {
   readonly values: Values;
-  /** Where a value that is a number, or true or false, is to be one. */
+  /** The fields in which a numeric or boolean value keeps its type. */
   readonly numbers: ReadonlySet<string>;
   /** Parameters whose type allows arbitrary text. */
   readonly freeTexts: ReadonlySet<string>;
 };
 
-/** Thrown and caught in this directory only: a place stands deep within a document. */
+/** An exception, because placeholders are deeply nested. It never leaves this directory. */
 export class BadPlaceholder extends Error {
   readonly fault: SpecError;
 
@@ -25,9 +25,9 @@ export class BadPlaceholder extends Error {
 }
 
 /**
- * The fields of a job with the values of parameters at their places. A value stays one value: it fills a
- * text or a part of one, and what the text means (a program's code, a list in short form) is decided
- * before it comes in. Throws `BadPlaceholder`.
+ * Replaces the placeholders in a job's fields with parameter values. A value cannot inject
+ * structure: it fills a string or part of one, and how that string is interpreted (as code, or as
+ * a short-form list) is decided before substitution. Throws `BadPlaceholder`.
  */
 export function fillPlaceholders(
   job: Readonly<Record<string, unknown>>,
@@ -107,7 +107,7 @@ function valueAt(place: string, name: string, { path, values }: Here): string {
 /** `SOURCE:TARGET:ro`, `NAME:VARIABLE`: a colon in a value would begin another part. */
 const SHORT_FORMS: ReadonlySet<string> = new Set(["volumes", "secrets"]);
 
-/** Files and programs have `${…}` of their own, which stay. */
+/** Files and programs may use `${…}` themselves; those are left unchanged. */
 function rejectInside(text: string, field: string, { values }: Here): void {
   const found = text.matchAll(PLACE).find(([, name = ""]) => values.has(name));
   if (found === undefined) return;

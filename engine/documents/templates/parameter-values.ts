@@ -5,7 +5,9 @@ import type { Parameter } from "./template.ts";
 
 export type Values = ReadonlyMap<string, string>;
 
-/** Every parameter with its value, given or by default. The error names a parameter and what it takes. */
+/**
+ * Resolves each parameter to its given or default value. An error names the parameter and its type.
+ */
 export function valuesOf(
   parameters: readonly Parameter[],
   given: Readonly<Record<string, string>>,
@@ -41,7 +43,7 @@ function unknownParameter(name: string, names: readonly string[]): SpecError {
   );
 }
 
-/** Null: the parameter takes it. */
+/** Null if the value is valid for the parameter. */
 export function valueError(parameter: Parameter, value: string): string | null {
   return isFine(parameter, value)
     ? null
@@ -92,7 +94,7 @@ function isJson(text: string): boolean {
     JSON.parse(text);
     return true;
   } catch {
-    // Not being JSON is an answer here.
+    // Invalid JSON is an expected result here.
     return false;
   }
 }

@@ -113,7 +113,7 @@ describe("a template", () => {
     expect(faults).toEqual([
       undefined,
       "is not a field of a job spec",
-      "has ${b}, which is not a parameter of this template",
+      "uses the undefined parameter ${b}",
     ]);
   });
 });

@@ -11,11 +11,13 @@ import type { Parameter, Template } from "./template.ts";
 
 export type Given = {
   readonly parameters: Readonly<Record<string, string>>;
-  /** Reaches the job as it is; null: there is none. */
+  /** Passed to the job unchanged; null if there is none. */
   readonly payload: Uint8Array | null;
 };
 
-/** The job that a template gives. A fault of a parameter has its name as the field. */
+/**
+ * Renders a template to a job spec. An error in a parameter has the parameter's name as its field.
+ */
 export function renderTemplate(template: Template, given: Given): Result<JobSpec, SpecError> {
   const { parameters } = template;
   const named = { ...parametersIn(given.payload, parameters), ...given.parameters };
@@ -30,8 +32,8 @@ export function renderTemplate(template: Template, given: Given): Result<JobSpec
 }
 
 /**
- * Faults that no parameter can mend: found with a value of each kind, and only told of fields that have
- * no place in them.
+ * Finds errors that no parameter value can fix, by rendering with a sample value of each type.
+ * Only errors in fields without placeholders are reported.
  */
 export function templateError(template: Template): SpecError | null {
   const values = new Map(template.parameters.map((one) => [one.name, sampleOf(one)]));
@@ -55,7 +57,7 @@ const isFreeText = ({ type, choices }: Parameter): boolean =>
 function jobWith({ job, parameters }: Template, values: Values): Result<JobSpec, SpecError> {
   const freeTexts = new Set(parameters.filter(isFreeText).map(({ name }) => name));
   try {
-    // First every value is a text; where the schema wants a number, it becomes one.
+    // Every value starts as a string, and becomes a number where the schema requires one.
     const numbers = pathsOfNumbers(
       fillPlaceholders(job, { values, freeTexts, numbers: new Set() }),
     );
@@ -66,7 +68,7 @@ function jobWith({ job, parameters }: Template, values: Values): Result<JobSpec,
   }
 }
 
-/** Clients that have nothing but a payload give parameters by it. */
+/** Clients that can send only a payload pass parameters in it. */
 function parametersIn(
   payload: Uint8Array | null,
   parameters: readonly Parameter[],
@@ -92,7 +94,7 @@ function objectIn(payload: Uint8Array): object | null {
   try {
     return parseExactJson(payload) as object;
   } catch {
-    // Then it is data that begins with a brace.
+    // The payload is not JSON, just data that starts with a brace.
     return null;
   }
 }

@@ -12,10 +12,10 @@ const TYPES = ["string", "integer", "number", "boolean", "choice", "json"] as co
 export type Parameter = {
   readonly name: string;
   readonly type: (typeof TYPES)[number];
-  /** As text, as every value; null: there is none. */
+  /** A string, like every parameter value; null if there is no default. */
   readonly default: string | null;
   readonly required: boolean;
-  /** Of a `choice`. */
+  /** The allowed values of a `choice`. */
   readonly choices: readonly string[];
   readonly description: string;
 };
@@ -26,7 +26,7 @@ export type Template = {
   readonly parameters: readonly Parameter[];
   /** Where the bytes of a payload go: `stdin`, or the path of a file. */
   readonly payload: string;
-  /** The fields of a job, with places for parameters in their values. */
+  /** The fields of a job, with placeholders in their values. */
   readonly job: Readonly<Record<string, unknown>>;
 };
 
@@ -50,7 +50,7 @@ const head = z.object({
 
 const FIELDS = Object.keys(parameter.shape).join(", ");
 
-/** Reads a template but for its job, whose values are known only once there are parameters. */
+/** Parses a template except for its job, which can be validated only with parameter values. */
 export function parseTemplate(
   input: Readonly<Record<string, unknown>>,
   written: Written = () => null,
@@ -137,11 +137,11 @@ function faultOf(one: Parameter, before: readonly Parameter[]): SpecError | null
   return fault === null ? null : specError("default", fault);
 }
 
-/** A value as everybody gives it: on a command line there is only text. */
+/** Converts a value to a string, the only form that a command line can supply. */
 export const textOf = (value: unknown): string =>
   typeof value === "string" ? value : JSON.stringify(value);
 
-/** The JSON of a template, as it is kept. */
+/** Parses the stored JSON of a template. */
 export function readTemplate(definition: string): Result<Template, SpecError> {
   try {
     const input: unknown = JSON.parse(definition);
@@ -149,7 +149,7 @@ export function readTemplate(definition: string): Result<Template, SpecError> {
       return parseTemplate(input as Readonly<Record<string, unknown>>);
     }
   } catch {
-    // Told below, like other values that are no mapping.
+    // Reported below, like any other value that is not a mapping.
   }
   return err(specError("", "is not a JSON object", '{"run": "echo hello"}'));
 }

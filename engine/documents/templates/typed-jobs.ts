@@ -10,10 +10,10 @@ import type { Template } from "./template.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** `version` is empty for a template of the very document: it is not known before that is applied. */
+/** `version` is empty for a template defined in the same document, which is not yet applied. */
 type Found = { readonly template: Template; readonly version: string };
 
-/** What the cluster has by this name; version 0 comes with nl. */
+/** Fetches the cluster's template with this name; version 0 is built in. */
 type Ask = (
   name: string,
 ) => Promise<Result<{ readonly definition: string; readonly version: number }, NlError>>;
@@ -22,10 +22,10 @@ export type FindTemplate = (name: string) => Promise<Result<Found, TemplateTypeE
 
 export type TemplateTypeError =
   | { readonly kind: "written"; readonly path: readonly string[]; readonly fault: SpecError }
-  /** By the cluster. */
+  /** An error returned by the cluster. */
   | { readonly kind: "refused"; readonly error: NlError };
 
-/** Asks once for each: thousands of jobs may be of one type. */
+/** Fetches each template once: thousands of jobs may have the same type. */
 export function templatesBy(ask: Ask): FindTemplate {
   const known = new Map<string, Found>();
   return async (name) => {
@@ -43,13 +43,13 @@ export function templatesBy(ask: Ask): FindTemplate {
   };
 }
 
-/** Written by a later nl. */
+/** The template was written by a newer version of nl. */
 const unreadable = (name: string, { field, message, suggestion }: SpecError): NlError =>
   nlError("invalid_spec", `template ${name}: ${field} ${message}`, suggestion);
 
 /**
- * A document in which each job that says `type: NAME` has the fields that the template gives it, with its
- * `parameters` and `payload`. What the job says itself goes before them.
+ * Expands each job that has `type: NAME` by rendering that template with the job's `parameters`
+ * and `payload`. The job's own fields override the template's.
  */
 export async function withTypes(
   document: SpecDocument,
@@ -57,7 +57,7 @@ export async function withTypes(
   {
     hasName = false,
   }: {
-    /** The one job of the document, by something outside of it. */ readonly hasName?: boolean;
+    /** True if the document's single job is named outside the document. */ readonly hasName?: boolean;
   } = {},
 ): Promise<Result<SpecDocument, TemplateTypeError>> {
   let fault: TemplateTypeError | null = null;
@@ -118,13 +118,15 @@ async function typedJob(
   const [plainType] = type.split("@");
   const from = { [TYPE_LABEL]: plainType, ...(version && { [VERSION_LABEL]: version }) };
   const labels = { ...mapping(fields["labels"]), ...from };
-  // In a flow or a schedule a job has the name by which it stands there.
+  // In a flow or a schedule, a job is named by its key.
   const called = template.job["name"] === undefined ? plainType : fields["name"];
   const name = hasName ? {} : { name: called };
   return ok({ ...name, ...overlaid({ ...fields, labels }, own) });
 }
 
-/** One of the document goes before that of the cluster, which may be older. Null: it has none. */
+/**
+ * A template in the document overrides the cluster's, which may be older. Null if there is none.
+ */
 async function ownTemplate(
   document: SpecDocument,
   name: string,
@@ -137,7 +139,7 @@ async function ownTemplate(
   return err({ kind: "written", path: ["templates", name], fault: template.error });
 }
 
-/** A command and a line for a shell are two ways to say the same. */
+/** `command` and `run` are alternatives, so either one overrides both. */
 function overlaid({ name: _, run, command, ...given }: Fields, own: Fields): Fields {
   const runs = own["run"] ?? own["command"];
   const program = runs !== undefined ? {} : run === undefined ? { command } : { run };
@@ -149,7 +151,7 @@ function overlaid({ name: _, run, command, ...given }: Fields, own: Fields): Fie
   return { ...given, ...program, ...own, ...Object.fromEntries(merged) };
 }
 
-/** On a command line a parameter is a flag, and here a field. */
+/** Rewords an error for a document, where a parameter is a field rather than a flag. */
 function inDocument(fault: SpecError, { parameters }: Template, given: Fields): SpecError {
   const [name = ""] = fault.field.split(".");
   if (parameters.some((one) => one.name === name)) {

@@ -5,12 +5,12 @@ import { explainYaml, noFields } from "./yaml-errors.ts";
 import { checkNodes } from "./yaml-nodes.ts";
 import { checkTokens } from "./yaml-tokens.ts";
 
-/** Keys are compared in `checkNodes`: the parser compares each with all others. */
+/** Duplicate keys are found in `checkNodes`, because the parser's own check is quadratic. */
 const OPTIONS = { prettyErrors: false, uniqueKeys: false, logLevel: "silent" } as const;
 
 /** The values of a YAML text that is one plain document. */
 export function readYaml(given: string): Result<SpecDocument, DocumentError> {
-  // Offsets stay as they are.
+  // The replacement preserves offsets.
   const text = given.replace(/\r(?!\n)/g, "\n");
   const tokens = checkTokens(text);
   if (!tokens.ok) return tokens;

@@ -4,7 +4,7 @@ import { type DocumentError, errorAt, lineAt } from "../document-error.ts";
 import { oddQuote, oddSpace } from "../odd-characters.ts";
 import { quotedLine } from "../quoted-line.ts";
 
-/** What the parser's complaint comes from, as a rule, in the words of who typed the line. */
+/** Translates a parser error to its likely cause, worded for the document's author. */
 export function explainYaml(text: string, error: YAMLError): Result<never, DocumentError> {
   const [offset] = error.pos;
   const at = { text, offset };
@@ -19,7 +19,7 @@ export function explainYaml(text: string, error: YAMLError): Result<never, Docum
   return errorAt(at, cause.sentence, cause.isQuotable === true ? quotedLine(at) : "");
 }
 
-/** A document that is one text: names and values were not told apart. */
+/** The document parsed as a single string, because no keys and values were recognized. */
 export function noFields(text: string, offset: number): Result<never, DocumentError> {
   const typed = typedOddly(lineOf(text, offset));
   if (typed !== null) return errorAt({ text, offset }, typed);
@@ -29,7 +29,7 @@ export function noFields(text: string, offset: number): Result<never, DocumentEr
 const lineOf = (text: string, offset: number): string =>
   text.split("\n")[lineAt(text, offset) - 1] ?? "";
 
-/** Characters that look right, or came along from where the text was copied. */
+/** Detects look-alike characters and leftovers from copying the text. */
 function typedOddly(line: string): string | null {
   if (/^\s*(?:```|~~~)/.test(line)) return "is a Markdown code fence: remove it";
   if (/^\s*\/[/*]/.test(line)) return "has a comment that does not start with #";
@@ -45,11 +45,11 @@ type Cause = {
   /** What the line looks like. */
   readonly line?: RegExp;
   readonly sentence: string;
-  /** The line with its value in quotes is the way out. */
+  /** The fix is to quote the value, so the quoted line is suggested. */
   readonly isQuotable?: true;
 };
 
-/** The first that fits. */
+/** The first match wins. */
 const CAUSES: readonly Cause[] = [
   {
     code: "BLOCK_AS_IMPLICIT_KEY",

@@ -4,8 +4,8 @@ import { DEPTH_MAX, type DocumentError, errorAt, TOO_DEEP } from "../document-er
 import { oddQuote, oddSpace } from "../odd-characters.ts";
 
 /**
- * Refuses what the parser takes and nobody means: a key twice, and characters that only look like
- * quotes or blanks. Keys become what was written: `1.10` is a name, not the number 1.1.
+ * Rejects valid YAML that is almost certainly a mistake: duplicate keys, and characters that only
+ * look like quotes or spaces. Keys keep their source text: `1.10` is a name, not the number 1.1.
  */
 export function checkNodes(text: string, root: ParsedNode): Result<null, DocumentError> {
   const isFlow = !isScalar(root) && "flow" in root && root.flow === true;

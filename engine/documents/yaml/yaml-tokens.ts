@@ -4,8 +4,8 @@ import { DEPTH_MAX, type DocumentError, errorAt, TOO_DEEP } from "../document-er
 import { quotedLine } from "../quoted-line.ts";
 
 /**
- * Refuses what a job spec has no use for by its tokens, before anything is made of them: more than
- * one document, anchors and aliases, tags, and nesting without end.
+ * Rejects unsupported YAML by its tokens, before any nodes are built: multiple documents, anchors
+ * and aliases, tags, and excessive nesting.
  */
 export function checkTokens(text: string): Result<null, DocumentError> {
   const check = new TokenCheck();
@@ -25,12 +25,15 @@ export function checkTokens(text: string): Result<null, DocumentError> {
   return rejection === null ? ok(null) : errorAt({ text, ...rejection }, rejection.sentence);
 }
 
-/** Composing them takes its time, and a node that is sent a document has other things to do. */
+/** Composing many tokens is slow, and would block the node that receives the document. */
 const TOKENS_MAX = 20_000;
 
 type Token = { readonly type: TokenType; readonly token: string; readonly offset: number };
 
-/** With their places. A scalar comes as a mark and then as it stands, also when it looks like a mark. */
+/**
+ * Yields tokens with their offsets. The lexer emits a scalar as a marker followed by its source
+ * text, which may itself look like a marker.
+ */
 function* tokensOf(text: string): Generator<Token> {
   let offset = 0;
   let isScalar = false;
@@ -76,7 +79,7 @@ class TokenCheck {
   /** What opened a level on this line without a bracket. */
   #levels = 0;
   #hasContent = false;
-  /** Where the one document has ended. */
+  /** The offset at which the first document ended. */
   #endedAt: number | null = null;
 
   refuse(type: TokenType, offset: number): Rejection | null {

@@ -10,7 +10,7 @@ import { ok, type Result } from "../../../lib/result.ts";
 import type { NlError } from "../../../model/error-code.ts";
 import { type CompatCall, callApi } from "../call-api.ts";
 
-/** For their number alone. */
+/** Used only to count the dead letters. */
 const DEAD_LETTERS = ListJobsRequest.fromPartial({ deadLetters: true, limit: 1, stale: true });
 
 export async function getClusterHealth(
@@ -66,7 +66,7 @@ async function askWorkers(compatCall: CompatCall): Promise<Result<Found, NlError
   return ok({ nodes, workers: nodes.filter(({ roles }) => roles.includes("worker")) });
 }
 
-/** In their words: active, suspected, failed; one that drains takes no work, as a failed one. */
+/** Conductor's states are active, suspected and failed. A draining node is reported as failed. */
 function statusOf({ liveness, eligibility }: Node): string {
   if (liveness === "suspect") return "suspected";
   return liveness === "alive" && eligibility === "ready" ? "active" : "failed";

@@ -7,7 +7,7 @@ import { type CompatOptions, translated } from "../translated.ts";
 import { getClusterHealth, listWorkers } from "./cluster.ts";
 import { cancelJob, getJobStatus, listDlq, listJobs, retryFromDlq, submitJob } from "./jobs.ts";
 
-/** Serves the clients of Conductor: each of their calls is one or a few of nl's own. */
+/** Serves Conductor clients by translating each call into one or more nl calls. */
 export function registerConductor(server: Server, options: CompatOptions): void {
   const rpc = MasterServiceService;
   const ofWorkers = handleUnary(options, () => Promise.resolve(err(NO_WORKERS)));

@@ -4,16 +4,16 @@ import { TYPE_LABEL } from "../../../model/template-labels.ts";
 import type { CompatCall } from "../call-api.ts";
 import { readBytes } from "../output.ts";
 
-/** Of the type `custom`; the others read theirs as their input. */
+/** The payload file of the type `custom`; other types read the payload from standard input. */
 const PAYLOAD_FILE = "/work/payload";
 
-/** Theirs goes from 0 to 10, nl's to 100; 5 is the middle of both. */
+/** Conductor's priorities range from 0 to 10 and nl's to 100; 5 maps to the midpoint. */
 const PRIORITY_STEP = 10;
 
 export const conductorPriority = (priority: number): number =>
   Math.min(Math.max(priority, 0), 10) * PRIORITY_STEP;
 
-/** As lists have it: without attempts and output. */
+/** A job as it appears in lists: without attempts and output. */
 export function conductorJob(job: Job): TheirJob {
   const { spec, state, detail, nodeId } = job;
   return {

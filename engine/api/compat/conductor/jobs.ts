@@ -31,7 +31,7 @@ import { conductorJob, conductorJobWithResult, conductorPriority } from "./job.t
 
 const RETRIES_MAX = 1_000;
 
-/** Their types are templates, their payload is the payload of one. */
+/** A Conductor job type maps to a template, and its payload to the template's payload. */
 export async function submitJob(
   compatCall: CompatCall,
   request: SubmitJobRequest,
@@ -49,11 +49,11 @@ export async function submitJob(
     timeoutMillis: timeoutSeconds > 0 ? timeoutSeconds * 1_000 : spec.value.timeoutMillis,
   });
   if (!jobId.ok) return jobId;
-  // The status of the call, not of the job: their client takes anything else for a failure.
+  // This is the status of the call, not of the job: the client treats any other value as a failure.
   return ok({ jobId: jobId.value, status: "success", message: "the job is submitted" });
 }
 
-/** Their client has no `--network`, and a built-in type that is given a URL needs one. */
+/** The Conductor client has no `--network`, but a built-in type that fetches a URL needs one. */
 function networkOf({ network, labels, env }: JobSpec): JobSpec["network"] {
   const fetchesUrl = labels[VERSION_LABEL] === "nl" && (env["NL_PARAM_url"] ?? "") !== "";
   return fetchesUrl ? "bridge" : network;
@@ -104,7 +104,7 @@ export const listDlq = (
 ): Promise<Result<ListDLQResponse, NlError>> =>
   listPart(compatCall, { ...page, states: [], deadLetters: true });
 
-/** The same once more, as a job of its own: how the first one ended stays known. */
+/** Reruns the job under a new id, so that the result of the original is kept. */
 export async function retryFromDlq(
   compatCall: CompatCall,
   { jobId }: RetryFromDLQRequest,
@@ -129,7 +129,7 @@ async function askJob(compatCall: CompatCall, jobId: string): Promise<Result<Job
 }
 
 const PAGE_MAX = 1_000;
-/** What stands before the offset is read as well. */
+/** The jobs before the offset are read too. */
 const READ_MAX = 20_000;
 
 async function listPart(
@@ -142,7 +142,7 @@ async function listPart(
   },
 ): Promise<Result<ListJobsResponse, NlError>> {
   const offset = Math.max(asked.offset, 0);
-  // Their SDK filters and counts on its side, with a limit of 0 (all) or 10,000.
+  // The Conductor SDK filters and counts on the client, with a limit of 0 (all) or 10,000.
   const limit = asked.limit > 0 ? asked.limit : Math.max(READ_MAX - offset, 1);
   if (offset + limit > READ_MAX) {
     const sentence = `offset: at most ${READ_MAX} jobs can be listed`;

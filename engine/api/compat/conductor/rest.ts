@@ -5,7 +5,7 @@ import { type CompatCall, callApi } from "../call-api.ts";
 import type { Answering, Bound } from "../rest.ts";
 import { getClusterHealth, listWorkers } from "./cluster.ts";
 
-/** What Conductor's masters say of themselves beside /health, /ready and /metrics. */
+/** The status endpoints of Conductor's masters, other than /health, /ready and /metrics. */
 export function serveConductor(app: Hono<Bound>, answering: Answering): void {
   app.get("/cluster/status", answering(showCluster));
   app.get("/failover/status", answering(showFailover));
@@ -27,7 +27,7 @@ async function showCluster(compatCall: CompatCall): Promise<Response> {
       address: rpcAddress,
       suffrage: seat === "voter" ? "Voter" : "Nonvoter",
     })),
-    // As text, which theirs are as well.
+    // The values are strings, as in Conductor.
     stats: {
       term: `${term}`,
       commit_index: `${commitIndex}`,

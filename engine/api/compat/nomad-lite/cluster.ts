@@ -44,7 +44,7 @@ export async function getRaftLogEntries(
 ): Promise<Result<GetRaftLogEntriesResponse, NlError>> {
   const numbers = await callForNumbers(compatCall);
   if (!numbers.ok) return numbers;
-  // Theirs begins with the first entry, nl's with the last ones.
+  // nomad-lite lists the log from the first entry; nl defaults to the last entries.
   const asked = { startIndex: startIndex || 1, limit: limit || LOG_LIMIT };
   const log = await callApi(compatCall, ClusterService.listLog, asked);
   if (!log.ok) return log;
@@ -90,7 +90,7 @@ export async function transferLeadership(
   });
 }
 
-/** Of the node that is asked. It answers at once: running work has an hour. */
+/** Drains the node that receives the call, and returns at once. Running jobs get one hour. */
 export async function drainNode(
   compatCall: CompatCall,
 ): Promise<Result<DrainNodeResponse, NlError>> {

@@ -12,7 +12,7 @@ const STATUS: ReadonlyMap<string, JobStatus> = new Map([
   ["cancelled", JobStatus.CANCELLED],
 ]);
 
-/** Empty: all. */
+/** An empty result matches all states. */
 export const statesOf = (status: JobStatus): string[] =>
   [...STATUS].filter(([, one]) => one === status).map(([state]) => state);
 
@@ -25,7 +25,7 @@ export const jobInfo = (job: Job, numbers: Numbers): JobInfo => ({
   completedAtMs: job.finishedAt === 0 ? undefined : job.finishedAt,
 });
 
-/** What was given to `sh -c`; other jobs as their words. */
+/** The script passed to `sh -c`, or the arguments of any other command. */
 export function commandLine({ spec }: Job): string {
   const words = spec?.command ?? [];
   const [shell, flag, line, ...more] = words;

@@ -35,7 +35,7 @@ export async function submitJob(
   const submitted = await callApi(compatCall, JobsService.submitJob, { jobId, spec });
   if (!submitted.ok) return submitted;
   const job = await askJob(compatCall, jobId);
-  // Submitted it is, whatever becomes of the second question.
+  // The job has been submitted, even if the follow-up read fails.
   return ok({ jobId: uuidOf(jobId), createdAtMs: job.ok ? job.value.submittedAt : clock.now() });
 }
 

@@ -37,12 +37,12 @@ export async function listJobs(
   return ok({
     jobs: jobs.map((job) => jobInfo(job, numbers.value)),
     nextPageToken,
-    // With a filter that nl has no count for: as many as are known of.
+    // For a filter that nl keeps no count for, this is the number of matches seen so far.
     totalCount: isAll ? total : jobs.length,
   });
 }
 
-/** Every job that there is now, a page at a time. */
+/** Streams all current jobs, one page at a time. */
 export async function* streamJobs(
   compatCall: CompatCall,
   request: Partial<ListJobsRequest>,
@@ -50,7 +50,7 @@ export async function* streamJobs(
   const { clock } = compatCall.platform;
   let pageToken = "";
   do {
-    // Anew for each page: who reads slowly may take longer than one call.
+    // Each page gets a new deadline: a slow reader may take longer than one call.
     const deadlineMillis = clock.monotonicMillis() + PAGE_MILLIS_MAX;
     const inTime = { ...compatCall, caller: { ...compatCall.caller, deadlineMillis } };
     const page = await listJobs(inTime, { ...ALL, ...request, pageToken });
@@ -98,12 +98,12 @@ async function collect(
   }
   const jobs = found.slice(0, size);
   const last = jobs.at(-1);
-  // What was found beyond this page begins the next one.
+  // Matches beyond this page start the next one.
   const isCut = found.length > size && last !== undefined;
   return ok({ jobs, nextPageToken: isCut ? formatCursor(last) : cursor, total });
 }
 
-/** Nothing is asked for that nl's own list does not look for. */
+/** True if nl's own job list supports every filter in the request. */
 const isPlain = (request: ListJobsRequest): boolean =>
   request.commandFilter === "" && request.createdAfterMs === 0 && request.createdBeforeMs === 0;
 

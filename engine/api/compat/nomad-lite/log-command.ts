@@ -5,27 +5,27 @@ import type { Numbers } from "../call-api.ts";
 import { uuidOf } from "../job-uuid.ts";
 import { commandLine } from "./job-info.ts";
 
-/** A job, or an attempt of it, in the line that describes an entry. */
+/** Matches a job or attempt id in the description of a log entry. */
 const JOBS = /\b([0-9a-hjkmnp-tv-z]{12})(?=[., ]|$)/g;
-/** What is said there of an attempt. */
+/** The attempt states that appear in those descriptions. */
 const REPORTS = /\b([0-9a-hjkmnp-tv-z]{12})\.\d+ ([a-z-]+)(?: (\d+))?/g;
 
 type Known = {
   readonly numbers: Numbers;
-  /** The submitted jobs that are still there: the log has no room for what they run. */
+  /** The submitted jobs that still exist: the log listing does not include their commands. */
   readonly jobs: ReadonlyMap<string, Job>;
 };
 
 const jobsIn = ({ summary }: LogEntry): readonly string[] =>
   [...summary.matchAll(JOBS)].map(([, id = ""]) => id);
 
-/** The jobs whose submissions are among these entries, one of each. */
+/** The jobs submitted by these entries, one per entry. */
 export const submittedIn = (entries: readonly LogEntry[]): readonly string[] =>
   entries.flatMap((entry) => (entry.command === "submit-jobs" ? jobsIn(entry).slice(0, 1) : []));
 
 /**
- * The entry as one of nomad-lite's commands. An entry of nl may be about many jobs: one is named.
- * Undefined: they have none like it.
+ * Translates an entry to a nomad-lite command. An nl entry may concern many jobs, of which one is
+ * named. Undefined if nomad-lite has no equivalent.
  */
 export function commandOf(entry: LogEntry, { numbers, jobs }: Known): Command | undefined {
   const [id = ""] = jobsIn(entry);

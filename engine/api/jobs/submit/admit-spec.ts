@@ -25,18 +25,18 @@ const REMEMBERED_BYTES_MAX = 2 * 1024;
 type Admitted = {
   readonly canonical: Uint8Array;
   readonly level: number;
-  /** Names of those that the job wants, or that sign what is told of it. */
+  /** Names of the secrets that the job uses, including those that sign its notifications. */
   readonly secrets: readonly string[];
-  /** Who is to be told of its end. */
+  /** The recipients of the job's notifications. */
   readonly notified: readonly string[];
 };
 
-/** By the bytes as they came (each a character). First in, first out. */
+/** Keyed by the received bytes (one character each). Evicted first in, first out. */
 const remembered = new Map<string, Admitted>();
 
 /**
- * Checks a spec against the one schema, and gives its canonical bytes for the log. A cluster of an
- * earlier `featureLevel` has members that would not do what a newer field says.
+ * Validates a spec against the schema and returns its canonical bytes for the log. At a lower
+ * `featureLevel`, some members would ignore newer fields, so those are rejected.
  */
 export function admitSpec(bytes: Uint8Array, featureLevel: number): Result<Admitted, NlError> {
   const bytesMax = SPEC_BYTES_MAX + indexBytes(ARRAY_COUNT_MAX);
@@ -56,7 +56,7 @@ function admitSmall(bytes: Uint8Array): Result<Admitted, NlError> {
   return admitted;
 }
 
-/** What is left to do of a large array is told by its indexes: beyond what its user may say. */
+/** A partial rerun of a large array lists its indexes, which can exceed the limit for users. */
 const indexBytes = (count: number): number => count * 3;
 
 export const tooNew = (level: number, featureLevel: number): NlError =>
@@ -93,7 +93,7 @@ function admitAfresh(bytes: Uint8Array): Result<Admitted, NlError> {
   return ok({ canonical, secrets, notified, level: levelOfSpec(valid.value) });
 }
 
-/** Other people's clients send what they care about only; ours sends every field. */
+/** Third-party clients may omit fields; nl's own client sends all of them. */
 function readSpec(bytes: Uint8Array): Result<JobSpec, string> {
   const spec = decodeSpec(bytes);
   if (spec.ok) return spec;
@@ -106,12 +106,12 @@ function decodePartial(bytes: Uint8Array): SpecMessage | null {
   try {
     return SpecMessage.decode(bytes);
   } catch {
-    // `decodeSpec` has said so already.
+    // `decodeSpec` has already reported the error.
     return null;
   }
 }
 
-/** Zero means "not said" where zero is not a value. A priority of 0 cannot be told from none. */
+/** Zero means unset where it is not a valid value. Priority 0 is indistinguishable from unset. */
 function withDefaults(message: SpecMessage): SpecMessage {
   const { resources } = SPEC_DEFAULTS;
   return {

@@ -22,15 +22,12 @@ import { templatesFor, typedDocument } from "../../templates/typed-document.ts";
 export type Submission = { readonly jobId: JobId; readonly spec: JobSpec };
 
 type OfMany = {
-  /** Tells the specs of one request apart. */
+  /** Distinguishes the specs of one request. */
   readonly part: string;
   readonly find: FindTemplate;
 };
 
-/**
- * A spec as YAML or JSON, with the id that it names, one that follows from the request's key, or a new
- * one.
- */
+/** Reads a YAML or JSON spec. Its id is explicit, derived from the idempotency key, or random. */
 export async function readSubmission(
   call: Call,
   text: string,
@@ -51,7 +48,7 @@ export async function readSubmission(
   return jobId.ok ? ok({ jobId: jobId.value, spec: spec.value }) : jobId;
 }
 
-/** One outcome for each, in their order. */
+/** Returns one outcome per submission, in order. */
 export async function submitAll(
   call: Call,
   submissions: readonly Submission[],

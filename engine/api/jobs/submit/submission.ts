@@ -1,9 +1,9 @@
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 
 /**
- * A submission as it travels: the spec stays bytes, because it is checked and kept as bytes, and
- * because the same spec comes a thousand times. Reads and writes what the generated codec of
- * `SubmitJobRequest` does (a test compares them).
+ * A submission on the wire. The spec stays encoded, because it is validated and stored as bytes
+ * and because the same spec often arrives thousands of times. The encoding matches the generated
+ * codec of `SubmitJobRequest` (a test compares them).
  */
 export type Submission = { readonly jobId: string; readonly spec: Uint8Array };
 
@@ -13,13 +13,13 @@ const FIELD_1_NUMBER = 8;
 const FIELD_2_BYTES = 18;
 const FIELD_2_NUMBER = 16;
 
-/** In one batch, and in one message of a stream: each of them costs memory and an answer. */
+/** Limit per batch and per stream message: each submission costs memory and a response. */
 export const SUBMISSIONS_MAX = 50_000;
 const STREAM_JOBS_MAX = 4_096;
 
 const NO_BYTES = new Uint8Array(0);
 
-/** `SubmitJobRequest`. Throws when the bytes are no message. */
+/** Decodes a `SubmitJobRequest`. Throws if the bytes are not a valid message. */
 export const readSubmission = (bytes: Uint8Array): Submission => {
   const reader = new BinaryReader(bytes);
   return readFields(reader, reader.len);
@@ -81,7 +81,7 @@ export function writeSubmissions(submissions: Iterable<Submission>): Buffer {
   return Buffer.from(writer.finish());
 }
 
-/** The answer repeats it: what is rounded here may be too large to be written there. */
+/** The response echoes the number, and a value that was rounded here might not be encodable. */
 function readSequence(reader: BinaryReader): number {
   const sequence = Number(reader.uint64());
   if (Number.isSafeInteger(sequence)) return sequence;

@@ -67,7 +67,7 @@ export async function submitJobs(
   return ok({ outcomes });
 }
 
-/** The fields that its specs use may be newer than this nl: then they are not even seen here. */
+/** The specs may use fields that are newer than this version, which it would not even decode. */
 export async function submitNewer(
   context: ApiContext,
   caller: Caller,
@@ -108,8 +108,8 @@ function cutIntoEntries(
 }
 
 /**
- * Proposes one entry of a batch, or of a stream. It waits for room instead of being refused: the
- * first part of the batch may be in the log already.
+ * Proposes one entry of a batch or stream. It waits for queue capacity instead of failing, because
+ * the first part of the batch may already be in the log.
  */
 export async function submitEntry(
   context: ApiContext,
@@ -124,7 +124,7 @@ export async function submitEntry(
   }
 }
 
-/** False when there was no room until the deadline, or nobody waits for the answer any more. */
+/** False if the deadline passed without free capacity, or the caller disconnected. */
 export function waitForQueueSpace(context: ApiContext, deadlineMillis: number): Promise<boolean> {
   const { clock, timers } = context.platform;
   const left = deadlineMillis - clock.monotonicMillis();
@@ -138,7 +138,7 @@ export function waitForQueueSpace(context: ApiContext, deadlineMillis: number): 
   });
 }
 
-/** The names of its secrets stand beside the spec as well as in it. */
+/** The names of a job's secrets are stored next to the spec as well as in it. */
 export const bytesOf = ({ spec, secrets }: SubmittedJob): number =>
   spec.length * (secrets === undefined ? 1 : 2) + JOB_FRAME_BYTES;
 
@@ -162,7 +162,7 @@ export function admitJob(
   return ok(secrets.length === 0 ? { jobId, spec } : { jobId, spec, secrets });
 }
 
-/** Null: the node that leads sends to all of them. */
+/** Null if the leader is allowed to send to every notification recipient. */
 export function rejectNotified(
   notified: readonly string[],
   notifications: NotificationSettings,

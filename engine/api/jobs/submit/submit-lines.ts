@@ -16,12 +16,14 @@ const LINES = /^application\/(jsonl|x-ndjson|json-seq|x-jsonlines)\b/i;
 export const isLines = (request: Request): boolean =>
   LINES.test(request.headers.get("content-type") ?? "");
 
-/** Many clients read nothing until they have sent everything: answers to some 200,000 lines wait. */
+/**
+ * Many clients read nothing until they have sent everything: this buffers about 200,000 results.
+ */
 const ANSWERS_WAITING_BYTES = 16 * 1024 * 1024;
 
 type Line = { readonly number: number; readonly submission: Result<Submission, NlError> };
 
-/** Many jobs in one request: answered line by line, not far ahead of whoever reads the answers. */
+/** Submits many jobs in one request, with one result line each and backpressure from the reader. */
 export async function submitLines(call: Call): Promise<Response> {
   const headers = { "content-type": "application/jsonl" };
   return new Response(streamOf(answers(call), ANSWERS_WAITING_BYTES), { headers });
@@ -50,7 +52,7 @@ const UNANSWERED = nlError(
   "send it again with the same id",
 );
 
-/** With the id that it would have had: to send it again under the same one is safe. */
+/** Includes the id that the job would have had, so that it can be retried safely. */
 const rejection = (line: number, id: string | null, error: NlError) =>
   versioned({ line, ...(id === null ? {} : { id }), error: problemOf(error) });
 
@@ -97,7 +99,7 @@ async function* linesOf(
   let rest = "";
   for await (const chunk of request.body ?? []) {
     const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
-    // One letter too many is enough to know later that the line was too long.
+    // One extra character is enough to detect later that the line was too long.
     rest = (lines.pop() ?? "").slice(0, LINE_LENGTH_MAX + 1);
     for (const text of lines) yield { number: ++number, text: withinLimit(text) };
   }

@@ -46,7 +46,7 @@ const ONE_READS = invalid(
   "submit each job in its own request",
 );
 
-/** Each begins a line, and the type of the body does not say so. */
+/** Detects several specs, each starting a line, in a body that is not declared as JSON Lines. */
 const SEVERAL = /^\s*\{.*\}[ \t]*\r?\n\s*\{/;
 
 const NOT_ONE = nlError(

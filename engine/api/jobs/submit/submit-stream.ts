@@ -27,10 +27,12 @@ import {
 
 /** The other end of a submit stream. */
 export interface SubmitChannel {
-  /** Stops reading requests: nothing is refused, the client waits. */
+  /** Stops reading requests. Nothing is rejected; the client waits. */
   pause(): void;
   resume(): void;
-  /** False: the client is behind with reading answers; `SubmitPipe.drained` says when it is not. */
+  /**
+   * False if the client is slow to read responses; `SubmitPipe.drained` signals that it caught up.
+   */
   send(response: SubmitStreamResponse): boolean;
   /** Everything has been answered. */
   end(): void;
@@ -39,7 +41,7 @@ export interface SubmitChannel {
 /** Jobs taken from a stream and not yet in an entry; above it the stream is paused. */
 const QUEUED_JOBS_MAX = 4_096;
 const QUEUED_BYTES_MAX = 2 * 1024 * 1024;
-/** Entries of one stream on their way. While they are, the next ones grow. */
+/** Maximum entries in flight per stream. While the limit is reached, the next entries grow. */
 const ENTRIES_IN_FLIGHT_MAX = 4;
 /** After this an answer is `indefinite` or `no_leader`, whatever the cluster does. */
 const ENTRY_MILLIS_MAX = 30_000;
@@ -60,8 +62,8 @@ type Slot = {
 };
 
 /**
- * Pipelined submission. What arrives within one turn becomes one log entry, and the answers of one
- * turn become one frame. When the log has no room the stream is paused, never refused.
+ * Pipelined submission. The requests of one event-loop turn become one log entry, and its
+ * responses one frame. When the log is overloaded, the stream is paused rather than rejected.
  */
 export class SubmitPipe {
   readonly #context: ApiContext;
@@ -85,7 +87,7 @@ export class SubmitPipe {
     readonly caller: Caller;
     readonly submitJobs: Method;
     readonly channel: SubmitChannel;
-    /** Called once, when the stream is over from either side. */
+    /** Called once, when either side ends the stream. */
     readonly onOver: () => void;
   }) {
     this.#context = options.context;
@@ -113,13 +115,13 @@ export class SubmitPipe {
     this.#wake();
   }
 
-  /** The client reads answers again. */
+  /** The client has resumed reading responses. */
   drained(): void {
     this.#isBlocked = false;
     this.#throttle();
   }
 
-  /** The client is gone: what is in the log stays there, nothing else is begun. */
+  /** The client disconnected. Entries already in the log remain; no new ones are proposed. */
   stop(): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
@@ -248,7 +250,7 @@ async function submitWhereverLeaderIs(
   }
 }
 
-/** True after the pause that a leader without room advises: the entry is sent to it again. */
+/** Waits for the delay that an overloaded leader advises. True if the entry should be resent. */
 async function hasWaitedForRoom(
   { platform, stopping }: ApiContext,
   { deadlineMillis }: Caller,

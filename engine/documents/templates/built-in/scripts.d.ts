@@ -1,4 +1,4 @@
-/** A script that jobs run, as text. */
+/** A job script, imported as text. */
 declare module "*.mjs" {
   const text: string;
   export = text;
