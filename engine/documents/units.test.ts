@@ -35,11 +35,11 @@ describe("parseDuration", () => {
     null,
     true,
     {},
-  ])("%p is refused", (text) => {
+  ])("%p is rejected", (text) => {
     expect(parseDuration(text).ok).toBe(false);
   });
 
-  test.each([3600, "3600", 1.5])("%p lacks its unit, and is asked for it", (given) => {
+  test.each([3600, "3600", 1.5])("%p is rejected for its missing unit", (given) => {
     expect(parseDuration(given)).toEqual({ ok: false, error: `needs a unit: ${given}s?` });
   });
 });
@@ -60,7 +60,7 @@ describe("parseSize", () => {
   });
 
   test.each(["", "Mi", "256m", "256mb", "-1", "1e9", "1Pi", "9999999999999999Ti", -1, null, {}])(
-    "%p is refused: a small m could mean thousandths",
+    "%p is rejected: a lowercase m could mean thousandths",
     (text) => {
       expect(parseSize(text).ok).toBe(false);
     },
@@ -71,7 +71,7 @@ describe("parseSize", () => {
     ["512", "needs a unit: 512Mi?"],
     ["512m", "must be a size such as 256Mi or 1Gi: 512Mi?"],
     ["2gb", "must be a size such as 256Mi or 1Gi: 2Gi?"],
-  ])("%p is answered with what was meant", (given, error) => {
+  ])("%p is rejected with the likely spelling", (given, error) => {
     expect(parseSize(given)).toEqual({ ok: false, error });
   });
 });
@@ -88,7 +88,7 @@ describe("parseCpu", () => {
   });
 
   test.each(["", "m", "0.0001", 0.0001, "1e3", "0x10", Number.NaN, "two", null])(
-    "%p is refused",
+    "%p is rejected",
     (text) => {
       expect(parseCpu(text).ok).toBe(false);
     },

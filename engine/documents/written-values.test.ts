@@ -54,7 +54,7 @@ test("rejects a parameter default that YAML would read as another number", () =>
   expect(parseTemplate(input, () => "3.1").ok).toBe(true);
 });
 
-test("a flow's name may have letters of any script; a rejected name is told the rule", () => {
+test("a flow's name may have letters of any script; an error states the naming rule", () => {
   const jobs = { one: { run: "true" } };
   const rule = { error: { message: expect.stringContaining("letters") } };
 

@@ -65,7 +65,7 @@ describe.skipIf(isMissing("bubblewrap"))("a job of the type", () => {
         [1, ""],
       ]);
       expect(answers[3]?.stderr).toContain("a host that is not allowed: -p allow_hosts=");
-      expect(answers[5]?.stderr).toContain("has more than 10 bytes");
+      expect(answers[5]?.stderr).toContain("is larger than 10 bytes");
     },
     LIMIT_MILLIS,
   );

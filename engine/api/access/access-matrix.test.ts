@@ -41,25 +41,25 @@ import { ROUTES } from "../http/routes.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 /**
- * Every operation, asked by everybody about their own and about others' things, over each way in: the
- * answer is what the one table of roles says. Nothing here names an operation that is only in the
- * table: a new row is asked too.
+ * Calls every operation, as every role, on the caller's own and on other users' objects, over each
+ * transport, and compares the result with the role table. The operations come from that table, so
+ * a new row is tested automatically.
  */
 
 const WORTHLESS = ["none", "revoked", "expired", "other-cluster"] as const;
-/** The mightiest comes last: an administrator makes the things of others their own. */
+/** The strongest role comes last, because an administrator takes over other users' objects. */
 const CALLERS = [...WORTHLESS, ...ROLES.toReversed()] as const;
 type Caller = (typeof CALLERS)[number];
 const TARGETS = ["own", "other"] as const;
 type Target = (typeof TARGETS)[number];
 
-/** Thousands of questions, on a machine that may do much else. */
+/** The test makes thousands of calls, possibly on a busy machine. */
 const LIMIT_MILLIS = 240_000;
 const DAY = 24 * 3_600_000;
 const now = Date.now() as UnixMillis;
 const longAgo = (now - 20 * 365 * DAY) as UnixMillis;
 
-/** Everybody has this name, so that the same things are their own. */
+/** Every caller has this name, so that they all own the same objects. */
 const ME = "mia";
 const OTHER = "otto";
 
@@ -67,14 +67,14 @@ let cluster: LiveCluster;
 let stranger: Authority;
 let address: string;
 const jobs: Record<Target, string> = { own: "", other: "" };
-/** Operators remove the others, and may not do all with those of others. */
+/** Operators remove the other objects, but have limited access to these when others own them. */
 const lasting: Record<Target, string> = { own: "", other: "" };
 const tokens: Record<Target, string> = { own: "", other: "" };
 const channels: Client[] = [];
 
 beforeAll(async () => {
   cluster = await LiveCluster.start(2);
-  // The call of a follower is judged there and at the leader.
+  // A call to a follower is authorized there and on the leader.
   const follower = await cluster.follower();
   const admin = await cluster.client({ addresses: [follower.address] });
   address = value(await admin.getStatus()).webAddress;
@@ -85,7 +85,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** Administrators have removed them, or made them theirs: they are there anew for each way in. */
+/** Recreates the objects for each transport, because administrators removed or took them over. */
 async function keepThings(): Promise<void> {
   const root = await cluster.client({ user: "root" });
   for (const [target, user] of [["own", ME] as const, ["other", OTHER] as const]) {
@@ -114,7 +114,7 @@ async function keepThings(): Promise<void> {
   await everywhere();
 }
 
-/** Operators remove what others would still be asked about. */
+/** Operators would remove objects that later callers still need. */
 const removed = (target: Target): string => `${target}-removed`;
 
 const scheduleOf = (name: string): ScheduleDefinition => ({
@@ -126,16 +126,16 @@ const scheduleOf = (name: string): ScheduleDefinition => ({
   jobs: [{ name, spec: specOf("exit", "0") }],
 });
 
-/** Whether the table lets `caller` do this with that. */
+/** Whether the role table allows `caller` this operation on this object. */
 function mayDo(caller: Caller, method: string, target: Target): boolean {
   const role = ROLES.find((known) => known === caller);
   if (role === undefined) return false;
   const access = accessOf({ kind: "user", name: ME, role }, method);
-  // Lists show everybody their own: there is nothing to refuse.
+  // A list shows each caller their own objects, so nothing is denied.
   return access === "all" || (access === "own" && (target === "own" || method.includes("/List")));
 }
 
-/** All that came out otherwise, as sentences; empty = it is as the table says. */
+/** Descriptions of the results that differ from the table; empty if all match. */
 const wrong: string[] = [];
 const asked = { grpc: 0, rest: 0, session: 0 };
 
@@ -150,7 +150,7 @@ function compare(
   wrong.push(`${way}: ${caller} ${what} (${target}): ${answer.told || "allowed"}`);
 }
 
-describe("who may do what is as the table says", () => {
+describe("access matches the role table", () => {
   test(
     "over gRPC, by certificate",
     async () => {
@@ -197,7 +197,7 @@ describe("who may do what is as the table says", () => {
             const whose = route.path === "/v1/credentials/revoke" ? "other" : target;
             const may = route.serves.every((method) => mayDo(caller, method, whose));
             let status = await statusOf(path, { ...init, headers });
-            // Who hears that nobody leads at the moment has heard nothing of what they may do.
+            // A `no_leader` error says nothing about permissions, so retry.
             while (!may && status === 503) status = await statusOf(path, { ...init, headers });
             const question = { caller, what: `${route.verb} ${route.path}`, target };
             const refused = status === 401 || status === 403;
@@ -211,7 +211,7 @@ describe("who may do what is as the table says", () => {
     LIMIT_MILLIS,
   );
 
-  test("in every question that there is", () => {
+  test("for every operation", () => {
     const total = Object.values(asked).reduce((sum, count) => sum + count, 0);
     console.log(`    ${total} questions: ${JSON.stringify(asked)}`);
 
@@ -226,7 +226,7 @@ type Rpc = {
   readonly responseStream: boolean;
 };
 
-/** Asks for nothing that would change anything, but enough to be told whose it is. */
+/** Builds a request that changes nothing, but reaches the ownership check. */
 function requestFor(method: string, target: Target): Uint8Array {
   switch (method) {
     case AccessService.revokeCredential.path:
@@ -297,7 +297,7 @@ function questionFor({ verb, path }: Route, target: Target): readonly [string, R
   return [where, { method, body }];
 }
 
-/** Null: none is shown. */
+/** Null if no certificate is presented. */
 async function certificateOf(caller: Caller): Promise<KeyedCertificate | null> {
   if (caller === "none") return null;
   const role: Role = ROLES.find((known) => known === caller) ?? "admin";
@@ -316,7 +316,7 @@ async function revoke(leaf: KeyedCertificate): Promise<void> {
   await everywhere();
 }
 
-/** A node that lags would still let in: each is asked for something that needs all that was acked. */
+/** A lagging node would still admit the caller, so make a linearizable read on each node. */
 async function everywhere(): Promise<void> {
   for (const node of cluster.nodes) {
     value(await (await cluster.client({ addresses: [node.address] })).listNodes());
@@ -338,7 +338,7 @@ function openChannel(leaf: KeyedCertificate | null): Client {
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-/** The code of the failure that a call ends with; empty = it was answered. */
+/** Returns the call's error code; empty on success. */
 function callBy(channel: Client, rpc: Rpc, request: Uint8Array): Promise<string> {
   const bytes = Buffer.from(request);
   const options = { deadline: Date.now() + 20_000 };
@@ -374,10 +374,10 @@ async function headersOf(caller: Caller, use: TokenUse): Promise<Record<string, 
     : { cookie: `nl-live-cluster=${token}` };
 }
 
-/** As the cluster makes them: it revokes no others. */
+/** Has the format of the cluster's own ids, because no other id can be revoked. */
 const REVOKED = { api: "matrix-revoked-1", session: "0123456789abcdef" } as const;
 
-/** As every server signs them. */
+/** Signs a token as a server does. */
 async function tokenOf(caller: Caller, use: TokenUse): Promise<string> {
   const id = caller === "revoked" ? REVOKED[use] : `matrix-${use}-${caller}`;
   if (caller === "revoked") {

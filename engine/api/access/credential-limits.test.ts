@@ -39,13 +39,13 @@ describe.each([3, ACCESS_LEVEL])("at feature level %d", (featureLevel) => {
     expect(fits(recordOf("certificate", "vera"), true, held)).toBe(true);
   });
 
-  test("all users together leave room for an administrator", () => {
+  test("all users together leave capacity for an administrator", () => {
     const held = filled((i) => recordOf("certificate", `user-${i}`), false);
 
     expect(fits(recordOf("token", "ann"), true, held)).toBe(true);
   });
 
-  test("an administrator's tokens leave room for certificates", () => {
+  test("an administrator's tokens leave capacity for certificates", () => {
     const held = filled(() => recordOf("token", "root"), true);
 
     expect(fits(recordOf("certificate", "root"), true, held)).toBe(true);

@@ -112,7 +112,7 @@ describe("a login", () => {
     expect(await renew(child.client)).toMatchObject(code("wrong_state"));
   });
 
-  test("is refused a lifetime that it cannot give, and gets one that it can", async () => {
+  test("rejects a lifetime longer than its own, and accepts a shorter one", async () => {
     const { client, expiresAt } = await loggedIn("erin", "viewer");
 
     const long = await tokenOf(client, { lifetimeMillis: 365 * DAY });
@@ -123,7 +123,7 @@ describe("a login", () => {
     expect(await renew(client)).toMatchObject(code("wrong_state"));
   });
 
-  test("takes its tokens along when it is revoked", async () => {
+  test("invalidates its tokens when it is revoked", async () => {
     const { client, id } = await loggedIn("finn", "viewer");
     const token = bearer(value(await tokenOf(client)).token);
     const before = await rest("/v1/whoami", token);

@@ -80,7 +80,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
   afterAll(() => cluster.stop());
 
   describe("a rerun", () => {
-    test("keeps the owner of a job, whoever triggers it", async () => {
+    test("keeps the owner of a job, regardless of the caller", async () => {
       const bob = await newUser();
       const jobId = await finished(bob.client);
 
@@ -289,7 +289,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
       expect(next).toMatchObject([FORBIDDEN, { ok: true, value: { data: Buffer.from("later") } }]);
     });
 
-    test("ends a program beside another user's job on demotion", async () => {
+    test("ends an exec session in another user's job on demotion", async () => {
       const [alice, ada] = [await newUser(), await newUser("admin")];
       const { jobId, tasks, attemptId } = await running(alice.client);
       const started = Promise.withResolvers<void>();

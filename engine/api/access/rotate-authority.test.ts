@@ -10,7 +10,7 @@ import { createKeyRequest } from "../../security/certificates/certificates.ts";
 import { caFingerprint } from "../../security/tokens/join-token.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
-/** The authority of a cluster changes while it serves. */
+/** CA rotation on a running cluster. */
 
 const LIMIT_MILLIS = 60_000;
 
@@ -26,7 +26,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** The same user with a certificate that they have asked for themselves. */
+/** The same user, with a certificate that they renewed themselves. */
 async function renewed(client: GrpcClient, addresses = cluster.addresses): Promise<GrpcClient> {
   const { requestPem, keyPem } = await createKeyRequest();
   const { certificatePem, caPem } = value(await client.renewCertificate(requestPem));
@@ -36,7 +36,7 @@ async function renewed(client: GrpcClient, addresses = cluster.addresses): Promi
   return next;
 }
 
-/** What the job's task was given of the secret. */
+/** The secret's value as the job's task received it. */
 async function secretOfJob(client: GrpcClient) {
   const jobId = newJobId();
   const spec = { ...specOf("exit", "0"), secrets: [{ name: "db", variable: "" }] };
@@ -55,7 +55,7 @@ const tokenOf = async (client: GrpcClient): Promise<string> =>
   value(await client.createToken({ user: "", role: "", lifetimeMillis: 0 })).token;
 
 test(
-  "another authority is trusted beside the old one, then alone: users, tokens, secrets and nodes follow",
+  "a CA rotation trusts both CAs, then only the new one, for users, tokens, secrets and nodes",
   async () => {
     const old = await cluster.client({ user: "root" });
     value(await old.setSecret({ name: "db", value: Buffer.from("hunter2"), users: [] }));
@@ -86,7 +86,7 @@ test(
       const here = await renewed(next, [address]);
       expect(await secretOfJob(here)).toEqual(opened);
       expect([await statusWith(oldToken, here), await statusWith(token, here)]).toEqual([401, 200]);
-      // What it would start with.
+      // The files that the node would load on a restart.
       const files = certificateDirectory(cluster.directoryOf(id));
       const { caPem } = value(await loadNodeIdentity(files, Date.now() as UnixMillis));
       expect([caFingerprint(caPem), certificatesIn(caPem).length]).toEqual([begun.fingerprint, 1]);

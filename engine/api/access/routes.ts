@@ -9,7 +9,7 @@ const role = z.enum(["", ...ROLES]);
 /** Routes for users, tokens and certificates. */
 export const ACCESS_ROUTES: readonly Route[] = [
   translated(AccessService.listUsers, {
-    summary: "Users whose role the cluster keeps",
+    summary: "List user records",
     request: () => ({}),
     answer: z.looseObject({
       users: z.array(z.looseObject({ name: z.string(), role, disabled: z.boolean() })),
@@ -17,7 +17,7 @@ export const ACCESS_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(AccessService.setUser, {
-    summary: "Give a role, disable or enable",
+    summary: "Set a user's role, or disable or enable the user",
     body: z.strictObject({
       role: role.default("").describe("if empty, the current value is kept"),
       disabled: z.boolean().optional(),
@@ -27,13 +27,13 @@ export const ACCESS_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(AccessService.removeUser, {
-    summary: "What they show decides again",
+    summary: "Remove a user record; the role in the user's credentials applies again",
     request: ({ id }) => ({ name: id }),
     answer: done,
     show: (response) => response,
   }),
   translated(AccessService.logIn, {
-    summary: "A certificate for an issuer's token",
+    summary: "Exchange an OpenID Connect token for a certificate",
     body: z.strictObject({ requestPem: z.string().describe("PKCS #10") }),
     request: ({ body }) => body,
     answer: z.looseObject({
@@ -48,7 +48,7 @@ export const ACCESS_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(AccessService.listCredentials, {
-    summary: "Tokens and certificates in use",
+    summary: "List tokens and certificates",
     request: () => ({}),
     answer: z.looseObject({
       credentials: z.array(
@@ -58,7 +58,7 @@ export const ACCESS_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(AccessService.revokeCredential, {
-    summary: "It opens nothing any more",
+    summary: "Revoke a token or certificate",
     body: z.strictObject({ id: z.string().describe("token/ID or certificate/SERIAL") }),
     request: ({ body }) => body,
     answer: done,

@@ -6,8 +6,8 @@ import { createKeyRequest } from "../../security/certificates/certificates.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
 /**
- * Who may come in, as a cluster of two nodes sees them: the leader, and one that asks it. `whoAmI` needs
- * all that was acked: a node that has answered it knows the rest.
+ * User access on a cluster of two nodes: the leader and a follower. `whoAmI` is a linearizable
+ * read, so a node that has answered it has applied every earlier write.
  */
 
 let cluster: LiveCluster;
@@ -34,7 +34,7 @@ async function lastOf<T>(items: AsyncIterable<T>): Promise<T | undefined> {
 }
 
 describe("a user's record", () => {
-  test("outranks the role of a certificate at every node, and lets it hold again", async () => {
+  test("overrides a certificate's role on every node until it is removed", async () => {
     const clients = await Promise.all(
       addresses.map((address) =>
         cluster.client({ addresses: [address], user: "bob", role: "viewer" }),
@@ -56,7 +56,7 @@ describe("a user's record", () => {
     }
   });
 
-  test("makes no token open more than it was made for, but less", async () => {
+  test("can lower a token's role, but never raise it", async () => {
     const client = await cluster.client({ user: "tom", role: "operator" });
     const wish = { user: "", role: "viewer", lifetimeMillis: 0 };
     const [weak, strong] = [
@@ -86,7 +86,7 @@ describe("a user's record", () => {
     expect(await eve.whoAmI()).toMatchObject({ value: { role: "operator" } });
   });
 
-  test("ends what lasts when its caller may not do it any more", async () => {
+  test("ends long-lived calls when their caller loses permission", async () => {
     const ida = await cluster.client({ user: "ida", role: "submitter" });
     const jobId = newJobId();
     value(await ida.submitJob({ jobId, spec: specOf("hold") }));
@@ -115,7 +115,7 @@ describe("a user's record", () => {
 });
 
 describe("a certificate", () => {
-  test("is made for a key that never left its user, is listed, and can be revoked", async () => {
+  test("is issued for a client-generated key, is listed, and can be revoked", async () => {
     const { requestPem, keyPem } = await createKeyRequest();
     const wish = { user: "ann", role: "submitter", requestPem, note: "laptop" };
     const { certificatePem, caPem, serial } = value(await admin.issueCertificate(wish));
@@ -136,7 +136,7 @@ describe("a certificate", () => {
     ann.close();
   });
 
-  test("takes the browser sessions along that it has opened", async () => {
+  test("invalidates its browser sessions when it is revoked", async () => {
     const user = "zoe";
     const zoe = await cluster.client({ user });
     const { url } = value(await zoe.createLogin());

@@ -10,7 +10,7 @@ export const whoamiRoute: Route = {
   ...routeOf(AccessService.whoAmI),
   query: NOTHING,
   body: {},
-  summary: "Who the caller is, and which node was asked",
+  summary: "Get the caller's identity and the node that answered",
   answer: {
     "application/json": z.looseObject({
       user: z.string(),

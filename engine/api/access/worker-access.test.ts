@@ -55,7 +55,7 @@ type Rpc = { readonly path: string; readonly responseStream: boolean };
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-/** With the worker's certificate. The code of the failure; empty = it was answered. */
+/** Calls with the worker's certificate. Returns the error code; empty on success. */
 function call(
   { path, responseStream }: Rpc,
   request: Uint8Array = new Uint8Array(),

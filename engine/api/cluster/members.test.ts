@@ -45,7 +45,7 @@ describe("joining", () => {
     expect(made).toMatchObject({ error: { code: "low_disk", message: "only 3 MiB are free" } });
   });
 
-  test("takes the secret of the token; a guess costs no log entry", async () => {
+  test("requires the token's secret; a wrong guess creates no log entry", async () => {
     const fake = await start();
     const { id: tokenId, secret } = await tokenOf(fake);
     const before = fake.context.replica.view.appliedIndex;
@@ -65,7 +65,7 @@ describe("joining", () => {
     expect(again).toEqual(joined);
   });
 
-  test("gives nobody the place of a node that runs, whose store id everybody may read", async () => {
+  test("does not let a caller impersonate a running node by its public store id", async () => {
     const fake = await start();
     const { id: tokenId, secret } = await tokenOf(fake);
     const request = { ...NODE, tokenId, secretHash: hashJoinSecret(secret) };
@@ -77,7 +77,7 @@ describe("joining", () => {
     expect(again).toMatchObject({ error: { message: "this join token has already been used" } });
   });
 
-  test("shows nobody the store id of a newcomer, with which a used token would open again", async () => {
+  test("hides a new node's store id, which would make a used token valid again", async () => {
     const fake = await start();
     const { id: tokenId, secret } = await tokenOf(fake);
     const storeOfNewcomer = async () => {
@@ -94,7 +94,7 @@ describe("joining", () => {
     expect(await storeOfNewcomer()).toBe(NODE.storeId);
   });
 
-  test("is not offered to a node that only works while a server may be too old to tell it from others", async () => {
+  test("is not offered to a worker while a server may be too old to support workers", async () => {
     const fake = await start();
     const wish = { role: "worker", lifetimeMillis: 0, uses: 0 };
 
@@ -103,7 +103,7 @@ describe("joining", () => {
     expect(made).toMatchObject({ ok: false, error: { code: "refused" } });
   });
 
-  test("is offered at members that live", async () => {
+  test("is offered at the addresses of live members", async () => {
     const fake = await start(3);
     fake.apply({ kind: "mark-node", nodeId: "n1" as NodeId, liveness: "lost" });
 
@@ -115,7 +115,7 @@ describe("joining", () => {
     expect(made).toMatchObject({ ok: true, value: { addresses: living } });
   });
 
-  test("is not said to be forbidden from now on when there was no such token", async () => {
+  test("does not report a token as revoked if it never existed", async () => {
     const fake = await start();
 
     const revoked = await fake.settle(
@@ -125,7 +125,7 @@ describe("joining", () => {
     expect(revoked).toMatchObject({ ok: false, error: { code: "not_found" } });
   });
 
-  test("is refused with a revoked token, and to a node that is no proper name", async () => {
+  test("is rejected with a revoked token or an invalid node name", async () => {
     const fake = await start();
     const { id: tokenId, secret } = await tokenOf(fake);
     const secretHash = hashJoinSecret(secret);
@@ -143,7 +143,7 @@ describe("joining", () => {
 });
 
 describe("leaving", () => {
-  test("of the last voter, and of a name that is not there, is refused with what to do", async () => {
+  test("is rejected with a hint for the last voter and for an unknown node", async () => {
     const fake = await start();
     const leave = (nodeId: string) =>
       fake.settle(removeMember(fake.context, fake.caller, { nodeId, deadlineMillis: 0 }));
@@ -154,7 +154,7 @@ describe("leaving", () => {
     });
   });
 
-  test("of all nodes at once, each of which may go alone, is not taken from all", async () => {
+  test("is not accepted for all nodes at once, even if each could leave alone", async () => {
     const fake = await start(3);
     const leave = (nodeId: string) =>
       removeMember(fake.context, fake.caller, { nodeId, deadlineMillis: 0 });
@@ -167,7 +167,7 @@ describe("leaving", () => {
     expect(await fake.settle(leave("n3"))).toMatchObject({ error: { code: "wrong_state" } });
   });
 
-  test("that would cost the quorum is refused, and a dead one may leave", async () => {
+  test("is rejected if it would break the quorum, but a dead node may leave", async () => {
     const fake = await start(3);
     const others = fake.cluster.nodes.filter(({ nodeId }) => nodeId !== fake.context.nodeId);
     const [dead, living] = others;
@@ -184,7 +184,7 @@ describe("leaving", () => {
     expect(member).toMatchObject({ seat: "leaving", active: false });
   });
 
-  test("right after another node has died is refused: that one counts no more", async () => {
+  test("is rejected right after another node has died, which no longer counts", async () => {
     const fake = await start(3);
     fake.cluster.world.advance(2_000);
     const others = fake.cluster.nodes.filter(({ nodeId }) => nodeId !== fake.context.nodeId);
@@ -199,7 +199,7 @@ describe("leaving", () => {
     expect(left).toMatchObject({ ok: false, error: { code: "wrong_state" } });
   });
 
-  test("ends what the node's certificate is good for, which lives on", async () => {
+  test("invalidates the node's certificate before it expires", async () => {
     const fake = await start(3);
     const [former, member] = fake.cluster.nodes
       .map(({ nodeId }) => nodeId)
@@ -222,7 +222,7 @@ describe("leaving", () => {
     expect(await ask(member)).toMatchObject({ ok: true });
   });
 
-  test("sends who asked that node to another one: their call is not refused", async () => {
+  test("redirects that node's clients to another node instead of denying their calls", async () => {
     const fake = await start(3);
     const former = fake.cluster.nodes.find(({ nodeId }) => nodeId !== fake.context.nodeId)?.nodeId;
     if (former === undefined) throw new Error("three nodes");

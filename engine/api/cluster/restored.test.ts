@@ -18,7 +18,7 @@ function follower(): { readonly node: FakeNode; readonly api: Api } {
   return { node, api: createApi(node.context) };
 }
 
-/** Cut off, and back by a snapshot; `meanwhile` happens in the rest of the cluster. */
+/** Disconnects the follower, runs `meanwhile` on the others, and catches it up with a snapshot. */
 function restore(node: FakeNode, meanwhile: () => void): void {
   const { world, network } = node.cluster;
   let isRestored = false;
@@ -43,7 +43,7 @@ const kindsOf = (frames: readonly SharedFrame[]): readonly (string | undefined)[
   frames.map(({ message }) => message.kind?.$case);
 
 describe("on a node whose state a snapshot has replaced", () => {
-  test("watchers are told to forget, given everything, and then the changes", async () => {
+  test("watchers get a resync, a full snapshot, and then the changes", async () => {
     const { node, api } = follower();
     const frames: SharedFrame[] = [];
     const sink = {
@@ -73,7 +73,7 @@ describe("on a node whose state a snapshot has replaced", () => {
     expect(told.at(-1)).toBe(id(200));
   });
 
-  test("who waits for a job that ended meanwhile is answered", async () => {
+  test("a wait returns for a job that finished meanwhile", async () => {
     const { node, api } = follower();
     const request = Buffer.from(GetJobRequest.encode({ jobId: id(1), stale: true }).finish());
     const waiting = api.call(JobsService.waitJob.path, node.caller, request);

@@ -27,14 +27,14 @@ const deadline = duration
 /** Routes for nodes and the Raft group. */
 export const CLUSTER_ROUTES: readonly Route[] = [
   translated(NodesService.listNodes, {
-    summary: "The nodes and what they have room for",
+    summary: "List nodes and their capacity",
     query: z.strictObject({ stale: flag.default(false) }),
     request: ({ query }) => query,
     answer: z.looseObject({ nodes: z.array(node), index: z.number() }),
     show: (response) => response,
   }),
   translated(QueueService.listQueue, {
-    summary: "What waits, in the order in which it starts",
+    summary: "List pending jobs in the order in which they will start",
     query: z.strictObject({
       limit: count(LOG_LIMIT_MAX).default(QUEUE_LIMIT),
       cursor: z.string().default("").describe("nextCursor of the previous page"),
@@ -44,13 +44,13 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(QueueService.explainJob, {
-    summary: "Why a job waits, node by node",
+    summary: "Explain why a job is pending, node by node",
     request: ({ id }) => ({ jobId: id }),
     answer: z.looseObject({ id: z.string(), state: z.string(), waitingFor: z.string() }),
     show: (response) => response,
   }),
   translated(NodesService.drainNode, {
-    summary: "Take a node out of work",
+    summary: "Drain a node",
     body: z.strictObject({ deadline, message: z.string().default("") }),
     request: ({ id, body }) => ({
       nodeId: id,
@@ -61,38 +61,38 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(NodesService.undrainNode, {
-    summary: "Let a node take work again",
+    summary: "Let a drained node accept jobs again",
     request: ({ id }) => ({ nodeId: id }),
     answer: done,
     show: (response) => response,
   }),
   translated(ClusterService.getStatus, {
-    summary: "The cluster as the asked node sees it",
+    summary: "Get the cluster status as seen by this node",
     request: () => ({}),
     answer: status,
     show: (response) => response,
   }),
   translated(ClusterService.listMembers, {
-    summary: "Who is in the cluster, with which vote",
+    summary: "List cluster members and their Raft roles",
     request: () => ({}),
     answer: z.looseObject({ members: z.array(member), tolerates: z.number() }),
     show: (response) => response,
   }),
   translated(ClusterService.promoteMember, {
-    summary: "Let a learner vote",
+    summary: "Promote a learner to a voter",
     request: ({ id }) => ({ nodeId: id }),
     answer: done,
     show: (response) => response,
   }),
   translated(ClusterService.removeMember, {
-    summary: "Drain a node and let it go",
+    summary: "Drain a node and remove it from the cluster",
     body: z.strictObject({ deadline }),
     request: ({ id, body }) => ({ nodeId: id, deadlineMillis: body.deadline }),
     answer: done,
     show: (response) => response,
   }),
   translated(ClusterService.createJoinToken, {
-    summary: "Make a token that lets a node join",
+    summary: "Create a join token",
     body: z.strictObject({
       expires: duration.default(DRAIN_MILLIS),
       uses: z.number().int().min(1).max(USES_MAX, `must be at most ${USES_MAX}`).default(1),
@@ -103,13 +103,13 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(ClusterService.revokeJoinToken, {
-    summary: "Nobody joins with it any more",
+    summary: "Revoke a join token",
     request: ({ id }) => ({ tokenId: id }),
     answer: done,
     show: (response) => response,
   }),
   translated(ClusterService.transferLeader, {
-    summary: "Hand leadership to another node",
+    summary: "Transfer leadership to another node",
     body: z.strictObject({
       to: z.string().default("").describe("if empty, the most up-to-date voter"),
     }),
@@ -118,7 +118,7 @@ export const CLUSTER_ROUTES: readonly Route[] = [
     show: (response) => response,
   }),
   translated(ClusterService.listLog, {
-    summary: "Entries of the Raft log, the last ones or from",
+    summary: "List the latest Raft log entries, or those from a given index",
     query: z.strictObject({
       from: count(Number.MAX_SAFE_INTEGER).default(0),
       limit: count(LOG_LIMIT_MAX).default(LOG_LIMIT),

@@ -35,7 +35,7 @@ describe("saving a snapshot", () => {
     }
   });
 
-  test("goes on while jobs are submitted", async () => {
+  test("continues while jobs are submitted", async () => {
     const client = await cluster.client();
     const writing = Array.from({ length: 50 }, () =>
       client.submitJob({
@@ -50,13 +50,13 @@ describe("saving a snapshot", () => {
     expect((await Promise.all(writing)).every(({ ok }) => ok)).toBe(true);
   });
 
-  test("is for administrators", async () => {
+  test("requires the admin role", async () => {
     const client = await cluster.client({ role: "operator" });
 
     expect(await save(client)).toMatchObject({ error: { code: "forbidden" } });
   });
 
-  test("may be cut off by its reader, and be asked for again", async () => {
+  test("can be aborted by its reader and requested again", async () => {
     const client = await cluster.client();
     for await (const chunk of client.saveSnapshot(new AbortController().signal)) {
       expect(chunk.ok).toBe(true);

@@ -12,7 +12,7 @@ export const snapshotRoute: Route = {
   ...routeOf(ClusterService.saveSnapshot),
   query: NOTHING,
   body: {},
-  summary: "Everything the cluster knows, as the file that nl snapshot restore takes",
+  summary: "Download a snapshot of the cluster state, for nl snapshot restore",
   answer: { "application/octet-stream": z.string().describe("verify it with nl snapshot inspect") },
   async handle(call) {
     const chunks = await begin(call, call.deps.api.saveSnapshot(call.caller));

@@ -41,7 +41,7 @@ function statusOf(peerId: PeerId, { context }: FakeNode) {
 }
 
 describe("the status of a leader", () => {
-  test("says how far every member is, and how long its heartbeats take", () => {
+  test("reports each member's progress and heartbeat latency", () => {
     const { context } = leader();
 
     const { peers, nodeId, lastIndex } = statusMessage(context);
@@ -67,7 +67,7 @@ describe("the status of a leader", () => {
     }
   });
 
-  test("says how far behind a member is that hears nothing", () => {
+  test("reports the lag of a disconnected member", () => {
     const node = leader();
     const { network, world } = node.cluster;
     const [deaf, other] = followersOf(node);
@@ -92,7 +92,7 @@ describe("the status of a leader", () => {
     expect(statusOf(deaf.peerId, node)?.inflightBytes).toBe(4 * bytes);
   });
 
-  test("does not take a member's absence for a slow heartbeat", () => {
+  test("does not mistake a member's absence for a slow heartbeat", () => {
     const node = leader();
     const { cluster } = node;
     const [absent] = followersOf(node);
@@ -109,7 +109,7 @@ describe("the status of a leader", () => {
     expect(heartbeat?.maxMicros).toBe(2_000);
   });
 
-  test("names a member whose clock is wrong, until it is set", () => {
+  test("names a member with clock skew until the clock is corrected", () => {
     const node = leader();
     const [{ peerId, nodeId }] = followersOf(node);
     const { network, world } = node.cluster;
@@ -140,7 +140,7 @@ describe("the status of a leader", () => {
     ]);
   });
 
-  test("says what its own log is like, and how long it takes", () => {
+  test("reports the state and write latency of its own log", () => {
     const { context } = leader();
 
     const status = statusMessage(context);
@@ -164,7 +164,7 @@ describe("the status of a leader", () => {
   });
 });
 
-test("says how long every member's disk takes, as long as it hears of it", async () => {
+test("reports each member's disk latency while the reports are recent", async () => {
   const node = leader();
   const { context } = node;
   const [other] = followersOf(node);
@@ -182,7 +182,7 @@ test("says how long every member's disk takes, as long as it hears of it", async
   expect(seen()[other.nodeId]).toBeUndefined();
 });
 
-test("a follower knows from the leader how its own heartbeats do", () => {
+test("a follower learns its own heartbeat latency from the leader", () => {
   const node = leader();
   const { peers } = statusMessage(node.context);
   const other = node.cluster.nodes.find(({ nodeId }) => nodeId !== node.context.nodeId);
@@ -218,7 +218,7 @@ test.each([
   ]);
 });
 
-test("a follower that the leader has told nothing yet does not vouch for the others", () => {
+test("a follower without a digest from the leader reports other members as unknown", () => {
   const node = leader();
   const other = node.cluster.nodes.find(({ nodeId }) => nodeId !== node.context.nodeId);
   if (other === undefined) throw new Error("a follower");
@@ -231,7 +231,7 @@ test("a follower that the leader has told nothing yet does not vouch for the oth
   expect(roles.sort()).toEqual(["follower", "leader", "unknown"]);
 });
 
-test("a loop that was blocked says so in its lag", () => {
+test("a blocked event loop is reported as lag", () => {
   const { context, cluster } = leader();
 
   cluster.world.stall(700);

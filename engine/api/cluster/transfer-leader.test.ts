@@ -16,7 +16,7 @@ function leaderAndFollower() {
   return { node, leader, follower };
 }
 
-/** A write, made like everybody makes it. */
+/** An ordinary write through the API. */
 function drain(node: FakeNode) {
   const method = METHODS.get(NodesService.drainNode.path);
   if (method === undefined) throw new Error("a method");
@@ -26,7 +26,7 @@ function drain(node: FakeNode) {
 }
 
 describe("a transfer of leadership", () => {
-  test("is answered with who leads now, and in which term", async () => {
+  test("returns the new leader and its term", async () => {
     const { node, leader, follower } = leaderAndFollower();
     const { term } = leader.replica.status().raft;
 
@@ -40,7 +40,7 @@ describe("a transfer of leadership", () => {
     expect(node.cluster.leader().nodeId).toBe(follower.nodeId);
   });
 
-  test("to nobody in particular spares a node that drains, as that would not keep it", async () => {
+  test("without a target skips a draining node, which would not stay the leader", async () => {
     const { node, leader, follower } = leaderAndFollower();
     node.apply({ kind: "drain-node", nodeId: follower.nodeId, deadlineMillis: 1_000, message: "" });
 
@@ -50,7 +50,7 @@ describe("a transfer of leadership", () => {
     expect(moved).toMatchObject({ ok: true, value: { leaderId: fit?.nodeId } });
   });
 
-  test("that fails is said to have failed within one election timeout, and why", async () => {
+  test("reports a failure and its cause within one election timeout", async () => {
     const { node, leader, follower } = leaderAndFollower();
     const { clock } = node.cluster.world;
     node.cluster.network.cut(follower.peerId);
@@ -66,7 +66,7 @@ describe("a transfer of leadership", () => {
     expect(leader.replica.status().role).toBe("leader");
   });
 
-  test("under way is seen in the status, and a write meanwhile waits instead of failing", async () => {
+  test("appears in the status while in progress, and writes wait instead of failing", async () => {
     const { node, leader, follower } = leaderAndFollower();
     node.cluster.network.cut(follower.peerId);
     const moving = transferLeader(node.context, node.caller, { to: follower.nodeId });

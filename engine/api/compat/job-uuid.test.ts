@@ -4,7 +4,7 @@ import { jobIdOf, uuidOf } from "./job-uuid.ts";
 
 const STRICT = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 
-test("a job's id becomes a UUID that every checker takes, and comes back", () => {
+test("a job id converts to a valid UUID and back", () => {
   const minted = Array.from({ length: 100 }, (_, seed) => mintJobId((n) => (seed * 7 + 3) % n));
   for (const id of [...minted, "000000000000" as JobId, "zzzzzzzzzzzz" as JobId]) {
     const uuid = uuidOf(id);
@@ -15,7 +15,7 @@ test("a job's id becomes a UUID that every checker takes, and comes back", () =>
   }
 });
 
-test("what is no UUID is told from a UUID that no job has", () => {
+test("an invalid UUID is distinguished from the UUID of an unknown job", () => {
   const code = (text: string) => {
     const found = jobIdOf(text);
     return found.ok ? "found" : found.error.code;

@@ -37,7 +37,7 @@ const statesOf = async (flow: string) => {
 };
 
 describe("flows", () => {
-  test("run in their order, and again from what failed", async () => {
+  test("run in dependency order, and can rerun their failed jobs", async () => {
     const id = await run("nightly", {
       merge: specWith(["echo"], after("shards")),
       shards: specWith(["exit", "3"], after("build")),
@@ -65,7 +65,7 @@ describe("flows", () => {
     expect(Object.keys(await statesOf(whole))).toEqual(["build", "shards", "merge"]);
   });
 
-  test("run again from what failed, with what the other elements of an array have left", async () => {
+  test("rerun failed jobs with the results of an array's other elements", async () => {
     const array = { count: 2, maxParallel: 0, items: [], only: [] };
     const id = await run("parts", {
       shards: specWith(["exit", "3"], { array }),
@@ -91,7 +91,7 @@ describe("flows", () => {
     expect(last?.job?.spec?.after.map(({ job }) => job)).toEqual(runs.map(String));
   });
 
-  test("come in once under one id, and other jobs under it are refused", async () => {
+  test("are idempotent by id, and reject different jobs under the same id", async () => {
     const flowId = newJobId();
     const submit = (...words: readonly string[]) =>
       client.submitFlow({
@@ -108,7 +108,7 @@ describe("flows", () => {
     });
   });
 
-  test("that still run do not run again from what failed", async () => {
+  test("cannot rerun their failed jobs while still running", async () => {
     const id = await run("long", { one: specOf("hold"), two: specWith(["echo"], after("one")) });
 
     const newFlowId = newJobId();
@@ -121,7 +121,7 @@ describe("flows", () => {
     await statesOf(id);
   });
 
-  test("that go round in a circle, or name nothing, are refused by what is wrong", async () => {
+  test("with a cycle or an unknown dependency are rejected with the cause", async () => {
     const refused = async (jobs: Readonly<Record<string, JobSpec>>) => {
       const named = Object.entries(jobs).map(([name, spec]) => ({ name, spec }));
       const answer = await client.submitFlow({ flowId: newJobId(), name: "x", jobs: named });
@@ -138,7 +138,7 @@ describe("flows", () => {
 });
 
 describe("arrays", () => {
-  test("are one job in lists; their elements have names of their own, and fail alone", async () => {
+  test("are one job in lists; their elements have their own names and outcomes", async () => {
     const jobId = newJobId();
     const array = { count: 3, maxParallel: 2, items: [], only: [] };
     value(await client.submitJob({ jobId, spec: specWith(["exit", "1"], { array }) }));
@@ -159,7 +159,7 @@ describe("arrays", () => {
   });
 });
 
-describe("a job that runs again waits for", () => {
+describe("a rerun job waits for", () => {
   const array = { count: 2, maxParallel: 0, items: [], only: [] };
   const submit = async (spec: JobSpec): Promise<string> => {
     const jobId = newJobId();
@@ -174,7 +174,7 @@ describe("a job that runs again waits for", () => {
   };
   const afterOf = async (id: string) => value(await client.getJob(id)).job?.spec?.after;
 
-  test("the array before it, and for each part of that which ran again", async () => {
+  test("the array that it depends on, and each partial rerun of that array", async () => {
     const shards = await submit(specWith(["exit", "3"], { array }));
     const merge = await submit(specWith(["echo"], after(shards)));
     await over(merge);
@@ -190,7 +190,7 @@ describe("a job that runs again waits for", () => {
     expect((await over(changed)).state).toBe("completed");
   });
 
-  test("the newest run of the one before it, also while that runs", async () => {
+  test("the newest run of its dependency, even while that is running", async () => {
     const build = await submit(specOf("hold"));
     const use = await submit(specWith(["echo"], after(build)));
     value(await client.cancelJob(build));
@@ -205,7 +205,7 @@ describe("a job that runs again waits for", () => {
   });
 });
 
-test("only what failed runs again where that is asked, also with changed fields", async () => {
+test("only failed elements are rerun on request, also with changed fields", async () => {
   const array = { count: 3, maxParallel: 0, items: [], only: [] };
   const [done, part] = [newJobId(), newJobId()];
   value(await client.submitJob({ jobId: done, spec: specOf("echo") }));
@@ -229,7 +229,7 @@ test("only what failed runs again where that is asked, also with changed fields"
 });
 
 describe("dead letters", () => {
-  test("leave the list when the job is run again, or let be", async () => {
+  test("leave the queue when the job is rerun or dropped", async () => {
     const [one, two] = [newJobId(), newJobId()];
     for (const jobId of [one, two]) {
       value(await client.submitJob({ jobId, spec: specOf("exit", "1") }));
@@ -252,7 +252,7 @@ describe("dead letters", () => {
   });
 });
 
-test("what is held starts when it is released", async () => {
+test("a held job starts when it is released", async () => {
   const [first, second] = [newJobId(), newJobId()];
   const spec = specWith(["hold"], { concurrency: { key: "k", overlap: "queue" } });
   value(await client.submitJob({ jobId: first, spec }));

@@ -6,7 +6,7 @@ import { encodeSpec } from "../../state/jobs/spec-codec.ts";
 import { job, TestCluster } from "../../state/testing/test-cluster.ts";
 import { rerunDependencies } from "./rerun-dependencies.ts";
 
-test("an element that ran again alone is found without a look at each of a large array", () => {
+test("a rerun element is found without scanning a large array", () => {
   const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
   const array = { count: 100_000, maxParallel: 1, items: [], only: [] };
   cluster.submit(1, { array });
@@ -24,7 +24,7 @@ test("an element that ran again alone is found without a look at each of a large
     cluster.run({ kind: "submit-jobs", jobs: [{ jobId, rerunOf, spec }] });
   };
   again(job(2), elementId(job(1), 0), 0);
-  // Its former self has gone.
+  // The original element has been removed.
   again(job(3), elementId(job(1), 70_000), 70_000);
   again(job(4), job(99), 5);
   const looks = spyOn(cluster.state, "rerunsOf");

@@ -31,7 +31,7 @@ const made = z.looseObject({
 export const FLOW_ROUTES: readonly Route[] = [
   {
     ...routeOf(FlowsService.submitFlow),
-    summary: "Submit jobs that wait for one another",
+    summary: "Submit a flow of jobs with dependencies",
     header: IDEMPOTENCY_KEY,
     query: NOTHING,
     body: { "application/json": flowDocument },
@@ -39,14 +39,14 @@ export const FLOW_ROUTES: readonly Route[] = [
     handle: submit,
   },
   translated(FlowsService.listFlows, {
-    summary: "Flows, newest first",
+    summary: "List flows, newest first",
     query: z.strictObject({ name: z.string().default("").describe("* matches any text") }),
     request: ({ query }) => ({ name: query.name, stale: false }),
     answer: z.looseObject({ flows: z.array(flow) }),
     show: ({ flows, index }) => ({ flows: flows.map(flowRecord), index }),
   }),
   translated(FlowsService.getFlow, {
-    summary: "A flow, by id or name, with its jobs",
+    summary: "Get a flow and its jobs, by id or name",
     request: ({ id }) => ({ flow: id, stale: false }),
     answer: flowWithSteps,
     show: ({ flow: found, steps, index }): FlowDetail => ({
@@ -57,14 +57,14 @@ export const FLOW_ROUTES: readonly Route[] = [
   }),
   {
     ...routeOf(FlowsService.getFlow, "/cancel"),
-    summary: "Cancel what is not over of a flow",
+    summary: "Cancel a flow's unfinished jobs",
     query: NOTHING,
     body: {},
     answer: { "application/json": made.describe("the jobs that were still unfinished") },
     handle: cancel,
   },
   translated(FlowsService.rerunFlow, {
-    summary: "Run a flow again",
+    summary: "Rerun a flow",
     header: IDEMPOTENCY_KEY,
     body: z.strictObject({
       id: ownId

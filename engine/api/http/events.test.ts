@@ -54,7 +54,7 @@ async function submit(...command: string[]) {
 }
 
 describe("events", () => {
-  test("of a watch go on at another node after the last one that was seen (S13)", async () => {
+  test("of a watch resume on another node after the last one received (S13)", async () => {
     const first = await submit("exit", "0");
     const begun = await eventsOf(await callApi(0, "/v1/watch?status=0"), ({ data }) =>
       data.includes(first),
@@ -72,7 +72,7 @@ describe("events", () => {
     expect(lastId).toMatch(/^\d+\.\d+$/);
   });
 
-  test("of a job's output resume at any byte, through any node, and end for good", async () => {
+  test("of a job's output resume at any byte, through any node, and end only once", async () => {
     const jobId = await submit("hold");
     const client = await cluster.client();
     const deadline = performance.now() + 50_000;
@@ -107,7 +107,7 @@ describe("events", () => {
 describe("many jobs in one request", () => {
   test("are answered line by line, the bad ones with their reason", async () => {
     const lines = ['{"command":["exit","0"]}', "{no json", '{"command":[]}', '{"run":"true"},'];
-    // Each of these would be a spec in YAML, and is a part of one.
+    // Each line would be a valid YAML spec, but is only part of one.
     const body = [...lines, "]", "run: a longer spec"].join("\n");
     const headers = {
       authorization,

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { listenOnLoopback } from "./loopback-listener.ts";
 
-test("moves on where its port is taken, in steps that leave the others' rows alone", async () => {
+test("tries another port if its own is in use, skipping the ports of other nodes", async () => {
   const app = async () => async () => new Response("here");
   const first = listenOnLoopback(29_191, app);
   const second = listenOnLoopback(Number(first?.address.split(":").at(-1)), app);

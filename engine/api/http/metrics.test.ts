@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test("a job that is submitted moves the node's metrics, and no text of a user is in them", async () => {
+test("a submitted job updates the metrics, which contain no user-supplied text", async () => {
   const client = await cluster.client();
   const { webAddress } = value(await client.getStatus());
   const spec = { ...specOf("echo", "do not tell"), name: "private-name", env: { KEY: "hidden" } };
@@ -28,7 +28,7 @@ test("a job that is submitted moves the node's metrics, and no text of a user is
     expect(text).not.toContain(secret);
 });
 
-test("from another machine they take a token, which nobody has revoked", async () => {
+test("metrics require an unrevoked token from another machine", async () => {
   const client = await cluster.client();
   const [node] = value(await client.listNodes()).nodes;
   const { token, tokenId } = value(

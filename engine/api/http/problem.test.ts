@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { nlError } from "../../model/error-code.ts";
 import { problemResponse } from "./problem.ts";
 
-test("S12: who is refused for now is told when to come again, in whole seconds", async () => {
+test("S12: a temporary rejection has a retry delay in whole seconds", async () => {
   const full = problemResponse(nlError("overloaded", "no room", "", 1_200));
   const missing = problemResponse(nlError("not_found", "no such job"));
 

@@ -18,7 +18,7 @@ import { listenSecurely } from "./secure-listener.ts";
 import { streamOf } from "./stream-of.ts";
 import type { Arrival } from "./web-app.ts";
 
-/** What joins mean is tested in tests/cluster; here is what strangers can do to the port. */
+/** Joining is tested in tests/cluster; this file tests what unauthenticated clients can do. */
 
 const lab = new LoopbackLab();
 const tls = await lab.node("blue", "n1" as NodeId);
@@ -30,15 +30,15 @@ afterEach(() => {
   cleanups = [];
 });
 
-describe("the port that nodes join at", () => {
-  test("gives the CA's certificate to everybody, and says what else it is for", async () => {
+describe("the join listener", () => {
+  test("serves the CA certificate without authentication, and explains other paths", async () => {
     const port = await start();
 
     expect(await callApi(port, "/v1/ca")).toEqual({ status: 200, text: tls.caPem });
     expect(await callApi(port, "/")).toMatchObject({ status: 404 });
   });
 
-  test("answers what is no request to join, and what is too long for one", async () => {
+  test("rejects invalid and oversized join requests", async () => {
     const port = await start();
 
     for (const body of ["no json", "{}", "x".repeat(100_000)]) {
@@ -47,7 +47,7 @@ describe("the port that nodes join at", () => {
     }
   });
 
-  test("gives the CA's key to a server, and never to who only works", async () => {
+  test("gives the CA's key to a server, and never to a worker", async () => {
     const { requestPem } = await createKeyRequest();
 
     for (const role of ["server", "worker"]) {
@@ -57,7 +57,7 @@ describe("the port that nodes join at", () => {
     }
   });
 
-  test("takes 100 unfinished handshakes of one address, and serves once they are over", async () => {
+  test("accepts 100 pending handshakes from one address, and recovers when they end", async () => {
     const port = await start({ handshakeMillis: 60_000 });
     const refused = Promise.withResolvers<void>();
     let refusedCount = 0;
@@ -78,13 +78,13 @@ describe("the port that nodes join at", () => {
     await untilServed(port);
   });
 
-  test("gives up a handshake that is not finished in time", async () => {
+  test("times out an unfinished handshake", async () => {
     const port = await start({ handshakeMillis: 50 });
 
     await new Promise<void>((closed) => void silentSocket(port, closed));
   });
 
-  test("lets no stranger fill the log", async () => {
+  test("does not let unauthenticated clients flood the log", async () => {
     const said: unknown[] = [];
     const port = await start({ ...KNOWS_NO_TOKEN, logger: { log: (...line) => said.push(line) } });
 
@@ -95,7 +95,7 @@ describe("the port that nodes join at", () => {
     expect(JSON.stringify(said).length).toBeLessThan(200);
   });
 
-  test("lets nobody who asks without end keep other machines out", async () => {
+  test("does not let a flood of requests block other machines", async () => {
     const port = await start({
       ...KNOWS_NO_TOKEN,
       clock: { ...bunClock(), monotonicMillis: () => 0 },
@@ -111,7 +111,7 @@ describe("the port that nodes join at", () => {
     expect(other.status).toBe(403);
   });
 
-  test("has room for others when one machine holds all the connections that it may", async () => {
+  test("serves other machines when one has reached its connection limit", async () => {
     const port = await start();
     const holdOne = async (): Promise<void> => {
       const socket = connectTls({ port, host: "127.0.0.1", rejectUnauthorized: false });
@@ -127,7 +127,7 @@ describe("the port that nodes join at", () => {
     expect(other.status).toBe(200);
   });
 
-  test("ends a connection in time, however little by little its request comes", async () => {
+  test("times out a connection that sends its request slowly", async () => {
     const port = await start({ connectionMillis: 300 });
     const socket = connectTls({ port, host: "127.0.0.1", rejectUnauthorized: false });
     const lasted = lastedMillis(socket);
@@ -139,7 +139,7 @@ describe("the port that nodes join at", () => {
     expect(await lasted).toBeGreaterThan(250);
   });
 
-  test("keeps the connection of a caller who is known for as long as its answer lasts", async () => {
+  test("keeps an authenticated connection open for as long as its response lasts", async () => {
     const late = async function* () {
       yield new TextEncoder().encode("first ");
       await Bun.sleep(1_500);
@@ -150,7 +150,7 @@ describe("the port that nodes join at", () => {
       return new Response(streamOf(late()));
     };
 
-    // Who is known must have said so by then, also on a busy machine.
+    // An authenticated caller must be identified by then, even on a busy machine.
     const known = await start({ connectionMillis: 1_000, loadApp: answer(true) });
     const stranger = await start({ connectionMillis: 1_000, loadApp: answer(false) });
 
@@ -162,7 +162,7 @@ describe("the port that nodes join at", () => {
     expect(answers).toEqual([{ status: 200, text: "first and last" }, "cut"]);
   });
 
-  test("shows a certificate of its owner's to whoever asks for another name than the cluster's", async () => {
+  test("presents the configured certificate for names other than the cluster's", async () => {
     const directory = await mkdtemp(join(tmpdir(), "nl-https-"));
     cleanups.push(() => rmSync(directory, { recursive: true }));
     const paths = {
@@ -197,7 +197,7 @@ describe("the port that nodes join at", () => {
     expect(JSON.stringify(said.at(-1))).toContain("cannot renew");
   });
 
-  test("says that the port is taken, and stops serving when it is told to", async () => {
+  test("reports a port that is in use, and stops serving when stopped", async () => {
     const port = await start();
     const second = await listenSecurely({ ...ANY, port }, options());
     expect(second).toMatchObject({ ok: false, error: { code: "refused" } });
@@ -228,7 +228,7 @@ const KNOWS_NO_TOKEN: Partial<Options> = {
   authorities: async () => ok([await lab.authority("blue")]),
 };
 
-/** A cluster that takes whoever asks, as a node of this role. */
+/** A cluster that accepts every join request, with this role. */
 function lettingIn(role: string): Partial<Options> {
   const joined = {
     nodeId: "n4",
@@ -286,7 +286,7 @@ function callApi(
   });
 }
 
-/** The cluster whose authority made the certificate that the port shows for this name. */
+/** The cluster whose CA issued the certificate that the port presents for this name. */
 function ownerShown(port: number, servername: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const target = { port, host: "127.0.0.1", servername, rejectUnauthorized: false };
@@ -298,7 +298,7 @@ function ownerShown(port: number, servername: string): Promise<string> {
   });
 }
 
-/** Connects and says nothing. */
+/** Connects and sends nothing. */
 function silentSocket(port: number, onClosed: () => void): Promise<Socket> {
   return new Promise((resolve) => {
     const socket = connect(port, "127.0.0.1");
@@ -307,7 +307,7 @@ function silentSocket(port: number, onClosed: () => void): Promise<Socket> {
   });
 }
 
-/** The listener learns of the end of other connections in its own time. */
+/** The listener notices closed connections asynchronously. */
 async function untilServed(port: number): Promise<void> {
   while ((await callApi(port, "/v1/ca").catch(() => null))?.status !== 200) await Bun.sleep(5);
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { streamOf } from "./stream-of.ts";
 
-test("a body is produced no further ahead of its reader than it may wait", async () => {
+test("a body is produced no further ahead of its reader than its buffer allows", async () => {
   const { promise: isFull, resolve } = Promise.withResolvers<void>();
   let made = 0;
   const chunks = async function* (): AsyncGenerator<string> {

@@ -45,7 +45,7 @@ async function submitted(command: readonly string[], more: Asked = {}): Promise<
 }
 
 describe("REST", () => {
-  test("takes a job, waits for it and gives its output", async () => {
+  test("accepts a job, waits for it and returns its output", async () => {
     const id = await submitted(["echo", "hello"]);
 
     const { job } = await read(await callApi(`/v1/jobs/${id}/wait`));
@@ -75,7 +75,7 @@ describe("REST", () => {
     expect((await read(replaced)).detail).toContain("invalid UTF-8");
   });
 
-  test("removes a job that is over; who waits for it still learns how it ended", async () => {
+  test("removes a finished job, and a wait still returns its outcome", async () => {
     const id = await submitted(["exit", "3"]);
     await callApi(`/v1/jobs/${id}/wait`);
 
@@ -101,7 +101,7 @@ describe("REST", () => {
     expect(other).not.toMatchObject({ id: first?.id });
   });
 
-  test("a refusal is a problem with a code and a way out", async () => {
+  test("an error is a problem document with a code and a hint", async () => {
     const unknown = await callApi(`/v1/jobs/${newJobId()}`);
     const badSpec = await callApi("/v1/jobs", post({ command: ["true"], priorty: 1 }));
     const badQuery = await callApi("/v1/jobs?limit=many");
@@ -115,7 +115,7 @@ describe("REST", () => {
     expect((await read(badQuery)).detail).toContain("limit");
   });
 
-  test("says what it does not know in words, with what it knows", async () => {
+  test("names an unknown field and lists the known ones", async () => {
     const lines = `${JSON.stringify({ run: "a" })}\n${JSON.stringify({ run: "b" })}`;
 
     const answers = await Promise.all([
@@ -139,7 +139,7 @@ describe("REST", () => {
     expect(answers.at(-1)?.headers.get("allow")).toBe("POST, GET");
   });
 
-  test("runs a job again without more words, once for the same key", async () => {
+  test("reruns a job without a request body, once per idempotency key", async () => {
     const id = await submitted(["exit", "0"]);
     await callApi(`/v1/jobs/${id}/wait`);
     const again = async (init: RequestInit): Promise<Answer> =>
@@ -156,7 +156,7 @@ describe("REST", () => {
     expect(second).toMatchObject({ id: first.id, existed: true });
   });
 
-  test("takes jobs of a type wherever a file may have them", async () => {
+  test("accepts typed jobs wherever a file may contain them", async () => {
     const typed = { type: "test_sleep", parameters: { seconds: 100 } };
     const lines = { ...post(typed), headers: { "content-type": "application/jsonl" } };
     const jobs = { first: typed, second: { command: ["true"], after: "first" } };
@@ -182,7 +182,7 @@ describe("REST", () => {
     expect(await cancelled.json()).toMatchObject({ jobs: [{ name: "second" }, { name: "first" }] });
   });
 
-  test("submits a job that reads, and sends it its input", async () => {
+  test("submits an interactive job and sends its input", async () => {
     const { id } = await read(await callApi("/v1/jobs?interactive", post({ command: ["cat"] })));
 
     const sent = await callApi(`/v1/jobs/${id}/input`, { method: "POST", body: "by curl" });
@@ -193,8 +193,8 @@ describe("REST", () => {
   });
 });
 
-describe("who may do what", () => {
-  test("nobody comes in without a token, or with one that was changed", async () => {
+describe("authorization", () => {
+  test("rejects a request without a token or with a modified one", async () => {
     const token = await tokenOf();
     const changed = `${token.slice(0, -6)}AAAAAA`;
 
@@ -207,7 +207,7 @@ describe("who may do what", () => {
     }
   });
 
-  test("a wait ends with the token that began it", async () => {
+  test("a wait ends when its token is no longer valid", async () => {
     const client = await cluster.client();
     const made = value(await client.createToken({ user: "", role: "", lifetimeMillis: 0 }));
     const id = await submitted(["hold"]);
@@ -231,7 +231,7 @@ describe("who may do what", () => {
     ]);
   });
 
-  test("nobody makes a token that may more than they do", async () => {
+  test("no user can create a token with a higher role than their own", async () => {
     const bob = await cluster.client({ role: "submitter", user: "bob" });
     const wish = { user: "", role: "", lifetimeMillis: 0 };
 
@@ -248,7 +248,7 @@ describe("who may do what", () => {
 });
 
 describe("browsers", () => {
-  test("are let in once by the address that was made for them", async () => {
+  test("can log in only once with a login link", async () => {
     const { url } = value(await (await cluster.client()).createLogin());
 
     const first = await fetch(url, { redirect: "manual" });
@@ -269,7 +269,7 @@ describe("browsers", () => {
     }
   });
 
-  test("carry no request of another site's page, nor under another site's name", async () => {
+  test("cannot send cross-origin requests, or use another site's host name", async () => {
     const foreign: Record<string, string>[] = [
       { origin: "http://evil.example" },
       { origin: "null" },

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { workerHealth } from "./worker-health.ts";
 
-test("a node that only works is ready while a leader answers it, and has no pages", async () => {
+test("a worker is ready while it can reach a leader, and serves no dashboard", async () => {
   let isLed = true;
   const app = workerHealth(() => isLed);
   const arrival = { onLoopback: true, identified: () => {}, lastsLong: () => {} };

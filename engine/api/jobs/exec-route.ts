@@ -25,7 +25,7 @@ const body = z.strictObject({
 export const execRoute: Route = {
   ...routeOf(ProgramsService.exchange),
   query: NOTHING,
-  summary: "Run a program in the place of a running job, to its end",
+  summary: "Run a command inside a running job and wait for it to exit",
   body: { "application/json": body },
   answer: {
     "application/json": z.looseObject({

@@ -34,7 +34,7 @@ function beside(jobId: string, input = "") {
   return { output, program };
 }
 
-test("a program runs beside a job, through whichever node is asked", async () => {
+test("exec runs a program in a job through any node", async () => {
   const jobId = await runs("bob");
   const long = "typed\n".repeat(100_000);
 
@@ -48,7 +48,7 @@ test("a program runs beside a job, through whichever node is asked", async () =>
   }
 });
 
-test("an input that cannot be read ends the program, and is the caller's to tell", async () => {
+test("an input read error stops the program and is reported to the caller", async () => {
   const jobId = await runs("bob");
   const input = new ReadableStream<Uint8Array>({
     start: (controller) => controller.error(new Error("the disk failed")),
@@ -59,7 +59,7 @@ test("an input that cannot be read ends the program, and is the caller's to tell
   await expect(running).rejects.toThrow("the disk failed");
 });
 
-test("only who owns a job, or administers the cluster, reaches into it", async () => {
+test("only a job's owner or an administrator may exec in it", async () => {
   const jobId = await runs("bob");
 
   const eve = await (await as("eve")).runProgram(beside(jobId).program);
@@ -71,7 +71,7 @@ test("only who owns a job, or administers the cluster, reaches into it", async (
   expect(value(root)).toBe(7);
 });
 
-test("a job that does not run has no place for a program", async () => {
+test("exec is rejected for a job that is not running", async () => {
   const client = await as("bob");
   const jobId = newJobId();
   value(await client.submitJob({ jobId, spec: specOf("exit", "0") }));
@@ -82,7 +82,7 @@ test("a job that does not run has no place for a program", async () => {
   expect(late).toMatchObject({ ok: false, error: { code: "wrong_state" } });
 });
 
-test("curl runs one, too", async () => {
+test("exec works over REST", async () => {
   const jobId = await runs("root");
   const client = await cluster.client({ user: "root" });
   const { webAddress } = value(await client.getStatus());

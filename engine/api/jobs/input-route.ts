@@ -8,7 +8,7 @@ const CHUNK_BYTES_MAX = 1024 * 1024;
 export const inputRoute: Route = {
   ...routeOf(JobsService.writeInput),
   query: NOTHING,
-  summary: "What an interactive job reads, from its first byte on: to send the same again is safe",
+  summary: "Send an interactive job's standard input from the first byte; safe to retry",
   body: {
     "application/octet-stream": z.string().describe("the data; standard input is closed after it"),
   },

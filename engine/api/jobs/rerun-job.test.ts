@@ -3,7 +3,7 @@ import { elementId } from "../../state/flows/element-id.ts";
 import { job, node, TestCluster } from "../../state/testing/test-cluster.ts";
 import { rerunSpec } from "./rerun-job.ts";
 
-test("of an array that goes on only what has failed runs again, and at its end all that did not complete", () => {
+test("a running array reruns failed elements; a finished one all that did not complete", () => {
   const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
   cluster.submit(1, { array: { count: 5, maxParallel: 3, items: [], only: [] } });
   for (const [index, exitCode] of [0, 1].entries()) {

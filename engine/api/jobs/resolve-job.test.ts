@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { job, TestCluster } from "../../state/testing/test-cluster.ts";
 import { resolveJob } from "./resolve-job.ts";
 
-test("an element that is still to come is told from one that the array does not have", () => {
+test("an element that is not created yet is distinguished from one that does not exist", () => {
   const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
   cluster.submit(1, { array: { count: 5, maxParallel: 1, items: [], only: [] } });
   const found = (index: number) => {

@@ -31,7 +31,7 @@ const showHeld = ({ jobId: id, ...rest }: HoldJobResponse) => ({ id, ...rest });
 export const JOB_ROUTES: readonly Route[] = [
   submitRoute,
   translated(JobsService.listJobs, {
-    summary: "Jobs, newest first, page by page",
+    summary: "List jobs, newest first, with pagination",
     query: z.strictObject({
       state: z
         .string()
@@ -77,14 +77,14 @@ export const JOB_ROUTES: readonly Route[] = [
     show: (response) => ({ ...response, jobs: response.jobs.map(jobRecord) }),
   }),
   translated(JobsService.getJob, {
-    summary: "Everything known about a job",
+    summary: "Get a job",
     query: z.strictObject({ stale }),
     request: ({ id, query }) => ({ jobId: id, stale: query.stale }),
     answer: whole,
     show: showJob,
   }),
   translated(JobsService.waitJob, {
-    summary: "Answers when the job is over, or after 30 s with the job as it is: ask again",
+    summary: "Wait for a job to finish; returns its current state after 30 s",
     request: ({ id }) => ({ jobId: id, stale: false }),
     answer: whole,
     show: showJob,
@@ -96,32 +96,32 @@ export const JOB_ROUTES: readonly Route[] = [
     show: ({ jobId: id, state, index }) => ({ id, state, index }),
   }),
   translated(JobsService.signalJob, {
-    summary: "Send a signal to a job that runs",
+    summary: "Send a signal to a running job",
     body: z.strictObject({ signal: z.string().default("TERM").describe(TASK_SIGNALS.join(", ")) }),
     request: ({ id, body }) => ({ jobId: id, signal: body.signal }),
     answer: z.looseObject({ id: z.string(), signal: z.string() }),
     show: ({ jobId: id, signal }) => ({ id, signal }),
   }),
   translated(JobsService.removeJob, {
-    summary: "Remove a job that is over, with its output",
+    summary: "Remove a finished job and its output",
     request: ({ id }) => ({ jobId: id }),
     answer: z.looseObject({ id: z.string() }),
     show: ({ jobId: id, index }) => ({ id, index }),
   }),
   translated(JobsService.holdJob, {
-    summary: "Keep a job that waits from starting",
+    summary: "Hold a pending job",
     request: ({ id }) => ({ jobId: id }),
     answer: held,
     show: showHeld,
   }),
   translated(JobsService.releaseJob, {
-    summary: "Let a held job start",
+    summary: "Release a held job",
     request: ({ id }) => ({ jobId: id }),
     answer: held,
     show: showHeld,
   }),
   translated(JobsService.rerunJob, {
-    summary: "Run a job again, under a new id",
+    summary: "Rerun a job under a new id",
     header: IDEMPOTENCY_KEY,
     body: z.strictObject({
       id: ownId
@@ -141,7 +141,7 @@ export const JOB_ROUTES: readonly Route[] = [
     show: ({ jobId: id, ...rest }) => ({ id, ...rest }),
   }),
   translated(JobsService.dropDeadLetters, {
-    summary: "A failed job has been seen to",
+    summary: "Remove a failed job from the dead-letter queue",
     request: ({ id }) => ({ jobIds: [id] }),
     answer: done,
     show: (response) => response,

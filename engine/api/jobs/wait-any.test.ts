@@ -18,7 +18,7 @@ async function withJobs(): Promise<FakeNode> {
   return node;
 }
 
-test("many jobs are waited for in one call, which answers with those that are over", async () => {
+test("one call waits for many jobs and returns those that have finished", async () => {
   const node = await withJobs();
   const ends = async (jobIds: string[]) =>
     value(await node.settle(waitAny(node.context, node.caller, { jobIds }))).jobs.map(
@@ -36,7 +36,7 @@ test("many jobs are waited for in one call, which answers with those that are ov
   expect(node.context.jobChanges.size).toBe(0);
 });
 
-test("an id that nobody has is told, not waited for", async () => {
+test("an unknown id is reported instead of waited for", async () => {
   const node = await withJobs();
 
   const answer = await node.settle(

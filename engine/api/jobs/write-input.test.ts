@@ -5,7 +5,7 @@ import { reportOf } from "../../state/testing/test-cluster.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { writeInput } from "./write-input.ts";
 
-test("the node that runs a job is told its whole id, also when a few characters were given", async () => {
+test("the node that runs a job gets its full id, even if the caller gave a prefix", async () => {
   const fake = new FakeNode({ size: 3 });
   const jobId = "0123456789ab" as JobId;
   const runner = fake.cluster.nodes.find(({ nodeId }) => nodeId !== fake.context.nodeId);
@@ -27,7 +27,7 @@ test("the node that runs a job is told its whole id, also when a few characters 
   expect(fake.hops.map(({ request }) => WriteInputRequest.decode(request).jobId)).toEqual([jobId]);
 });
 
-test("a job that has not started takes no end either, and says so", async () => {
+test("a job that has not started does not accept the end of input, and reports that", async () => {
   const fake = new FakeNode();
   const jobId = "0123456789ab";
   fake.submit(jobId);

@@ -5,19 +5,19 @@ import { type Route, translated } from "../http/route.ts";
 /** Routes that rotate certificates and reload settings without a restart. */
 export const MAINTENANCE_ROUTES: readonly Route[] = [
   translated(UpkeepService.renewNode, {
-    summary: "Give a node a new certificate",
+    summary: "Rotate a node's certificate",
     request: ({ id }) => ({ nodeId: id }),
     answer: z.looseObject({ nodeId: z.string(), serial: z.string(), expiresAt: z.number() }),
     show: (response) => response,
   }),
   translated(UpkeepService.reloadSettings, {
-    summary: "Let a node read its settings",
+    summary: "Reload a node's settings",
     request: ({ id }) => ({ nodeId: id }),
     answer: z.looseObject({ changed: z.array(z.string()), waiting: z.array(z.string()) }),
     show: (response) => response,
   }),
   translated(UpkeepService.rotateAuthority, {
-    summary: "Trust a new authority, or drop the old",
+    summary: "Start or finish a CA rotation",
     body: z.strictObject({ finish: z.boolean().describe("if true, stop trusting the old CA") }),
     request: ({ body }) => body,
     answer: z.looseObject({

@@ -31,7 +31,7 @@ function nodeAfterJob(): FakeNode {
   return node;
 }
 
-/** The minutes after which a copy is tried again that is refused so often. */
+/** The retry delays, in minutes, of a copy that fails this many times. */
 async function pausesWhenRefused(times: number): Promise<number[]> {
   const { context } = nodeAfterJob();
   const due: { readonly minutes: number; readonly callback: () => void }[] = [];
@@ -65,7 +65,7 @@ async function pausesWhenRefused(times: number): Promise<number[]> {
   return pauses;
 }
 
-test("what could not be copied is tried again until it is, for about an hour", async () => {
+test("a failed copy is retried for about an hour", async () => {
   expect(await pausesWhenRefused(0)).toEqual([]);
   expect(await pausesWhenRefused(2)).toEqual([1, 2]);
   expect(await pausesWhenRefused(100)).toEqual([1, 2, 4, 8, 16, 32]);

@@ -28,7 +28,7 @@ export const outputRoute: Route = {
   query: QUERY,
   body: {},
   header: LAST_EVENT_ID,
-  summary: "What a job wrote: as events with Accept: text/event-stream, else the bytes themselves",
+  summary: "Get a job's output as raw bytes, or as events with Accept: text/event-stream",
   answer: {
     "application/octet-stream": z.string().describe("the raw output"),
     [EVENTS_TYPE]: z

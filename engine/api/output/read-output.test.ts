@@ -56,7 +56,7 @@ function report(node: FakeNode, nodeId: NodeId, change: Partial<AttemptReport>, 
   node.apply({ kind: "report-attempts", reports: [{ ...base, ...change }] });
 }
 
-/** More tries than an attempt that is over would be worth. */
+/** Longer than all the retries for a finished attempt. */
 const LONG_AWAY = 25;
 
 /** The node is lost and comes back at once; the second attempt is over before anybody reads it. */
@@ -95,7 +95,7 @@ async function* texts(...parts: readonly string[]): ReturnType<Source> {
   }
 }
 
-/** The first chunk of an output that goes on. */
+/** The first chunk of an unfinished output. */
 const part = (text: string) =>
   ok({
     offset: 0,
@@ -147,7 +147,7 @@ describe("following output", () => {
     expect(textOf(chunks)).toBe("so farunreachable");
   });
 
-  test("of the whole job goes on at its offset when that node comes back", async () => {
+  test("of the whole job resumes at its offset when that node returns", async () => {
     let tries = 0;
     const { node, other } = nodeWith(async function* (request) {
       tries += 1;
@@ -179,7 +179,7 @@ describe("following output", () => {
     expect(tries).toBe(2);
   });
 
-  test("of the whole job waits for a node that is away, then shows the attempt after it", async () => {
+  test("of the whole job waits for an unreachable node, then shows the next attempt", async () => {
     const tries: string[] = [];
     const { node, other } = nodeWith(async function* ({ attemptId }) {
       tries.push(attemptId);
@@ -197,7 +197,7 @@ describe("following output", () => {
     expect(tries).toHaveLength(LONG_AWAY + 1);
   });
 
-  test("of the whole job goes on with the next attempt when the node of a failed one is gone", async () => {
+  test("of the whole job moves to the next attempt if a failed one's node is gone", async () => {
     const { node, other } = nodeWith(async function* ({ attemptId }) {
       if (attemptId.endsWith(".2")) yield* texts("again");
       else yield err(nlError("unreachable", "gone"));
@@ -214,7 +214,7 @@ describe("following output", () => {
     expect(textOf(chunks)).toBe("again");
   });
 
-  test("of the whole job says what is missing at the end of an attempt", async () => {
+  test("of the whole job reports missing output at the end of an attempt", async () => {
     const { node, other } = nodeWith(async function* () {
       yield part("kept");
       const lost = { skippedBytes: 6, skippedCause: "disk-full" } as const;
@@ -243,7 +243,7 @@ describe("following output", () => {
     expect(chunks).toMatchObject([{ ok: true, value: { complete: true, stream: 0 } }]);
   });
 
-  test("sends pieces of at most 256 KiB", async () => {
+  test("sends chunks of at most 256 KiB", async () => {
     const { node, other } = nodeWith(() => texts("x".repeat(800_000)));
     node.submit(JOB);
     assign(node, other);
@@ -261,7 +261,7 @@ describe("following output", () => {
     ]);
   });
 
-  test("stops when its reader is gone, and when this node stops", async () => {
+  test("stops when its reader disconnects, and when this node stops", async () => {
     const { node } = nodeWith(() => texts("never"));
     node.submit(JOB);
     const gone = new AbortController();
@@ -280,7 +280,7 @@ describe("following output", () => {
 });
 
 describe("output that this node holds", () => {
-  test("is not said to be complete when the node stops in the middle of it", async () => {
+  test("is not marked complete when the node stops during the read", async () => {
     const { node } = nodeWith(() => texts("never"));
     const read = async function* ({ signal }: { readonly signal: AbortSignal }) {
       yield part("so far").value;
@@ -297,7 +297,7 @@ describe("output that this node holds", () => {
   });
 });
 
-describe("the output of an attempt whose node is away", () => {
+describe("the output of an attempt whose node is unreachable", () => {
   const away = err(nlError("unreachable", "it cannot be reached", "try again"));
   const artifacts = null;
   const output = () => unwrapped(texts("one ", "two ", "three"));
@@ -305,7 +305,7 @@ describe("the output of an attempt whose node is away", () => {
     for await (const chunk of outputOfCopy({ output, artifacts }, range)) yield ok(chunk);
   };
 
-  /** The node that ran the job breaks off after `said`; the third one has a copy. */
+  /** The node that ran the job fails after `said`; the third node has a copy. */
   function nodeWithCopy(said: string, hasCopy = true): FakeNode {
     const broken = async function* () {
       if (said !== "") yield part(said);
@@ -323,13 +323,13 @@ describe("the output of an attempt whose node is away", () => {
     return node;
   }
 
-  test("goes on from a copy at the byte where the node went", async () => {
+  test("resumes from a copy at the byte where the node failed", async () => {
     const node = nodeWithCopy("one t");
 
     expect(textOf(await node.settle(collect(node, { follow: false })))).toBe("one two three");
   });
 
-  test("ends like the whole when only its end is wanted", async () => {
+  test("has the same tail as the full output when only the tail is requested", async () => {
     const node = nodeWithCopy("");
 
     const read = collect(node, { follow: false, tailBytes: 7 });
@@ -337,7 +337,7 @@ describe("the output of an attempt whose node is away", () => {
     expect(textOf(await node.settle(read))).toBe("o three");
   });
 
-  test("says that there is no copy", async () => {
+  test("reports that there is no copy", async () => {
     const node = nodeWithCopy("", false);
 
     const [last] = await node.settle(collect(node, { follow: false }));
@@ -359,5 +359,5 @@ async function* unwrapped<T>(items: AsyncIterable<Result<T, NlError>>): AsyncGen
   for await (const item of items) if (item.ok) yield item.value;
 }
 
-/** Lets promises that are due go on. */
+/** Lets pending promise callbacks run. */
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

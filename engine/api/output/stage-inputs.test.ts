@@ -28,7 +28,7 @@ const START_MILLIS = 60_000;
 
 type Left = Result<ArtifactChunk, NlError>;
 
-/** A job `build` has run on another node, where `left` is read; the one after it is to start here. */
+/** A job `build` has run on another node, which serves `left`; its dependent is to start here. */
 function afterBuild(build: string, left: Left, upload = "") {
   const node = new FakeNode({ size: 3 });
   async function* readArtifacts() {
@@ -91,7 +91,7 @@ function run(node: FakeNode, nodeId: NodeId, id: string, spec: JobSpec): void {
   });
 }
 
-test("what a silent node has is waited for as long as the job may take to start", async () => {
+test("inputs on an unresponsive node are waited for until the start timeout", async () => {
   const { node, bring } = afterBuild("aaaaaaaaaaab", SILENT);
 
   expect(await bring()).toMatchObject({ ok: false });
@@ -101,17 +101,17 @@ test("what a silent node has is waited for as long as the job may take to start"
   expect(given.ok && given.value.missing).toContain("cannot read the files of build: node n2 is");
 });
 
-test("what a node had that has left the cluster is not waited for", async () => {
+test("inputs on a node that has left the cluster are not waited for", async () => {
   const { node, other, bring } = afterBuild("aaaaaaaaaaac", SILENT);
   node.apply({ kind: "leave-node", nodeId: other, deadlineMillis: 0 });
   node.apply({ kind: "forget-node", nodeId: other });
 
   const given = await bring();
 
-  expect(given.ok && given.value.missing).toContain("nl rerun aaaaaaaaaaac makes it again");
+  expect(given.ok && given.value.missing).toContain("recreate them with nl rerun aaaaaaaaaaac");
 });
 
-test("a result that is no JSON keeps the job after it from starting", async () => {
+test("a result that is not valid JSON prevents the dependent job from starting", async () => {
   const data = Buffer.from("seven");
   const chunk = { path: "n.json", sizeBytes: 5, executable: false, offset: 0, data };
   const { node, bring } = afterBuild("aaaaaaaaaaad", ok(chunk));
@@ -124,7 +124,7 @@ test("a result that is no JSON keeps the job after it from starting", async () =
   expect(told?.missing).toBe("after: the result of build is not valid JSON");
 });
 
-test("a job gets no files from the job of another user that it comes after", async () => {
+test("a job gets no files from a dependency that belongs to another user", async () => {
   const { node, request } = afterBuild("aaaaaaaaaaaf", SILENT);
   const jobId = "aaaaaaaaaab0" as JobId;
   const jobs = [{ jobId, spec: encodeSpec(request.spec) }];
@@ -134,7 +134,7 @@ test("a job gets no files from the job of another user that it comes after", asy
   expect(await node.settle(stageInputs(node.context, ofBob))).toEqual(ok(ofBob));
 });
 
-test("a disk without room for it is waited for like a silent node", async () => {
+test("a full disk is waited for like an unresponsive node", async () => {
   const { bring } = afterBuild("aaaaaaaaaaae", SILENT);
   const before = process.env["TMPDIR"];
   process.env["TMPDIR"] = "/dev/null";

@@ -57,7 +57,7 @@ describe("a call for the leader", () => {
     ]);
   });
 
-  test("is not broken off for a caller in a hurry: a thousand of these end the connection", async () => {
+  test("is not cancelled by a short deadline: many cancels close the connection", async () => {
     const node = follower();
     node.answerHop = () => ok(answered);
     const deadlineMillis = node.cluster.world.clock.monotonicMillis() + 5;
@@ -68,7 +68,7 @@ describe("a call for the leader", () => {
     expect(node.hops).toMatchObject([{ timeoutMillis: 2_000 }]);
   });
 
-  test("that was forwarded goes no further", async () => {
+  test("is not forwarded a second time", async () => {
     const node = follower();
 
     const call = { caller: { ...node.caller, forwarded: true }, request };
@@ -78,7 +78,7 @@ describe("a call for the leader", () => {
     expect(node.hops).toEqual([]);
   });
 
-  test("is tried again when it had no effect, and refused after two seconds", async () => {
+  test("is retried when it had no effect, and fails after two seconds", async () => {
     const node = follower();
     const { clock } = node.cluster.world;
     const startedAt = clock.monotonicMillis();
@@ -116,7 +116,7 @@ describe("a call for the leader", () => {
     expect(node.hops).toHaveLength(1);
   });
 
-  test("is not waited for long when its leader was deposed: it may still happen", async () => {
+  test("soon ends as indefinite when its leader was deposed", async () => {
     const node = follower();
     Object.assign(node.context, { leaderLink: { call: () => {} } });
     const { world } = node.cluster;

@@ -17,7 +17,7 @@ function many(node: FakeNode, method: string, requests: Buffer[], caller = node.
   return node.settle(answer);
 }
 
-test("many cancels find room for each, and one that fails does not harm the others", async () => {
+test("batched cancels wait for capacity, and one failure does not affect the others", async () => {
   const node = new FakeNode({ replica: { maxWaitingProposals: 2 } });
   for (const n of [1, 2, 3, 4, 5]) {
     const submission = { jobId: id(n), spec: encodeSpec(specOf("true")) };
@@ -35,7 +35,7 @@ test("many cancels find room for each, and one that fails does not harm the othe
   expect(node.context.replica.view.counts.cancelled).toBe(5);
 });
 
-test("who may not make a call alone may not make many, and nothing nests", async () => {
+test("a batch requires permission for its method, and batches cannot be nested", async () => {
   const node = new FakeNode({});
   const viewer = {
     ...node.caller,

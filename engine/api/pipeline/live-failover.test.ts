@@ -43,7 +43,7 @@ describe("three nodes", () => {
     }
   });
 
-  test("a submission through a follower stands in the name of the user who made it", async () => {
+  test("a submission through a follower is recorded in the name of its user", async () => {
     cluster = await LiveCluster.start(3);
     const follower = await cluster.follower();
     const addresses = [follower.address];
@@ -102,7 +102,7 @@ describe("three nodes", () => {
     const follower = await cluster.follower();
     const client = await cluster.client({ addresses: [follower.address] });
 
-    // A node that began a moment ago may not have been heard yet.
+    // The leader may not have had contact yet with a node that has just started.
     await until(async () => {
       const { peers } = value(await client.getStatus());
       return peers.every(({ known, role }) => known && role !== "down");
@@ -122,7 +122,7 @@ describe("three nodes", () => {
     expect(stale.ageMillis).toBeLessThan(3_000);
   });
 
-  test("leadership goes to the node that is named", async () => {
+  test("leadership is transferred to the named node", async () => {
     cluster = await LiveCluster.start(3);
     const follower = await cluster.follower();
     const client = await cluster.client();
@@ -135,7 +135,7 @@ describe("three nodes", () => {
     expect((await client.submitJob({ jobId, spec: specOf("exit", "0") })).ok).toBe(true);
   });
 
-  test("a client goes on when the leader stops: calls, waits, a watch and a stream", async () => {
+  test("a client survives the leader's stop: calls, waits, a watch and a stream", async () => {
     cluster = await LiveCluster.start(3);
     const leader = await cluster.leader();
     const client = await cluster.client();

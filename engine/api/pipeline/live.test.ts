@@ -39,7 +39,7 @@ const tasks = () => {
 };
 
 describe("jobs", () => {
-  test("runs a submitted job, and tells who waits how it ended", async () => {
+  test("runs a submitted job, and returns its outcome to a waiting caller", async () => {
     const jobId = newJobId();
 
     const submitted = value(await client.submitJob({ jobId, spec: specOf("exit", "7") }));
@@ -61,7 +61,7 @@ describe("jobs", () => {
     expect(other).toMatchObject({ ok: false, error: { code: "job_conflict" } });
   });
 
-  test("a bad spec is refused with the field's name, a bad id by its form", async () => {
+  test("a bad spec is rejected with the field's name, a bad id with its format", async () => {
     const spec = { ...specOf("true"), priority: 1_000 };
 
     const badSpec = await client.submitJob({ jobId: newJobId(), spec });
@@ -97,7 +97,7 @@ describe("jobs", () => {
     for (const jobId of ids) expect(JSON.stringify(found)).toContain(jobId);
   });
 
-  test("a running job is cancelled, and cancelling it again says that it is over", async () => {
+  test("a running job is cancelled, and a second cancel reports that it has finished", async () => {
     const { jobId } = await startHold();
 
     const cancelled = value(await client.cancelJob(jobId));
@@ -109,7 +109,7 @@ describe("jobs", () => {
     expect(again).toMatchObject({ ok: false, error: { code: "already_over" } });
   });
 
-  test("a wait that is given up says so, and the job runs on", async () => {
+  test("a wait that times out reports it, and the job keeps running", async () => {
     const { jobId, attempt } = await startHold();
 
     const given = await client.waitJob(jobId, AbortSignal.timeout(50));
@@ -149,19 +149,19 @@ describe("lists", () => {
     value(await client.waitJob(jobId, soon()));
   });
 
-  test("refuses a state that does not exist", async () => {
+  test("rejects an unknown state", async () => {
     const list = await client.listJobs({ states: ["sleeping"] });
 
     expect(list).toMatchObject({ ok: false, error: { code: "invalid_argument" } });
   });
 
-  test("a stale list says how old it is", async () => {
+  test("a stale list reports its age", async () => {
     const list = value(await client.listJobs({ stale: true, limit: 1 }));
 
     expect(list.ageMillis).toBeLessThan(2_000);
   });
 
-  test("the log shows what was submitted, in words", async () => {
+  test("the log has a readable summary of each submission", async () => {
     const jobId = newJobId();
     const { index } = value(await client.submitJob({ jobId, spec: specOf("exit", "0") }));
 
@@ -207,7 +207,7 @@ describe("output", () => {
     expect(last).toMatchObject({ ok: true, value: { complete: true, attempt: 1 } });
   });
 
-  test("goes on through the attempts of a job when that is asked for", async () => {
+  test("continues through the attempts of a job on request", async () => {
     const jobId = newJobId();
     const spec = specOf("hold");
     const retries = { ...spec.retries, count: 1, backoffMillis: 0, maxBackoffMillis: 0 };
@@ -245,7 +245,7 @@ describe("output", () => {
 describe("watch", () => {
   const wanted = { jobs: true, nodes: true, status: true, jobId: "", finishedLimit: 0 };
 
-  test("says hello, gives a snapshot, then what changes", async () => {
+  test("sends a hello, a snapshot, then changes", async () => {
     const events: WatchEvent[] = [];
     const before = newJobId();
     value(await client.submitJob({ jobId: before, spec: specOf("exit", "0") }));
@@ -313,7 +313,7 @@ describe("watch", () => {
     expect(events.filter((event) => event.kind === "snapshot")).toHaveLength(snapshots);
   });
 
-  test("gives every change as an event in order when asked to", async () => {
+  test("sends every change as an event, in order, on request", async () => {
     const events: WatchEvent[] = [];
     const watching = client.watch({ ...wanted, events: true }, (event) => events.push(event));
     await until(() => events.some((event) => event.kind === "snapshot" && event.done));
@@ -355,7 +355,7 @@ describe("who may do what", () => {
     }
   });
 
-  test("a submitter cancels what is theirs, and nothing else", async () => {
+  test("a submitter cancels only their own jobs", async () => {
     const bob = await cluster.client({ role: "submitter", user: "bob" });
     const { jobId } = await startHold();
     const own = newJobId();
@@ -369,7 +369,7 @@ describe("who may do what", () => {
     expect(mine.ok).toBe(true);
   });
 
-  test("a watch that is not allowed is refused, not retried", async () => {
+  test("an unauthorized watch is rejected, not retried", async () => {
     const events: WatchEvent[] = [];
     const options = { jobs: true, nodes: false, status: false, jobId: "zzzz", finishedLimit: 0 };
 
@@ -381,7 +381,7 @@ describe("who may do what", () => {
 });
 
 describe("nodes and cluster", () => {
-  test("a drain is shown, refused a second time undone, and undone once", async () => {
+  test("a drain is reported, and can be undone exactly once", async () => {
     value(await client.drainNode({ nodeId: "n1", deadlineMillis: 60_000, message: "disk" }));
     const drained = value(await client.listNodes()).nodes[0];
     value(await client.undrainNode("n1"));
@@ -395,7 +395,7 @@ describe("nodes and cluster", () => {
     expect(unknown).toMatchObject({ ok: false, error: { code: "not_found" } });
   });
 
-  test("running work has an hour, where a drain does not say how long", async () => {
+  test("running jobs get one hour if a drain has no deadline", async () => {
     value(await client.drainNode({ nodeId: "n1", deadlineMillis: 0, message: "" }));
     const { drain, drainDeadlineAt = 0 } = value(await client.listNodes()).nodes[0] ?? {};
     value(await client.undrainNode("n1"));
@@ -415,7 +415,7 @@ describe("nodes and cluster", () => {
     });
   });
 
-  test("leadership cannot go anywhere when there is nobody else", async () => {
+  test("leadership cannot be transferred when there is no other voter", async () => {
     const moved = await client.transferLeader("");
 
     expect(moved).toMatchObject({ ok: false, error: { code: "transfer_failed" } });
@@ -439,7 +439,7 @@ describe("batches and streams", () => {
     ]);
   });
 
-  test("a spec that no message can carry is refused without a throw", async () => {
+  test("a spec that cannot be encoded is rejected without throwing", async () => {
     const spec = { ...specOf("true"), priority: -1 };
 
     const single = await client.submitJob({ jobId: newJobId(), spec });
@@ -453,7 +453,7 @@ describe("batches and streams", () => {
     }
   });
 
-  test("a stream takes thousands of jobs, none twice and none lost", async () => {
+  test("a stream accepts thousands of jobs, none twice and none lost", async () => {
     const stream = client.submitStream();
     const ids = Array.from({ length: 3_000 }, newJobId);
     const spec = { ...specOf("exit", "0"), name: "streamed" };

@@ -30,7 +30,7 @@ function start() {
 
 const path = WatchService.watch.path;
 
-describe("a call that lasts", () => {
+describe("a long-lived call", () => {
   test("ends when the token behind it expires: a watch", async () => {
     const { world, calls, caller } = start();
     const ends: NlError[] = [];

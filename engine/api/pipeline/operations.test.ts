@@ -54,7 +54,7 @@ describe("admission of a spec", () => {
     expect(admitted.retries).toMatchObject({ ...retries, maxBackoffMillis: 300_000 });
   });
 
-  test("refuses what is too much, by its name", () => {
+  test("rejects values that exceed a limit, naming the field", () => {
     const long = encodeSpec(specOf("x".repeat(COMMAND_BYTES_MAX + 1)));
 
     expect(admitSpec(long, FEATURE_LEVEL)).toMatchObject({
@@ -67,7 +67,7 @@ describe("admission of a spec", () => {
     });
   });
 
-  test("takes the indexes of the largest array beside a whole spec, and no more", () => {
+  test("accepts the indexes of the largest array on top of a full spec, and no more", () => {
     const only = Array.from({ length: ARRAY_COUNT_MAX - 1 }, (_, index) => index + 1);
     const array = { count: ARRAY_COUNT_MAX, maxParallel: 0, items: [], only };
     const admit = (bytes: number) =>
@@ -77,7 +77,7 @@ describe("admission of a spec", () => {
     expect(admit(2 * SPEC_BYTES_MAX)).toMatchObject({ ok: false, error: { code: "too_large" } });
   });
 
-  test("a field that not every member knows is refused, not dropped", () => {
+  test("a field that not every member supports is rejected, not dropped", () => {
     const newer = encodeSpec({ ...specOf("true"), network: "bridge" });
 
     expect(admitSpec(newer, 1)).toMatchObject({ ok: false, error: { code: "refused" } });
@@ -85,7 +85,7 @@ describe("admission of a spec", () => {
   });
 });
 
-test("a stale answer is as old as it says, also from a leader that is cut off, or nobody knows", async () => {
+test("a stale read reports its true age, or unknown, even on a partitioned leader", async () => {
   const AWAY_MILLIS = 20_000;
   const ask = async (node: FakeNode): Promise<number> => {
     const listing = listJobs(node.context, node.caller, { ...list, stale: true });
@@ -105,7 +105,7 @@ test("a stale answer is as old as it says, also from a leader that is cut off, o
 });
 
 describe("a submission", () => {
-  test("is refused as overloaded at once when the log has no room", async () => {
+  test("is rejected as overloaded at once when the proposal queue is full", async () => {
     const node = new FakeNode({ replica: { maxWaitingProposals: 2 } });
     const spec = encodeSpec(specOf("true"));
 
@@ -122,7 +122,7 @@ describe("a submission", () => {
     ]);
   });
 
-  test("of many jobs is cut into entries that a log entry can hold", async () => {
+  test("of many jobs is split to fit the size of a log entry", async () => {
     const node = new FakeNode();
     const words = Array.from({ length: 4 }, () => "w".repeat(15_000));
     const spec = encodeSpec(specOf("echo", ...words));
@@ -136,7 +136,7 @@ describe("a submission", () => {
     expect(node.context.replica.view.appliedIndex - before).toBe(3);
   });
 
-  test("of many jobs is refused whole, without effect, when there is no room to begin", async () => {
+  test("of many jobs is rejected whole, without effect, if the queue is full", async () => {
     const node = new FakeNode({ replica: { maxWaitingProposals: 1 } });
     const spec = encodeSpec(specOf("true"));
 
@@ -152,7 +152,7 @@ describe("a submission", () => {
 });
 
 describe("a list", () => {
-  test("goes on where the page before ended, also when jobs arrive meanwhile", async () => {
+  test("continues where the previous page ended, even when jobs arrive meanwhile", async () => {
     const node = new FakeNode();
     node.submit(...[1, 2, 3, 4].map(id));
     node.submit(...[5, 6].map(id));
@@ -173,7 +173,7 @@ describe("a list", () => {
     expect(second.nextCursor).toBe("");
   });
 
-  test("counts what a filter lets through when one page holds it", async () => {
+  test("counts the matches of a filter when they fit on one page", async () => {
     const node = new FakeNode();
     node.submit(...[1, 2, 3].map(id));
     const ask = (limit: number) =>
@@ -184,7 +184,7 @@ describe("a list", () => {
     expect([whole.total, cut.total]).toEqual([3, 0]);
   });
 
-  test("is cut by bytes, so that large specs make small pages", async () => {
+  test("is limited by bytes, so that large specs make small pages", async () => {
     const node = new FakeNode();
     const spec = encodeSpec(specOf("echo", "w".repeat(60_000)));
     const jobs = Array.from({ length: 40 }, (_, n) => ({ jobId: id(n), spec }));
@@ -216,7 +216,7 @@ describe("a list", () => {
     expect(decoded).toBe(1);
   });
 
-  test("refuses a cursor that is none", async () => {
+  test("rejects an invalid cursor", async () => {
     const node = new FakeNode();
 
     const page = await node.settle(listJobs(node.context, node.caller, { ...list, cursor: "x" }));
@@ -226,7 +226,7 @@ describe("a list", () => {
 });
 
 describe("a wait", () => {
-  test("ends with the job as it is when the caller's time is over", async () => {
+  test("returns the job's current state at the caller's deadline", async () => {
     const node = new FakeNode();
     node.submit(id(1));
     const deadlineMillis = node.cluster.world.clock.monotonicMillis() + 1_000;
@@ -257,7 +257,7 @@ describe("a wait", () => {
 describe("a leader that is low on disk (S17)", () => {
   const shortage = "only 3 MiB are free on the disk of /data: it takes no new jobs";
 
-  test("refuses new jobs with a sentence and a time to wait, and nothing of it happened", async () => {
+  test("rejects new jobs without effect, with a reason and a retry delay", async () => {
     const node = new FakeNode();
     const context = { ...node.context, diskShortage: () => shortage };
     const job = { jobId: id(1), spec: encodeSpec(specOf("true")) };
@@ -271,7 +271,7 @@ describe("a leader that is low on disk (S17)", () => {
     expect(context.replica.view.jobs.size).toBe(0);
   });
 
-  test("refuses a flow as it refuses jobs", async () => {
+  test("rejects a flow as it rejects jobs", async () => {
     const node = new FakeNode();
     node.apply({ kind: "register-node", node: nodeInfo(1, { featureLevel: FEATURE_LEVEL }) });
     node.apply({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL });
@@ -284,7 +284,7 @@ describe("a leader that is low on disk (S17)", () => {
     expect(refused).toMatchObject({ ok: false, error: { code: "low_disk", message: shortage } });
   });
 
-  test("still lets work end: a cancel goes through", async () => {
+  test("still accepts a cancel, so that work can finish", async () => {
     const node = new FakeNode();
     const job = { jobId: id(1), spec: encodeSpec(specOf("true")) };
     await node.settle(submitJob(node.context, node.caller, job));
@@ -296,7 +296,7 @@ describe("a leader that is low on disk (S17)", () => {
   });
 });
 
-describe("a job whose record has gone", () => {
+describe("a job whose record was removed", () => {
   const jobId = id(1) as JobId;
 
   /** In a cluster where every member has the newest level; the job was cancelled. */
@@ -309,7 +309,7 @@ describe("a job whose record has gone", () => {
     return node;
   }
 
-  test("is expired, by its rule and with its date, and still ends for who waits", async () => {
+  test("is reported as expired with the rule and date, and a wait gets its outcome", async () => {
     const node = await withEnded();
     const { context, caller } = node;
     const waiting = waitJob(context, caller, { jobId, stale: false });
@@ -323,7 +323,7 @@ describe("a job whose record has gone", () => {
     );
     const expired = {
       code: "expired",
-      message: expect.stringMatching(/^job 000000000001 expired on \d{4}-\d\d-\d\d because of age/),
+      message: expect.stringMatching(/^job 000000000001 expired on \d{4}-\d\d-\d\d because of its age/),
     };
     const calls = [
       getJob(context, caller, { jobId, stale: false }),
@@ -335,7 +335,7 @@ describe("a job whose record has gone", () => {
     }
   });
 
-  test("is still where the next page of a list begins, among others of its entry", async () => {
+  test("still works as a list cursor, among other jobs of its log entry", async () => {
     const node = await withEnded();
     const { context, caller } = node;
     const ids = [2, 3, 4, 5, 6, 7].map(id) as JobId[];
@@ -357,7 +357,7 @@ describe("a job whose record has gone", () => {
     ]);
   });
 
-  test("was removed by who may cancel it, once it was over; to ask again is no error", async () => {
+  test("was removed once finished by a user who may cancel it; a repeat is no error", async () => {
     const node = await withEnded();
     const { context, caller } = node;
     node.submit(id(2));
@@ -377,7 +377,7 @@ describe("a job whose record has gone", () => {
     expect([...context.replica.view.jobs.keys()]).toEqual([id(2) as JobId]);
   });
 
-  test("was an array, whose elements go with it", async () => {
+  test("was an array, whose elements are removed with it", async () => {
     const node = await withEnded();
     const array = { count: 3, maxParallel: 0, items: [], only: [] };
     const spec = encodeSpec({ ...specOf("true"), array });
@@ -391,7 +391,7 @@ describe("a job whose record has gone", () => {
     expect([removed.ok, [...jobs.keys()]]).toEqual([true, [jobId]]);
   });
 
-  test("is an array whose files another job is to get: none of its elements goes", async () => {
+  test("is an array whose files another job needs: none of its elements is removed", async () => {
     const node = await withEnded();
     const array = { count: 3, maxParallel: 0, items: [], only: [] };
     const spec = encodeSpec({ ...specOf("true"), artifacts: ["*"], array });
@@ -411,7 +411,7 @@ describe("a job whose record has gone", () => {
   });
 });
 
-test("the environment of a job is shown to those only who may read its output", async () => {
+test("a job's environment is shown only to callers that may read its output", async () => {
   const node = new FakeNode();
   const spec = encodeSpec({ ...specOf("true"), env: { TOKEN: "s3cret" } });
   await node.settle(submitJob(node.context, node.caller, { jobId: id(1), spec }));
@@ -431,8 +431,8 @@ test("the environment of a job is shown to those only who may read its output", 
   expect(others).toEqual([{ TOKEN: "(hidden)" }, { TOKEN: "(hidden)" }]);
 });
 
-describe("what the leader tells the other servers", () => {
-  test("S6: comes from a leader only that a quorum still follows: its age is counted from it", async () => {
+describe("the leader's digest", () => {
+  test("S6: comes only from a leader with a quorum, since its age depends on that", async () => {
     const node = new FakeNode({ size: 3 });
     const { cluster, context, caller } = node;
     cluster.world.advance(500);
@@ -450,7 +450,7 @@ describe("what the leader tells the other servers", () => {
   });
 });
 
-test("a list is filtered by name, label, command and time, and says that it was", async () => {
+test("a list is filtered by name, label, command and time, and is marked as filtered", async () => {
   const node = new FakeNode({});
   const submit = async (n: number, more: Partial<JobSpec>) => {
     const spec = encodeSpec({ ...specOf("true"), env: { A: "team=red" }, ...more });

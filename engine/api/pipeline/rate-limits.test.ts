@@ -20,7 +20,7 @@ function allowed(rates: CallRates, caller: Caller, calls: number): number {
     .length;
 }
 
-test("a user who calls too often waits a little, and holds up nobody else", () => {
+test("a user who calls too often is briefly limited, without affecting others", () => {
   const rates = new CallRates(() => 10, clock);
 
   expect(allowed(rates, user("eve"), 50)).toBe(20);
@@ -32,7 +32,7 @@ test("a user who calls too often waits a little, and holds up nobody else", () =
   expect(allowed(rates, user("eve"), 50)).toBe(10);
 });
 
-test("who asks for what they may not is told to wait much sooner, never for long", () => {
+test("denied calls reach the rate limit much sooner, but the wait stays short", () => {
   const rates = new CallRates(() => 1_000, clock);
 
   for (let i = 0; i < 1_000; i++) rates.chargeRejection(user("eve"));

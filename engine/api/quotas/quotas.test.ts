@@ -8,7 +8,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test("who has jobs is listed with the quota that holds for them", async () => {
+test("a user with jobs is listed with the quota that applies to them", async () => {
   const { addresses } = cluster;
   const admin = await cluster.client({ addresses, role: "admin", user: "root" });
   const bob = await cluster.client({ addresses, role: "submitter", user: "bob" });

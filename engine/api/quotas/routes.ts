@@ -26,7 +26,7 @@ const HOUR_MILLIS = 3_600_000;
 
 export const QUOTA_ROUTES: readonly Route[] = [
   translated(SharesService.listUsage, {
-    summary: "What jobs have had, by day",
+    summary: "Get resource usage by day",
     query: z.strictObject({
       since: since.optional().describe("start from the day that contains this time"),
       byLabel: flag.default(false).describe("group by this label instead of by user"),
@@ -43,13 +43,13 @@ export const QUOTA_ROUTES: readonly Route[] = [
     }),
   }),
   translated(SharesService.listQuotas, {
-    summary: "What users may have at a time",
+    summary: "List quotas",
     request: () => ({}),
     answer: z.looseObject({ quotas: z.array(quota) }),
     show: (response) => response,
   }),
   translated(SharesService.setQuota, {
-    summary: "Limit a user, or * for everybody",
+    summary: "Set the quota of a user, or the default quota (*)",
     body: z.strictObject({ running: limit, jobs: limit, share: limit }),
     request: ({ id, body }) => ({ user: id, ...body }),
     answer: done,

@@ -12,7 +12,7 @@ const submitter = (name: string): Caller => ({
 });
 const [alice, bob] = [submitter("alice"), submitter("bob")];
 
-test("a waiting call holds its user's place until it is answered", async () => {
+test("a waiting call holds its user's slot until it is answered", async () => {
   const gate = new UserGate(1, "calls");
   const end = Promise.withResolvers<ReturnType<typeof ok<number>>>();
   const waiting = gate.answer(bob, () => end.promise);
@@ -27,7 +27,7 @@ test("a waiting call holds its user's place until it is answered", async () => {
   expect(gate.enter(bob).ok).toBe(true);
 });
 
-test("a reader that stops early frees its place", async () => {
+test("a reader that stops early frees its slot", async () => {
   const gate = new UserGate(1, "streams");
   const reader = gate.read(bob, async function* () {
     yield* [ok(1), ok(2)];

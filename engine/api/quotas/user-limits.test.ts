@@ -67,7 +67,7 @@ test("a dry run reports the limit", async () => {
   expect(planned).toMatchObject({ error: { code: "refused" } });
 }, 60_000);
 
-test("a user's open streams are limited, and a closed one frees its place", async () => {
+test("a user's open streams are limited, and a closed one frees its slot", async () => {
   const admin = await cluster.client();
   const { webAddress } = value(await admin.getStatus());
   const watchAs = async (user: string) => {

@@ -33,13 +33,13 @@ const put = z.looseObject({
 
 export const SCHEDULE_ROUTES: readonly Route[] = [
   translated(SchedulesService.listSchedules, {
-    summary: "Schedules, and when they come next",
+    summary: "List schedules and their next runs",
     request: () => ({}),
     answer: z.looseObject({ schedules: z.array(schedule), index: z.number() }),
     show: ({ schedules, index }) => ({ schedules: schedules.map(scheduleRecord), index }),
   }),
   translated(SchedulesService.getSchedule, {
-    summary: "One, with its history and next times",
+    summary: "Get a schedule with its history and next runs",
     query: z.strictObject({ next: count(NEXT_MAX).default(0) }),
     request: ({ id, query }) => ({ name: id, nextCount: query.next, after: 0 }),
     answer: scheduleWithNextRuns,
@@ -50,7 +50,7 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
   }),
   {
     ...routeOf(SchedulesService.putSchedule),
-    summary: "Create or change a schedule",
+    summary: "Create or update a schedule",
     query: putQuery,
     body: {
       "application/yaml": z.string().describe("the schedule, as written under its name in a file"),
@@ -60,7 +60,7 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
     handle: putSchedule,
   },
   translated(SchedulesService.removeSchedule, {
-    summary: "Remove it; its jobs go on",
+    summary: "Remove a schedule; its jobs keep running",
     request: ({ id }) => ({ name: id }),
     answer: done,
     show: (response) => response,
@@ -68,14 +68,14 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
   ...([true, false] as const).map((paused) =>
     translated(SchedulesService.pauseSchedule, {
       suffix: paused ? "/pause" : "/resume",
-      summary: paused ? "Start nothing until it is resumed" : "Go on",
+      summary: paused ? "Pause a schedule" : "Resume a schedule",
       request: ({ id }) => ({ name: id, paused }),
       answer: done,
       show: (response) => response,
     }),
   ),
   translated(SchedulesService.runSchedule, {
-    summary: "Start its jobs now",
+    summary: "Start a run of a schedule now",
     header: IDEMPOTENCY_KEY,
     request: ({ id, newId }) => ({ name: id, jobId: newId }),
     answer: done.extend({ jobIds: z.array(z.string()) }),

@@ -12,7 +12,7 @@ const firing = (instant: number, outcome: Firing["outcome"]): Firing => ({
   jobIds: [],
 });
 
-test("the times of a schedule are told in their order, also what waited and started late", () => {
+test("a schedule's runs are listed by due time, including queued runs that started late", () => {
   const history = [firing(1, "started"), firing(3, "waiting"), firing(2, "started")];
   const schedule: Schedule = {
     id: "s",

@@ -26,21 +26,21 @@ const secret = z.looseObject({
 /** A secret's value is sent as the raw request body, and is never returned. */
 export const SECRET_ROUTES: readonly Route[] = [
   translated(SecretsService.listSecrets, {
-    summary: "The secrets you may use, without values",
+    summary: "List the secrets that you may use, without their values",
     request: () => ({}),
     answer: z.looseObject({ secrets: z.array(secret), index: z.number() }),
     show: (response) => response,
   }),
   {
     ...routeOf(SecretsService.setSecret),
-    summary: "Keep a value for jobs",
+    summary: "Set a secret",
     query: setQuery,
     body: { "application/octet-stream": z.string().describe("the raw value") },
     answer: { "application/json": done.extend({ existed: z.boolean() }) },
     handle: set,
   },
   translated(SecretsService.removeSecret, {
-    summary: "Forget a secret",
+    summary: "Remove a secret",
     request: ({ id }) => ({ name: id }),
     answer: done,
     show: (response) => response,

@@ -29,7 +29,7 @@ const wanting = (name: string, ...command: string[]): JobSpec => ({
 
 const submit = (client: GrpcClient, spec: JobSpec) => client.submitJob({ jobId: newJobId(), spec });
 
-/** What the task host was given with the job's first attempt. */
+/** The secrets that the task host received for the job's first attempt. */
 async function given(client: GrpcClient, spec: JobSpec) {
   const { jobId } = value(await submit(client, spec));
   value(await client.waitJob(jobId, new AbortController().signal));
@@ -37,7 +37,7 @@ async function given(client: GrpcClient, spec: JobSpec) {
 }
 
 describe("a secret", () => {
-  test("opens for jobs of its users and of administrators; others are refused at once", async () => {
+  test("is available to jobs of its users and administrators; others are rejected", async () => {
     value(await set(alice, "db", "hunter2"));
 
     const opened = [{ kind: "open", name: "db", value: Buffer.from("hunter2") }] as const;
@@ -53,7 +53,7 @@ describe("a secret", () => {
     });
   });
 
-  test("is listed for those whom it concerns, without its value", async () => {
+  test("is listed for its owner and users, without its value", async () => {
     value(await set(alice, "mine", "hunter2"));
     value(await set(alice, "ours", "hunter2", ["alice", "bob"]));
 
@@ -69,7 +69,7 @@ describe("a secret", () => {
     expect((await bob.removeSecret("ours")).ok).toBe(false);
   });
 
-  test("has a name, a size and users that can be", async () => {
+  test("must have a valid name, size and user list", async () => {
     const codes = [
       await set(alice, "../db", "x"),
       await set(alice, "db", ""),
@@ -86,7 +86,7 @@ describe("a secret", () => {
     expect((await set(alice, "large", "x".repeat(64 * 1024))).ok).toBe(true);
   });
 
-  test("that is for others by the time a job starts is not given, and the job is told why", async () => {
+  test("is withheld, with a reason, if access is revoked before the job starts", async () => {
     value(await set(alice, "late", "hunter2"));
     const node = cluster.nodes[0]?.id ?? "";
     value(await admin.drainNode({ nodeId: node, deadlineMillis: 60_000, message: "" }));

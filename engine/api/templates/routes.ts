@@ -40,20 +40,20 @@ const DOCUMENT_BYTES_MAX = 256 * 1024;
 
 export const TEMPLATE_ROUTES: readonly Route[] = [
   translated(TemplatesService.listTemplates, {
-    summary: "Job files with parameters",
+    summary: "List templates",
     request: () => ({}),
     answer: z.looseObject({ templates: z.array(template), index: z.number() }),
     show: ({ templates, index }) => ({ templates: templates.map(withoutDefinition), index }),
   }),
   translated(TemplatesService.getTemplate, {
-    summary: "One template, NAME or NAME@VERSION",
+    summary: "Get a template by NAME or NAME@VERSION",
     request: ({ id }) => ({ name: id }),
     answer: template.extend({ definition: z.looseObject({}) }),
     show: (found) => ({ ...found, definition: JSON.parse(found.definition) as unknown }),
   }),
   {
     ...routeOf(TemplatesService.putTemplate),
-    summary: "Keep a template, as YAML or JSON",
+    summary: "Create or update a template from YAML or JSON",
     query: NOTHING,
     body: {
       "application/json": z.looseObject({ parameters: z.array(parameter.partial()).optional() }),
@@ -65,14 +65,14 @@ export const TEMPLATE_ROUTES: readonly Route[] = [
     handle: put,
   },
   translated(TemplatesService.removeTemplate, {
-    summary: "Forget a template",
+    summary: "Remove a template",
     request: ({ id }) => ({ name: id }),
     answer: done,
     show: (response) => response,
   }),
   {
     ...routeOf(TemplatesService.renderTemplate),
-    summary: "Submit a job by a template",
+    summary: "Submit a job from a template",
     header: IDEMPOTENCY_KEY,
     query: z.looseObject({}).describe("parameter values, by name"),
     body: {

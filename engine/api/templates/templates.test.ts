@@ -19,7 +19,7 @@ afterAll(() => cluster.stop());
 const put = (client: GrpcClient, job: object) =>
   client.putTemplate({ name: "greet", definition: JSON.stringify(job) });
 
-test("a template has versions, and its jobs say of which one they are", async () => {
+test("a template has versions, and its jobs are labelled with theirs", async () => {
   const parameters = [{ name: "who" }];
   value(await put(operator, { parameters, command: ["echo", "hi", "${who}"] }));
   const second = { parameters, command: ["echo", "hello", "${who}"], labels: { team: "a" } };
@@ -46,7 +46,7 @@ test("a template has versions, and its jobs say of which one they are", async ()
   expect(await render("greet@2")).toMatchObject({ command: ["echo", "hello", "bob"] });
 });
 
-test("is refused for what it says, and from who may not write it", async () => {
+test("an invalid template, or one from an unauthorized user, is rejected", async () => {
   const codes = [
     await put(submitter, { run: "true" }),
     await put(operator, { run: "true", tmeout: "5m" }),
@@ -64,7 +64,7 @@ test("is refused for what it says, and from who may not write it", async () => {
   ]);
 });
 
-test("one request over REST makes a job of parameters and payload", async () => {
+test("one REST request creates a job from parameters and a payload", async () => {
   value(await put(operator, { parameters: [{ name: "who" }], run: "cat" }));
   const { token } = value(await submitter.createToken({ user: "", role: "", lifetimeMillis: 0 }));
   const address = value(await operator.getStatus()).webAddress;

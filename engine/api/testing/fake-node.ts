@@ -43,7 +43,7 @@ const NO_UPLOADS: ApiContext["uploads"] = {
   read: async () => null,
 };
 
-/** What operations work with, on a real replica in virtual time. */
+/** An API context on a real replica in virtual time. */
 export class FakeNode {
   readonly cluster: FakeCluster;
   readonly context: ApiContext;
@@ -60,7 +60,7 @@ export class FakeNode {
       readonly size?: number;
       readonly caPem?: string;
       readonly replica?: Partial<ReplicaOptions>;
-      /** The node is one that does not lead. */
+      /** True makes the node a follower. */
       readonly follows?: boolean;
     } = {},
   ) {
@@ -151,7 +151,7 @@ export class FakeNode {
     });
   }
 
-  /** A node takes work, plain processes. */
+  /** Registers a node that runs jobs as plain processes. */
   register(
     { nodeId, peerId }: { readonly nodeId: NodeId; readonly peerId: PeerId },
     featureLevel = 1,
@@ -200,7 +200,7 @@ export class FakeNode {
   }
 }
 
-/** Its node shows the very certificate of the authority. */
+/** The node presents the CA certificate as its own. */
 const certificatesOf = (caPem: string): HeldCertificates =>
   new HeldCertificates(
     { certificatePem: caPem, keyPem: "", caPem },

@@ -25,8 +25,8 @@ type FakeTask = {
 };
 
 /**
- * Tasks without processes: `echo …` writes and exits 0, `exit N` exits, `hold` runs until it is
- * told to write or to end, `cat` writes what it is given.
+ * Tasks without processes: `echo …` writes and exits 0, `exit N` exits, `hold` runs until the test
+ * makes it write or exit, and `cat` copies its input.
  */
 export class FakeTaskHost
   implements TaskHost, OutputReader, ArtifactReader, InputWriter, TaskSignaller, TaskExec
@@ -90,7 +90,7 @@ export class FakeTaskHost
       .map(([id]) => id);
   }
 
-  /** What came with the job, the last time. */
+  /** The secrets of the job's latest start. */
   secretsOf(jobId: string): readonly TaskSecret[] | undefined {
     return this.#secrets.get(jobId);
   }
@@ -119,13 +119,13 @@ export class FakeTaskHost
     return ok({ offset: task.output.length, closed: end });
   }
 
-  /** Each task writes what it is told. */
+  /** Each task writes the signals that it receives. */
   async signalTask(attemptId: AttemptId, signal: TaskSignal): Promise<Result<void, TaskHostError>> {
     this.write(attemptId, `${signal}\n`);
     return ok(undefined);
   }
 
-  /** Programs beside a task say what they read, and end with it. */
+  /** An exec program echoes its input, and exits at the end of it. */
   exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
     const isRunning = this.running.includes(call.attemptId);
     return this.#programs.exchange(call, isRunning ? runEcho : null);

@@ -51,7 +51,7 @@ type LiveNode = {
 export class LiveCluster {
   readonly nodes: LiveNode[] = [];
   readonly authority: Authority;
-  /** Has the directory of each node, with the CA's key, as every server has it. */
+  /** Contains each node's directory, with the CA's key as on a real server. */
   readonly #directory: string;
   readonly #clients: GrpcClient[] = [];
 
@@ -209,7 +209,7 @@ export const specOf = (...command: string[]): JobSpec => ({
   resources: { cpuMillis: 1, memoryBytes: 6 * 1024 * 1024, pids: 8 },
 });
 
-/** Below those that the system gives away by itself: what is free stays so until it is bound. */
+/** Below the ephemeral port range, so that a free port stays free until it is bound. */
 const PORTS = { from: 30_000, to: 32_768 };
 /** Test processes that run side by side have ports of their own. */
 const LANES_MAX = 8;
@@ -217,7 +217,7 @@ const lane = Number(process.env["BUN_TEST_WORKER_ID"] ?? 0) % LANES_MAX;
 const rows = (PORTS.to - PORTS.from) / LANES_MAX;
 let row = Math.floor(Math.random() * rows);
 
-/** Each is given once, until all of them were. */
+/** No port is reused until all have been handed out. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports: number[] = [];
   while (ports.length < count) {

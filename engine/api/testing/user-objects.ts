@@ -3,7 +3,7 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import { SCHEDULE_DEFAULTS, type ScheduleDefinition } from "../../model/schedule.ts";
 import { newJobId, specOf, value } from "./live-cluster.ts";
 
-/** In the environment of every job, schedule and template made here. */
+/** Set in the environment of every job, schedule and template created here. */
 export const PASSWORD = "hunter2";
 
 export const PRIVATE_SPEC: JobSpec = { ...specOf("exit", "0"), env: { PASSWORD } };
@@ -30,7 +30,7 @@ export class Objects {
     this.#operator = operator;
   }
 
-  /** A finished one. */
+  /** Creates a finished job. */
   async job(): Promise<string> {
     const { jobId } = value(
       await this.#client.submitJob({ jobId: newJobId(), spec: PRIVATE_SPEC }),
@@ -63,7 +63,7 @@ export class Objects {
     return name;
   }
 
-  /** Of twelve bytes. */
+  /** Creates an upload of twelve bytes. */
   async upload(): Promise<string> {
     const data = Buffer.from(newJobId());
     const hash = new Bun.CryptoHasher("sha256").update(data).digest("hex");

@@ -9,8 +9,7 @@ const CHUNK_BYTES_MAX = 1024 * 1024;
 export const uploadRoute: Route = {
   ...routeOf(JobsService.putUpload),
   query: NOTHING,
-  summary:
-    "A directory for jobs, as a tar; {id} is its SHA-256 in hex, and what a spec calls `upload`",
+  summary: "Upload a directory as a tar archive; {id} is its hex SHA-256, the `upload` of a spec",
   body: { "application/x-tar": z.string().describe("the tar archive; Content-Length is required") },
   answer: {
     "application/json": z.looseObject({

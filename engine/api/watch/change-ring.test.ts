@@ -17,7 +17,7 @@ const filled = (capacity: number, ...indexes: readonly number[]): ChangeRing => 
 const indexes = (changes: readonly Change[] | null) => changes?.map(({ fact }) => fact.index);
 
 describe("the ring of changes", () => {
-  test("gives what came after a revision, in order", () => {
+  test("returns the changes after a revision, in order", () => {
     const ring = filled(10, 11, 12, 14);
 
     expect(indexes(ring.since({ index: 11, ordinal: 0 }))).toEqual([12, 14] as Index[]);
@@ -25,14 +25,14 @@ describe("the ring of changes", () => {
     expect(ring.since({ index: 14, ordinal: 0 })).toEqual([]);
   });
 
-  test("tells changes of one entry apart", () => {
+  test("distinguishes the changes of one entry", () => {
     const ring = new ChangeRing(10, endOf(10));
     for (const ordinal of [0, 1, 2]) ring.push(change(11, ordinal));
 
     expect(ring.since({ index: 11, ordinal: 1 })).toHaveLength(1);
   });
 
-  test("says so when it has forgotten what came after a revision", () => {
+  test("reports when the changes after a revision have been evicted", () => {
     const ring = filled(2, 11, 12, 13);
 
     expect(ring.since({ index: 11, ordinal: 0 })).toHaveLength(2);
@@ -40,14 +40,14 @@ describe("the ring of changes", () => {
     expect(ring.since({ index: 5, ordinal: 0 })).toBeNull();
   });
 
-  test("keeps its order when it has gone round many times", () => {
+  test("keeps its order after wrapping around many times", () => {
     const ring = filled(3, ...Array.from({ length: 100 }, (_, i) => 11 + i));
 
     expect(indexes(ring.since({ index: 108, ordinal: 0 }))).toEqual([109, 110] as Index[]);
     expect(formatRevision(ring.newest)).toBe("110.0");
   });
 
-  test("knows nothing of the time before a snapshot replaced the state", () => {
+  test("has no changes from before a snapshot replaced the state", () => {
     const ring = filled(10, 11, 12);
 
     ring.reset(endOf(50));
@@ -58,7 +58,7 @@ describe("the ring of changes", () => {
 });
 
 describe("a revision", () => {
-  test("survives the wire, and nothing else passes for one", () => {
+  test("round-trips through its text form, and invalid text is rejected", () => {
     expect(parseRevision(formatRevision(endOf(57)))).toEqual(endOf(57));
     for (const text of ["", "7", "7.", "a.b", "-1.2", "1.2.3", "1e3.1"]) {
       expect(parseRevision(text)).toBeNull();

@@ -5,7 +5,7 @@ import { SharedFrame } from "./frames.ts";
 import { watchRoute } from "./routes.ts";
 import type { WatchSink } from "./subscriber.ts";
 
-test("a reader that takes nothing is said to be behind, and again when it has caught up", async () => {
+test("a reader that stops reading is reported as behind, and again once caught up", async () => {
   const { sink, response, drained } = await opened();
   const frame = new SharedFrame({ $case: "resync", value: { reason: "x".repeat(10_000) } });
 

@@ -32,7 +32,7 @@ export const watchRoute: Route = {
   query: QUERY,
   body: {},
   header: LAST_EVENT_ID,
-  summary: "What is there, then every change, as events; it resumes on any node",
+  summary: "Stream a snapshot and then every change as events; resumable on any node",
   answer: {
     [EVENTS_TYPE]: z
       .string()

@@ -92,7 +92,7 @@ function watch(
 const id = (n: number): JobId => `job${String(n).padStart(9, "0")}`.replace("o", "0") as JobId;
 
 describe("a watch", () => {
-  test("says hello and gives everything in one snapshot", () => {
+  test("sends a hello and everything in one snapshot", () => {
     const { node, hub } = start();
     node.submit(id(1), id(2));
 
@@ -105,7 +105,7 @@ describe("a watch", () => {
     expect(snapshot.value).toMatchObject({ done: true, totalJobs: 2 });
   });
 
-  test("tells nobody what a job keeps to itself", () => {
+  test("does not reveal a job's private values", () => {
     const { node, hub } = start();
     const secret = "a-password";
     const notify = [{ to: `https://chat.test/hooks/${secret}`, when: "any" as const, secret: "" }];
@@ -118,7 +118,7 @@ describe("a watch", () => {
     expect(JSON.stringify(jobs)).not.toContain(secret);
   });
 
-  test("cuts a large snapshot into frames of 500 rows, and only the last has the revision", () => {
+  test("splits a large snapshot into frames of 500 rows; only the last has the revision", () => {
     const { node, hub } = start();
     node.submit(...Array.from({ length: 1_100 }, (_, n) => id(n)));
 
@@ -133,7 +133,7 @@ describe("a watch", () => {
     expect(frames.map(({ revision }) => revision !== "")).toEqual([false, false, true]);
   });
 
-  test("of all jobs tells the changes of 100 ms in one frame, each row once", () => {
+  test("of all jobs sends the changes of 100 ms in one frame, each row once", () => {
     const { node, hub } = start();
     const reader = watch(hub);
 
@@ -147,7 +147,7 @@ describe("a watch", () => {
     expect(reader.kinds().filter((kind) => kind === "delta")).toHaveLength(1);
   });
 
-  test("encodes a frame once for all who see the same", () => {
+  test("encodes a frame once for all readers with the same filter", () => {
     const { node, hub } = start();
     const readers = [watch(hub), watch(hub), watch(hub)];
 
@@ -159,7 +159,7 @@ describe("a watch", () => {
     expect(deltas[0]?.bytes).toBe(deltas[0]?.bytes as Buffer);
   });
 
-  test("of one job tells its changes at once and no others", () => {
+  test("of one job sends its changes immediately, and no others", () => {
     const { node, hub } = start();
     node.submit(id(1));
     const filter = { ...ALL, nodes: false, jobId: id(1) };
@@ -189,7 +189,7 @@ describe("a watch", () => {
     expect(second.deltaJobs()).toEqual([id(2), id(3)]);
   });
 
-  test("with a revision that is forgotten, or not yet here, begins anew and says so", () => {
+  test("with an evicted or future revision starts over with a resync", () => {
     const { hub } = start();
 
     const old = watch(hub, { since: { index: 0, ordinal: 0 } });
@@ -220,7 +220,7 @@ describe("a watch", () => {
     expect(last).toMatchObject({ $case: "delta", value: { jobs: [{ state: "cancelled" }] } });
   });
 
-  test("gives a reader that is slow for 10 s a new snapshot, and lets go of it after 60 s", () => {
+  test("resyncs a reader that is slow for 10 s, and disconnects it after 60 s", () => {
     const { node, hub } = start();
     const reader = watch(hub);
     reader.isSlow = true;
@@ -259,7 +259,7 @@ describe("a watch", () => {
     expect(reader.kinds().filter((kind) => kind === "ping")).toHaveLength(3);
   });
 
-  test("is refused beyond a thousand readers, and one that leaves makes room", () => {
+  test("is rejected beyond a thousand readers, until one of them leaves", () => {
     const { hub } = start();
     const readers = Array.from({ length: 1_000 }, () => watch(hub));
     const request = { filter: ALL, wantsStatus: false, finishedLimit: 0, since: null };
@@ -272,7 +272,7 @@ describe("a watch", () => {
     expect(taken.ok).toBe(true);
   });
 
-  test("ends when the node stops, with the advice to ask another one", () => {
+  test("ends when the node stops, with a hint to use another node", () => {
     const { hub } = start();
     const reader = watch(hub);
 
@@ -309,7 +309,7 @@ describe("a watch", () => {
     expect([counts.running, counts.cancelled, elementCounts.cancelled]).toEqual([1, 2, 2]);
   });
 
-  test("S13: cut between the frames of one moment gives no event again", () => {
+  test("S13: interrupted between the frames of one flush repeats no event", () => {
     const { node, hub } = start();
     const filter = { ...ALL, events: true };
     const first = watch(hub, { filter });
@@ -325,7 +325,7 @@ describe("a watch", () => {
     expect(events).toEqual(Array.from({ length: 700 }, (_, n) => id(n)));
   });
 
-  test("gives every change as an event, in order, when asked to", () => {
+  test("sends every change as an event, in order, on request", () => {
     const { node, hub } = start();
     const reader = watch(hub, { filter: { ...ALL, events: true } });
 

@@ -29,7 +29,7 @@ const begin = (node: FakeNode, jobId: string) => {
 };
 
 describe("a watch of one job", () => {
-  test("that this node does not know yet is no unknown job while there is no leader", async () => {
+  test("that this node does not know is not reported as missing without a leader", async () => {
     const node = new FakeNode({ size: 3, follows: true });
     node.cluster.network.cut(node.peerId);
     node.cluster.world.advance(5_000);

@@ -31,7 +31,7 @@ describe("a schedule in a file", () => {
     });
   });
 
-  test("may have several jobs, and says when in three ways", () => {
+  test("may have several jobs, and three kinds of timing", () => {
     const jobs = { build: { run: "make" }, check: { name: "lint", run: "make check" } };
     const several = parsed({ every: "10m", overlap: "queue", catch_up: 5, jitter: "1m", jobs });
     const once = parsed({ at: "2026-12-24 18:00", timezone: "Europe/Paris", run: "true" });
@@ -78,21 +78,21 @@ describe("a schedule in a file", () => {
     [{ cron: "@daily", comand: ["true"] }, "did you mean command?"],
     [{ cron: "@daily", timeout: "2" }, "timeout: needs a unit"],
     [{ cron: "@daily", jobs: { a: { run: "true" } } }, "run: cannot be combined with jobs"],
-  ])("%j is refused with a way out", (fields, sentence) => {
+  ])("%j is rejected with a hint", (fields, sentence) => {
     expect(faultOf({ run: "true", ...fields })).toContain(sentence);
   });
 
-  test("names the field of the job that is wrong", () => {
+  test("names the invalid field of the job", () => {
     const wrong = { cron: "@daily", jobs: { build: { run: "make", timeout: 5 } } };
 
     expect(faultOf(wrong)).toStartWith("jobs.build.timeout: ");
   });
 });
 
-describe("notify beside jobs", () => {
+describe("a schedule-level notify", () => {
   const told = [{ to: "command", when: "failure", secret: "" }];
 
-  test("holds for each job that has none of its own", () => {
+  test("applies to each job that has none of its own", () => {
     const jobs = { build: { run: "make" }, check: { run: "true", notify: [] } };
 
     const both = parsed({ cron: "@daily", notify: "command", jobs }).jobs;
@@ -102,7 +102,7 @@ describe("notify beside jobs", () => {
     expect(flow).toMatchObject({ ok: true, value: { jobs: both } });
   });
 
-  test("is named where it stands when it is wrong", () => {
+  test("is reported at its own path when it is invalid", () => {
     const jobs = { build: { run: "make" } };
 
     expect(faultOf({ cron: "@daily", notify: "nobody", jobs })).toStartWith("notify: ");

@@ -20,7 +20,7 @@ const sentence = (result: ReturnType<typeof render>): string =>
   result.ok ? "" : `${result.error.field} ${result.error.message}`;
 
 describe("a template", () => {
-  test("gives a job whose values hold its parameters, as texts and as numbers", () => {
+  test("renders a job with its parameters as strings and as numbers", () => {
     const job = {
       parameters: [{ name: "n", type: "integer", default: 3 }, { name: "who" }],
       command: ["greet", "--to=${who}", "${n}"],
@@ -42,7 +42,7 @@ describe("a template", () => {
     });
   });
 
-  test("keeps a value one value, whatever it says", () => {
+  test("keeps a value as a single value, whatever it contains", () => {
     const parameters = [{ name: "a" }, { name: "b", default: "B" }];
     const words = render({ parameters, command: ["echo", "${a}", "-"] }, { a: NASTY });
     const line = render({ parameters, command: ["bash", "-ec", "echo ${a}"] }, { a: NASTY });
@@ -55,7 +55,7 @@ describe("a template", () => {
     );
   });
 
-  test("is no code of another program, and no part of a file", () => {
+  test("never puts a value into another program's code or into a file", () => {
     const parameters = [{ name: "a" }];
     const wanted = [
       { parameters, command: ["python3", "-c", "print('${a}')"] },
@@ -80,7 +80,7 @@ describe("a template", () => {
     });
   });
 
-  test("says of a wrong parameter what it takes", () => {
+  test("reports the expected type of an invalid parameter", () => {
     const parameters = [
       { name: "n", type: "integer", default: 1 },
       { name: "kind", type: "choice", choices: ["png", "webp"], default: "png" },
@@ -102,7 +102,7 @@ describe("a template", () => {
     ]);
   });
 
-  test("is refused for what no parameter can mend", () => {
+  test("is rejected for errors that no parameter value can fix", () => {
     const parameters = [{ name: "a" }];
     const faults = [
       { parameters, run: "true", timeout: "${a}" },
@@ -130,7 +130,7 @@ describe("a payload", () => {
     });
   });
 
-  test("gives parameters when it is an object of them; what is given by name goes before", () => {
+  test("sets parameters if it is an object of them; explicit parameters take precedence", () => {
     const job = { parameters: [{ name: "a" }, { name: "b", default: "" }], run: "true" };
     const payload = new TextEncoder().encode('{"a": 1, "b": "two"}');
 

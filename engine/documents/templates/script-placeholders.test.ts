@@ -6,7 +6,7 @@ const NASTY = `a b'"; echo owned; $(echo owned) \`echo owned\` * \\`;
 const isX = (name: string) => name === "x";
 const X = { isParameter: isX, isFreeText: isX };
 
-/** What a real shell prints for the words that come of a script with this value. */
+/** What a real shell prints for the script's words with this value. */
 function run(script: string): string {
   const filled = withVariables(script, X);
   if (!filled.ok) throw new Error(filled.error.where);
@@ -14,7 +14,7 @@ function run(script: string): string {
   return Bun.spawnSync(["sh", "-ec", filled.value], { env }).stdout.toString();
 }
 
-test("a value is one word of a script, wherever it stands", () => {
+test("a value is one word of a script, wherever it appears", () => {
   const scripts = [
     "printf '<%s>' ${x}",
     'printf "<%s>" "${x}"',
@@ -39,7 +39,7 @@ test("other variables are the script's own", () => {
   expect(withVariables(script, X)).toEqual({ ok: true, value: script });
 });
 
-test("where quotes would be text a placeholder is rejected", () => {
+test("a placeholder is rejected where quotes would be literal", () => {
   const refused = withVariables("cat <<END\n${x}\nEND", X);
 
   expect(refused).toMatchObject({ ok: false, error: { parameter: "x" } });

@@ -9,7 +9,7 @@ import { attemptId, type JobId, type UnixMillis } from "../../../model/ids.ts";
 import { issueClientCertificate } from "../../../security/certificates/certificates.ts";
 import { freePorts, LiveCluster, value } from "../../testing/live-cluster.ts";
 
-/** What a released client of Conductor does: its calls by their numbers. */
+/** Makes the calls of a released Conductor client, with its field numbers. */
 
 let cluster: LiveCluster;
 let plain: MasterServiceClient;
@@ -38,7 +38,7 @@ const SUBMISSION = {
   timeoutSeconds: 60,
 };
 
-test("a job of a type has its payload, and its output when it is over", async () => {
+test("a typed job gets its payload, and has its output when it finishes", async () => {
   const { jobId, status: first } = await call(plain, RPC.submitJob, SUBMISSION);
   const running = await once(jobId, "running");
   finish(jobId, Buffer.from([0, 255]), 0);
@@ -76,7 +76,7 @@ test("the example of their README is accepted, with a network for its URL", asyn
   expect(await networkOf("test data")).toBe("");
 });
 
-test("what failed is in the dead-letter queue, and a retry is another job", async () => {
+test("a failed job is in the dead-letter queue, and a retry is a new job", async () => {
   const { jobId } = await call(plain, RPC.submitJob, SUBMISSION);
   await once(jobId, "running");
   finish(jobId, Buffer.from(""), 3);
@@ -105,7 +105,7 @@ test("what failed is in the dead-letter queue, and a retry is another job", asyn
   expect(await rejection(RPC.retryFromDlq, { jobId: again })).toBe(status.FAILED_PRECONDITION);
 });
 
-test("refusals have their codes, and workers are told what takes their place", async () => {
+test("errors have Conductor's codes, and its workers get a migration hint", async () => {
   const worker = { workerId: "w1", address: "", maxConcurrentJobs: 1, capabilities: {} };
 
   await expect(call(plain, RPC.registerWorker, worker)).rejects.toThrow("nl agent --roles worker");
@@ -115,7 +115,7 @@ test("refusals have their codes, and workers are told what takes their place", a
   expect(await rejection(RPC.joinCluster, { nodeId: "", address: "" })).toBe(status.UNIMPLEMENTED);
 });
 
-test("the cluster tells its health, by gRPC and over HTTP", async () => {
+test("the cluster reports its health over gRPC and HTTP", async () => {
   const health = await call(plain, RPC.getClusterHealth, {});
   const { workers } = await call(plain, RPC.listWorkers, { statusFilter: "active" });
   const paths = ["/health", "/ready", "/cluster/status", "/failover/status"];
@@ -138,7 +138,7 @@ test("the cluster tells its health, by gRPC and over HTTP", async () => {
   expect(await answers[3]?.json()).toMatchObject({ active_workers: ["n1"], failed_workers: [] });
 });
 
-test("with certificates, a token says who asks", async () => {
+test("with certificates, a token identifies the caller", async () => {
   const now = Date.now() as UnixMillis;
   const { authority } = cluster;
   const made = { user: "bob", role: "viewer", now } as const;
@@ -209,7 +209,7 @@ const rejection = <Req, Res>(rpc: Rpc<Req, Res>, request: Req): Promise<status |
     (error: ServiceError) => error.code,
   );
 
-/** Looks again until the job is there, as their SDK does. */
+/** Polls until the job reaches the state, as the Conductor SDK does. */
 async function once(jobId: string, wanted: string): Promise<Job> {
   for (;;) {
     const { job } = await call(plain, RPC.getJobStatus, { jobId });

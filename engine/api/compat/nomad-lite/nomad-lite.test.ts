@@ -13,7 +13,10 @@ import type { Role } from "../../../security/identity.ts";
 import { freePorts, LiveCluster, newJobId, specOf, value } from "../../testing/live-cluster.ts";
 import { jobIdOf } from "../job-uuid.ts";
 
-/** What a released client does: its calls by their numbers, plain by default, with certificates if given. */
+/**
+ * Makes the calls of a released nomad-lite client, with its field numbers: without TLS by default,
+ * or with certificates if given.
+ */
 
 let cluster: LiveCluster;
 let plain: SchedulerServiceClient;
@@ -39,7 +42,7 @@ afterAll(async () => {
 });
 
 describe("gRPC", () => {
-  test("a job is submitted, looked at until it is over, and has its output", async () => {
+  test("a job is submitted, polled until it finishes, and has its output", async () => {
     const { jobId, createdAtMs } = await call(plain, RPC.submitJob, { command: "echo hello" });
     const running = await statusOnce(jobId, JobStatus.RUNNING);
     finish(jobId, "hello\n", 0);
@@ -52,7 +55,7 @@ describe("gRPC", () => {
     expect(done.completedAtMs).toBeGreaterThanOrEqual(createdAtMs);
   });
 
-  test("a failed job says why, a cancelled one is cancelled once", async () => {
+  test("a failed job reports its error, and a job can be cancelled only once", async () => {
     const failing = await call(plain, RPC.submitJob, { command: "exit 3" });
     await statusOnce(failing.jobId, JobStatus.RUNNING);
     finish(failing.jobId, "", 3);
@@ -69,7 +72,7 @@ describe("gRPC", () => {
     expect((await again).details).toContain(`${failing.jobId} is already failed`);
   });
 
-  test("refusals have the codes that its clients know", async () => {
+  test("errors have the codes that its clients expect", async () => {
     const nobody = "6f9619ff-8b86-4d01-b42d-00cf4fc964ff";
     const codes = await Promise.all([
       rejection(plain, RPC.submitJob, { command: "  " }),
@@ -116,7 +119,7 @@ describe("gRPC", () => {
     expect(streamed.map(({ command }) => command)).toEqual(["sleep 60"]);
   });
 
-  test("the cluster and its log have numbers for names", async () => {
+  test("the cluster status and the log identify nodes by number", async () => {
     const admin = await certified("admin");
     const { nodes, leaderId, currentTerm } = await call(plain, RPC.getClusterStatus, {});
     const log = await call(admin, RPC.getRaftLogEntries, { startIndex: 0, limit: 0 });
@@ -147,7 +150,7 @@ describe("gRPC", () => {
     expect(ends).toContainEqual([JobStatus.FAILED, 3]);
   });
 
-  test("leadership moves and a node drains for those who may, by their certificate", async () => {
+  test("leadership transfer and drain require an authorized certificate", async () => {
     const admin = await certified("admin");
     const denied = await rejection(plain, RPC.transferLeadership, { targetNodeId: 0 });
     const { leaderId } = await call(plain, RPC.getClusterStatus, {});
@@ -166,7 +169,7 @@ describe("gRPC", () => {
     expect(drains.map(({ id }) => id)).toEqual(["n2"]);
   });
 
-  test("a node that was not told to serves none of it", async () => {
+  test("a node serves none of it unless it is enabled", async () => {
     const other = await certified("admin", 2);
 
     expect(await rejection(other, RPC.getClusterStatus, {})).toMatchObject({
@@ -175,7 +178,7 @@ describe("gRPC", () => {
   });
 });
 
-test("REST: the cluster, a job from submission to its output, and refusals", async () => {
+test("REST: the cluster, a job from submission to its output, and errors", async () => {
   const post = (body: object) =>
     fetch(`${web}/api/jobs`, { method: "POST", body: JSON.stringify(body) });
   const submitted = SUBMITTED.parse(await (await post({ command: "echo rest" })).json());
@@ -271,7 +274,7 @@ async function rejection<Req, Res>(
   throw new Error(`${rpc.path} was not refused`);
 }
 
-/** Looks again until the job is there, as their users do. */
+/** Polls until the job reaches the state, as nomad-lite users do. */
 async function statusOnce(jobId: string, wanted: JobStatus) {
   for (;;) {
     const found = await call(plain, RPC.getJobStatus, { jobId });
@@ -287,7 +290,7 @@ const hostOf = (uuid: string) => {
   return host === undefined || attempt === null ? null : { host, attempt };
 };
 
-/** What the job does, as nothing runs here really. */
+/** Simulates the job's output and exit, because no real process runs. */
 function finish(uuid: string, output: string, exitCode: number): void {
   const found = hostOf(uuid);
   if (found === null) throw new Error(`${uuid} does not run`);

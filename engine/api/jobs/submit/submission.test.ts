@@ -19,8 +19,8 @@ const spec = specOf("sh", "-ec", "echo hello");
 const message = SpecMessage.decode(encodeSpec(spec));
 const jobs = ["aaaaaaaaaaaa", "bbbbbbbbbbbb"].map((jobId) => ({ jobId, spec: message }));
 
-describe("a submission read as bytes", () => {
-  test("is what the generated codec wrote", () => {
+describe("a submission decoded as bytes", () => {
+  test("matches what the generated codec wrote", () => {
     const read = readSubmission(
       SubmitJobRequest.encode({ jobId: "aaaaaaaaaaaa", spec: message }).finish(),
     );
@@ -68,7 +68,7 @@ describe("a submission read as bytes", () => {
     expect(() => readStreamRequest(message)).toThrow("at most 4096 jobs");
   });
 
-  test("cut anywhere is refused with an exception, never read beyond its end", () => {
+  test("throws when truncated anywhere, and is never read beyond its end", () => {
     const whole = SubmitJobsRequest.encode({ jobs }).finish();
 
     for (let length = 1; length < whole.length; length++) {

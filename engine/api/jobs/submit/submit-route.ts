@@ -20,7 +20,7 @@ export const submitRoute: Route = {
   ...routeOf(JobsService.submitJob),
   query: QUERY,
   header: IDEMPOTENCY_KEY,
-  summary: "Submit a job, as a YAML or JSON document; many as JSON lines",
+  summary: "Submit a job as YAML or JSON, or many jobs as JSON Lines",
   body: {
     "application/json": jobDocument,
     "application/yaml": z.string(),

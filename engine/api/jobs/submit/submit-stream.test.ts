@@ -71,7 +71,7 @@ async function until(node: FakeNode, reached: () => boolean): Promise<void> {
 }
 
 describe("a submit stream", () => {
-  test("makes one entry of what arrives together, and one frame of the answers", async () => {
+  test("puts concurrent requests in one entry, and their responses in one frame", async () => {
     const node = new FakeNode();
     const { pipe, channel } = open(node);
     const before = node.context.replica.view.appliedIndex;
@@ -109,7 +109,7 @@ describe("a submit stream", () => {
     ]);
   });
 
-  test("is paused, never refused, when more comes than the log takes", async () => {
+  test("is paused, not rejected, when the log cannot keep up", async () => {
     const node = new FakeNode({ replica: { maxWaitingProposals: 1 } });
     const { pipe, channel } = open(node);
 
@@ -124,7 +124,7 @@ describe("a submit stream", () => {
     expect(node.context.replica.view.jobs.size).toBe(6_000);
   });
 
-  test("is not refused either when the log of another node has no room for a while", async () => {
+  test("is not rejected when a remote leader is temporarily overloaded", async () => {
     const node = new FakeNode({ size: 3, follows: true });
     const outcome = { jobId: id(1), index: 7, existed: false, failure: undefined };
     const accepted = JobsService.submitJobs.responseSerialize({ outcomes: [outcome] });
@@ -137,7 +137,7 @@ describe("a submit stream", () => {
     expect(channel.answers[0]?.outcomes).toEqual([outcome]);
   });
 
-  test("is paused while its reader does not take answers", async () => {
+  test("is paused while the client does not read responses", async () => {
     const node = new FakeNode();
     const { pipe, channel } = open(node);
     channel.isSlow = true;
@@ -164,7 +164,7 @@ describe("a submit stream", () => {
     expect(channel.timesOver).toBe(1);
   });
 
-  test("begins nothing when its client is gone", async () => {
+  test("proposes nothing after its client disconnects", async () => {
     const node = new FakeNode();
     const { pipe } = open(node);
 
@@ -176,7 +176,7 @@ describe("a submit stream", () => {
     expect(node.context.replica.view.jobs.size).toBe(0);
   });
 
-  test("takes nothing more from who may not submit any longer", async () => {
+  test("accepts no more jobs once its caller loses permission to submit", async () => {
     const node = new FakeNode();
     node.apply({ kind: "register-node", node: nodeInfo(1, { featureLevel: FEATURE_LEVEL }) });
     node.apply({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL });
@@ -205,7 +205,7 @@ describe("a submit stream", () => {
     expect(node.context.replica.view.jobs.size).toBe(2);
   });
 
-  test("is judged by what its caller shows once their record has gone", async () => {
+  test("is authorized by the credential's role once the user record is removed", async () => {
     const node = new FakeNode();
     node.apply({ kind: "register-node", node: nodeInfo(1, { featureLevel: FEATURE_LEVEL }) });
     node.apply({ kind: "raise-feature-level", featureLevel: FEATURE_LEVEL });
@@ -223,7 +223,7 @@ describe("a submit stream", () => {
     expect(channel.answers[0]?.outcomes[0]?.failure?.code).toBe("forbidden");
   });
 
-  test("refuses a spec above its limit by name", async () => {
+  test("rejects an oversized spec with a specific error", async () => {
     const node = new FakeNode();
     const { pipe, channel } = open(node);
 

@@ -1,6 +1,6 @@
 import { fail, fetchBytes, parameter } from "./fetch-bytes.mjs";
 
-/** An image from the payload or a URL, changed, on standard output. */
+/** Transforms an image from the payload or a URL, and writes it to standard output. */
 
 const asked = Object.fromEntries(
   ["width", "height", "fit", "rotate", "grayscale", "format", "quality"].map((name) => [
@@ -12,7 +12,7 @@ Object.assign(asked, ...[JSON.parse(parameter("ops"))].flat());
 
 const url = parameter("url");
 const input = url === "" ? await Bun.stdin.bytes() : await fetchBytes(url);
-if (input.length === 0) fail("there is no image: --payload FILE, or -p url=https://…");
+if (input.length === 0) fail("no image given: use --payload FILE, or -p url=https://…");
 
 try {
   const before = await new Bun.Image(input).metadata();
@@ -26,7 +26,7 @@ try {
 
 function changed(image, { width, height }) {
   const [wide, high] = [Number(asked.width), Number(asked.height)];
-  // In the order in which it is done, whatever is asked first.
+  // The operations run in this order, regardless of the order of the parameters.
   if (Number(asked.rotate) !== 0) image.rotate(Number(asked.rotate));
   if (wide > 0 && high > 0) image.resize(wide, high, { fit: asked.fit });
   else if (wide > 0) image.resize(wide);

@@ -1,6 +1,6 @@
 import { fail, fetchBytes, parameter } from "./fetch-bytes.mjs";
 
-/** What a selector or a pattern finds on a page, a line each; without both the page as it is. */
+/** Prints the matches of a selector or a pattern, one per line; with neither, the whole page. */
 
 const NAMED = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: " " };
 
@@ -35,7 +35,7 @@ function selected(html, wanted) {
       },
     });
   } catch (error) {
-    fail(`selector: ${wanted} cannot be understood (${error.message})`);
+    fail(`selector: ${wanted} is not a valid CSS selector (${error.message})`);
   }
   rewriter.transform(html.toString());
   return found.map(({ text }) => decoded(text));
@@ -49,7 +49,7 @@ function decoded(text) {
   });
 }
 
-/** The first group, where there is one. */
+/** Returns the first capture group, if there is one. */
 function matches(source) {
   try {
     const regex = new RegExp(source, "gu");

@@ -1,8 +1,8 @@
-/** What is in each column of a CSV, or of JSON records: how many values, and the numbers among them. */
+/** Summarizes each column of CSV or JSON records: its value count and numeric statistics. */
 
 const text = (await Bun.stdin.text()).replace(/^\uFEFF/, "");
 if (text.trim() === "") {
-  console.error("there is no data: --payload FILE, with a command after -- or without");
+  console.error("no data given: use --payload FILE, optionally with a command after --");
   process.exit(1);
 }
 const records = /^\s*[[{]/.test(text) ? fromJson(text) : fromCsv(text);
@@ -35,7 +35,7 @@ function quoted(value) {
   return /[",\n]/.test(value) ? `"${String(value).replaceAll('"', '""')}"` : value;
 }
 
-/** One document, or one record a line. */
+/** Accepts one JSON document, or JSON Lines. */
 function fromJson(source) {
   try {
     return [JSON.parse(source)].flat();

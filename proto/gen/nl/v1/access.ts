@@ -24,9 +24,9 @@ export const protobufPackage = "nl.v1";
 export const protobufFileName = "nl/v1/access.proto";
 
 export interface CreateTokenRequest {
-  /** Empty = who asks. */
+  /** Empty = the caller. */
   user: string;
-  /** admin, operator, submitter, viewer; empty = that of who asks */
+  /** admin, operator, submitter, viewer; empty = the caller's role */
   role: string;
   /** 0 = 12 hours */
   lifetimeMillis: number;
@@ -35,7 +35,7 @@ export interface CreateTokenRequest {
 }
 
 export interface CreateTokenResponse {
-  /** Shown once: nobody keeps it. */
+  /** Returned only once; the cluster does not store it. */
   token: string;
   tokenId: string;
   user: string;
@@ -56,21 +56,21 @@ export interface WhoAmIRequest {
 
 export interface WhoAmIResponse {
   user: string;
-  /** What they may do today. */
+  /** The effective role. */
   role: string;
   /** "certificate", "token" or "session" */
   shown: string;
-  /** Of the certificate or the token, also of the certificate that opened the session. */
+  /** The id of the certificate or token; for a session, of the certificate that created it. */
   shownId: string;
   expiresAt: number;
-  /** The role that it names, which a user's record may outrank. */
+  /** The role in the credential, which the user's record may override. */
   shownRole: string;
 }
 
 export interface IssueCertificateRequest {
   user: string;
   role: string;
-  /** PKCS #10, PEM; only its key counts. */
+  /** PKCS #10, PEM; only the public key is used. */
   requestPem: string;
   note: string;
 }
@@ -83,12 +83,12 @@ export interface IssueCertificateResponse {
 }
 
 export interface RenewCertificateRequest {
-  /** PKCS #10, PEM; only its key counts. */
+  /** PKCS #10, PEM; only the public key is used. */
   requestPem: string;
 }
 
 export interface LogInRequest {
-  /** PKCS #10, PEM; only its key counts. */
+  /** PKCS #10, PEM; only the public key is used. */
   requestPem: string;
 }
 
@@ -98,7 +98,7 @@ export interface LogInResponse {
   serial: string;
   expiresAt: number;
   user: string;
-  /** What they may do today. */
+  /** The effective role. */
   role: string;
   /** gRPC addresses of the servers. */
   addresses: string[];
@@ -107,7 +107,7 @@ export interface LogInResponse {
 export interface Credential {
   /** "token/ID" or "certificate/SERIAL" */
   id: string;
-  /** Empty: it was revoked without being listed. */
+  /** Empty if the credential was revoked without having been recorded. */
   user: string;
   role: string;
   note: string;
@@ -135,7 +135,7 @@ export interface RevokeCredentialResponse {
 
 export interface User {
   name: string;
-  /** Empty: as their certificate says. */
+  /** Empty = the role in the user's certificate. */
   role: string;
   disabled: boolean;
   updatedAt: number;
@@ -152,7 +152,7 @@ export interface ListUsersResponse {
 
 export interface SetUserRequest {
   name: string;
-  /** Empty = as it was. */
+  /** Empty = unchanged. */
   role: string;
   disabled?: boolean | undefined;
 }
@@ -1866,10 +1866,13 @@ export const RemoveUserResponse: MessageFns<RemoveUserResponse> = {
   },
 };
 
-/** How people and programs come in without a certificate. */
+/** Manages users and their credentials: tokens, sessions and certificates. */
 export type AccessService = typeof AccessService;
 export const AccessService = {
-  /** For oneself, with at most one's own role; an administrator makes them for anybody. */
+  /**
+   * Creates a token for the caller, with at most the caller's role. An administrator can create
+   * one for any user.
+   */
   createToken: {
     path: "/nl.v1.Access/CreateToken" as const,
     requestStream: false as const,
@@ -1879,7 +1882,7 @@ export const AccessService = {
     responseSerialize: (value: CreateTokenResponse): Buffer => Buffer.from(CreateTokenResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): CreateTokenResponse => CreateTokenResponse.decode(value),
   },
-  /** An address for a browser: opened once, it lets in whoever made it. */
+  /** Returns a single-use URL that logs a browser in as the caller. */
   createLogin: {
     path: "/nl.v1.Access/CreateLogin" as const,
     requestStream: false as const,
@@ -1889,7 +1892,7 @@ export const AccessService = {
     responseSerialize: (value: CreateLoginResponse): Buffer => Buffer.from(CreateLoginResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): CreateLoginResponse => CreateLoginResponse.decode(value),
   },
-  /** Who asks, as the cluster sees them. */
+  /** Returns the caller's identity and effective role. */
   whoAmI: {
     path: "/nl.v1.Access/WhoAmI" as const,
     requestStream: false as const,
@@ -1899,7 +1902,7 @@ export const AccessService = {
     responseSerialize: (value: WhoAmIResponse): Buffer => Buffer.from(WhoAmIResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): WhoAmIResponse => WhoAmIResponse.decode(value),
   },
-  /** Certifies a key of the caller's making for a user. */
+  /** Issues a user certificate for a key that the caller generated. */
   issueCertificate: {
     path: "/nl.v1.Access/IssueCertificate" as const,
     requestStream: false as const,
@@ -1911,7 +1914,7 @@ export const AccessService = {
       Buffer.from(IssueCertificateResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): IssueCertificateResponse => IssueCertificateResponse.decode(value),
   },
-  /** Another certificate for who shows one, with the same name and role. */
+  /** Issues a new certificate with the same name and role as the caller's. */
   renewCertificate: {
     path: "/nl.v1.Access/RenewCertificate" as const,
     requestStream: false as const,
@@ -1923,7 +1926,7 @@ export const AccessService = {
       Buffer.from(IssueCertificateResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): IssueCertificateResponse => IssueCertificateResponse.decode(value),
   },
-  /** A certificate for a while, for who shows the token of an OpenID Connect issuer. */
+  /** Exchanges an OpenID Connect token for a short-lived certificate. */
   logIn: {
     path: "/nl.v1.Access/LogIn" as const,
     requestStream: false as const,
@@ -1933,7 +1936,10 @@ export const AccessService = {
     responseSerialize: (value: LogInResponse): Buffer => Buffer.from(LogInResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): LogInResponse => LogInResponse.decode(value),
   },
-  /** Tokens and certificates that were given out or revoked: one's own, an administrator's all. */
+  /**
+   * Lists issued and revoked tokens and certificates: the caller's own, or all for an
+   * administrator.
+   */
   listCredentials: {
     path: "/nl.v1.Access/ListCredentials" as const,
     requestStream: false as const,
@@ -1986,19 +1992,25 @@ export const AccessService = {
 } as const;
 
 export interface AccessServer extends UntypedServiceImplementation {
-  /** For oneself, with at most one's own role; an administrator makes them for anybody. */
+  /**
+   * Creates a token for the caller, with at most the caller's role. An administrator can create
+   * one for any user.
+   */
   createToken: handleUnaryCall<CreateTokenRequest, CreateTokenResponse>;
-  /** An address for a browser: opened once, it lets in whoever made it. */
+  /** Returns a single-use URL that logs a browser in as the caller. */
   createLogin: handleUnaryCall<CreateLoginRequest, CreateLoginResponse>;
-  /** Who asks, as the cluster sees them. */
+  /** Returns the caller's identity and effective role. */
   whoAmI: handleUnaryCall<WhoAmIRequest, WhoAmIResponse>;
-  /** Certifies a key of the caller's making for a user. */
+  /** Issues a user certificate for a key that the caller generated. */
   issueCertificate: handleUnaryCall<IssueCertificateRequest, IssueCertificateResponse>;
-  /** Another certificate for who shows one, with the same name and role. */
+  /** Issues a new certificate with the same name and role as the caller's. */
   renewCertificate: handleUnaryCall<RenewCertificateRequest, IssueCertificateResponse>;
-  /** A certificate for a while, for who shows the token of an OpenID Connect issuer. */
+  /** Exchanges an OpenID Connect token for a short-lived certificate. */
   logIn: handleUnaryCall<LogInRequest, LogInResponse>;
-  /** Tokens and certificates that were given out or revoked: one's own, an administrator's all. */
+  /**
+   * Lists issued and revoked tokens and certificates: the caller's own, or all for an
+   * administrator.
+   */
   listCredentials: handleUnaryCall<ListCredentialsRequest, ListCredentialsResponse>;
   revokeCredential: handleUnaryCall<RevokeCredentialRequest, RevokeCredentialResponse>;
   listUsers: handleUnaryCall<ListUsersRequest, ListUsersResponse>;
@@ -2007,7 +2019,10 @@ export interface AccessServer extends UntypedServiceImplementation {
 }
 
 export interface AccessClient extends Client {
-  /** For oneself, with at most one's own role; an administrator makes them for anybody. */
+  /**
+   * Creates a token for the caller, with at most the caller's role. An administrator can create
+   * one for any user.
+   */
   createToken(
     request: CreateTokenRequest,
     callback: (error: ServiceError | null, response: CreateTokenResponse) => void,
@@ -2023,7 +2038,7 @@ export interface AccessClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: CreateTokenResponse) => void,
   ): ClientUnaryCall;
-  /** An address for a browser: opened once, it lets in whoever made it. */
+  /** Returns a single-use URL that logs a browser in as the caller. */
   createLogin(
     request: CreateLoginRequest,
     callback: (error: ServiceError | null, response: CreateLoginResponse) => void,
@@ -2039,7 +2054,7 @@ export interface AccessClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: CreateLoginResponse) => void,
   ): ClientUnaryCall;
-  /** Who asks, as the cluster sees them. */
+  /** Returns the caller's identity and effective role. */
   whoAmI(
     request: WhoAmIRequest,
     callback: (error: ServiceError | null, response: WhoAmIResponse) => void,
@@ -2055,7 +2070,7 @@ export interface AccessClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: WhoAmIResponse) => void,
   ): ClientUnaryCall;
-  /** Certifies a key of the caller's making for a user. */
+  /** Issues a user certificate for a key that the caller generated. */
   issueCertificate(
     request: IssueCertificateRequest,
     callback: (error: ServiceError | null, response: IssueCertificateResponse) => void,
@@ -2071,7 +2086,7 @@ export interface AccessClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: IssueCertificateResponse) => void,
   ): ClientUnaryCall;
-  /** Another certificate for who shows one, with the same name and role. */
+  /** Issues a new certificate with the same name and role as the caller's. */
   renewCertificate(
     request: RenewCertificateRequest,
     callback: (error: ServiceError | null, response: IssueCertificateResponse) => void,
@@ -2087,7 +2102,7 @@ export interface AccessClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: IssueCertificateResponse) => void,
   ): ClientUnaryCall;
-  /** A certificate for a while, for who shows the token of an OpenID Connect issuer. */
+  /** Exchanges an OpenID Connect token for a short-lived certificate. */
   logIn(
     request: LogInRequest,
     callback: (error: ServiceError | null, response: LogInResponse) => void,
@@ -2103,7 +2118,10 @@ export interface AccessClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: LogInResponse) => void,
   ): ClientUnaryCall;
-  /** Tokens and certificates that were given out or revoked: one's own, an administrator's all. */
+  /**
+   * Lists issued and revoked tokens and certificates: the caller's own, or all for an
+   * administrator.
+   */
   listCredentials(
     request: ListCredentialsRequest,
     callback: (error: ServiceError | null, response: ListCredentialsResponse) => void,

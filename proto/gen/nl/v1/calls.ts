@@ -25,7 +25,7 @@ export const protobufPackage = "nl.v1";
 export const protobufFileName = "nl/v1/calls.proto";
 
 export interface WaitAnyRequest {
-  /** Whole ids, at most 5000. */
+  /** Full ids, at most 5000. */
   jobIds: string[];
 }
 
@@ -48,7 +48,7 @@ export interface ManyResponse {
 
 export interface ManyAnswer {
   response: Uint8Array;
-  /** Set when this one was refused. */
+  /** Set if this call failed. */
   failure: Failure | undefined;
 }
 
@@ -356,8 +356,8 @@ export const ManyAnswer: MessageFns<ManyAnswer> = {
 export type CallsService = typeof CallsService;
 export const CallsService = {
   /**
-   * Calls of one method that came together, each answered as if it had come alone: for whoever does
-   * the same to thousands of jobs. Only of methods that the leader answers.
+   * Runs a batch of calls to one method, each with its own result, for bulk operations on jobs.
+   * Supports only methods that run on the leader.
    */
   many: {
     path: "/nl.v1.Calls/Many" as const,
@@ -369,8 +369,8 @@ export const CallsService = {
     responseDeserialize: (value: Buffer): ManyResponse => ManyResponse.decode(value),
   },
   /**
-   * Answers once some of these jobs are over, with those that are; or after 30 s with none: ask again
-   * for the others.
+   * Returns the finished jobs as soon as any of these finishes, or none after 30 s. Call again for
+   * the rest.
    */
   waitAny: {
     path: "/nl.v1.Calls/WaitAny" as const,
@@ -385,21 +385,21 @@ export const CallsService = {
 
 export interface CallsServer extends UntypedServiceImplementation {
   /**
-   * Calls of one method that came together, each answered as if it had come alone: for whoever does
-   * the same to thousands of jobs. Only of methods that the leader answers.
+   * Runs a batch of calls to one method, each with its own result, for bulk operations on jobs.
+   * Supports only methods that run on the leader.
    */
   many: handleUnaryCall<ManyRequest, ManyResponse>;
   /**
-   * Answers once some of these jobs are over, with those that are; or after 30 s with none: ask again
-   * for the others.
+   * Returns the finished jobs as soon as any of these finishes, or none after 30 s. Call again for
+   * the rest.
    */
   waitAny: handleUnaryCall<WaitAnyRequest, WaitAnyResponse>;
 }
 
 export interface CallsClient extends Client {
   /**
-   * Calls of one method that came together, each answered as if it had come alone: for whoever does
-   * the same to thousands of jobs. Only of methods that the leader answers.
+   * Runs a batch of calls to one method, each with its own result, for bulk operations on jobs.
+   * Supports only methods that run on the leader.
    */
   many(request: ManyRequest, callback: (error: ServiceError | null, response: ManyResponse) => void): ClientUnaryCall;
   many(
@@ -414,8 +414,8 @@ export interface CallsClient extends Client {
     callback: (error: ServiceError | null, response: ManyResponse) => void,
   ): ClientUnaryCall;
   /**
-   * Answers once some of these jobs are over, with those that are; or after 30 s with none: ask again
-   * for the others.
+   * Returns the finished jobs as soon as any of these finishes, or none after 30 s. Call again for
+   * the rest.
    */
   waitAny(
     request: WaitAnyRequest,

@@ -31,7 +31,7 @@ export interface ListMembersRequest {
 
 export interface ListMembersResponse {
   members: Member[];
-  /** Who left for good, newest first. */
+  /** Nodes that were removed, newest first. */
   former: FormerMember[];
   /** True while one configuration of voters is being replaced by another. */
   joint: boolean;
@@ -45,18 +45,18 @@ export interface Member {
   peerId: number;
   /** leader, voter, learner, joining, none */
   role: string;
-  /** What it shall be: voter, learner, leaving, none */
+  /** The desired Raft role: voter, learner, leaving, none */
   seat: string;
   rpcAddress: string;
   httpAddress: string;
   storeId: string;
   matchIndex: number;
   lag: number;
-  /** False: nothing is known of its progress here. */
+  /** False if this node has no information about the member's progress. */
   known: boolean;
   active: boolean;
   liveness: string;
-  /** Attempts that run there: it leaves once there is none. */
+  /** Attempts running on the node; a leaving node is removed once there are none. */
   running: number;
 }
 
@@ -72,12 +72,12 @@ export interface CreateJoinTokenRequest {
   role: string;
   /** 0 = one hour */
   lifetimeMillis: number;
-  /** 0 = once */
+  /** 0 = one use */
   uses: number;
 }
 
 export interface CreateJoinTokenResponse {
-  /** id.secret.fingerprint of the CA: shown once. */
+  /** id.secret.fingerprint of the CA; returned only once. */
   token: string;
   tokenId: string;
   expiresAt: number;
@@ -113,7 +113,7 @@ export interface JoinResponse {
   role: string;
   clusterId: string;
   clusterName: string;
-  /** Of the servers, for a node that only works. */
+  /** The addresses of the servers, for a worker node. */
   servers: ServerAddress[];
 }
 
@@ -132,7 +132,7 @@ export interface PromoteMemberResponse {
 
 export interface RemoveMemberRequest {
   nodeId: string;
-  /** Running work may finish until then; 0 = one hour. */
+  /** Time allowed for running jobs to finish; 0 = one hour. */
   deadlineMillis: number;
 }
 
@@ -165,17 +165,17 @@ export interface ClusterStatus {
   ready: boolean;
   /** Hex of the incremental state hash at applied_index. */
   stateHash: string;
-  /** What people should know: degraded sandbox, damaged log, clock skew … */
+  /** Conditions that need attention, such as a degraded sandbox, a damaged log or clock skew. */
   warnings: string[];
-  /** Of the node that answered. */
+  /** The first log index of the node that answered. */
   firstIndex: number;
   durableIndex: number;
   snapshotIndex: number;
-  /** Whom it voted for in this term; empty = nobody. */
+  /** The node that it voted for in this term; empty = none. */
   votedFor: string;
-  /** A write to its log is under way for longer than an election timeout. */
+  /** True if a log write has been pending for longer than an election timeout. */
   diskStalled: boolean;
-  /** Who is to lead next, while leadership is handed over. */
+  /** The target of a leadership transfer in progress. */
   transferee: string;
   uncommittedBytes: number;
   /** Over the last one to two minutes. */
@@ -185,9 +185,9 @@ export interface ClusterStatus {
   loopLag:
     | Latency
     | undefined;
-  /** Where its web pages and REST are on its own machine, `http://127.0.0.1:PORT`; empty = nowhere. */
+  /** The loopback address of its dashboard and REST API, `http://127.0.0.1:PORT`; empty = none. */
   webAddress: string;
-  /** Those of `counts` that are elements of arrays: an array is one of the others. */
+  /** The part of `counts` that is array elements. An array itself is counted with the other jobs. */
   elements: JobCounts | undefined;
 }
 
@@ -202,7 +202,7 @@ export interface PeerStatus {
   nodeId: string;
   peerId: number;
   address: string;
-  /** leader, follower, candidate, learner, down, or unknown while no leader says how it is */
+  /** leader, follower, candidate, learner, down, or unknown while there is no report from a leader */
   role: string;
   matchIndex: number;
   nextIndex: number;
@@ -215,17 +215,17 @@ export interface PeerStatus {
   progress: string;
   inflightBytes: number;
   session: number;
-  /** Entries that are committed but, as far as is known, not applied there. */
+  /** Entries that are committed but not known to be applied on that node. */
   applyLag: number;
   /** Round trips of the leader's heartbeats. */
   heartbeat:
     | Latency
     | undefined;
-  /** Its writes to its own log, synced. */
+  /** Latency of synced writes to its own log. */
   logWrite:
     | Latency
     | undefined;
-  /** Of what a majority's clocks show; 0: within ten seconds, or not known. */
+  /** Offset from the clocks of a majority; 0 = within ten seconds, or unknown. */
   clockAheadMillis: number;
 }
 
@@ -239,9 +239,9 @@ export interface JobCounts {
 }
 
 export interface GetDigestRequest {
-  /** The asking node has little room on its disk: it gets no new work, and does not lead if it can. */
+  /** The calling node is low on disk space: it gets no new jobs, and avoids being the leader. */
   lowDisk: boolean;
-  /** How long its log takes. */
+  /** The calling node's log write latency. */
   logWrite: Latency | undefined;
 }
 
@@ -253,14 +253,14 @@ export interface Digest {
 export interface NodeDigest {
   nodeId: string;
   lastHeardMillis: number;
-  /** Silent for longer than a healthy node is: gets no new work. */
+  /** Unresponsive for longer than a healthy node would be: gets no new jobs. */
   suspect: boolean;
-  /** Has too little room on its disk: gets none either. */
+  /** Low on disk space: gets no new jobs. */
   lowDisk: boolean;
 }
 
 export interface TransferLeaderRequest {
-  /** Empty = the most caught-up follower. */
+  /** Empty = the most up-to-date follower. */
   to: string;
 }
 
@@ -291,7 +291,7 @@ export interface LogEntry {
   committed: boolean;
   /** The command's kind, for example "submit-jobs". */
   command: string;
-  /** One line for people. */
+  /** A one-line, human-readable summary. */
   summary: string;
 }
 
@@ -3481,7 +3481,7 @@ export const ClusterService = {
     responseSerialize: (value: ClusterStatus): Buffer => Buffer.from(ClusterStatus.encode(value).finish()),
     responseDeserialize: (value: Buffer): ClusterStatus => ClusterStatus.decode(value),
   },
-  /** What only the leader knows, for the other servers. Node certificates only. */
+  /** Returns leader-only state to the other servers. Node certificates only. */
   getDigest: {
     path: "/nl.v1.Cluster/GetDigest" as const,
     requestStream: false as const,
@@ -3511,7 +3511,7 @@ export const ClusterService = {
     responseSerialize: (value: ListLogResponse): Buffer => Buffer.from(ListLogResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListLogResponse => ListLogResponse.decode(value),
   },
-  /** All that was acked before the call, in one file: first what it is, then its bytes in order. */
+  /** Streams a snapshot of every write acknowledged before the call: metadata first, then the bytes. */
   saveSnapshot: {
     path: "/nl.v1.Cluster/SaveSnapshot" as const,
     requestStream: false as const,
@@ -3552,7 +3552,7 @@ export const ClusterService = {
       Buffer.from(RevokeJoinTokenResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RevokeJoinTokenResponse => RevokeJoinTokenResponse.decode(value),
   },
-  /** A node joins, through any server of the cluster. Node certificates only. */
+  /** Adds a node to the cluster, through any server. Node certificates only. */
   join: {
     path: "/nl.v1.Cluster/Join" as const,
     requestStream: false as const,
@@ -3562,7 +3562,7 @@ export const ClusterService = {
     responseSerialize: (value: JoinResponse): Buffer => Buffer.from(JoinResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): JoinResponse => JoinResponse.decode(value),
   },
-  /** The node is to vote, once it has caught up. */
+  /** Makes the node a voter once it has caught up. */
   promoteMember: {
     path: "/nl.v1.Cluster/PromoteMember" as const,
     requestStream: false as const,
@@ -3573,7 +3573,7 @@ export const ClusterService = {
       Buffer.from(PromoteMemberResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): PromoteMemberResponse => PromoteMemberResponse.decode(value),
   },
-  /** The node is to drain, leave the Raft group and be forgotten. */
+  /** Drains the node, removes it from the Raft group, and deletes its record. */
   removeMember: {
     path: "/nl.v1.Cluster/RemoveMember" as const,
     requestStream: false as const,
@@ -3588,20 +3588,20 @@ export const ClusterService = {
 
 export interface ClusterServer extends UntypedServiceImplementation {
   getStatus: handleUnaryCall<GetStatusRequest, ClusterStatus>;
-  /** What only the leader knows, for the other servers. Node certificates only. */
+  /** Returns leader-only state to the other servers. Node certificates only. */
   getDigest: handleUnaryCall<GetDigestRequest, Digest>;
   transferLeader: handleUnaryCall<TransferLeaderRequest, TransferLeaderResponse>;
   listLog: handleUnaryCall<ListLogRequest, ListLogResponse>;
-  /** All that was acked before the call, in one file: first what it is, then its bytes in order. */
+  /** Streams a snapshot of every write acknowledged before the call: metadata first, then the bytes. */
   saveSnapshot: handleServerStreamingCall<SaveSnapshotRequest, SavedPiece>;
   listMembers: handleUnaryCall<ListMembersRequest, ListMembersResponse>;
   createJoinToken: handleUnaryCall<CreateJoinTokenRequest, CreateJoinTokenResponse>;
   revokeJoinToken: handleUnaryCall<RevokeJoinTokenRequest, RevokeJoinTokenResponse>;
-  /** A node joins, through any server of the cluster. Node certificates only. */
+  /** Adds a node to the cluster, through any server. Node certificates only. */
   join: handleUnaryCall<JoinRequest, JoinResponse>;
-  /** The node is to vote, once it has caught up. */
+  /** Makes the node a voter once it has caught up. */
   promoteMember: handleUnaryCall<PromoteMemberRequest, PromoteMemberResponse>;
-  /** The node is to drain, leave the Raft group and be forgotten. */
+  /** Drains the node, removes it from the Raft group, and deletes its record. */
   removeMember: handleUnaryCall<RemoveMemberRequest, RemoveMemberResponse>;
 }
 
@@ -3621,7 +3621,7 @@ export interface ClusterClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ClusterStatus) => void,
   ): ClientUnaryCall;
-  /** What only the leader knows, for the other servers. Node certificates only. */
+  /** Returns leader-only state to the other servers. Node certificates only. */
   getDigest(
     request: GetDigestRequest,
     callback: (error: ServiceError | null, response: Digest) => void,
@@ -3667,7 +3667,7 @@ export interface ClusterClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListLogResponse) => void,
   ): ClientUnaryCall;
-  /** All that was acked before the call, in one file: first what it is, then its bytes in order. */
+  /** Streams a snapshot of every write acknowledged before the call: metadata first, then the bytes. */
   saveSnapshot(request: SaveSnapshotRequest, options?: Partial<CallOptions>): ClientReadableStream<SavedPiece>;
   saveSnapshot(
     request: SaveSnapshotRequest,
@@ -3719,7 +3719,7 @@ export interface ClusterClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RevokeJoinTokenResponse) => void,
   ): ClientUnaryCall;
-  /** A node joins, through any server of the cluster. Node certificates only. */
+  /** Adds a node to the cluster, through any server. Node certificates only. */
   join(request: JoinRequest, callback: (error: ServiceError | null, response: JoinResponse) => void): ClientUnaryCall;
   join(
     request: JoinRequest,
@@ -3732,7 +3732,7 @@ export interface ClusterClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: JoinResponse) => void,
   ): ClientUnaryCall;
-  /** The node is to vote, once it has caught up. */
+  /** Makes the node a voter once it has caught up. */
   promoteMember(
     request: PromoteMemberRequest,
     callback: (error: ServiceError | null, response: PromoteMemberResponse) => void,
@@ -3748,7 +3748,7 @@ export interface ClusterClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: PromoteMemberResponse) => void,
   ): ClientUnaryCall;
-  /** The node is to drain, leave the Raft group and be forgotten. */
+  /** Drains the node, removes it from the Raft group, and deletes its record. */
   removeMember(
     request: RemoveMemberRequest,
     callback: (error: ServiceError | null, response: RemoveMemberResponse) => void,

@@ -16,9 +16,12 @@ export const protobufFileName = "nl/v1/command.proto";
 export interface Command {
   /** The feature level that introduced this command, or changed its meaning. */
   level: number;
-  /** The leader's wall clock as far as a majority's agree, Unix milliseconds; it never goes back. */
+  /**
+   * The leader's wall clock, bounded by those of a majority, in Unix milliseconds. It never
+   * decreases.
+   */
   at: number;
-  /** Who asked: "user/alice", "node/n1". Audit is derived from it at apply. */
+  /** The caller: "user/alice", "node/n1". Audit records are derived from it at apply. */
   principal: string;
   kind:
     | { $case: "submitJobs"; value: SubmitJobs }
@@ -63,7 +66,7 @@ export interface Command {
 
 export interface SubmitJobs {
   jobs: SubmittedJob[];
-  /** Who asks may use every secret. */
+  /** The caller may use every secret. */
   mayUseAll: boolean;
 }
 
@@ -71,13 +74,13 @@ export interface SubmittedJob {
   jobId: string;
   /** Encoded JobSpec. */
   spec: Uint8Array;
-  /** Names of the secrets in it, from feature level 2 on. */
+  /** Names of the secrets in the spec; since feature level 2. */
   secrets: string[];
-  /** The job that it is another try of, from feature level 3 on. */
+  /** The job that this one reruns; since feature level 3. */
   rerunOf: string;
 }
 
-/** 0 = no limit; with all three 0 the quota goes. */
+/** 0 = no limit. If all three values are 0, the quota is removed. */
 export interface SetQuota {
   user: string;
   running: number;
@@ -85,7 +88,7 @@ export interface SetQuota {
   share: number;
 }
 
-/** Jobs that come in together or not at all; each stands behind those that it waits for. */
+/** Jobs that are submitted atomically. Each comes after its dependencies. */
 export interface SubmitFlow {
   flowId: string;
   name: string;
@@ -98,7 +101,7 @@ export interface FlowJob {
   job: SubmittedJob | undefined;
 }
 
-/** A job that waits does not start until it is released. */
+/** Prevents a pending job from starting until it is released. */
 export interface HoldJob {
   jobId: string;
 }
@@ -107,12 +110,12 @@ export interface ReleaseJob {
   jobId: string;
 }
 
-/** Those whom they were for know, or cannot be told. */
+/** Removes notifications that were delivered or cannot be delivered. */
 export interface DropNotices {
   ids: string[];
 }
 
-/** Somebody lets jobs that have failed be. */
+/** Removes failed jobs from the dead-letter queue. */
 export interface DropDeadLetters {
   jobIds: string[];
 }
@@ -121,14 +124,14 @@ export interface CancelJob {
   jobId: string;
 }
 
-/** The leader lets jobs go that are over; those that are not there, or not over, are left alone. */
+/** The leader removes finished jobs. Missing and unfinished jobs are skipped. */
 export interface CollectJobs {
   jobIds: string[];
-  /** Why: "age", "room", or "request" for elements of an array that somebody removes. */
+  /** The reason: "age", "room", or "request" for the elements of an array that a user removes. */
   rule: string;
 }
 
-/** Somebody does not need a job any more. */
+/** A user removes a finished job. */
 export interface RemoveJob {
   jobId: string;
 }
@@ -158,11 +161,11 @@ export interface AttemptReport {
   /** Wall clock of the executing node, Unix milliseconds; 0 = not yet. */
   startedAt: number;
   finishedAt: number;
-  /** The end, for "exited": see AttemptEnd in engine/state. */
+  /** The outcome, for "exited": see AttemptEnd in engine/state. */
   end: string;
   exitCode?: number | undefined;
   signal: string;
-  /** One sentence for people: why it did not start, what was hit. */
+  /** One human-readable sentence, such as why it did not start or which limit it hit. */
   detail: string;
   stdoutBytes: number;
   stderrBytes: number;
@@ -226,7 +229,7 @@ export interface RevokeJoinToken {
   tokenId: string;
 }
 
-/** A node joins: its id and its peer id are chosen at apply, and are never used again. */
+/** A node joins. Its id and its peer id are chosen at apply, and are never reused. */
 export interface RedeemJoinToken {
   tokenId: string;
   secretHash: string;
@@ -235,46 +238,46 @@ export interface RedeemJoinToken {
   storeId: string;
   rpcAddress: string;
   httpAddress: string;
-  /** A server that shall not vote. */
+  /** True for a non-voting server. */
   learner: boolean;
   featureLevel: number;
   version: string;
 }
 
-/** What a server shall be in the Raft group; the leader brings it about. */
+/** Sets a server's desired Raft role; the leader then changes the configuration. */
 export interface SetSeat {
   nodeId: string;
   /** "voter" or "learner" */
   seat: string;
 }
 
-/** The node drains, then leaves the Raft group, then is forgotten. */
+/** Starts a removal: the node drains and leaves the Raft group, and its record is deleted. */
 export interface LeaveNode {
   nodeId: string;
   deadlineMillis: number;
 }
 
-/** The last step of leaving: the record goes, and neither id ever comes back. */
+/** The last step of a removal: the record is deleted, and neither id is ever reused. */
 export interface ForgetNode {
   nodeId: string;
 }
 
-/** The entry after a change of members: once it is committed, so is the change for good. */
+/** The entry after a membership change: once it is committed, the change is permanent. */
 export interface NoteMembers {
   voters: number[];
   learners: number[];
 }
 
-/** The value is sealed before it comes here. */
+/** The value is encrypted before the command is proposed. */
 export interface SetSecret {
   name: string;
   /** Base64 of nonce, ciphertext and tag. */
   sealed: string;
-  /** The fingerprint of the CA's key that it is sealed with. */
+  /** The fingerprint of the CA key that it is encrypted with. */
   sealedBy: string;
-  /** Empty = as before, or who sets it. */
+  /** Empty = unchanged, or only the caller for a new secret. */
   users: string[];
-  /** Who asks may change what others have set. */
+  /** The caller may change the secrets of other users. */
   mayChangeAny: boolean;
 }
 
@@ -283,20 +286,20 @@ export interface RemoveSecret {
   mayChangeAny: boolean;
 }
 
-/** The same value, sealed with the key of another authority. */
+/** The same value, re-encrypted with the key of another CA. */
 export interface ResealSecret {
   name: string;
   sealed: string;
   sealedBy: string;
-  /** What it replaces: a value that was set meanwhile stays. */
+  /** The ciphertext to replace. A value that has changed since is kept. */
   was: string;
 }
 
 export interface SetUser {
   name: string;
-  /** "admin", "operator", "submitter", "viewer"; empty = as it was */
+  /** "admin", "operator", "submitter", "viewer"; empty = unchanged */
   role: string;
-  /** Absent = as it was. */
+  /** Absent = unchanged. */
   disabled?: boolean | undefined;
 }
 
@@ -315,7 +318,7 @@ export interface AddCredential {
 
 export interface RevokeCredential {
   credentialId: string;
-  /** When one that was never listed would have expired at the latest. */
+  /** For a credential that was never recorded: the latest time at which it could expire. */
   expiresAt: number;
 }
 

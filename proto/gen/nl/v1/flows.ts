@@ -26,7 +26,7 @@ export const protobufPackage = "nl.v1";
 export const protobufFileName = "nl/v1/flows.proto";
 
 export interface SubmitFlowRequest {
-  /** Made as job ids are. */
+  /** Has the same format as a job id. */
   flowId: string;
   name: string;
   jobs: NamedSpec[];
@@ -34,7 +34,7 @@ export interface SubmitFlowRequest {
 
 export interface NamedSpec {
   name: string;
-  /** Its `after` names other jobs of the flow, or ids. */
+  /** Its `after` contains names of other jobs in the flow, or job ids. */
   spec: JobSpec | undefined;
 }
 
@@ -51,7 +51,7 @@ export interface FlowJobId {
 }
 
 export interface ListFlowsRequest {
-  /** `*` stands for any text; empty = all. */
+  /** `*` matches any text; empty = all. */
   name: string;
   stale: boolean;
 }
@@ -67,11 +67,11 @@ export interface FlowInfo {
   name: string;
   submittedAt: number;
   principal: string;
-  /** The schedule that made it; empty = somebody did. */
+  /** The schedule that submitted it; empty if a user did. */
   schedule: string;
   /** running, completed, failed, cancelled */
   state: string;
-  /** How many of its jobs are in which state. */
+  /** The number of jobs in each state. */
   counts: { [key: string]: number };
 }
 
@@ -81,7 +81,7 @@ export interface FlowInfo_CountsEntry {
 }
 
 export interface GetFlowRequest {
-  /** A whole id, a unique beginning of four or more characters, or the name: of the newest. */
+  /** A full id, a unique prefix of four or more characters, or a name (selects the newest flow). */
   flow: string;
   stale: boolean;
 }
@@ -90,25 +90,25 @@ export interface GetFlowResponse {
   flow:
     | FlowInfo
     | undefined;
-  /** In an order in which they could run. */
+  /** In topological order. */
   steps: FlowStep[];
   index: number;
 }
 
 export interface FlowStep {
   name: string;
-  /** Only id and state when its record has gone. */
+  /** Only id and state are set if the job has expired. */
   job:
     | Job
     | undefined;
-  /** Names of the steps that it waits for. */
+  /** Names of the steps that it depends on. */
   after: string[];
 }
 
 export interface RerunFlowRequest {
   flow: string;
   newFlowId: string;
-  /** Only what did not complete: what did stays as it is. */
+  /** Rerun only the jobs that did not complete. */
   onlyFailed: boolean;
 }
 
@@ -1059,10 +1059,10 @@ export const RerunFlowRequest: MessageFns<RerunFlowRequest> = {
   },
 };
 
-/** Jobs that are submitted together, in an order that they have among themselves. */
+/** Flows: groups of jobs with dependencies (a DAG) that are submitted together. */
 export type FlowsService = typeof FlowsService;
 export const FlowsService = {
-  /** All of its jobs or none. Repeating it with the same id is safe. */
+  /** Submits all of the flow's jobs atomically. Safe to retry with the same id. */
   submitFlow: {
     path: "/nl.v1.Flows/SubmitFlow" as const,
     requestStream: false as const,
@@ -1090,7 +1090,7 @@ export const FlowsService = {
     responseSerialize: (value: GetFlowResponse): Buffer => Buffer.from(GetFlowResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetFlowResponse => GetFlowResponse.decode(value),
   },
-  /** A new flow of the jobs of an old one: all, or those that did not complete. */
+  /** Creates a new flow from an old one, with all its jobs or only those that did not complete. */
   rerunFlow: {
     path: "/nl.v1.Flows/RerunFlow" as const,
     requestStream: false as const,
@@ -1103,16 +1103,16 @@ export const FlowsService = {
 } as const;
 
 export interface FlowsServer extends UntypedServiceImplementation {
-  /** All of its jobs or none. Repeating it with the same id is safe. */
+  /** Submits all of the flow's jobs atomically. Safe to retry with the same id. */
   submitFlow: handleUnaryCall<SubmitFlowRequest, SubmitFlowResponse>;
   listFlows: handleUnaryCall<ListFlowsRequest, ListFlowsResponse>;
   getFlow: handleUnaryCall<GetFlowRequest, GetFlowResponse>;
-  /** A new flow of the jobs of an old one: all, or those that did not complete. */
+  /** Creates a new flow from an old one, with all its jobs or only those that did not complete. */
   rerunFlow: handleUnaryCall<RerunFlowRequest, SubmitFlowResponse>;
 }
 
 export interface FlowsClient extends Client {
-  /** All of its jobs or none. Repeating it with the same id is safe. */
+  /** Submits all of the flow's jobs atomically. Safe to retry with the same id. */
   submitFlow(
     request: SubmitFlowRequest,
     callback: (error: ServiceError | null, response: SubmitFlowResponse) => void,
@@ -1158,7 +1158,7 @@ export interface FlowsClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetFlowResponse) => void,
   ): ClientUnaryCall;
-  /** A new flow of the jobs of an old one: all, or those that did not complete. */
+  /** Creates a new flow from an old one, with all its jobs or only those that did not complete. */
   rerunFlow(
     request: RerunFlowRequest,
     callback: (error: ServiceError | null, response: SubmitFlowResponse) => void,

@@ -31,12 +31,12 @@ export interface ForwardRequest {
   request: Uint8Array;
   deadlineMillis: number;
   /**
-   * What a user has shown: "certificate/SERIAL", "token/ID" or "session/SERIAL". Empty: a node, or a
-   * server that does not say it.
+   * The user's credential: "certificate/SERIAL", "token/ID" or "session/SERIAL". Empty for a node,
+   * or from an older server.
    */
   shown: string;
   shownUntil: number;
-  /** A second credential id whose revocation ends it, or empty. */
+  /** A second credential id whose revocation also invalidates this one, or empty. */
   shownEndsWith: string;
 }
 
@@ -235,8 +235,8 @@ export const ForwardResponse: MessageFns<ForwardResponse> = {
 };
 
 /**
- * One hop to the leader. Node certificates only; the caller's identity travels inside, and the
- * leader authorises it again.
+ * Forwards a call one hop to the leader. Node certificates only. The request carries the caller's
+ * identity, and the leader authorizes it again.
  */
 export type ForwardService = typeof ForwardService;
 export const ForwardService = {

@@ -27,9 +27,9 @@ export const protobufFileName = "nl/v1/hosts.proto";
 
 export interface HoldTasksRequest {
   nodeId: string;
-  /** Tasks that live, and those whose end the cluster may not know yet. */
+  /** Live tasks, and finished ones whose outcome the cluster may not have yet. */
   tasks: AttemptReport[];
-  /** Not there: a task host speaks, and gets no work. */
+  /** Absent if the caller is a task host, which gets no new jobs. */
   agent: WorkerBeat | undefined;
 }
 
@@ -37,23 +37,23 @@ export interface WorkerBeat {
   memoryUsedBytes: number;
   cpuUsedMillis: number;
   version: string;
-  /** While there is nothing to do, the answer may take so long. */
+  /** How long the leader may delay the response while there is nothing to do (long polling). */
   waitMillis: number;
-  /** No new work until there is more room on its disk. */
+  /** The node is low on disk space and accepts no new jobs. */
   lowDisk: boolean;
 }
 
 export interface HoldTasksResponse {
-  /** False: this leader does not answer for the node now, and the lease runs out. */
+  /** False if this leader cannot renew the node's lease now, so the lease will expire. */
   granted: boolean;
   stops: TaskStop[];
-  /** The host does not have them: it writes down that they have ended there, and never begin. */
+  /** Attempts that the host does not have: it records them as ended, so that they never start there. */
   declines: TaskDecline[];
-  /** The cluster knows their ends. */
+  /** Attempts whose outcomes the cluster has recorded. */
   settled: string[];
-  /** With their secrets. */
+  /** Includes the secrets of each task. */
   starts: StartTaskRequest[];
-  /** Where to ask next time. */
+  /** The servers to use for the next call. */
   servers: LeaseServer[];
 }
 
@@ -67,7 +67,7 @@ export interface TaskStop {
 export interface TaskDecline {
   attemptId: string;
   fence: number;
-  /** drained: it has not begun; agent-fault: nobody there knows it any more. */
+  /** drained: it never started; agent-fault: the node has lost track of it. */
   end: string;
 }
 
@@ -529,12 +529,12 @@ export const TaskDecline: MessageFns<TaskDecline> = {
 };
 
 /**
- * What a node says to the leader that has no replicated state: one that only works, or a task host
- * while its agent is away. Any server relays (one hop). Node certificates only.
+ * Calls to the leader from a process without replicated state: a worker node, or a task host whose
+ * agent is down. Any server relays them (one hop). Node certificates only.
  */
 export type HostsService = typeof HostsService;
 export const HostsService = {
-  /** Renews the lease like a heartbeat, tells what the tasks do, and brings back what is to be done. */
+  /** Renews the lease like a heartbeat, reports the state of tasks, and returns the pending actions. */
   holdTasks: {
     path: "/nl.v1.Hosts/HoldTasks" as const,
     requestStream: false as const,
@@ -547,12 +547,12 @@ export const HostsService = {
 } as const;
 
 export interface HostsServer extends UntypedServiceImplementation {
-  /** Renews the lease like a heartbeat, tells what the tasks do, and brings back what is to be done. */
+  /** Renews the lease like a heartbeat, reports the state of tasks, and returns the pending actions. */
   holdTasks: handleUnaryCall<HoldTasksRequest, HoldTasksResponse>;
 }
 
 export interface HostsClient extends Client {
-  /** Renews the lease like a heartbeat, tells what the tasks do, and brings back what is to be done. */
+  /** Renews the lease like a heartbeat, reports the state of tasks, and returns the pending actions. */
   holdTasks(
     request: HoldTasksRequest,
     callback: (error: ServiceError | null, response: HoldTasksResponse) => void,

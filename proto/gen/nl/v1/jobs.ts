@@ -36,7 +36,7 @@ export interface SubmitJobRequest {
 export interface SubmitJobResponse {
   jobId: string;
   index: number;
-  /** True when this id was already there with the same spec. */
+  /** True if a job with this id and the same spec already existed. */
   existed: boolean;
 }
 
@@ -58,7 +58,7 @@ export interface SubmitOutcome {
   jobId: string;
   index: number;
   existed: boolean;
-  /** Set when this job was refused. */
+  /** Set if this job was rejected. */
   failure: Failure | undefined;
 }
 
@@ -70,7 +70,7 @@ export interface SubmitStreamRequest {
 export interface SubmitStreamResponse {
   sequence: number;
   outcomes: SubmitOutcome[];
-  /** Answers to further requests that became known in the same turn: one frame instead of many. */
+  /** Responses to further requests that were ready at the same time, batched into one frame. */
   more: SubmitStreamResponse[];
 }
 
@@ -83,9 +83,9 @@ export interface Failure {
 }
 
 export interface GetJobRequest {
-  /** A whole id, or any unique prefix of four or more characters. */
+  /** A full id, or any unique prefix of four or more characters. */
   jobId: string;
-  /** True: answer from this node's applied state, and say how old that is. */
+  /** True: read this node's applied state, and report its age. */
   stale: boolean;
 }
 
@@ -116,23 +116,23 @@ export interface Job {
   attempts: Attempt[];
   /** For a pending job: why it waits, one sentence; known to the leader. */
   waitingFor: string;
-  /** One sentence for people: what went wrong. */
+  /** One human-readable sentence about what went wrong. */
   detail: string;
-  /** In rows of a watch: its place in the order of submission, where one entry has many jobs. */
+  /** In watch rows: its position in submission order, which orders the jobs of one log entry. */
   submittedOrder: number;
-  /** The flow that it was submitted with, the job that it is another try of; empty = none. */
+  /** The flow that it belongs to, and the job that it reruns; empty = none. */
   flow: string;
   rerunOf: string;
   /** The array that it is an element of, and its index there; empty = none. */
   array: string;
   arrayIndex: number;
-  /** Of an array that has begun. */
+  /** Set for an array that has started. */
   elements: ArrayProgress | undefined;
 }
 
 export interface ArrayProgress {
   total: number;
-  /** Those that were made so far: the others wait for their turn. */
+  /** The number of elements created so far; the rest are created later. */
   created: number;
   completed: number;
   failed: number;
@@ -165,24 +165,24 @@ export interface ListJobsRequest {
   /** Empty = all. */
   states: string[];
   nodeId: string;
-  /** `*` stands for any text. */
+  /** `*` matches any text. */
   name: string;
   limit: number;
-  /** Newest first; give the cursor of the page before to go on. */
+  /** Jobs are listed newest first. Pass the cursor of the previous page to continue. */
   cursor: string;
   stale: boolean;
-  /** All of them must be there: KEY=VALUE, or KEY with whatever value. */
+  /** All must match: KEY=VALUE, or KEY for any value. */
   labels: string[];
   /** Submitted at this time or later. */
   submittedSince: number;
-  /** Only jobs of this flow; elements of this array. */
+  /** Only the jobs of this flow, or the elements of this array. */
   flow: string;
   array: string;
-  /** Only what has failed for good, and nobody has seen to. */
+  /** Only jobs in the dead-letter queue. */
   deadLetters: boolean;
   /** Submitted before this time. */
   submittedBefore: number;
-  /** This text is in its command line. */
+  /** Only jobs whose command line contains this text. */
   command: string;
 }
 
@@ -191,9 +191,12 @@ export interface ListJobsResponse {
   nextCursor: string;
   total: number;
   index: number;
-  /** The answer is at most so old; 2^53 - 1: nobody knows. */
+  /** The maximum age of the result; 2^53 - 1 = unknown. */
   ageMillis: number;
-  /** False from servers that know only states, a node and a whole name: then these are too many jobs. */
+  /**
+   * False from older servers, which filter only by state, node and exact name: the client must
+   * apply the other filters.
+   */
   filtered: boolean;
 }
 
@@ -222,11 +225,11 @@ export interface HoldJobResponse {
 export interface RerunJobRequest {
   jobId: string;
   newJobId: string;
-  /** Absent: as it was. */
+  /** Absent = unchanged. */
   spec:
     | JobSpec
     | undefined;
-  /** Of an array: only the elements that did not complete. */
+  /** For an array: rerun only the elements that did not complete. */
   onlyFailed: boolean;
 }
 
@@ -251,31 +254,31 @@ export interface ReadOutputRequest {
   jobId: string;
   /** 0 = the newest attempt. */
   attempt: number;
-  /** True: go on until the attempt is over. */
+  /** True: stream until the attempt finishes. */
   follow: boolean;
-  /** Position in the attempt's one sequence of output bytes, to resume from. */
+  /** The position to resume from, in the attempt's combined stdout and stderr. */
   offset: number;
-  /** >0: only about this many last bytes. */
+  /** If positive, read only about this many bytes from the end. */
   tailBytes: number;
-  /** With follow: go on with the later attempts until the job is over; `complete` comes only then. */
+  /** With follow: continue with later attempts until the job finishes; only then is `complete` set. */
   untilJobOver: boolean;
-  /** Only the `nl run` that submitted a job with `held` says so: its task waits for this reader. */
+  /** Set only by the `nl run` that submitted a job with `held`: the task waits for this reader. */
   holds: boolean;
 }
 
 export interface ReadArtifactsRequest {
   jobId: string;
-  /** 0 = the newest attempt that has ended. */
+  /** 0 = the latest finished attempt. */
   attempt: number;
-  /** A file, or a folder with all that is in it; empty = everything. */
+  /** A file, or a directory with its contents; empty = everything. */
   path: string;
-  /** True: what they are, without their bytes. */
+  /** True: return only metadata, without file contents. */
   list: boolean;
 }
 
-/** Each file has at least one, also an empty one. */
+/** A chunk of an artifact. Every file has at least one, even if it is empty. */
 export interface ArtifactPiece {
-  /** Relative to the folder where the job started, or absolute. */
+  /** Absolute, or relative to the job's working directory. */
   path: string;
   sizeBytes: number;
   executable: boolean;
@@ -284,7 +287,7 @@ export interface ArtifactPiece {
 }
 
 export interface PutUploadRequest {
-  /** SHA-256 of the whole tar, in hex: what a spec names as its `upload`. */
+  /** SHA-256 of the whole tar archive, in hex: the value of `upload` in a spec. */
   hash: string;
   /** At most 1 GiB. */
   totalBytes: number;
@@ -294,16 +297,19 @@ export interface PutUploadRequest {
 }
 
 export interface PutUploadResponse {
-  /** The next piece begins here. */
+  /** The offset of the next chunk. */
   offset: number;
   complete: boolean;
-  /** Between servers: the answer counts only what this caller has sent. Older servers count what anybody has. */
+  /**
+   * Between servers: true if the response counts only what this caller has sent. Older servers
+   * count the uploads of all users.
+   */
   perUser?: boolean | undefined;
 }
 
 export interface WriteInputRequest {
   jobId: string;
-  /** Position of the first byte of `data`; without data a sign of life. */
+  /** Position of the first byte of `data`. A request without data is a keep-alive. */
   offset: number;
   /** At most 1 MiB. */
   data: Uint8Array;
@@ -311,37 +317,40 @@ export interface WriteInputRequest {
 }
 
 export interface WriteInputResponse {
-  /** The next piece begins here. Not moved: the job has not started, or reads slowly. */
+  /** The offset of the next chunk. Unchanged if the job has not started or is reading slowly. */
   offset: number;
-  /** The job reads no more, or is over. */
+  /** The job has closed its standard input or has finished. */
   closed: boolean;
-  /** The job has not started: an end is to come again, too. */
+  /** The job has not started, so the end of input must be resent too. */
   waits?: boolean | undefined;
 }
 
 export interface OutputChunk {
-  /** Position of the first byte of `data` in the attempt's one sequence (stdout and stderr together). */
+  /** Position of the first byte of `data` in the attempt's combined stdout and stderr. */
   offset: number;
   /** 1 stdout, 2 stderr, 0 no data */
   stream: number;
   data: Uint8Array;
-  /** >0: this many bytes before `data` were not kept. */
+  /** If positive, this many bytes before `data` were not stored. */
   skippedBytes: number;
   /** Wall clock of the executing node when the bytes were read. */
   at: number;
-  /** Set on the last chunk: everything there is has been sent. */
+  /** Set on the last chunk: all available output has been sent. */
   complete: boolean;
   attempt: number;
-  /** Why they were not kept: limit, disk-full, quota, damaged, cut-off; empty = nobody knows. */
+  /** Why bytes were skipped: limit, disk-full, quota, damaged, cut-off; empty = unknown. */
   skippedCause: string;
   /** The node that ran the attempt, when bytes are missing. */
   nodeId: string;
-  /** When the bytes of `data` were written, in order; each holds until the next. Empty: nobody knows. */
+  /**
+   * When the bytes of `data` were written, in order; each time applies until the next. Empty =
+   * unknown.
+   */
   written: WrittenAt[];
 }
 
 export interface WrittenAt {
-  /** Position in the attempt's one sequence. */
+  /** Position in the attempt's combined output. */
   offset: number;
   /** Unix milliseconds, by the clock of the node that ran the attempt. */
   at: number;
@@ -3870,8 +3879,8 @@ export const JobsService = {
     responseDeserialize: (value: Buffer): SubmitStreamResponse => SubmitStreamResponse.decode(value),
   },
   /**
-   * Jobs whose specs use fields that came after feature level 1: a server that does not know this
-   * call refuses it, where it would drop the fields of the others.
+   * Submits jobs whose specs use fields newer than feature level 1. An older server rejects this
+   * call as unknown, whereas it would silently drop those fields from the other calls.
    */
   submitNewer: {
     path: "/nl.v1.Jobs/SubmitNewer" as const,
@@ -3900,7 +3909,7 @@ export const JobsService = {
     responseSerialize: (value: ListJobsResponse): Buffer => Buffer.from(ListJobsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListJobsResponse => ListJobsResponse.decode(value),
   },
-  /** Answers when the job is over, or after at most 30 s with the job as it is then: ask again. */
+  /** Returns when the job finishes, or with its current state after 30 s; then call again. */
   waitJob: {
     path: "/nl.v1.Jobs/WaitJob" as const,
     requestStream: false as const,
@@ -3919,7 +3928,7 @@ export const JobsService = {
     responseSerialize: (value: CancelJobResponse): Buffer => Buffer.from(CancelJobResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): CancelJobResponse => CancelJobResponse.decode(value),
   },
-  /** A job that is over goes, with its output. Its id and its end are remembered for a while. */
+  /** Removes a finished job and its output. Its id and outcome are remembered for a while. */
   removeJob: {
     path: "/nl.v1.Jobs/RemoveJob" as const,
     requestStream: false as const,
@@ -3929,7 +3938,7 @@ export const JobsService = {
     responseSerialize: (value: RemoveJobResponse): Buffer => Buffer.from(RemoveJobResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RemoveJobResponse => RemoveJobResponse.decode(value),
   },
-  /** A job that waits does not start until it is released. */
+  /** Prevents a pending job from starting until it is released. */
   holdJob: {
     path: "/nl.v1.Jobs/HoldJob" as const,
     requestStream: false as const,
@@ -3948,7 +3957,7 @@ export const JobsService = {
     responseSerialize: (value: HoldJobResponse): Buffer => Buffer.from(HoldJobResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): HoldJobResponse => HoldJobResponse.decode(value),
   },
-  /** The same again under a new id, whole or changed. Its counts of failures begin anew. */
+  /** Runs a job again under a new id, optionally with changes. Its failure counts start from zero. */
   rerunJob: {
     path: "/nl.v1.Jobs/RerunJob" as const,
     requestStream: false as const,
@@ -3958,7 +3967,7 @@ export const JobsService = {
     responseSerialize: (value: SubmitJobResponse): Buffer => Buffer.from(SubmitJobResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SubmitJobResponse => SubmitJobResponse.decode(value),
   },
-  /** Failed jobs that somebody has seen to: they are listed as dead letters no longer. */
+  /** Removes failed jobs from the dead-letter queue. */
   dropDeadLetters: {
     path: "/nl.v1.Jobs/DropDeadLetters" as const,
     requestStream: false as const,
@@ -3979,7 +3988,7 @@ export const JobsService = {
     responseSerialize: (value: OutputChunk): Buffer => Buffer.from(OutputChunk.encode(value).finish()),
     responseDeserialize: (value: Buffer): OutputChunk => OutputChunk.decode(value),
   },
-  /** The files that a job has left: each in pieces, one after the other. */
+  /** Streams a job's artifacts, one file after another, in chunks. */
   readArtifacts: {
     path: "/nl.v1.Jobs/ReadArtifacts" as const,
     requestStream: false as const,
@@ -3989,7 +3998,10 @@ export const JobsService = {
     responseSerialize: (value: ArtifactPiece): Buffer => Buffer.from(ArtifactPiece.encode(value).finish()),
     responseDeserialize: (value: Buffer): ArtifactPiece => ArtifactPiece.decode(value),
   },
-  /** A folder that goes along with jobs, as a tar, a piece at a time. Without data it asks how much is there. */
+  /**
+   * Uploads one chunk of a directory's tar archive. Without data, returns how much has been
+   * received.
+   */
   putUpload: {
     path: "/nl.v1.Jobs/PutUpload" as const,
     requestStream: false as const,
@@ -4000,8 +4012,9 @@ export const JobsService = {
     responseDeserialize: (value: Buffer): PutUploadResponse => PutUploadResponse.decode(value),
   },
   /**
-   * The standard input of a job with `interactive`, a piece at a time: the answer says what was taken,
-   * so a piece may be sent again through any node. Silence of 30 s before the end ends the task.
+   * Writes one chunk to the standard input of an `interactive` job. The response has the accepted
+   * offset, so a chunk can be resent through any node. If the sender is silent for 30 s before the
+   * end of input, the task is stopped.
    */
   writeInput: {
     path: "/nl.v1.Jobs/WriteInput" as const,
@@ -4012,7 +4025,10 @@ export const JobsService = {
     responseSerialize: (value: WriteInputResponse): Buffer => Buffer.from(WriteInputResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): WriteInputResponse => WriteInputResponse.decode(value),
   },
-  /** To the program of a job that runs. How the job ends is judged as always. */
+  /**
+   * Sends a signal to a running job's process. If the job exits, its outcome is determined as
+   * usual.
+   */
   signalJob: {
     path: "/nl.v1.Jobs/SignalJob" as const,
     requestStream: false as const,
@@ -4031,35 +4047,42 @@ export interface JobsServer extends UntypedServiceImplementation {
   /** Pipelined submission: answers carry the sequence number of their request. */
   submitStream: handleBidiStreamingCall<SubmitStreamRequest, SubmitStreamResponse>;
   /**
-   * Jobs whose specs use fields that came after feature level 1: a server that does not know this
-   * call refuses it, where it would drop the fields of the others.
+   * Submits jobs whose specs use fields newer than feature level 1. An older server rejects this
+   * call as unknown, whereas it would silently drop those fields from the other calls.
    */
   submitNewer: handleUnaryCall<SubmitNewerRequest, SubmitJobsResponse>;
   getJob: handleUnaryCall<GetJobRequest, GetJobResponse>;
   listJobs: handleUnaryCall<ListJobsRequest, ListJobsResponse>;
-  /** Answers when the job is over, or after at most 30 s with the job as it is then: ask again. */
+  /** Returns when the job finishes, or with its current state after 30 s; then call again. */
   waitJob: handleUnaryCall<GetJobRequest, GetJobResponse>;
   cancelJob: handleUnaryCall<CancelJobRequest, CancelJobResponse>;
-  /** A job that is over goes, with its output. Its id and its end are remembered for a while. */
+  /** Removes a finished job and its output. Its id and outcome are remembered for a while. */
   removeJob: handleUnaryCall<RemoveJobRequest, RemoveJobResponse>;
-  /** A job that waits does not start until it is released. */
+  /** Prevents a pending job from starting until it is released. */
   holdJob: handleUnaryCall<HoldJobRequest, HoldJobResponse>;
   releaseJob: handleUnaryCall<HoldJobRequest, HoldJobResponse>;
-  /** The same again under a new id, whole or changed. Its counts of failures begin anew. */
+  /** Runs a job again under a new id, optionally with changes. Its failure counts start from zero. */
   rerunJob: handleUnaryCall<RerunJobRequest, SubmitJobResponse>;
-  /** Failed jobs that somebody has seen to: they are listed as dead letters no longer. */
+  /** Removes failed jobs from the dead-letter queue. */
   dropDeadLetters: handleUnaryCall<DropDeadLettersRequest, DropDeadLettersResponse>;
   readOutput: handleServerStreamingCall<ReadOutputRequest, OutputChunk>;
-  /** The files that a job has left: each in pieces, one after the other. */
+  /** Streams a job's artifacts, one file after another, in chunks. */
   readArtifacts: handleServerStreamingCall<ReadArtifactsRequest, ArtifactPiece>;
-  /** A folder that goes along with jobs, as a tar, a piece at a time. Without data it asks how much is there. */
+  /**
+   * Uploads one chunk of a directory's tar archive. Without data, returns how much has been
+   * received.
+   */
   putUpload: handleUnaryCall<PutUploadRequest, PutUploadResponse>;
   /**
-   * The standard input of a job with `interactive`, a piece at a time: the answer says what was taken,
-   * so a piece may be sent again through any node. Silence of 30 s before the end ends the task.
+   * Writes one chunk to the standard input of an `interactive` job. The response has the accepted
+   * offset, so a chunk can be resent through any node. If the sender is silent for 30 s before the
+   * end of input, the task is stopped.
    */
   writeInput: handleUnaryCall<WriteInputRequest, WriteInputResponse>;
-  /** To the program of a job that runs. How the job ends is judged as always. */
+  /**
+   * Sends a signal to a running job's process. If the job exits, its outcome is determined as
+   * usual.
+   */
   signalJob: handleUnaryCall<SignalJobRequest, SignalJobResponse>;
 }
 
@@ -4103,8 +4126,8 @@ export interface JobsClient extends Client {
     options?: Partial<CallOptions>,
   ): ClientDuplexStream<SubmitStreamRequest, SubmitStreamResponse>;
   /**
-   * Jobs whose specs use fields that came after feature level 1: a server that does not know this
-   * call refuses it, where it would drop the fields of the others.
+   * Submits jobs whose specs use fields newer than feature level 1. An older server rejects this
+   * call as unknown, whereas it would silently drop those fields from the other calls.
    */
   submitNewer(
     request: SubmitNewerRequest,
@@ -4151,7 +4174,7 @@ export interface JobsClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListJobsResponse) => void,
   ): ClientUnaryCall;
-  /** Answers when the job is over, or after at most 30 s with the job as it is then: ask again. */
+  /** Returns when the job finishes, or with its current state after 30 s; then call again. */
   waitJob(
     request: GetJobRequest,
     callback: (error: ServiceError | null, response: GetJobResponse) => void,
@@ -4182,7 +4205,7 @@ export interface JobsClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: CancelJobResponse) => void,
   ): ClientUnaryCall;
-  /** A job that is over goes, with its output. Its id and its end are remembered for a while. */
+  /** Removes a finished job and its output. Its id and outcome are remembered for a while. */
   removeJob(
     request: RemoveJobRequest,
     callback: (error: ServiceError | null, response: RemoveJobResponse) => void,
@@ -4198,7 +4221,7 @@ export interface JobsClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RemoveJobResponse) => void,
   ): ClientUnaryCall;
-  /** A job that waits does not start until it is released. */
+  /** Prevents a pending job from starting until it is released. */
   holdJob(
     request: HoldJobRequest,
     callback: (error: ServiceError | null, response: HoldJobResponse) => void,
@@ -4229,7 +4252,7 @@ export interface JobsClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: HoldJobResponse) => void,
   ): ClientUnaryCall;
-  /** The same again under a new id, whole or changed. Its counts of failures begin anew. */
+  /** Runs a job again under a new id, optionally with changes. Its failure counts start from zero. */
   rerunJob(
     request: RerunJobRequest,
     callback: (error: ServiceError | null, response: SubmitJobResponse) => void,
@@ -4245,7 +4268,7 @@ export interface JobsClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SubmitJobResponse) => void,
   ): ClientUnaryCall;
-  /** Failed jobs that somebody has seen to: they are listed as dead letters no longer. */
+  /** Removes failed jobs from the dead-letter queue. */
   dropDeadLetters(
     request: DropDeadLettersRequest,
     callback: (error: ServiceError | null, response: DropDeadLettersResponse) => void,
@@ -4267,14 +4290,17 @@ export interface JobsClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<OutputChunk>;
-  /** The files that a job has left: each in pieces, one after the other. */
+  /** Streams a job's artifacts, one file after another, in chunks. */
   readArtifacts(request: ReadArtifactsRequest, options?: Partial<CallOptions>): ClientReadableStream<ArtifactPiece>;
   readArtifacts(
     request: ReadArtifactsRequest,
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<ArtifactPiece>;
-  /** A folder that goes along with jobs, as a tar, a piece at a time. Without data it asks how much is there. */
+  /**
+   * Uploads one chunk of a directory's tar archive. Without data, returns how much has been
+   * received.
+   */
   putUpload(
     request: PutUploadRequest,
     callback: (error: ServiceError | null, response: PutUploadResponse) => void,
@@ -4291,8 +4317,9 @@ export interface JobsClient extends Client {
     callback: (error: ServiceError | null, response: PutUploadResponse) => void,
   ): ClientUnaryCall;
   /**
-   * The standard input of a job with `interactive`, a piece at a time: the answer says what was taken,
-   * so a piece may be sent again through any node. Silence of 30 s before the end ends the task.
+   * Writes one chunk to the standard input of an `interactive` job. The response has the accepted
+   * offset, so a chunk can be resent through any node. If the sender is silent for 30 s before the
+   * end of input, the task is stopped.
    */
   writeInput(
     request: WriteInputRequest,
@@ -4309,7 +4336,10 @@ export interface JobsClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: WriteInputResponse) => void,
   ): ClientUnaryCall;
-  /** To the program of a job that runs. How the job ends is judged as always. */
+  /**
+   * Sends a signal to a running job's process. If the job exits, its outcome is determined as
+   * usual.
+   */
   signalJob(
     request: SignalJobRequest,
     callback: (error: ServiceError | null, response: SignalJobResponse) => void,

@@ -51,11 +51,11 @@ export interface Node {
   drivers: string[];
   labels: { [key: string]: string };
   version: string;
-  /** Milliseconds since the leader heard it; only the leader knows, others pass it on. */
+  /** Milliseconds since the leader's last contact with it; other nodes relay the leader's value. */
   lastHeardMillis: number;
-  /** Has too little room on its disk for new work; known as `last_heard_millis` is. */
+  /** Too low on disk space for new jobs. Comes from the leader, like `last_heard_millis`. */
   lowDisk: boolean;
-  /** Absent while it takes work. */
+  /** Absent while the node accepts jobs. */
   drain: Drain | undefined;
 }
 
@@ -66,7 +66,7 @@ export interface Node_LabelsEntry {
 
 export interface Drain {
   startedAt: number;
-  /** Who told it to. */
+  /** The caller that requested the drain. */
   principal: string;
   message: string;
 }

@@ -24,45 +24,45 @@ export const protobufPackage = "nl.v1";
 export const protobufFileName = "nl/v1/programs.proto";
 
 export interface ExchangeRequest {
-  /** A whole id, or any unique prefix of four or more characters. */
+  /** A full id, or any unique prefix of four or more characters. */
   jobId: string;
-  /** As the first answer names it; 0 = the one that runs. */
+  /** The attempt from the first response; 0 = the running attempt. */
   attempt: number;
-  /** Chosen by the caller; the same one begins once. */
+  /** Chosen by the caller. A program with the same id is started only once. */
   programId: string;
-  /** Empty: it has begun. */
+  /** Empty if the program has already started. */
   command: string[];
-  /** The size of its terminal; 0 = it has none. */
+  /** The terminal size; 0 = no terminal. */
   columns: number;
   rows: number;
   inputOffset: number;
   input: Uint8Array;
-  /** Nothing comes after it. */
+  /** Closes standard input after this chunk. */
   inputEnd: boolean;
-  /** What was written before it has arrived, and is forgotten. */
+  /** Acknowledges the output before this offset, which is then discarded. */
   outputOffset: number;
   waitMillis: number;
-  /** Ends it. */
+  /** Stops the program. */
   stop: boolean;
 }
 
 export interface ExchangeResponse {
-  /** The next piece of input begins here. */
+  /** The offset of the next input chunk. */
   inputOffset: number;
-  /** It reads no more. */
+  /** The program has closed its standard input. */
   inputClosed: boolean;
-  /** From the asked position on. */
+  /** Output from the requested offset. */
   output: ProgramOutput[];
-  /** Once it has ended, and nothing of its output is left. */
+  /** Set once the program has exited and all its output has been returned. */
   exitCode?:
     | number
     | undefined;
-  /** Whose place it is in. */
+  /** The attempt in which the program runs. */
   attempt: number;
 }
 
 export interface ProgramOutput {
-  /** 1 = stdout, 2 = stderr. All that a terminal shows is stdout. */
+  /** 1 = stdout, 2 = stderr. With a terminal, all output is stdout. */
   stream: number;
   data: Uint8Array;
 }
@@ -437,12 +437,13 @@ export const ProgramOutput: MessageFns<ProgramOutput> = {
   },
 };
 
-/** Programs beside that of a running job, in the same place and with the same rights: `nl exec`. */
+/** Runs programs inside a running job, in its sandbox and with its rights: `nl exec`. */
 export type ProgramsService = typeof ProgramsService;
 export const ProgramsService = {
   /**
-   * Begins one, gives it input or takes its output: a call that brings input takes none. Waits for up to
-   * two seconds. Every part may be sent again, through any node: bytes are told by their positions.
+   * Starts a program, sends it input or reads its output; a call with input returns no output.
+   * Waits for up to two seconds. Any call can be retried through any node, because bytes are
+   * identified by their offsets.
    */
   exchange: {
     path: "/nl.v1.Programs/Exchange" as const,
@@ -457,16 +458,18 @@ export const ProgramsService = {
 
 export interface ProgramsServer extends UntypedServiceImplementation {
   /**
-   * Begins one, gives it input or takes its output: a call that brings input takes none. Waits for up to
-   * two seconds. Every part may be sent again, through any node: bytes are told by their positions.
+   * Starts a program, sends it input or reads its output; a call with input returns no output.
+   * Waits for up to two seconds. Any call can be retried through any node, because bytes are
+   * identified by their offsets.
    */
   exchange: handleUnaryCall<ExchangeRequest, ExchangeResponse>;
 }
 
 export interface ProgramsClient extends Client {
   /**
-   * Begins one, gives it input or takes its output: a call that brings input takes none. Waits for up to
-   * two seconds. Every part may be sent again, through any node: bytes are told by their positions.
+   * Starts a program, sends it input or reads its output; a call with input returns no output.
+   * Waits for up to two seconds. Any call can be retried through any node, because bytes are
+   * identified by their offsets.
    */
   exchange(
     request: ExchangeRequest,

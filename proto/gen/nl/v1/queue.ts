@@ -26,33 +26,33 @@ export const protobufFileName = "nl/v1/queue.proto";
 export interface ListQueueRequest {
   /** 0 = 100. */
   limit: number;
-  /** next_cursor of the page before. */
+  /** next_cursor of the previous page. */
   cursor: string;
 }
 
 export interface ListQueueResponse {
   jobs: QueuedJob[];
-  /** All that wait. */
+  /** The total number of pending jobs. */
   total: number;
   index: number;
-  /** Empty: this is the last page. */
+  /** Empty on the last page. */
   nextCursor: string;
 }
 
 export interface QueuedJob {
   id: string;
   name: string;
-  /** Its place among those that may start, from 1 on; 0 = more than a lack of room keeps it. */
+  /** Its 1-based position among runnable jobs; 0 if it is waiting for more than capacity. */
   position: number;
   priority: number;
   principal: string;
   submittedAt: number;
-  /** In a few words. */
+  /** A short reason. */
   waitingFor: string;
 }
 
 export interface ExplainJobRequest {
-  /** A whole id, or any unique prefix of four or more characters. */
+  /** A full id, or any unique prefix of four or more characters. */
   jobId: string;
 }
 
@@ -60,14 +60,14 @@ export interface ExplainJobResponse {
   id: string;
   state: string;
   position: number;
-  /** Empty when it does not wait. */
+  /** Empty if the job is not waiting. */
   waitingFor: string;
   nodes: NodeObstacle[];
 }
 
 export interface NodeObstacle {
   nodeId: string;
-  /** Follows the name of the node. */
+  /** Completes a sentence that starts with the node's name. */
   reason: string;
 }
 
@@ -583,7 +583,7 @@ export const NodeObstacle: MessageFns<NodeObstacle> = {
 
 export type QueueService = typeof QueueService;
 export const QueueService = {
-  /** The jobs that wait, in the order in which they start. */
+  /** Lists pending jobs in the order in which they will start. */
   listQueue: {
     path: "/nl.v1.Queue/ListQueue" as const,
     requestStream: false as const,
@@ -593,7 +593,7 @@ export const QueueService = {
     responseSerialize: (value: ListQueueResponse): Buffer => Buffer.from(ListQueueResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListQueueResponse => ListQueueResponse.decode(value),
   },
-  /** Why one job waits, and what is in its way on each node. */
+  /** Explains why a job is pending, and what prevents it from running on each node. */
   explainJob: {
     path: "/nl.v1.Queue/ExplainJob" as const,
     requestStream: false as const,
@@ -606,14 +606,14 @@ export const QueueService = {
 } as const;
 
 export interface QueueServer extends UntypedServiceImplementation {
-  /** The jobs that wait, in the order in which they start. */
+  /** Lists pending jobs in the order in which they will start. */
   listQueue: handleUnaryCall<ListQueueRequest, ListQueueResponse>;
-  /** Why one job waits, and what is in its way on each node. */
+  /** Explains why a job is pending, and what prevents it from running on each node. */
   explainJob: handleUnaryCall<ExplainJobRequest, ExplainJobResponse>;
 }
 
 export interface QueueClient extends Client {
-  /** The jobs that wait, in the order in which they start. */
+  /** Lists pending jobs in the order in which they will start. */
   listQueue(
     request: ListQueueRequest,
     callback: (error: ServiceError | null, response: ListQueueResponse) => void,
@@ -629,7 +629,7 @@ export interface QueueClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListQueueResponse) => void,
   ): ClientUnaryCall;
-  /** Why one job waits, and what is in its way on each node. */
+  /** Explains why a job is pending, and what prevents it from running on each node. */
   explainJob(
     request: ExplainJobRequest,
     callback: (error: ServiceError | null, response: ExplainJobResponse) => void,

@@ -12,8 +12,8 @@ export const protobufPackage = "nl.v1";
 export const protobufFileName = "nl/v1/raft.proto";
 
 /**
- * What nodes say over a TLS connection of their own (ALPN nl-raft/1), each frame after its length in
- * 4 bytes, big-endian. The first one is the hello. An empty one asks whether the other side lives.
+ * A frame on the dedicated TLS connection between nodes (ALPN nl-raft/1), prefixed with its length
+ * as 4 big-endian bytes. The first frame is the hello. An empty frame is a liveness probe.
  */
 export interface RaftFrame {
   kind: { $case: "hello"; value: RaftHello } | { $case: "batch"; value: RaftBatch } | {
@@ -22,7 +22,7 @@ export interface RaftFrame {
   } | undefined;
 }
 
-/** The last frame of whoever accepted the connection. */
+/** The last frame from the side that accepted the connection. */
 export interface RaftRefusal {
   kind: string;
   detail: string;
@@ -33,16 +33,16 @@ export interface RaftHello {
   from: number;
   to: number;
   storeId: string;
-  /** Random per process: when it changes, everything queued for the older life is discarded. */
+  /** Random per process: when it changes, everything queued for the earlier process is discarded. */
   life: number;
   address: string;
-  /** The store that the speaker takes the receiver for. */
+  /** The store id that the sender expects the receiver to have. */
   toStoreId: string;
 }
 
 export interface RaftBatch {
   messages: RaftMessage[];
-  /** What the sender's wall clock showed, in milliseconds since 1970. */
+  /** The sender's wall clock, in Unix milliseconds. */
   clockAt: number;
 }
 
@@ -126,8 +126,9 @@ export interface SnapshotOffer {
 }
 
 /**
- * One snapshot, over a TLS connection of its own (ALPN nl-snapshot/1), framed as above. First the
- * start; the first ack says where to begin, and the last one that all of it was verified.
+ * A snapshot transfer uses its own TLS connection (ALPN nl-snapshot/1), framed as above. The start
+ * frame comes first. The first ack gives the offset to start from, and the last confirms that the
+ * whole snapshot was verified.
  */
 export interface SnapshotFrame {
   kind: { $case: "start"; value: SnapshotStart } | { $case: "chunk"; value: SnapshotChunk } | undefined;
@@ -137,7 +138,7 @@ export interface SnapshotStart {
   hello:
     | RaftHello
     | undefined;
-  /** Of kind `snapshot`: what the receiver's core is given once all of it is there. */
+  /** A message of kind `snapshot`, passed to the receiver's Raft core once the transfer is complete. */
   message: RaftMessage | undefined;
 }
 
@@ -151,10 +152,10 @@ export interface SnapshotAck {
   hello:
     | RaftHello
     | undefined;
-  /** Everything before it is with the receiver. */
+  /** The receiver has everything before this offset. */
   offset: number;
   verified: boolean;
-  /** Not empty: why the receiver takes no more. Nothing follows. */
+  /** If set, the reason why the receiver aborts the transfer. No frame follows. */
   refusal: string;
 }
 

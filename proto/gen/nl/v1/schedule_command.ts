@@ -13,11 +13,11 @@ export const protobufFileName = "nl/v1/schedule_command.proto";
 
 export interface PutSchedule {
   name: string;
-  /** One of three says when: five fields or a name such as "@daily", */
+  /** Exactly one of these three is set. A cron expression: five fields or a name such as "@daily". */
   cron: string;
-  /** a pause between instants, */
+  /** The interval between runs. */
   everyMillis: number;
-  /** or one instant, Unix milliseconds. */
+  /** The time of a single run, in Unix milliseconds. */
   at: number;
   timezone: string;
   startsAt: number;
@@ -26,7 +26,7 @@ export interface PutSchedule {
   catchUpMax: number;
   jitterMillis: number;
   jobs: ScheduledSpec[];
-  /** Absent = as it was. */
+  /** Absent = unchanged. */
   paused?:
     | boolean
     | undefined;
@@ -34,7 +34,7 @@ export interface PutSchedule {
   nextAt?:
     | number
     | undefined;
-  /** Who asks may use every secret, and change what others have set. */
+  /** The caller may use every secret, and change the schedules of other users. */
   mayUseAll: boolean;
 }
 
@@ -42,7 +42,7 @@ export interface ScheduledSpec {
   name: string;
   /** Encoded JobSpec. */
   spec: Uint8Array;
-  /** Names of the secrets in it. */
+  /** Names of the secrets in the spec. */
   secrets: string[];
 }
 
@@ -57,7 +57,7 @@ export interface PauseSchedule {
   mayChangeAny: boolean;
 }
 
-/** One instant of a schedule is decided; the second time it is refused. */
+/** Decides one run of a schedule. A second command for the same run is rejected. */
 export interface FireSchedule {
   name: string;
   revision: number;
@@ -67,14 +67,14 @@ export interface FireSchedule {
   nextAt?:
     | number
     | undefined;
-  /** The first instant that nobody could start in time. */
+  /** The first run that could not be started in time. */
   missedAt?:
     | number
     | undefined;
-  /** One for each job of the schedule; none = this instant is missed as well. */
+  /** One for each job of the schedule; empty if this run is missed as well. */
   jobIds: string[];
   mayChangeAny: boolean;
-  /** What their ids follow from; of several it is the id of their flow. */
+  /** The id from which the job ids are derived. For several jobs, it is also their flow's id. */
   flowId: string;
 }
 

@@ -26,20 +26,20 @@ export const protobufFileName = "nl/v1/schedules.proto";
 
 export interface ScheduleDefinition {
   name: string;
-  /** One of three says when: five fields or a name such as "@daily", */
+  /** Exactly one of these three is set. A cron expression: five fields or a name such as "@daily". */
   cron: string;
-  /** a pause between two starts, */
+  /** The interval between runs. */
   everyMillis: number;
-  /** or one instant, Unix milliseconds. */
+  /** The time of a single run, in Unix milliseconds. */
   at: number;
   /** An IANA name; empty = UTC. */
   timezone: string;
   /** "skip" (also when empty), "queue", "replace", "allow" */
   overlap: string;
-  /** Of starts that were missed so many of the newest come late; absent = 1. */
+  /** How many of the most recent missed runs are started late; absent = 1. */
   catchUpMax?: number | undefined;
   jitterMillis: number;
-  /** Absent in a request = as it was. */
+  /** Absent in a request = unchanged. */
   paused?: boolean | undefined;
   jobs: ScheduledJob[];
 }
@@ -53,7 +53,7 @@ export interface PutScheduleRequest {
   schedule:
     | ScheduleDefinition
     | undefined;
-  /** Only says what would change. */
+  /** Only report what would change. */
   dryRun: boolean;
 }
 
@@ -61,7 +61,7 @@ export interface PutScheduleResponse {
   index: number;
   /** "created", "changed", "same" */
   change: string;
-  /** What is different, as in a file: "cron", "jobs.build". */
+  /** The changed fields, named as in a file: "cron", "jobs.build". */
   fields: string[];
   /** Unix milliseconds; 0 = never. */
   nextAt: number;
@@ -77,7 +77,7 @@ export interface ListSchedulesResponse {
 
 export interface GetScheduleRequest {
   name: string;
-  /** So many of the times to come, after this one; 0 = from now on. */
+  /** How many upcoming run times to return, and the time after which they start (0 = now). */
   nextCount: number;
   after: number;
 }
@@ -92,15 +92,15 @@ export interface Schedule {
   definition:
     | ScheduleDefinition
     | undefined;
-  /** Whose it is, such as "user/alice": its jobs are theirs. */
+  /** The owner, such as "user/alice", who also owns its jobs. */
   principal: string;
   updatedAt: number;
   /** Unix milliseconds; 0 = never. */
   nextAt: number;
   lastAt: number;
-  /** The newest starts, oldest first. */
+  /** The most recent runs, oldest first. */
   history: ScheduleFiring[];
-  /** Starts that wait for the jobs before them. */
+  /** Runs that are queued behind an unfinished run. */
   waiting: number[];
 }
 
@@ -108,14 +108,14 @@ export interface ScheduleFiring {
   instant: number;
   /** "started", "waiting", "skipped", "missed", "refused" */
   outcome: string;
-  /** Why not. */
+  /** Why the run did not start. */
   detail: string;
   jobs: FiredJob[];
 }
 
 export interface FiredJob {
   id: string;
-  /** Empty: its record is gone, and nothing is remembered of it. */
+  /** Empty if the job has expired and its outcome is no longer remembered. */
   state: string;
 }
 
@@ -129,25 +129,25 @@ export interface RemoveScheduleResponse {
 
 export interface PauseScheduleRequest {
   name: string;
-  /** False: it goes on. */
+  /** False resumes the schedule. */
   paused: boolean;
 }
 
 export interface PauseScheduleResponse {
   index: number;
-  /** It was so already. */
+  /** True if the schedule was already in that state. */
   existed: boolean;
 }
 
 export interface RunScheduleRequest {
   name: string;
-  /** Chosen by who asks, for its first job: asked again with it, nothing starts twice. */
+  /** The id of the first job, chosen by the caller. A retry with the same id starts nothing twice. */
   jobId: string;
 }
 
 export interface RunScheduleResponse {
   index: number;
-  /** Empty: they wait until those before them are gone. */
+  /** Empty if the run is queued until the previous run finishes. */
   jobIds: string[];
 }
 
@@ -1515,10 +1515,10 @@ export const RunScheduleResponse: MessageFns<RunScheduleResponse> = {
   },
 };
 
-/** Jobs that are submitted when it is time. */
+/** Schedules: jobs that are submitted at set times. */
 export type SchedulesService = typeof SchedulesService;
 export const SchedulesService = {
-  /** Creates or changes one. What it says already is left alone. */
+  /** Creates or updates a schedule. An unchanged schedule is left as it is. */
   putSchedule: {
     path: "/nl.v1.Schedules/PutSchedule" as const,
     requestStream: false as const,
@@ -1528,7 +1528,7 @@ export const SchedulesService = {
     responseSerialize: (value: PutScheduleResponse): Buffer => Buffer.from(PutScheduleResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): PutScheduleResponse => PutScheduleResponse.decode(value),
   },
-  /** All of them, without what their jobs do. */
+  /** Lists all schedules, without their job specs. */
   listSchedules: {
     path: "/nl.v1.Schedules/ListSchedules" as const,
     requestStream: false as const,
@@ -1569,7 +1569,7 @@ export const SchedulesService = {
       Buffer.from(PauseScheduleResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): PauseScheduleResponse => PauseScheduleResponse.decode(value),
   },
-  /** Its jobs now, beside its own times. */
+  /** Starts a run now, in addition to the scheduled runs. */
   runSchedule: {
     path: "/nl.v1.Schedules/RunSchedule" as const,
     requestStream: false as const,
@@ -1582,19 +1582,19 @@ export const SchedulesService = {
 } as const;
 
 export interface SchedulesServer extends UntypedServiceImplementation {
-  /** Creates or changes one. What it says already is left alone. */
+  /** Creates or updates a schedule. An unchanged schedule is left as it is. */
   putSchedule: handleUnaryCall<PutScheduleRequest, PutScheduleResponse>;
-  /** All of them, without what their jobs do. */
+  /** Lists all schedules, without their job specs. */
   listSchedules: handleUnaryCall<ListSchedulesRequest, ListSchedulesResponse>;
   getSchedule: handleUnaryCall<GetScheduleRequest, GetScheduleResponse>;
   removeSchedule: handleUnaryCall<RemoveScheduleRequest, RemoveScheduleResponse>;
   pauseSchedule: handleUnaryCall<PauseScheduleRequest, PauseScheduleResponse>;
-  /** Its jobs now, beside its own times. */
+  /** Starts a run now, in addition to the scheduled runs. */
   runSchedule: handleUnaryCall<RunScheduleRequest, RunScheduleResponse>;
 }
 
 export interface SchedulesClient extends Client {
-  /** Creates or changes one. What it says already is left alone. */
+  /** Creates or updates a schedule. An unchanged schedule is left as it is. */
   putSchedule(
     request: PutScheduleRequest,
     callback: (error: ServiceError | null, response: PutScheduleResponse) => void,
@@ -1610,7 +1610,7 @@ export interface SchedulesClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: PutScheduleResponse) => void,
   ): ClientUnaryCall;
-  /** All of them, without what their jobs do. */
+  /** Lists all schedules, without their job specs. */
   listSchedules(
     request: ListSchedulesRequest,
     callback: (error: ServiceError | null, response: ListSchedulesResponse) => void,
@@ -1671,7 +1671,7 @@ export interface SchedulesClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: PauseScheduleResponse) => void,
   ): ClientUnaryCall;
-  /** Its jobs now, beside its own times. */
+  /** Starts a run now, in addition to the scheduled runs. */
   runSchedule(
     request: RunScheduleRequest,
     callback: (error: ServiceError | null, response: RunScheduleResponse) => void,

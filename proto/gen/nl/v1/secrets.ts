@@ -26,13 +26,13 @@ export const protobufFileName = "nl/v1/secrets.proto";
 export interface SetSecretRequest {
   name: string;
   value: Uint8Array;
-  /** Whose jobs may have it. Empty = as before, or the caller's. */
+  /** The users whose jobs may use it. Empty = unchanged, or only the caller for a new secret. */
   users: string[];
 }
 
 export interface SetSecretResponse {
   index: number;
-  /** It had a value before. */
+  /** True if the secret already had a value. */
   existed: boolean;
 }
 
@@ -49,7 +49,7 @@ export interface Secret {
   users: string[];
   /** Unix milliseconds */
   updatedAt: number;
-  /** Who set it last, such as "user/alice". */
+  /** The user who last set it, such as "user/alice". */
   principal: string;
 }
 
@@ -518,7 +518,7 @@ export const RemoveSecretResponse: MessageFns<RemoveSecretResponse> = {
   },
 };
 
-/** Values that jobs are trusted with. No call gives one back. */
+/** Secrets: confidential values for jobs. No call returns a value. */
 export type SecretsService = typeof SecretsService;
 export const SecretsService = {
   setSecret: {
@@ -530,7 +530,7 @@ export const SecretsService = {
     responseSerialize: (value: SetSecretResponse): Buffer => Buffer.from(SetSecretResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): SetSecretResponse => SetSecretResponse.decode(value),
   },
-  /** Those that the caller set, or may use; an administrator sees all. */
+  /** Lists the secrets that the caller set or may use; an administrator sees all. */
   listSecrets: {
     path: "/nl.v1.Secrets/ListSecrets" as const,
     requestStream: false as const,
@@ -554,7 +554,7 @@ export const SecretsService = {
 
 export interface SecretsServer extends UntypedServiceImplementation {
   setSecret: handleUnaryCall<SetSecretRequest, SetSecretResponse>;
-  /** Those that the caller set, or may use; an administrator sees all. */
+  /** Lists the secrets that the caller set or may use; an administrator sees all. */
   listSecrets: handleUnaryCall<ListSecretsRequest, ListSecretsResponse>;
   removeSecret: handleUnaryCall<RemoveSecretRequest, RemoveSecretResponse>;
 }
@@ -575,7 +575,7 @@ export interface SecretsClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: SetSecretResponse) => void,
   ): ClientUnaryCall;
-  /** Those that the caller set, or may use; an administrator sees all. */
+  /** Lists the secrets that the caller set or may use; an administrator sees all. */
   listSecrets(
     request: ListSecretsRequest,
     callback: (error: ServiceError | null, response: ListSecretsResponse) => void,

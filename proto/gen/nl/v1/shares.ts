@@ -24,9 +24,9 @@ export const protobufPackage = "nl.v1";
 export const protobufFileName = "nl/v1/shares.proto";
 
 export interface ListUsageRequest {
-  /** From the day of this time on, UTC; 0 = all that is known. */
+  /** Start from the UTC day that contains this time; 0 = all recorded days. */
   since: number;
-  /** True: by label, else by user. */
+  /** True: group by label instead of by user. */
   byLabel: boolean;
 }
 
@@ -36,14 +36,14 @@ export interface ListUsageResponse {
 }
 
 export interface UsageOfDay {
-  /** Its beginning, UTC. */
+  /** The start of the day, UTC. */
   day: number;
   /** Such as user/alice, or team=finance. */
   subject: string;
   attempts: number;
   failures: number;
   millis: number;
-  /** Milliseconds times cores, and seconds times mebibytes, as they were reserved. */
+  /** Reserved resources: core-milliseconds and mebibyte-seconds. */
   coreMillis: number;
   mebibyteSeconds: number;
 }
@@ -57,21 +57,21 @@ export interface ListQuotasResponse {
 }
 
 export interface QuotaInfo {
-  /** A name, or * for everybody without a quota of their own. */
+  /** A user name, or * for all users without their own quota. */
   user: string;
-  /** Jobs that have a node, jobs that are not over; 0 = no limit. */
+  /** Limits on assigned or running jobs, and on unfinished jobs; 0 = no limit. */
   running: number;
   jobs: number;
-  /** How much of a full cluster is theirs beside the others; 0 = 1. */
+  /** The relative share of a full cluster; 0 = 1. */
   share: number;
-  /** How many they have just now; of * always 0. */
+  /** The current job counts; always 0 for *. */
   runningNow: number;
   jobsNow: number;
-  /** False: a user with jobs, for whom that of * holds. */
+  /** False for a user with jobs to whom the quota of * applies. */
   isOwn: boolean;
 }
 
-/** With all three 0 the quota goes. */
+/** If all three values are 0, the quota is removed. */
 export interface SetQuotaRequest {
   user: string;
   running: number;
@@ -740,7 +740,7 @@ export const SetQuotaResponse: MessageFns<SetQuotaResponse> = {
   },
 };
 
-/** Who has had how much of the cluster, and who may have how much. */
+/** Resource usage and quotas. */
 export type SharesService = typeof SharesService;
 export const SharesService = {
   listUsage: {

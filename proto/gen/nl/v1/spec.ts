@@ -12,9 +12,9 @@ export const protobufPackage = "nl.v1";
 export const protobufFileName = "nl/v1/spec.proto";
 
 /**
- * The canonical bytes of a job spec: written once by the node that accepted it, kept as they are
- * in log and state. Up to field 17 every field is explicit; later ones are absent when they have their
- * default, so that a spec without them is the same bytes for every version.
+ * The canonical encoding of a job spec: written once by the node that accepted it, and stored
+ * unchanged in the log and the state. Fields up to 17 are always explicit. Later fields are absent
+ * when they have their default, so that a spec without them encodes identically in every version.
  */
 export interface JobSpec {
   name: string;
@@ -34,14 +34,14 @@ export interface JobSpec {
   priority: number;
   labels: { [key: string]: string };
   outputKeepBytes: number;
-  /** From here on: feature level 2. */
+  /** The following fields require feature level 2. */
   entrypoint: string[];
   workdir: string;
   user: string;
   /** "bridge", "host"; empty = none */
   network: string;
   tmpBytes: number;
-  /** "always", "never"; empty = when it is missing */
+  /** "always", "never"; empty = if the image is missing */
   pull: string;
   /** Base64, as are the contents of files. */
   stdin: string;
@@ -54,14 +54,14 @@ export interface JobSpec {
   artifacts: string[];
   devices: string[];
   gpus: string;
-  /** From here on: feature level 3. KEY=VALUE, or KEY with whatever value. */
+  /** The following fields require feature level 3. This one is KEY=VALUE, or KEY for any value. */
   require: string[];
   prefer: string[];
-  /** Empty = as the cluster is set. */
+  /** Empty = the cluster's default. */
   placement: string;
   result: string;
   notify: Notify[];
-  /** What has to do with other jobs, from feature level 3 on. `relatesToOthers` reads these tags. */
+  /** Relations to other jobs; since feature level 3. `relatesToOthers` reads these tags. */
   after: Dependency[];
   array: ArraySpec | undefined;
   concurrency: Concurrency | undefined;
@@ -93,7 +93,7 @@ export interface Dependency {
 
 export interface ArraySpec {
   count: number;
-  /** 0 = as many as there is room for */
+  /** 0 = as many as capacity allows */
   maxParallel: number;
   items: string[];
   /** Indexes; none = all. */

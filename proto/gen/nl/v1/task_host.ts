@@ -52,20 +52,20 @@ export interface StartTaskRequest {
   fence: number;
   spec: JobSpec | undefined;
   clusterId: string;
-  /** The lease must still hold when the task is really started. */
+  /** The lease must still be valid when the task actually starts. */
   attemptNumber: number;
-  /** Who submitted the job, such as "user/alice". */
+  /** The user who submitted the job, such as "user/alice". */
   principal: string;
-  /** Never written down. */
+  /** Never written to disk. */
   secrets: TaskSecret[];
-  /** Why what it needs cannot be had: then it does not start. Empty = all is there. */
+  /** If set, why the task's inputs are unavailable; the task does not start. */
   missing: string;
 }
 
 export interface TaskSecret {
   name: string;
   value: Uint8Array;
-  /** Why the job may not have it: then it does not start. Empty = it may. */
+  /** If set, why the job may not use the secret; the task does not start. */
   refusal: string;
 }
 
@@ -138,11 +138,11 @@ export interface TaskStatus {
 }
 
 export interface RenewLeaseRequest {
-  /** On the clock that counts suspend (milliseconds since boot): the send time of the answered heartbeat. */
+  /** The send time of the acknowledged heartbeat, in milliseconds since boot, including suspend. */
   sentAtBootMillis: number;
   termAfterMillis: number;
   killAfterMillis: number;
-  /** Where the host renews it itself while its agent is away. */
+  /** The servers with which the host renews the lease while its agent is down. */
   servers: LeaseServer[];
 }
 
@@ -1805,7 +1805,7 @@ export const ShutdownResponse: MessageFns<ShutdownResponse> = {
   },
 };
 
-/** Spoken over a 0600 unix socket between a node's agent and its task host. */
+/** Served over a 0600 unix socket between a node's agent and its task host. */
 export type TaskHostService = typeof TaskHostService;
 export const TaskHostService = {
   hello: {
@@ -1836,7 +1836,7 @@ export const TaskHostService = {
     responseSerialize: (value: StopTaskResponse): Buffer => Buffer.from(StopTaskResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): StopTaskResponse => StopTaskResponse.decode(value),
   },
-  /** Forgets a finished task and its files: only after its result is committed. */
+  /** Deletes a finished task and its files. Call only after its result is committed. */
   remove: {
     path: "/nl.v1.TaskHost/Remove" as const,
     requestStream: false as const,
@@ -1846,7 +1846,7 @@ export const TaskHostService = {
     responseSerialize: (value: RemoveTaskResponse): Buffer => Buffer.from(RemoveTaskResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RemoveTaskResponse => RemoveTaskResponse.decode(value),
   },
-  /** Every task first, then each change; ends only with the connection. */
+  /** Streams every task, then each change, until the connection closes. */
   watchTasks: {
     path: "/nl.v1.TaskHost/WatchTasks" as const,
     requestStream: false as const,
@@ -1856,7 +1856,7 @@ export const TaskHostService = {
     responseSerialize: (value: TaskStatus): Buffer => Buffer.from(TaskStatus.encode(value).finish()),
     responseDeserialize: (value: Buffer): TaskStatus => TaskStatus.decode(value),
   },
-  /** The attempt never begins here, unless it has; durable before it is told. */
+  /** Ensures that the attempt never starts here, unless it already has. Durable before the response. */
   decline: {
     path: "/nl.v1.TaskHost/Decline" as const,
     requestStream: false as const,
@@ -1912,7 +1912,7 @@ export const TaskHostService = {
     responseSerialize: (value: ExchangeResponse): Buffer => Buffer.from(ExchangeResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ExchangeResponse => ExchangeResponse.decode(value),
   },
-  /** Ends the host; with `kill_tasks` its tasks first, otherwise refused while tasks run. */
+  /** Stops the host. With `kill_tasks` it stops its tasks first; otherwise it fails while tasks run. */
   shutdown: {
     path: "/nl.v1.TaskHost/Shutdown" as const,
     requestStream: false as const,
@@ -1928,18 +1928,18 @@ export interface TaskHostServer extends UntypedServiceImplementation {
   hello: handleUnaryCall<TaskHostHelloRequest, TaskHostHelloResponse>;
   start: handleUnaryCall<StartTaskRequest, StartTaskResponse>;
   stop: handleUnaryCall<StopTaskRequest, StopTaskResponse>;
-  /** Forgets a finished task and its files: only after its result is committed. */
+  /** Deletes a finished task and its files. Call only after its result is committed. */
   remove: handleUnaryCall<RemoveTaskRequest, RemoveTaskResponse>;
-  /** Every task first, then each change; ends only with the connection. */
+  /** Streams every task, then each change, until the connection closes. */
   watchTasks: handleServerStreamingCall<WatchTasksRequest, TaskStatus>;
-  /** The attempt never begins here, unless it has; durable before it is told. */
+  /** Ensures that the attempt never starts here, unless it already has. Durable before the response. */
   decline: handleUnaryCall<DeclineTaskRequest, DeclineTaskResponse>;
   renewLease: handleUnaryCall<RenewLeaseRequest, RenewLeaseResponse>;
   readOutput: handleServerStreamingCall<ReadOutputRequest, OutputChunk>;
   writeInput: handleUnaryCall<WriteTaskInputRequest, WriteInputResponse>;
   signal: handleUnaryCall<SignalTaskRequest, SignalTaskResponse>;
   exchange: handleUnaryCall<ExchangeRequest, ExchangeResponse>;
-  /** Ends the host; with `kill_tasks` its tasks first, otherwise refused while tasks run. */
+  /** Stops the host. With `kill_tasks` it stops its tasks first; otherwise it fails while tasks run. */
   shutdown: handleUnaryCall<ShutdownRequest, ShutdownResponse>;
 }
 
@@ -1989,7 +1989,7 @@ export interface TaskHostClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: StopTaskResponse) => void,
   ): ClientUnaryCall;
-  /** Forgets a finished task and its files: only after its result is committed. */
+  /** Deletes a finished task and its files. Call only after its result is committed. */
   remove(
     request: RemoveTaskRequest,
     callback: (error: ServiceError | null, response: RemoveTaskResponse) => void,
@@ -2005,14 +2005,14 @@ export interface TaskHostClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RemoveTaskResponse) => void,
   ): ClientUnaryCall;
-  /** Every task first, then each change; ends only with the connection. */
+  /** Streams every task, then each change, until the connection closes. */
   watchTasks(request: WatchTasksRequest, options?: Partial<CallOptions>): ClientReadableStream<TaskStatus>;
   watchTasks(
     request: WatchTasksRequest,
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<TaskStatus>;
-  /** The attempt never begins here, unless it has; durable before it is told. */
+  /** Ensures that the attempt never starts here, unless it already has. Durable before the response. */
   decline(
     request: DeclineTaskRequest,
     callback: (error: ServiceError | null, response: DeclineTaskResponse) => void,
@@ -2094,7 +2094,7 @@ export interface TaskHostClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ExchangeResponse) => void,
   ): ClientUnaryCall;
-  /** Ends the host; with `kill_tasks` its tasks first, otherwise refused while tasks run. */
+  /** Stops the host. With `kill_tasks` it stops its tasks first; otherwise it fails while tasks run. */
   shutdown(
     request: ShutdownRequest,
     callback: (error: ServiceError | null, response: ShutdownResponse) => void,

@@ -28,14 +28,14 @@ export interface PutTemplateRequest {
   name: string;
   /** JSON: the fields of a job file, and `parameters`. */
   definition: string;
-  /** Says what would come of it, or what is wrong with it. Nothing changes. */
+  /** Only validate the definition and report what would change. */
   onlyCheck: boolean;
 }
 
 export interface PutTemplateResponse {
   index: number;
   version: number;
-  /** It was the same before. */
+  /** True if the definition was already the same. */
   unchanged: boolean;
 }
 
@@ -46,7 +46,7 @@ export interface GetTemplateRequest {
 
 export interface Template {
   name: string;
-  /** 0: it comes with nl, and is of this nl's version. */
+  /** 0 for a built-in template, which is versioned with nl itself. */
   version: number;
   /** JSON; empty in lists. */
   definition: string;
@@ -54,7 +54,7 @@ export interface Template {
   parameters: TemplateParameter[];
   /** Unix milliseconds */
   updatedAt: number;
-  /** Who wrote this version, such as "user/alice". */
+  /** The user who wrote this version, such as "user/alice". */
   principal: string;
 }
 
@@ -88,7 +88,7 @@ export interface RenderTemplateRequest {
   /** NAME, or NAME@VERSION. */
   name: string;
   parameters: { [key: string]: string };
-  /** Reaches the job as it is. A JSON object whose fields are parameters gives them, too. */
+  /** Passed to the job unchanged. A JSON object whose fields are parameters also sets them. */
   payload?: Uint8Array | undefined;
 }
 
@@ -101,7 +101,7 @@ export interface RenderTemplateResponse {
   spec:
     | JobSpec
     | undefined;
-  /** Where a payload goes: "stdin", or the path of a file. */
+  /** Where the job receives the payload: "stdin", or the path of a file. */
   payloadPlace: string;
 }
 
@@ -1004,10 +1004,10 @@ export const RenderTemplateResponse: MessageFns<RenderTemplateResponse> = {
   },
 };
 
-/** Job files with parameters, which the cluster keeps by name. */
+/** Templates: job files with parameters, stored in the cluster by name. */
 export type TemplatesService = typeof TemplatesService;
 export const TemplatesService = {
-  /** The same definition again changes nothing. */
+  /** Creates or updates a template. Applying the same definition again changes nothing. */
   putTemplate: {
     path: "/nl.v1.Templates/PutTemplate" as const,
     requestStream: false as const,
@@ -1026,7 +1026,7 @@ export const TemplatesService = {
     responseSerialize: (value: Template): Buffer => Buffer.from(Template.encode(value).finish()),
     responseDeserialize: (value: Buffer): Template => Template.decode(value),
   },
-  /** Those of the cluster, and those that every nl brings along. */
+  /** Lists the stored and the built-in templates. */
   listTemplates: {
     path: "/nl.v1.Templates/ListTemplates" as const,
     requestStream: false as const,
@@ -1048,7 +1048,7 @@ export const TemplatesService = {
       Buffer.from(RemoveTemplateResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RemoveTemplateResponse => RemoveTemplateResponse.decode(value),
   },
-  /** The job that a template gives with these parameters. Nothing is submitted. */
+  /** Renders a template with these parameters to a job spec. Nothing is submitted. */
   renderTemplate: {
     path: "/nl.v1.Templates/RenderTemplate" as const,
     requestStream: false as const,
@@ -1063,18 +1063,18 @@ export const TemplatesService = {
 } as const;
 
 export interface TemplatesServer extends UntypedServiceImplementation {
-  /** The same definition again changes nothing. */
+  /** Creates or updates a template. Applying the same definition again changes nothing. */
   putTemplate: handleUnaryCall<PutTemplateRequest, PutTemplateResponse>;
   getTemplate: handleUnaryCall<GetTemplateRequest, Template>;
-  /** Those of the cluster, and those that every nl brings along. */
+  /** Lists the stored and the built-in templates. */
   listTemplates: handleUnaryCall<ListTemplatesRequest, ListTemplatesResponse>;
   removeTemplate: handleUnaryCall<RemoveTemplateRequest, RemoveTemplateResponse>;
-  /** The job that a template gives with these parameters. Nothing is submitted. */
+  /** Renders a template with these parameters to a job spec. Nothing is submitted. */
   renderTemplate: handleUnaryCall<RenderTemplateRequest, RenderTemplateResponse>;
 }
 
 export interface TemplatesClient extends Client {
-  /** The same definition again changes nothing. */
+  /** Creates or updates a template. Applying the same definition again changes nothing. */
   putTemplate(
     request: PutTemplateRequest,
     callback: (error: ServiceError | null, response: PutTemplateResponse) => void,
@@ -1105,7 +1105,7 @@ export interface TemplatesClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: Template) => void,
   ): ClientUnaryCall;
-  /** Those of the cluster, and those that every nl brings along. */
+  /** Lists the stored and the built-in templates. */
   listTemplates(
     request: ListTemplatesRequest,
     callback: (error: ServiceError | null, response: ListTemplatesResponse) => void,
@@ -1136,7 +1136,7 @@ export interface TemplatesClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RemoveTemplateResponse) => void,
   ): ClientUnaryCall;
-  /** The job that a template gives with these parameters. Nothing is submitted. */
+  /** Renders a template with these parameters to a job spec. Nothing is submitted. */
   renderTemplate(
     request: RenderTemplateRequest,
     callback: (error: ServiceError | null, response: RenderTemplateResponse) => void,

@@ -26,7 +26,7 @@ export const protobufFileName = "nl/v1/upkeep.proto";
 
 export interface RenewNodeRequest {
   nodeId: string;
-  /** From a server to a node that only works: what it made of that node's request. */
+  /** From a server to a worker node: the certificate issued for that node's signing request. */
   certificatePem?: string | undefined;
 }
 
@@ -34,23 +34,23 @@ export interface RenewNodeResponse {
   nodeId: string;
   serial: string;
   expiresAt: number;
-  /** Of a node that only works, which cannot certify itself: PKCS #10, PEM. */
+  /** The signing request of a worker node, which cannot issue its own certificate: PKCS #10, PEM. */
   requestPem?: string | undefined;
 }
 
 export interface RotateAuthorityRequest {
   /**
-   * False: a new one is trusted beside the old one, and signs from then on; repeated, nothing more
-   * happens. True: the nodes show certificates of the new one, and the old one is forgotten.
+   * False: adds a new CA, which is trusted alongside the old one and signs from then on;
+   * idempotent. True: the nodes switch to certificates from the new CA, and the old CA is removed.
    */
   finish: boolean;
 }
 
 export interface RotateAuthorityResponse {
-  /** SHA-256 of the certificate of the authority that signs. */
+  /** SHA-256 of the certificate of the signing CA. */
   fingerprint: string;
   expiresAt: number;
-  /** What users have of the old one, as far as it is listed: it ends with it. */
+  /** The recorded user credentials from the old CA, which stop working when it is removed. */
   ending: Credential[];
 }
 
@@ -60,20 +60,20 @@ export interface ReloadSettingsRequest {
 
 export interface ReloadSettingsResponse {
   nodeId: string;
-  /** Names of settings that hold from now on. */
+  /** Names of the changed settings that are now in effect. */
   changed: string[];
-  /** Names of settings that were changed, and hold when the node is started again. */
+  /** Names of the changed settings that take effect after a restart. */
   waiting: string[];
 }
 
 export interface HoldAuthoritiesRequest {
-  /** The first signs. */
+  /** The first CA signs. */
   authorities: HeldAuthority[];
 }
 
 export interface HeldAuthority {
   certificatePem: string;
-  /** Empty for a node that only works. */
+  /** Empty for a worker node. */
   keyPem: string;
 }
 
@@ -671,10 +671,10 @@ export const HoldAuthoritiesResponse: MessageFns<HoldAuthoritiesResponse> = {
   },
 };
 
-/** What keeps nodes going for years without a restart. */
+/** Rotates certificates and reloads settings without a restart. */
 export type UpkeepService = typeof UpkeepService;
 export const UpkeepService = {
-  /** A new key and certificate for a node, shown from then on. */
+  /** Gives a node a new key and certificate, which it uses from then on. */
   renewNode: {
     path: "/nl.v1.Upkeep/RenewNode" as const,
     requestStream: false as const,
@@ -684,7 +684,7 @@ export const UpkeepService = {
     responseSerialize: (value: RenewNodeResponse): Buffer => Buffer.from(RenewNodeResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RenewNodeResponse => RenewNodeResponse.decode(value),
   },
-  /** Another authority in place of the present one, in two steps. */
+  /** Replaces the cluster's CA, in two steps. */
   rotateAuthority: {
     path: "/nl.v1.Upkeep/RotateAuthority" as const,
     requestStream: false as const,
@@ -696,7 +696,7 @@ export const UpkeepService = {
       Buffer.from(RotateAuthorityResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RotateAuthorityResponse => RotateAuthorityResponse.decode(value),
   },
-  /** A node reads its settings again, and takes up those that it can. */
+  /** Makes a node reload its settings, and apply those that need no restart. */
   reloadSettings: {
     path: "/nl.v1.Upkeep/ReloadSettings" as const,
     requestStream: false as const,
@@ -708,7 +708,7 @@ export const UpkeepService = {
       Buffer.from(ReloadSettingsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ReloadSettingsResponse => ReloadSettingsResponse.decode(value),
   },
-  /** Between servers. */
+  /** Distributes the CAs between servers. */
   holdAuthorities: {
     path: "/nl.v1.Upkeep/HoldAuthorities" as const,
     requestStream: false as const,
@@ -723,18 +723,18 @@ export const UpkeepService = {
 } as const;
 
 export interface UpkeepServer extends UntypedServiceImplementation {
-  /** A new key and certificate for a node, shown from then on. */
+  /** Gives a node a new key and certificate, which it uses from then on. */
   renewNode: handleUnaryCall<RenewNodeRequest, RenewNodeResponse>;
-  /** Another authority in place of the present one, in two steps. */
+  /** Replaces the cluster's CA, in two steps. */
   rotateAuthority: handleUnaryCall<RotateAuthorityRequest, RotateAuthorityResponse>;
-  /** A node reads its settings again, and takes up those that it can. */
+  /** Makes a node reload its settings, and apply those that need no restart. */
   reloadSettings: handleUnaryCall<ReloadSettingsRequest, ReloadSettingsResponse>;
-  /** Between servers. */
+  /** Distributes the CAs between servers. */
   holdAuthorities: handleUnaryCall<HoldAuthoritiesRequest, HoldAuthoritiesResponse>;
 }
 
 export interface UpkeepClient extends Client {
-  /** A new key and certificate for a node, shown from then on. */
+  /** Gives a node a new key and certificate, which it uses from then on. */
   renewNode(
     request: RenewNodeRequest,
     callback: (error: ServiceError | null, response: RenewNodeResponse) => void,
@@ -750,7 +750,7 @@ export interface UpkeepClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RenewNodeResponse) => void,
   ): ClientUnaryCall;
-  /** Another authority in place of the present one, in two steps. */
+  /** Replaces the cluster's CA, in two steps. */
   rotateAuthority(
     request: RotateAuthorityRequest,
     callback: (error: ServiceError | null, response: RotateAuthorityResponse) => void,
@@ -766,7 +766,7 @@ export interface UpkeepClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RotateAuthorityResponse) => void,
   ): ClientUnaryCall;
-  /** A node reads its settings again, and takes up those that it can. */
+  /** Makes a node reload its settings, and apply those that need no restart. */
   reloadSettings(
     request: ReloadSettingsRequest,
     callback: (error: ServiceError | null, response: ReloadSettingsResponse) => void,
@@ -782,7 +782,7 @@ export interface UpkeepClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ReloadSettingsResponse) => void,
   ): ClientUnaryCall;
-  /** Between servers. */
+  /** Distributes the CAs between servers. */
   holdAuthorities(
     request: HoldAuthoritiesRequest,
     callback: (error: ServiceError | null, response: HoldAuthoritiesResponse) => void,

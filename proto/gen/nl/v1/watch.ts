@@ -35,11 +35,11 @@ export interface WatchRequest {
   jobId: string;
   /** Finished jobs in the snapshot, newest first; 0 = 1,000. */
   finishedLimit: number;
-  /** Every change as an event of its own, in order and without gaps, beside the coalesced rows. */
+  /** Also send every change as an event, in order and without gaps, besides the coalesced rows. */
   events: boolean;
-  /** An array is one row: its elements are left out. */
+  /** Send each array as one row, without its elements. */
   wholeArrays: boolean;
-  /** Only the elements of this array; in the snapshot those that failed first. */
+  /** Only the elements of this array. The snapshot prefers failed elements. */
   array: string;
 }
 
@@ -64,8 +64,8 @@ export interface WatchHello {
 }
 
 /**
- * Rows of a watch over all jobs carry a summary: attempts and environment left out, many labels and a
- * long command cut. A watch over one job carries everything.
+ * In a watch of all jobs, rows are summaries: attempts and environment are omitted, and labels and
+ * the command are truncated. A watch of one job includes everything.
  */
 export interface WatchSnapshot {
   jobs: Job[];
@@ -79,7 +79,7 @@ export interface WatchDelta {
   nodes: Node[];
   removedJobs: string[];
   events: ClusterEvent[];
-  /** Nodes that left the cluster for good. */
+  /** Nodes that were removed from the cluster. */
   removedNodes: string[];
 }
 

@@ -34,10 +34,10 @@ export interface HeartbeatRequest {
   running: number;
   memoryUsedBytes: number;
   cpuUsedMillis: number;
-  /** What the state of this node was at that index; 0: none was noted yet. */
+  /** A log index and the hash of this node's state at that index; 0 = none recorded yet. */
   stateIndex: number;
   stateHash: string;
-  /** Of this process: another one may have another hash of the same state. */
+  /** The version of this process: another version may hash the same state differently. */
   version: string;
 }
 
@@ -45,9 +45,9 @@ export interface HeartbeatResponse {
   term: number;
   /** The node renews its lease only for attempts it acts on once it has applied this index. */
   commitIndex: number;
-  /** False: this leader does not answer for the node now (not ready, or `lost` is proposed). */
+  /** False if this leader cannot renew the node's lease now (not ready, or `lost` is proposed). */
   granted: boolean;
-  /** A majority of the servers has another state than this node: it must stop. */
+  /** This node's state differs from that of a majority of the servers, so it must stop. */
   outvoted: boolean;
 }
 
@@ -611,7 +611,10 @@ export const RegisterResponse: MessageFns<RegisterResponse> = {
   },
 };
 
-/** What a node's executor says to the leader; any server relays (one hop). Node certificates only. */
+/**
+ * Calls from a node's executor to the leader; any server relays them (one hop). Node certificates
+ * only.
+ */
 export type WorkerService = typeof WorkerService;
 export const WorkerService = {
   heartbeat: {
@@ -641,10 +644,7 @@ export const WorkerService = {
     responseSerialize: (value: RegisterResponse): Buffer => Buffer.from(RegisterResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RegisterResponse => RegisterResponse.decode(value),
   },
-  /**
-   * Output of an attempt that ran on the node that is asked, or that it has a copy of; never relayed
-   * further.
-   */
+  /** Output of an attempt that the called node ran or has a copy of; never relayed. */
   readLocalOutput: {
     path: "/nl.v1.Worker/ReadLocalOutput" as const,
     requestStream: false as const,
@@ -654,7 +654,7 @@ export const WorkerService = {
     responseSerialize: (value: OutputChunk): Buffer => Buffer.from(OutputChunk.encode(value).finish()),
     responseDeserialize: (value: Buffer): OutputChunk => OutputChunk.decode(value),
   },
-  /** Artifacts of an attempt that ran on the node that is asked, or that it has a copy of. */
+  /** Artifacts of an attempt that the called node ran or has a copy of. */
   readLocalArtifacts: {
     path: "/nl.v1.Worker/ReadLocalArtifacts" as const,
     requestStream: false as const,
@@ -664,7 +664,7 @@ export const WorkerService = {
     responseSerialize: (value: ArtifactPiece): Buffer => Buffer.from(ArtifactPiece.encode(value).finish()),
     responseDeserialize: (value: Buffer): ArtifactPiece => ArtifactPiece.decode(value),
   },
-  /** A piece of an upload that the node that is asked has. */
+  /** A chunk of an upload that is stored on the called node. */
   readUpload: {
     path: "/nl.v1.Worker/ReadUpload" as const,
     requestStream: false as const,
@@ -680,14 +680,11 @@ export interface WorkerServer extends UntypedServiceImplementation {
   heartbeat: handleUnaryCall<HeartbeatRequest, HeartbeatResponse>;
   report: handleUnaryCall<ReportRequest, ReportResponse>;
   register: handleUnaryCall<RegisterNode, RegisterResponse>;
-  /**
-   * Output of an attempt that ran on the node that is asked, or that it has a copy of; never relayed
-   * further.
-   */
+  /** Output of an attempt that the called node ran or has a copy of; never relayed. */
   readLocalOutput: handleServerStreamingCall<ReadOutputRequest, OutputChunk>;
-  /** Artifacts of an attempt that ran on the node that is asked, or that it has a copy of. */
+  /** Artifacts of an attempt that the called node ran or has a copy of. */
   readLocalArtifacts: handleServerStreamingCall<ReadArtifactsRequest, ArtifactPiece>;
-  /** A piece of an upload that the node that is asked has. */
+  /** A chunk of an upload that is stored on the called node. */
   readUpload: handleUnaryCall<ReadUploadRequest, ReadUploadResponse>;
 }
 
@@ -737,17 +734,14 @@ export interface WorkerClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RegisterResponse) => void,
   ): ClientUnaryCall;
-  /**
-   * Output of an attempt that ran on the node that is asked, or that it has a copy of; never relayed
-   * further.
-   */
+  /** Output of an attempt that the called node ran or has a copy of; never relayed. */
   readLocalOutput(request: ReadOutputRequest, options?: Partial<CallOptions>): ClientReadableStream<OutputChunk>;
   readLocalOutput(
     request: ReadOutputRequest,
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<OutputChunk>;
-  /** Artifacts of an attempt that ran on the node that is asked, or that it has a copy of. */
+  /** Artifacts of an attempt that the called node ran or has a copy of. */
   readLocalArtifacts(
     request: ReadArtifactsRequest,
     options?: Partial<CallOptions>,
@@ -757,7 +751,7 @@ export interface WorkerClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<ArtifactPiece>;
-  /** A piece of an upload that the node that is asked has. */
+  /** A chunk of an upload that is stored on the called node. */
   readUpload(
     request: ReadUploadRequest,
     callback: (error: ServiceError | null, response: ReadUploadResponse) => void,
