@@ -10,13 +10,13 @@ security:
 paths:
   /v1/jobs:
     post:
-      summary: "Submit a job, as a YAML or JSON document; many as JSON lines"
+      summary: "Submit a job as YAML or JSON, or many jobs as JSON Lines"
       parameters:
         - name: interactive
           in: query
           required: false
           schema:
-            description: "it reads what is sent to /v1/jobs/{id}/input"
+            description: "the job reads its standard input from /v1/jobs/{id}/input"
             type:
               - string
               - boolean
@@ -408,7 +408,7 @@ paths:
           application/jsonl:
             schema:
               type: string
-              description: "one spec a line, each with an id if you like"
+              description: "one spec per line, each with an optional id"
       responses:
         2XX:
           description: done
@@ -431,7 +431,7 @@ paths:
             application/jsonl:
               schema:
                 type: string
-                description: "one answer a line, in the order of the specs; to be read while they are sent"
+                description: "one result per line, in the order of the specs; read them while sending"
         default:
           description: refused or failed
           content:
@@ -439,14 +439,14 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     get:
-      summary: "Jobs, newest first, page by page"
+      summary: "List jobs, newest first, with pagination"
       parameters:
         - name: state
           in: query
           required: false
           schema:
             default: ""
-            description: "any of pending, assigned, running, completed, failed, cancelled, with commas"
+            description: "comma-separated list of pending, assigned, running, completed, failed, cancelled"
             type: string
         - name: node
           in: query
@@ -459,14 +459,14 @@ paths:
           required: false
           schema:
             default: ""
-            description: "* stands for any text"
+            description: "* matches any text"
             type: string
         - name: label
           in: query
           required: false
           schema:
             default: ""
-            description: "KEY=VALUE or KEY, with commas: all of them"
+            description: comma-separated KEY=VALUE or KEY; all must match
             type: string
         - name: since
           in: query
@@ -478,34 +478,34 @@ paths:
           in: query
           required: false
           schema:
-            description: submitted before
+            description: submitted before this time
             type: string
         - name: command
           in: query
           required: false
           schema:
             default: ""
-            description: text that is in its command line
+            description: "text in the job's command line"
             type: string
         - name: flow
           in: query
           required: false
           schema:
             default: ""
-            description: submitted with this flow (its id)
+            description: jobs of the flow with this id
             type: string
         - name: array
           in: query
           required: false
           schema:
             default: ""
-            description: elements of this array (its id)
+            description: elements of the array with this id
             type: string
         - name: deadLetters
           in: query
           required: false
           schema:
-            description: "failed for good, and nobody has seen to it"
+            description: jobs in the dead-letter queue
             type:
               - string
               - boolean
@@ -520,13 +520,13 @@ paths:
           required: false
           schema:
             default: ""
-            description: nextCursor of the page before
+            description: nextCursor of the previous page
             type: string
         - name: stale
           in: query
           required: false
           schema:
-            description: "answer from the asked node at once, without a quorum"
+            description: "read this node's local state, without a quorum; the result may be stale"
             type:
               - string
               - boolean
@@ -544,10 +544,10 @@ paths:
                       $ref: "#/components/schemas/Job"
                   nextCursor:
                     type: string
-                    description: "empty: this is the last page"
+                    description: empty on the last page
                   total:
                     type: number
-                    description: "of all pages; 0: a filter has matches on several, not counted"
+                    description: "total across all pages; 0 if a filtered result has several pages, which are not counted"
                 required:
                   - jobs
                   - nextCursor
@@ -561,7 +561,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}":
     get:
-      summary: Everything known about a job
+      summary: Get a job
       parameters:
         - name: id
           in: path
@@ -572,7 +572,7 @@ paths:
           in: query
           required: false
           schema:
-            description: "answer from the asked node at once, without a quorum"
+            description: "read this node's local state, without a quorum; the result may be stale"
             type:
               - string
               - boolean
@@ -602,7 +602,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     delete:
-      summary: "Remove a job that is over, with its output"
+      summary: Remove a finished job and its output
       parameters:
         - name: id
           in: path
@@ -630,7 +630,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/wait":
     get:
-      summary: "Answers when the job is over, or after 30 s with the job as it is: ask again"
+      summary: Wait for a job to finish; returns its current state after 30 s
       parameters:
         - name: id
           in: path
@@ -702,7 +702,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/signal":
     post:
-      summary: Send a signal to a job that runs
+      summary: Send a signal to a running job
       parameters:
         - name: id
           in: path
@@ -744,7 +744,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/hold":
     post:
-      summary: Keep a job that waits from starting
+      summary: Hold a pending job
       parameters:
         - name: id
           in: path
@@ -785,7 +785,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/release":
     post:
-      summary: Let a held job start
+      summary: Release a held job
       parameters:
         - name: id
           in: path
@@ -826,7 +826,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/rerun":
     post:
-      summary: "Run a job again, under a new id"
+      summary: Rerun a job under a new id
       parameters:
         - name: id
           in: path
@@ -846,10 +846,10 @@ paths:
               type: object
               properties:
                 id:
-                  description: "of the new job: repeat it, or a key, to try again safely"
+                  description: "id of the new job; reuse it, or an idempotency key, to retry safely"
                   type: string
                 onlyFailed:
-                  description: "of an array: the elements that did not complete"
+                  description: "for an array, rerun only the elements that did not complete"
                   type:
                     - string
                     - boolean
@@ -878,7 +878,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/dead-letters/{id}":
     delete:
-      summary: A failed job has been seen to
+      summary: Remove a failed job from the dead-letter queue
       parameters:
         - name: id
           in: path
@@ -906,7 +906,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/output":
     get:
-      summary: "What a job wrote: as events with Accept: text/event-stream, else the bytes themselves"
+      summary: "Get a job's output as raw bytes, or as events with Accept: text/event-stream"
       parameters:
         - name: id
           in: path
@@ -917,7 +917,7 @@ paths:
           in: query
           required: false
           schema:
-            description: go on until the job is over
+            description: stream until the job finishes
             type:
               - string
               - boolean
@@ -925,7 +925,7 @@ paths:
           in: query
           required: false
           schema:
-            description: only this one
+            description: read only this stream
             type: string
             enum:
               - stdout
@@ -934,14 +934,14 @@ paths:
           in: query
           required: false
           schema:
-            description: "default: the newest"
+            description: "default: the latest attempt"
             type: string
             pattern: "^\\d{1,15}$"
         - name: tail
           in: query
           required: false
           schema:
-            description: only about this many last bytes
+            description: read only about this many bytes from the end
             type: string
             pattern: "^\\d{1,15}$"
         - name: since
@@ -949,7 +949,7 @@ paths:
           required: false
           schema:
             default: ""
-            description: the id of the last event seen
+            description: the id of the last event received
             type: string
         - name: Last-Event-ID
           description: "the id of the last event seen, through whichever node: go on after it"
@@ -964,11 +964,11 @@ paths:
             application/octet-stream:
               schema:
                 type: string
-                description: the bytes as the job wrote them
+                description: the raw output
             text/event-stream:
               schema:
                 type: string
-                description: "output {attempt, stream, offset, skippedBytes, data}, its data in base64; end, or broken with a Problem"
+                description: "events: output {attempt, stream, offset, skippedBytes, data} with data in base64; end; or broken with a Problem"
         default:
           description: refused or failed
           content:
@@ -977,7 +977,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/input":
     post:
-      summary: "What an interactive job reads, from its first byte on: to send the same again is safe"
+      summary: "Send an interactive job's standard input from the first byte; safe to retry"
       parameters:
         - name: id
           in: path
@@ -989,7 +989,7 @@ paths:
           application/octet-stream:
             schema:
               type: string
-              description: the bytes; the input ends with them
+              description: the data; standard input is closed after it
       responses:
         2XX:
           description: done
@@ -1000,10 +1000,10 @@ paths:
                 properties:
                   offset:
                     type: number
-                    description: so many bytes were taken
+                    description: number of bytes accepted
                   closed:
                     type: boolean
-                    description: the job reads no more
+                    description: the job has closed its standard input
                 required:
                   - offset
                   - closed
@@ -1016,7 +1016,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/exec":
     post:
-      summary: "Run a program in the place of a running job, to its end"
+      summary: Run a command inside a running job and wait for it to exit
       parameters:
         - name: id
           in: path
@@ -1037,7 +1037,7 @@ paths:
                   description: the program and its arguments
                 input:
                   default: ""
-                  description: what it reads
+                  description: standard input of the program
                   type: string
               required:
                 - command
@@ -1058,7 +1058,7 @@ paths:
                     type: string
                   cut:
                     type: boolean
-                    description: "it wrote more than 1 MiB, and was ended"
+                    description: the program was stopped because its output exceeded 1 MiB
                 required:
                   - exitCode
                   - stdout
@@ -1073,7 +1073,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/uploads/{id}":
     post:
-      summary: "A directory for jobs, as a tar; {id} is its SHA-256 in hex, and what a spec calls `upload`"
+      summary: "Upload a directory as a tar archive; {id} is its hex SHA-256, the `upload` of a spec"
       parameters:
         - name: id
           in: path
@@ -1085,7 +1085,7 @@ paths:
           application/x-tar:
             schema:
               type: string
-              description: "the tar, with its length beforehand"
+              description: the tar archive; Content-Length is required
       responses:
         2XX:
           description: done
@@ -1096,7 +1096,7 @@ paths:
                 properties:
                   offset:
                     type: number
-                    description: so many bytes are here
+                    description: number of bytes received
                   complete:
                     type: boolean
                 required:
@@ -1111,7 +1111,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/artifacts":
     get:
-      summary: The files that a job has left
+      summary: "List a job's artifacts"
       parameters:
         - name: id
           in: path
@@ -1122,7 +1122,7 @@ paths:
           in: query
           required: false
           schema:
-            description: "default: the newest that has ended"
+            description: "default: the latest finished attempt"
             type: string
             pattern: "^\\d{1,15}$"
       responses:
@@ -1140,7 +1140,7 @@ paths:
                       properties:
                         path:
                           type: string
-                          description: "relative to the directory where the job started, or absolute"
+                          description: "absolute, or relative to the job's working directory"
                         sizeBytes:
                           type: number
                         executable:
@@ -1161,7 +1161,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/artifacts/{path}":
     get:
-      summary: One of the files that a job has left
+      summary: Download an artifact
       parameters:
         - name: id
           in: path
@@ -1177,7 +1177,7 @@ paths:
           in: query
           required: false
           schema:
-            description: "default: the newest that has ended"
+            description: "default: the latest finished attempt"
             type: string
             pattern: "^\\d{1,15}$"
       responses:
@@ -1187,7 +1187,7 @@ paths:
             application/octet-stream:
               schema:
                 type: string
-                description: the file as the job wrote it
+                description: "the file's contents"
         default:
           description: refused or failed
           content:
@@ -1196,7 +1196,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/flows:
     post:
-      summary: Submit jobs that wait for one another
+      summary: Submit a flow of jobs with dependencies
       parameters:
         - name: Idempotency-Key
           description: "any text: calls of one user with the same one make one thing"
@@ -1256,14 +1256,14 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     get:
-      summary: "Flows, newest first"
+      summary: "List flows, newest first"
       parameters:
         - name: name
           in: query
           required: false
           schema:
             default: ""
-            description: "* stands for any text"
+            description: "* matches any text"
             type: string
       responses:
         2XX:
@@ -1288,7 +1288,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/flows/{id}":
     get:
-      summary: "A flow, by id or name, with its jobs"
+      summary: "Get a flow and its jobs, by id or name"
       parameters:
         - name: id
           in: path
@@ -1342,7 +1342,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/flows/{id}/cancel":
     post:
-      summary: Cancel what is not over of a flow
+      summary: "Cancel a flow's unfinished jobs"
       parameters:
         - name: id
           in: path
@@ -1376,7 +1376,7 @@ paths:
                   - id
                   - jobs
                 additionalProperties: {}
-                description: the jobs that were not over
+                description: the jobs that were still unfinished
         default:
           description: refused or failed
           content:
@@ -1385,7 +1385,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/flows/{id}/rerun":
     post:
-      summary: Run a flow again
+      summary: Rerun a flow
       parameters:
         - name: id
           in: path
@@ -1405,10 +1405,10 @@ paths:
               type: object
               properties:
                 id:
-                  description: "of the new flow: repeat it, or a key, to try again safely"
+                  description: "id of the new flow; reuse it, or an idempotency key, to retry safely"
                   type: string
                 onlyFailed:
-                  description: only the jobs that did not complete
+                  description: rerun only the jobs that did not complete
                   type:
                     - string
                     - boolean
@@ -1448,7 +1448,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/nodes:
     get:
-      summary: The nodes and what they have room for
+      summary: List nodes and their capacity
       parameters:
         - name: stale
           in: query
@@ -1570,7 +1570,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/queue:
     get:
-      summary: "What waits, in the order in which it starts"
+      summary: List pending jobs in the order in which they will start
       parameters:
         - name: limit
           in: query
@@ -1583,7 +1583,7 @@ paths:
           required: false
           schema:
             default: ""
-            description: nextCursor of the page before
+            description: nextCursor of the previous page
             type: string
       responses:
         2XX:
@@ -1602,7 +1602,7 @@ paths:
                           type: string
                         position:
                           type: number
-                          description: "among those that may start; 0: something else keeps it"
+                          description: position among runnable jobs; 0 if the job is waiting for more than capacity
                         waitingFor:
                           type: string
                       required:
@@ -1627,7 +1627,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/explain":
     get:
-      summary: "Why a job waits, node by node"
+      summary: "Explain why a job is pending, node by node"
       parameters:
         - name: id
           in: path
@@ -1661,7 +1661,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/nodes/{id}/drain":
     post:
-      summary: Take a node out of work
+      summary: Drain a node
       parameters:
         - name: id
           in: path
@@ -1675,7 +1675,7 @@ paths:
               type: object
               properties:
                 deadline:
-                  description: "running work may finish until then: 1h"
+                  description: "time allowed for running jobs to finish, such as 1h"
                   type:
                     - string
                     - number
@@ -1704,7 +1704,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/nodes/{id}/undrain":
     post:
-      summary: Let a node take work again
+      summary: Let a drained node accept jobs again
       parameters:
         - name: id
           in: path
@@ -1732,7 +1732,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/status:
     get:
-      summary: The cluster as the asked node sees it
+      summary: Get the cluster status as seen by this node
       parameters: []
       responses:
         2XX:
@@ -1938,7 +1938,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/members:
     get:
-      summary: "Who is in the cluster, with which vote"
+      summary: List cluster members and their Raft roles
       parameters: []
       responses:
         2XX:
@@ -2008,7 +2008,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/members/{id}/promote":
     post:
-      summary: Let a learner vote
+      summary: Promote a learner to a voter
       parameters:
         - name: id
           in: path
@@ -2036,7 +2036,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/members/{id}/leave":
     post:
-      summary: Drain a node and let it go
+      summary: Drain a node and remove it from the cluster
       parameters:
         - name: id
           in: path
@@ -2050,7 +2050,7 @@ paths:
               type: object
               properties:
                 deadline:
-                  description: "running work may finish until then: 1h"
+                  description: "time allowed for running jobs to finish, such as 1h"
                   type:
                     - string
                     - number
@@ -2076,7 +2076,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/join-tokens:
     post:
-      summary: Make a token that lets a node join
+      summary: Create a join token
       parameters: []
       requestBody:
         content:
@@ -2095,7 +2095,7 @@ paths:
                   maximum: 1000
                 role:
                   default: server
-                  description: a worker has no vote
+                  description: a worker does not vote
                   type: string
                   enum:
                     - server
@@ -2128,7 +2128,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/join-tokens/{id}":
     delete:
-      summary: Nobody joins with it any more
+      summary: Revoke a join token
       parameters:
         - name: id
           in: path
@@ -2156,7 +2156,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/transfer-leader:
     post:
-      summary: Hand leadership to another node
+      summary: Transfer leadership to another node
       parameters: []
       requestBody:
         content:
@@ -2166,7 +2166,7 @@ paths:
               properties:
                 to:
                   default: ""
-                  description: "empty: the most caught-up"
+                  description: "if empty, the most up-to-date voter"
                   type: string
               additionalProperties: false
       responses:
@@ -2193,7 +2193,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/log:
     get:
-      summary: "Entries of the Raft log, the last ones or from"
+      summary: "List the latest Raft log entries, or those from a given index"
       parameters:
         - name: from
           in: query
@@ -2257,7 +2257,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/schedules:
     get:
-      summary: "Schedules, and when they come next"
+      summary: List schedules and their next runs
       parameters: []
       responses:
         2XX:
@@ -2285,7 +2285,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/schedules/{id}":
     get:
-      summary: "One, with its history and next times"
+      summary: Get a schedule with its history and next runs
       parameters:
         - name: id
           in: path
@@ -2441,7 +2441,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     post:
-      summary: Create or change a schedule
+      summary: Create or update a schedule
       parameters:
         - name: id
           in: path
@@ -2460,7 +2460,7 @@ paths:
           application/yaml:
             schema:
               type: string
-              description: as it stands in a file under its name
+              description: "the schedule, as written under its name in a file"
           application/json:
             schema:
               type: object
@@ -2885,7 +2885,7 @@ paths:
                     type: array
                     items:
                       type: string
-                    description: "what is different, by its name in the document"
+                    description: "names of the changed fields, as in the schedule file"
                   nextAt:
                     anyOf:
                       - type: string
@@ -2904,7 +2904,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     delete:
-      summary: Remove it; its jobs go on
+      summary: Remove a schedule; its jobs keep running
       parameters:
         - name: id
           in: path
@@ -2932,7 +2932,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/schedules/{id}/pause":
     post:
-      summary: Start nothing until it is resumed
+      summary: Pause a schedule
       parameters:
         - name: id
           in: path
@@ -2960,7 +2960,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/schedules/{id}/resume":
     post:
-      summary: Go on
+      summary: Resume a schedule
       parameters:
         - name: id
           in: path
@@ -2988,7 +2988,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/schedules/{id}/run":
     post:
-      summary: Start its jobs now
+      summary: Start a run of a schedule now
       parameters:
         - name: id
           in: path
@@ -3027,7 +3027,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/secrets:
     get:
-      summary: "The secrets you may use, without values"
+      summary: "List the secrets that you may use, without their values"
       parameters: []
       responses:
         2XX:
@@ -3052,7 +3052,7 @@ paths:
                           type: number
                         principal:
                           type: string
-                          description: "who set it last, such as user/alice"
+                          description: "the user who last set it, such as user/alice"
                       required:
                         - name
                         - users
@@ -3073,7 +3073,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/secrets/{id}":
     post:
-      summary: Keep a value for jobs
+      summary: Set a secret
       parameters:
         - name: id
           in: path
@@ -3085,14 +3085,14 @@ paths:
           required: false
           schema:
             default: ""
-            description: "whose jobs may have it, with commas; empty: as before, or yours"
+            description: "comma-separated users whose jobs may use it; if empty, unchanged, or only you for a new secret"
             type: string
       requestBody:
         content:
           application/octet-stream:
             schema:
               type: string
-              description: "the value, as it is"
+              description: the raw value
       responses:
         2XX:
           description: done
@@ -3116,7 +3116,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     delete:
-      summary: Forget a secret
+      summary: Remove a secret
       parameters:
         - name: id
           in: path
@@ -3144,19 +3144,19 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/usage:
     get:
-      summary: "What jobs have had, by day"
+      summary: Get resource usage by day
       parameters:
         - name: since
           in: query
           required: false
           schema:
-            description: from the day of this time on
+            description: start from the day that contains this time
             type: string
         - name: byLabel
           in: query
           required: false
           schema:
-            description: "by label, else by user"
+            description: group by this label instead of by user
             type:
               - string
               - boolean
@@ -3186,7 +3186,7 @@ paths:
                           type: number
                         coreHours:
                           type: number
-                          description: as they were reserved
+                          description: based on the reserved amount
                       required:
                         - day
                         - subject
@@ -3205,7 +3205,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/quotas:
     get:
-      summary: What users may have at a time
+      summary: List quotas
       parameters: []
       responses:
         2XX:
@@ -3222,19 +3222,19 @@ paths:
                       properties:
                         user:
                           type: string
-                          description: "a name, or * for everybody without a quota of their own"
+                          description: "a user name, or * for all users without their own quota"
                         running:
                           type: number
-                          description: "jobs that have a node; 0: no limit"
+                          description: maximum jobs assigned to a node or running; 0 means no limit
                         jobs:
                           type: number
-                          description: "jobs that are not over; 0: no limit"
+                          description: maximum unfinished jobs; 0 means no limit
                         share:
                           type: number
-                          description: "of a full cluster, beside the others"
+                          description: relative share of a full cluster
                         isOwn:
                           type: boolean
-                          description: "false: a user with jobs, for whom that of * holds"
+                          description: false for a user with jobs to whom the quota of * applies
                       required:
                         - user
                         - running
@@ -3253,7 +3253,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/quotas/{id}":
     post:
-      summary: "Limit a user, or * for everybody"
+      summary: "Set the quota of a user, or the default quota (*)"
       parameters:
         - name: id
           in: path
@@ -3303,7 +3303,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/templates:
     get:
-      summary: Job files with parameters
+      summary: List templates
       parameters: []
       responses:
         2XX:
@@ -3322,7 +3322,7 @@ paths:
                           type: string
                         version:
                           type: number
-                          description: "0: it comes with nl"
+                          description: 0 for a built-in template
                         description:
                           type: string
                         parameters:
@@ -3385,7 +3385,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/templates/{id}":
     get:
-      summary: "One template, NAME or NAME@VERSION"
+      summary: Get a template by NAME or NAME@VERSION
       parameters:
         - name: id
           in: path
@@ -3404,7 +3404,7 @@ paths:
                     type: string
                   version:
                     type: number
-                    description: "0: it comes with nl"
+                    description: 0 for a built-in template
                   description:
                     type: string
                   parameters:
@@ -3465,7 +3465,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     post:
-      summary: "Keep a template, as YAML or JSON"
+      summary: Create or update a template from YAML or JSON
       parameters:
         - name: id
           in: path
@@ -3535,7 +3535,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     delete:
-      summary: Forget a template
+      summary: Remove a template
       parameters:
         - name: id
           in: path
@@ -3563,7 +3563,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/templates/{id}/jobs":
     post:
-      summary: Submit a job by a template
+      summary: Submit a job from a template
       parameters:
         - name: id
           in: path
@@ -3581,7 +3581,7 @@ paths:
           application/octet-stream:
             schema:
               type: string
-              description: "the payload, at most 4 MiB; a JSON object of parameters gives them, too"
+              description: "the payload, at most 4 MiB; a JSON object also sets the parameters"
       responses:
         2XX:
           description: done
@@ -3606,7 +3606,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/users:
     get:
-      summary: Users whose role the cluster keeps
+      summary: List user records
       parameters: []
       responses:
         2XX:
@@ -3649,7 +3649,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/users/{id}":
     post:
-      summary: "Give a role, disable or enable"
+      summary: "Set a user's role, or disable or enable the user"
       parameters:
         - name: id
           in: path
@@ -3664,7 +3664,7 @@ paths:
               properties:
                 role:
                   default: ""
-                  description: "empty: as it was"
+                  description: "if empty, the current value is kept"
                   type: string
                   enum:
                     - ""
@@ -3695,7 +3695,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     delete:
-      summary: What they show decides again
+      summary: "Remove a user record; the role in the user's credentials applies again"
       parameters:
         - name: id
           in: path
@@ -3723,7 +3723,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/login:
     post:
-      summary: "A certificate for an issuer's token"
+      summary: Exchange an OpenID Connect token for a certificate
       parameters: []
       requestBody:
         content:
@@ -3784,7 +3784,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/credentials:
     get:
-      summary: Tokens and certificates in use
+      summary: List tokens and certificates
       parameters: []
       responses:
         2XX:
@@ -3830,7 +3830,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/credentials/revoke:
     post:
-      summary: It opens nothing any more
+      summary: Revoke a token or certificate
       parameters: []
       requestBody:
         content:
@@ -3865,7 +3865,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/nodes/{id}/renew":
     post:
-      summary: Give a node a new certificate
+      summary: "Rotate a node's certificate"
       parameters:
         - name: id
           in: path
@@ -3899,7 +3899,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/nodes/{id}/reload":
     post:
-      summary: Let a node read its settings
+      summary: "Reload a node's settings"
       parameters:
         - name: id
           in: path
@@ -3934,7 +3934,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/authority:
     post:
-      summary: "Trust a new authority, or drop the old"
+      summary: Start or finish a CA rotation
       parameters: []
       requestBody:
         content:
@@ -3944,7 +3944,7 @@ paths:
               properties:
                 finish:
                   type: boolean
-                  description: "true: the old one is dropped"
+                  description: "if true, stop trusting the old CA"
               required:
                 - finish
               additionalProperties: false
@@ -3986,7 +3986,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/snapshot:
     get:
-      summary: "Everything the cluster knows, as the file that nl snapshot restore takes"
+      summary: "Download a snapshot of the cluster state, for nl snapshot restore"
       parameters: []
       responses:
         2XX:
@@ -3995,7 +3995,7 @@ paths:
             application/octet-stream:
               schema:
                 type: string
-                description: nl snapshot inspect checks it
+                description: verify it with nl snapshot inspect
         default:
           description: refused or failed
           content:
@@ -4004,13 +4004,13 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/watch:
     get:
-      summary: "What is there, then every change, as events; it resumes on any node"
+      summary: Stream a snapshot and then every change as events; resumable on any node
       parameters:
         - name: jobs
           in: query
           required: false
           schema:
-            description: "0: without them"
+            description: 0 to omit them
             type:
               - string
               - boolean
@@ -4018,7 +4018,7 @@ paths:
           in: query
           required: false
           schema:
-            description: "0: without them"
+            description: 0 to omit them
             type:
               - string
               - boolean
@@ -4026,7 +4026,7 @@ paths:
           in: query
           required: false
           schema:
-            description: "once a second, how the cluster is; 0: without it"
+            description: cluster status once per second; 0 to omit it
             type:
               - string
               - boolean
@@ -4034,7 +4034,7 @@ paths:
           in: query
           required: false
           schema:
-            description: "every change by itself as well, in order"
+            description: "also send each change as an event, in order"
             type:
               - string
               - boolean
@@ -4043,20 +4043,20 @@ paths:
           required: false
           schema:
             default: ""
-            description: "only this one, with its attempts"
+            description: "only this job, with its attempts"
             type: string
         - name: finished
           in: query
           required: false
           schema:
-            description: so many that are over; default 1000
+            description: number of finished jobs to include; default 1000
             type: string
             pattern: "^\\d{1,15}$"
         - name: wholeArrays
           in: query
           required: false
           schema:
-            description: "an array is one row: its elements are left out"
+            description: "send each array as one row, without its elements"
             type:
               - string
               - boolean
@@ -4065,14 +4065,14 @@ paths:
           required: false
           schema:
             default: ""
-            description: only the elements of this one
+            description: only the elements of this array
             type: string
         - name: since
           in: query
           required: false
           schema:
             default: ""
-            description: "the id of the last event seen: go on after it"
+            description: resume after the event with this id
             type: string
         - name: Last-Event-ID
           description: "the id of the last event seen, through whichever node: go on after it"
@@ -4087,7 +4087,7 @@ paths:
             text/event-stream:
               schema:
                 type: string
-                description: "snapshot (the last says done) and delta {jobs, nodes, removedJobs, removedNodes}: what is in them replaces what had the same id; status; resync: forget all, it begins anew; end with a Problem"
+                description: "events: snapshot (the last has done set) and delta {jobs, nodes, removedJobs, removedNodes}, whose records replace those with the same id; status; resync (discard all state, a new snapshot follows); end with a Problem"
         default:
           description: refused or failed
           content:
@@ -4096,7 +4096,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/whoami:
     get:
-      summary: "Who the caller is, and which node was asked"
+      summary: "Get the caller's identity and the node that answered"
       parameters: []
       responses:
         2XX:
@@ -4125,10 +4125,10 @@ paths:
                       - certificate
                       - token
                       - session
-                    description: by what they are known
+                    description: the authentication method
                   shownId:
                     type: string
-                    description: "to revoke it; of a session, the certificate that opened it"
+                    description: "the id to revoke; for a session, that of the certificate that created it"
                   shownRole:
                     type: string
                     enum:
@@ -4136,10 +4136,10 @@ paths:
                       - operator
                       - submitter
                       - viewer
-                    description: "which the cluster's record of the user may outrank"
+                    description: "the role in the credential; the user's record may override it"
                   expiresAt:
                     type: number
-                    description: in milliseconds since 1970
+                    description: Unix time in milliseconds
                 required:
                   - user
                   - role

@@ -58,7 +58,7 @@ test("an error in a file's template is reported at the template's line", async (
 
 test.each([
   ["{who: a, woh: b}", "schedules.a.parameters.woh: is not a parameter of this template"],
-  ["{version: 2}", "schedules.a.parameters.who: is missing"],
+  ["{version: 2}", "schedules.a.parameters.who: is required"],
   ["[who]", "schedules.a.parameters: must be a mapping"],
 ])("parameters %s are rejected with their line", async (parameters, sentence) => {
   const rejection: unknown = await schedulesOf(

@@ -31,7 +31,7 @@ export function asOwner(
   const { subject, principal, jobs } = original;
   const { maySubmit, mayBeAdmin } = ownerRights(view, principal);
   if (!maySubmit) {
-    const message = `${subject} belongs to ${nameOf(original)}, who is no longer allowed to submit jobs`;
+    const message = `${subject} belongs to ${nameOf(original)}, who may no longer submit jobs`;
     return err(nlError("refused", message, "submit a copy under your own name"));
   }
   const specs = jobs.map(({ spec }) => spec.bytes);

@@ -64,12 +64,12 @@ async function trustNew(
   const [signing, other] = held;
   if (signing === undefined) return err(NO_KEY);
   // This changes nothing, but verifies that every server is reachable.
-  const present = await tellAll(context, caller, held);
+  const present = await distribute(context, caller, held);
   if (!present.ok) return present;
   const added =
     other === undefined ? await addAuthority(context, caller, signing) : ok(newestFirst(held));
   if (!added.ok) return added;
-  const signs = await tellAll(context, caller, added.value);
+  const signs = await distribute(context, caller, added.value);
   const resealed = signs.ok ? await resealSecrets(context, caller) : signs;
   return resealed.ok ? ok(answer(context, added.value)) : resealed;
 }
@@ -86,13 +86,13 @@ async function addAuthority(
   const since = ((Math.floor(clock.now() / 1_000) + 1) * 1_000) as UnixMillis;
   const made = await createAuthority({ clusterId, now: since });
   if (!made.ok) return err(NO_KEY);
-  const trusted = await tellAll(context, caller, [old, made.value]);
+  const trusted = await distribute(context, caller, [old, made.value]);
   await new Promise<void>((resolve) => {
     timers.after(Math.max(0, since - clock.now()), resolve);
   });
   if (trusted.ok) return ok([made.value, old]);
   // The new CA has not been used, so the next attempt creates another.
-  await tellAll(context, caller, [old]);
+  await distribute(context, caller, [old]);
   return trusted;
 }
 
@@ -107,10 +107,10 @@ async function dropOld(
     return finished.has(context) ? ok(answer(context, [signing])) : err(NOT_BEGUN);
   }
   if (endsWithOld(context, caller, signing)) return err(WOULD_LOCK_OUT);
-  const trusted = await tellAll(context, caller, [signing, old]);
+  const trusted = await distribute(context, caller, [signing, old]);
   const shown = trusted.ok ? await renewAll(context, caller) : trusted;
   const resealed = shown.ok ? await resealSecrets(context, caller) : shown;
-  const dropped = resealed.ok ? await tellAll(context, caller, [signing]) : resealed;
+  const dropped = resealed.ok ? await distribute(context, caller, [signing]) : resealed;
   if (!dropped.ok) return dropped;
   finished.add(context);
   return ok(answer(context, [signing]));
@@ -162,18 +162,18 @@ function answer(context: ApiContext, [signing]: Authorities): RotateAuthorityRes
 }
 
 /** Fewer than the number of channels to other nodes. */
-const ASKED_TOGETHER = 16;
+const CONCURRENT_CALLS = 16;
 
 /** This server is updated last, so its files show what remains to do if another server fails. */
-async function askAll(
+async function callAll(
   context: ApiContext,
   ask: (node: NodeRecord) => Promise<Done>,
 ): Promise<Result<void, NlError>> {
   const { nodeId, replica } = context;
   const nodes = [...replica.view.nodes.values()].filter(({ roles }) => roles.length > 0);
   const others = nodes.filter(({ id }) => id !== nodeId);
-  for (let at = 0; at < others.length; at += ASKED_TOGETHER) {
-    const answers = await Promise.all(others.slice(at, at + ASKED_TOGETHER).map(ask));
+  for (let at = 0; at < others.length; at += CONCURRENT_CALLS) {
+    const answers = await Promise.all(others.slice(at, at + CONCURRENT_CALLS).map(ask));
     for (const one of answers) if (!one.ok) return one;
   }
   for (const self of nodes.filter(({ id }) => id === nodeId)) {
@@ -183,9 +183,9 @@ async function askAll(
   return ok(undefined);
 }
 
-function tellAll(context: ApiContext, caller: Caller, authorities: Authorities) {
+function distribute(context: ApiContext, caller: Caller, authorities: Authorities) {
   const self = asThisNode(context, caller);
-  return askAll(context, (node): Promise<Done> => {
+  return callAll(context, (node): Promise<Done> => {
     // The CA's private key can issue certificates for any node or user.
     const keyOf = ({ keyPem }: Authority): string => (isWorker(node) ? "" : keyPem);
     const request = {
@@ -200,7 +200,7 @@ function tellAll(context: ApiContext, caller: Caller, authorities: Authorities) 
 }
 
 const renewAll = (context: ApiContext, caller: Caller) =>
-  askAll(context, ({ id }) => renewNode(context, asThisNode(context, caller), { nodeId: id }));
+  callAll(context, ({ id }) => renewNode(context, asThisNode(context, caller), { nodeId: id }));
 
 /** Re-encrypts all secrets, so that the old key decrypts nothing that is still in use. */
 async function resealSecrets(context: ApiContext, caller: Caller): Promise<Result<void, NlError>> {

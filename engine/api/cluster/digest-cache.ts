@@ -26,7 +26,7 @@ type Received = {
   readonly leader: NodeId;
 };
 
-type Told = { readonly logWrite: Latency | undefined; readonly atMillis: number };
+type LatencyReport = { readonly logWrite: Latency | undefined; readonly atMillis: number };
 
 /**
  * Caches the leader-only state on every other node, with its age. It is fetched once a second
@@ -38,7 +38,7 @@ export class DigestCache {
   readonly #leadership: Leadership;
   #received: Received | null = null;
   /** Reports by the server that requested a digest while this node was the leader. */
-  readonly #told = new Map<NodeId, Told>();
+  readonly #reports = new Map<NodeId, LatencyReport>();
   /** Null if this node's state has not been confirmed since it started. */
   #freshAtMillis: number | null = null;
   #usedAtMillis: number;
@@ -98,16 +98,16 @@ export class DigestCache {
 
   /** Records the log write latency that another server reports with its digest request. */
   hear(nodeId: NodeId, logWrite: Latency | undefined): void {
-    this.#told.set(nodeId, { logWrite, atMillis: this.#deps.platform.clock.monotonicMillis() });
+    this.#reports.set(nodeId, { logWrite, atMillis: this.#deps.platform.clock.monotonicMillis() });
   }
 
   /** The latency last reported by that server; undefined if the report is too old. */
   logWriteOf(nodeId: NodeId): Latency | undefined {
-    const told = this.#told.get(nodeId);
-    if (told === undefined) return undefined;
-    const ageMillis = this.#deps.platform.clock.monotonicMillis() - told.atMillis;
-    if (ageMillis <= DIGEST_AGE_MILLIS_MAX) return told.logWrite;
-    this.#told.delete(nodeId);
+    const report = this.#reports.get(nodeId);
+    if (report === undefined) return undefined;
+    const ageMillis = this.#deps.platform.clock.monotonicMillis() - report.atMillis;
+    if (ageMillis <= DIGEST_AGE_MILLIS_MAX) return report.logWrite;
+    this.#reports.delete(nodeId);
     return undefined;
   }
 

@@ -26,7 +26,7 @@ const LEAVE_DEADLINE_MILLIS = 3_600_000;
 const LEAVE_DEADLINE_MILLIS_MAX = 30 * 24 * 3_600_000;
 const FORMER_SHOWN_MAX = 100;
 /** A new leader has had no contact with its peers yet: they have this long to respond. */
-const HEARING_MILLIS = 1_000;
+const CONTACT_MILLIS = 1_000;
 
 /** Runs on the leader, and returns its view of the Raft group. */
 export async function listMembers(
@@ -137,7 +137,7 @@ function findNode(context: ApiContext, name: string): Result<NodeRecord, NlError
 
 async function rejectionOnceHeard(context: ApiContext, node: NodeRecord): Promise<NlError | null> {
   const { clock, timers } = context.platform;
-  const giveUpAt = clock.monotonicMillis() + HEARING_MILLIS;
+  const giveUpAt = clock.monotonicMillis() + CONTACT_MILLIS;
   for (;;) {
     if (!context.leadership.leads) return noLeader();
     const rejection = rejectRemoval(context, node);

@@ -121,7 +121,8 @@ describe("the status of a leader", () => {
     world.advance(500);
 
     expect(warnings).toEqual([
-      `clock skew: ${nodeId} is 3h00m behind the other nodes; schedules are suspended until the clock is corrected`,
+      `clock skew: ${nodeId} is 3h00m behind the other nodes; ` +
+        `schedules are suspended until the clock is corrected`,
     ]);
     expect(statusMessage(node.context).warnings).toEqual([]);
   });
@@ -214,7 +215,8 @@ test.each([
   Object.assign(node.context, { ...other, leadership, digests });
 
   expect(statusMessage(node.context).warnings).toEqual([
-    `clock skew: ${wrong.nodeId} is 3h00m ahead of the other nodes; schedules are suspended until the clock is corrected`,
+    `clock skew: ${wrong.nodeId} is 3h00m ahead of the other nodes; ` +
+      `schedules are suspended until the clock is corrected`,
   ]);
 });
 

@@ -132,7 +132,7 @@ describe("flows", () => {
       await refused({ a: specWith(["echo"], after("b")), b: specWith(["echo"], after("a")) }),
     ).toBe("dependency cycle: a → b → a");
     expect(await refused({ a: specWith(["echo"], after("bild")) })).toBe(
-      "a: after refers to bild, which is not a job of this flow",
+      "a: after refers to bild, which is not in this flow",
     );
   });
 });

@@ -320,7 +320,7 @@ export function flowRejection(fault: FlowError): NlError {
         "rename one of them",
       );
     case "unknown": {
-      const words = `${fault.name}: after refers to ${fault.after}, which is not a job of this flow`;
+      const words = `${fault.name}: after refers to ${fault.after}, which is not in this flow`;
       return nlError("invalid_spec", words, "use a job name from the same file, or a job id");
     }
     case "cycle": {

@@ -24,7 +24,7 @@ export type JoinsOptions = {
 };
 
 /** The fields that a joining node supplies; the cluster decides everything else. */
-type Asked = {
+type JoinFields = {
   readonly tokenId: string;
   readonly secret: string;
   readonly requestPem: string;
@@ -47,7 +47,7 @@ export class Joins {
   /**
    * Requests in this second, by address, so that one client guessing tokens cannot block others.
    */
-  readonly #asked = new Map<string, number>();
+  readonly #counts = new Map<string, number>();
   #second = 0;
 
   constructor(options: JoinsOptions) {
@@ -64,7 +64,7 @@ export class Joins {
 
   async #answer(request: IncomingMessage): Promise<Answer> {
     // Read the body before taking a slot, so that a slow client cannot block others.
-    const asked = readAsked(await readJson(request));
+    const asked = readJoinFields(await readJson(request));
     if (asked === null) return failed(MALFORMED);
     const isTooFast = this.#isTooFast(request.socket.remoteAddress ?? "");
     const leave = isTooFast ? null : this.#gate.enter();
@@ -79,14 +79,14 @@ export class Joins {
 
   #isTooFast(address: string): boolean {
     const second = Math.floor(this.#options.clock.monotonicMillis() / 1_000);
-    if (second !== this.#second) this.#asked.clear();
+    if (second !== this.#second) this.#counts.clear();
     this.#second = second;
-    const count = (this.#asked.get(address) ?? 0) + 1;
-    this.#asked.set(address, count);
+    const count = (this.#counts.get(address) ?? 0) + 1;
+    this.#counts.set(address, count);
     return count > PER_SECOND_MAX;
   }
 
-  async #join(asked: Asked) {
+  async #join(asked: JoinFields) {
     const { api, nodeId, clock, logger, tls } = this.#options;
     const authorities = await this.#options.authorities();
     // Use the CA that issued the other nodes' certificates: all clients trust it.
@@ -169,12 +169,12 @@ const TEXTS = [
   ...["storeId", "rpcAddress", "httpAddress", "version"],
 ] as const;
 
-function readAsked(body: unknown): Asked | null {
+function readJoinFields(body: unknown): JoinFields | null {
   if (typeof body !== "object" || body === null) return null;
   const fields = body as Readonly<Record<string, unknown>>;
   const isWhole =
     TEXTS.every((name) => typeof fields[name] === "string") &&
     typeof fields["learner"] === "boolean" &&
     Number.isSafeInteger(fields["featureLevel"]);
-  return isWhole ? (fields as Asked) : null;
+  return isWhole ? (fields as JoinFields) : null;
 }

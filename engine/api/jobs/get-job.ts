@@ -104,9 +104,9 @@ function waitUntilFinished(context: ApiContext, caller: Caller, jobId: JobId): P
 export const isOver = (job: Job): boolean =>
   job.state === "completed" || job.state === "failed" || job.state === "cancelled";
 
-type Asked = { readonly context: ApiContext; readonly caller: Caller };
+type CallContext = { readonly context: ApiContext; readonly caller: Caller };
 
-function answer({ context, caller }: Asked, job: Job, reading: Reading): GetJobResponse {
+function answer({ context, caller }: CallContext, job: Job, reading: Reading): GetJobResponse {
   const waitingFor = whyWaiting(context).inWords(job.id);
   return {
     job: redactJob(caller, job, jobMessage(job, reading.view, waitingFor)),

@@ -52,7 +52,7 @@ export class JobChanges {
   }
 
   onFacts(facts: readonly Fact[]): void {
-    if (this.#ends.size > 0) this.#tellEnds(facts);
+    if (this.#ends.size > 0) this.#notifyEnds(facts);
     if (this.#waiting.size === 0) return;
     const due = new Set<() => void>();
     for (const fact of facts) {
@@ -71,7 +71,7 @@ export class JobChanges {
     for (const callback of [...this.#ends]) callback(null);
   }
 
-  #tellEnds(facts: readonly Fact[]): void {
+  #notifyEnds(facts: readonly Fact[]): void {
     for (const fact of facts) {
       const hasEnded = fact.kind === "job-changed" && isJobFinished(fact);
       if (!hasEnded && fact.kind !== "job-removed") continue;

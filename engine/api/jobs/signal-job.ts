@@ -53,9 +53,9 @@ export async function signalHere(
   const { jobId } = request;
   const signal = parseSignal(request.signal);
   if (signal === null) return err(unknownSignal(request.signal));
-  const told: Awaited<ReturnType<typeof taskSignaller.signalTask>> =
+  const sent: Awaited<ReturnType<typeof taskSignaller.signalTask>> =
     attemptId === null ? err(NOT_HERE) : await taskSignaller.signalTask(attemptId, signal);
-  return told.ok ? ok({ jobId, signal }) : err(taskError(jobId, told.error));
+  return sent.ok ? ok({ jobId, signal }) : err(taskError(jobId, sent.error));
 }
 
 const NOT_HERE = { kind: "refused", detail: "its process is not running" } as const;

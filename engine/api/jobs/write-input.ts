@@ -70,16 +70,16 @@ async function startedAttempt(
   jobId: JobId,
 ): Promise<Attempt | "over" | "waits"> {
   const { replica, jobChanges, platform } = context;
-  const patience = new AbortController();
-  const cancel = platform.timers.after(START_MILLIS, () => patience.abort());
+  const timeout = new AbortController();
+  const cancel = platform.timers.after(START_MILLIS, () => timeout.abort());
   try {
     for (;;) {
       const job = replica.view.jobs.get(jobId);
       if (job === undefined || isOver(job)) return "over";
       const running = replica.view.attemptsOf(jobId).find(({ state }) => state === "running");
       if (running !== undefined) return running;
-      if (patience.signal.aborted || context.stopping.aborted) return "waits";
-      await jobChanges.next(jobId, patience.signal);
+      if (timeout.signal.aborted || context.stopping.aborted) return "waits";
+      await jobChanges.next(jobId, timeout.signal);
     }
   } finally {
     cancel();

@@ -71,8 +71,8 @@ export function createHostLink(call: CallServer): HostLink {
   const { path, requestSerialize, responseDeserialize } = HostsService.holdTasks;
   return {
     holdTasks: ({ nodeId, tasks, agent }, done) => {
-      const told = tasks.map((task) => taskToWire(nodeId, task));
-      const request = { nodeId, tasks: told, agent: agent ?? undefined };
+      const reports = tasks.map((task) => taskToWire(nodeId, task));
+      const request = { nodeId, tasks: reports, agent: agent ?? undefined };
       answer(call(path, requestSerialize(request)), done, (bytes) =>
         ordersFromWire(responseDeserialize(bytes)),
       );
@@ -105,8 +105,8 @@ function ordersFromWire(wire: HoldTasksResponse): HostOrders {
 
 /** Encodes a task with the states of a report, which has none for starting or stopping. */
 function taskToWire(nodeId: NodeId, { phase, fence, ...task }: TaskStatus): AttemptReportMessage {
-  const told = { preparing: "starting", stopping: "running" } as const;
-  const reported = phase === "preparing" || phase === "stopping" ? told[phase] : phase;
+  const phases = { preparing: "starting", stopping: "running" } as const;
+  const reported = phase === "preparing" || phase === "stopping" ? phases[phase] : phase;
   return reportToWire({ ...task, fence: fence as Index, nodeId, phase: reported });
 }
 

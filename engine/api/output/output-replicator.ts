@@ -44,7 +44,7 @@ export class OutputReplicator {
       void this.#sweep().catch((error: unknown) =>
         this.#warn("cannot remove old output copies", error),
       );
-      void this.#fetchLasting().catch((error: unknown) =>
+      void this.#fetchScheduleUploads().catch((error: unknown) =>
         this.#warn("a directory is missing", error),
       );
       this.start();
@@ -161,7 +161,7 @@ export class OutputReplicator {
   }
 
   /** Every server keeps the uploads of schedules, which outlive the servers that received them. */
-  async #fetchLasting(): Promise<void> {
+  async #fetchScheduleUploads(): Promise<void> {
     const { diskShortage, replica, stopping } = this.#context;
     for (const hash of pinnedUploads(replica.view)) {
       if (stopping.aborted || diskShortage() !== null) return;

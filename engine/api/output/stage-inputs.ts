@@ -28,7 +28,7 @@ import { fetchUpload } from "../uploads/uploads.ts";
 import { artifactsOf, endedAttempt } from "./read-artifacts.ts";
 
 /** The output and artifacts of a dependency, and the directory in which the job finds them. */
-type Leaving = {
+type Input = {
   readonly directory: string;
   readonly isElement: boolean;
   readonly attempt: Attempt;
@@ -39,12 +39,12 @@ type Leaving = {
 const RESULT_BYTES_MAX = 64 * 1024;
 
 /** Staged inputs, keyed by their sources: all elements of an array get the same inputs. */
-const gathered = new Map<string, Promise<Result<MergedSettings, Failure>>>();
+const gathered = new Map<string, Promise<Result<StagedInputs, Failure>>>();
 const GATHERED_MAX = 64;
 /** A failure is cached for this long, because detecting an unresponsive node is slow. */
 const FAILURE_MILLIS = 5_000;
 
-type MergedSettings = { readonly hash: string; readonly env: JobSpec["env"] };
+type StagedInputs = { readonly hash: string; readonly env: JobSpec["env"] };
 
 type Failure = { readonly why: string; readonly isLasting: boolean };
 
@@ -63,15 +63,15 @@ export async function stageInputs(
 ): Promise<Result<TaskRequest, string>> {
   const { spec } = request;
   if (spec.upload !== "") await fetchUpload(context, spec.upload).catch(() => {});
-  const leavings = leavingsFor(context.replica.view, parseAttemptId(request.attemptId).jobId);
-  if (leavings.length === 0) return ok(request);
-  const key = [spec.upload, ...leavings.map(({ attempt }) => attempt.id)].join(" ");
-  const inputs = await shared(context, key, () => gather(context, spec.upload, leavings));
-  if (!inputs.ok) {
-    const { why, isLasting } = inputs.error;
+  const inputs = inputsFor(context.replica.view, parseAttemptId(request.attemptId).jobId);
+  if (inputs.length === 0) return ok(request);
+  const key = [spec.upload, ...inputs.map(({ attempt }) => attempt.id)].join(" ");
+  const staged = await shared(context, key, () => gather(context, spec.upload, inputs));
+  if (!staged.ok) {
+    const { why, isLasting } = staged.error;
     return isLasting || isLate(context, request) ? ok({ ...request, missing: why }) : err(why);
   }
-  const { hash: upload, env } = inputs.value;
+  const { hash: upload, env } = staged.value;
   return ok({ ...request, spec: { ...spec, upload, env: { ...spec.env, ...env } } });
 }
 
@@ -84,28 +84,28 @@ function isLate({ replica }: ApiContext, { attemptId, spec }: TaskRequest): bool
 async function shared(
   context: ApiContext,
   key: string,
-  gatherAll: () => Promise<Result<MergedSettings, Failure>>,
-): Promise<Result<MergedSettings, Failure>> {
+  gatherAll: () => Promise<Result<StagedInputs, Failure>>,
+): Promise<Result<StagedInputs, Failure>> {
   const known = gathered.get(key);
   if (known === undefined) {
     const gathering = gatherAll();
     remember(key, gathering);
-    const inputs = await gathering;
-    if (!inputs.ok) {
+    const staged = await gathering;
+    if (!staged.ok) {
       context.platform.timers.after(FAILURE_MILLIS, () => {
         if (gathered.get(key) === gathering) gathered.delete(key);
       });
     }
-    return inputs;
+    return staged;
   }
-  const inputs = await known;
-  if (!inputs.ok || (await context.uploads.read(inputs.value.hash, 0)) !== null) return inputs;
+  const staged = await known;
+  if (!staged.ok || (await context.uploads.read(staged.value.hash, 0)) !== null) return staged;
   if (gathered.get(key) === known) gathered.delete(key);
   return shared(context, key, gatherAll);
 }
 
-function remember(key: string, inputs: Promise<Result<MergedSettings, Failure>>): void {
-  gathered.set(key, inputs);
+function remember(key: string, staged: Promise<Result<StagedInputs, Failure>>): void {
+  gathered.set(key, staged);
   for (const oldest of gathered.keys()) {
     if (gathered.size <= GATHERED_MAX) return;
     gathered.delete(oldest);
@@ -113,18 +113,18 @@ function remember(key: string, inputs: Promise<Result<MergedSettings, Failure>>)
 }
 
 /** Only dependencies of the same user count: the files of other users' jobs are private. */
-function leavingsFor(view: ClusterView, id: JobId): readonly Leaving[] {
+function inputsFor(view: ClusterView, id: JobId): readonly Input[] {
   const job = view.jobs.get(id);
   if (job === undefined) return [];
-  const leavings = specOf(job.spec).after.flatMap((dependency) => {
+  const inputs = specOf(job.spec).after.flatMap((dependency) => {
     const before = view.jobs.get(dependency.job as JobId);
     return before !== undefined && mayAccess(job, before)
-      ? runsOf(view, before).flatMap((run) => leavingsOf(view, run))
+      ? runsOf(view, before).flatMap((run) => inputsOf(view, run))
       : [];
   });
   // A rerun element comes after the original, and replaces it.
-  const last = new Map(leavings.map((leaving) => [leaving.directory, leaving]));
-  return leavings.filter((one) => !one.isElement || last.get(one.directory) === one);
+  const last = new Map(inputs.map((input) => [input.directory, input]));
+  return inputs.filter((one) => !one.isElement || last.get(one.directory) === one);
 }
 
 /** Includes completed reruns. For a single job, only the last run counts. */
@@ -135,23 +135,19 @@ function runsOf(view: ClusterView, job: Job): readonly Job[] {
   return specOf(job.spec).array === null ? [job, ...again].slice(-1) : [job, ...again];
 }
 
-function leavingsOf(view: ClusterView, job: Job): readonly Leaving[] {
+function inputsOf(view: ClusterView, job: Job): readonly Input[] {
   const { name, artifacts, array, result } = specOf(job.spec);
   if (artifacts.length === 0 && result === "") return [];
   const directory = name.replaceAll("/", "-") || job.id;
-  if (array === null) return leavingOf(view, job, { directory, result, isElement: false });
+  if (array === null) return inputOf(view, job, { directory, result, isElement: false });
   return indexesOf(array).flatMap((index) => {
     const element = view.element(job.id, index);
     const place = { directory: `${directory}/${index}`, result: "", isElement: true };
-    return element === undefined ? [] : leavingOf(view, element, place);
+    return element === undefined ? [] : inputOf(view, element, place);
   });
 }
 
-function leavingOf(
-  view: ClusterView,
-  job: Job,
-  place: Omit<Leaving, "attempt">,
-): readonly Leaving[] {
+function inputOf(view: ClusterView, job: Job, place: Omit<Input, "attempt">): readonly Input[] {
   const attempt = endedAttempt(view, job, 0);
   return attempt.ok ? [{ ...place, attempt: attempt.value }] : [];
 }
@@ -160,12 +156,12 @@ function leavingOf(
 async function gather(
   context: ApiContext,
   upload: string,
-  leavings: readonly Leaving[],
-): Promise<Result<MergedSettings, Failure>> {
+  inputs: readonly Input[],
+): Promise<Result<StagedInputs, Failure>> {
   try {
     const directory = await mkdtemp(join(tmpdir(), "nl-goods-"));
     try {
-      return ok(await gatherIn(context, { directory, upload, leavings }));
+      return ok(await gatherIn(context, { directory, upload, inputs }));
     } finally {
       await rm(directory, { recursive: true, force: true });
     }
@@ -175,16 +171,16 @@ async function gather(
   }
 }
 
-type GroupCommit = {
+type Staging = {
   readonly directory: string;
   readonly upload: string;
-  readonly leavings: readonly Leaving[];
+  readonly inputs: readonly Input[];
 };
 
 async function gatherIn(
   context: ApiContext,
-  { directory, upload, leavings }: GroupCommit,
-): Promise<MergedSettings> {
+  { directory, upload, inputs }: Staging,
+): Promise<StagedInputs> {
   const file = await open(join(directory, "goods.tar"), "w+", 0o600);
   try {
     const hasher = new Bun.CryptoHasher("sha256");
@@ -199,7 +195,7 @@ async function gatherIn(
     };
     await writeUpload(context, upload, write);
     const env: Record<string, string> = {};
-    for (const leaving of leavings) Object.assign(env, await writeLeaving(context, leaving, write));
+    for (const input of inputs) Object.assign(env, await writeInput(context, input, write));
     await write(Buffer.alloc(TAR_END_BYTES));
     const hash = hasher.digest("hex");
     for (let offset = 0; offset < totalBytes; offset += UPLOAD_CHUNK_BYTES) {
@@ -250,9 +246,9 @@ const gunzipped = (chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>
   pipeline(Readable.from(chunks), createGunzip(), () => undefined);
 
 /** Returns the environment variables to set, such as `NL_RESULT_BUILD` for the job `build`. */
-async function writeLeaving(
+async function writeInput(
   context: ApiContext,
-  { directory, attempt, result }: Leaving,
+  { directory, attempt, result }: Input,
   write: Write,
 ): Promise<JobSpec["env"]> {
   const value: Uint8Array[] = [];
@@ -274,10 +270,12 @@ async function writeLeaving(
 /** A node that has left the cluster never returns, but a rerun may be recreating its files. */
 function unread(
   { replica }: ApiContext,
-  { directory, attempt }: Pick<Leaving, "directory" | "attempt">,
+  { directory, attempt }: Pick<Input, "directory" | "attempt">,
   why: string,
 ): Error {
-  const words = `cannot read the files of ${directory}: ${why}: recreate them with nl rerun ${attempt.jobId}`;
+  const words =
+    `cannot read the files of ${directory}: ${why}; ` +
+    `recreate them with nl rerun ${attempt.jobId}`;
   const { view } = replica;
   const array = view.jobs.get(attempt.jobId)?.links?.array || attempt.jobId;
   const isComing = view.rerunsOf(array).some((again) => !isJobFinished(again));

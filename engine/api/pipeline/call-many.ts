@@ -34,7 +34,7 @@ async function ask(
   one: Method,
   bytes: Uint8Array,
 ): Promise<ManyAnswer> {
-  const answer = await answerWithRoom(context, caller, one, asBuffer(bytes));
+  const answer = await answerWithCapacity(context, caller, one, asBuffer(bytes));
   if (answer.ok) return { response: asBuffer(answer.value), failure: undefined };
   noteRejection(context, caller, { path: one.path, rejection: answer.error });
   return { response: Buffer.alloc(0), failure: { ...answer.error } };
@@ -43,7 +43,7 @@ async function ask(
 /**
  * Waits for capacity instead of failing, because other calls of the batch are already in the log.
  */
-async function answerWithRoom(
+async function answerWithCapacity(
   context: ApiContext,
   caller: Caller,
   one: Method,

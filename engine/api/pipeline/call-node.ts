@@ -13,7 +13,7 @@ type Rpc<Req, Res> = {
   readonly responseDeserialize: (bytes: Buffer) => Res;
 };
 
-type Asked<Req, Res> = { readonly rpc: Rpc<Req, Res>; readonly request: Req };
+type NodeCall<Req, Res> = { readonly rpc: Rpc<Req, Res>; readonly request: Req };
 
 /** The node may have to write to a slow disk. */
 const ANSWER_MILLIS = 10_000;
@@ -32,7 +32,7 @@ export const asThisNode = ({ nodeId }: ApiContext, caller: Caller): Caller => ({
 export function callNamedNode<Req extends { readonly nodeId: string }, Res>(
   context: ApiContext,
   caller: Caller,
-  asked: Asked<Req, Res>,
+  asked: NodeCall<Req, Res>,
 ): Promise<Result<Res, NlError>> {
   const { nodeId } = asked.request;
   const node = context.replica.view.nodes.get(nodeId as NodeId);
@@ -45,7 +45,7 @@ export function callNamedNode<Req extends { readonly nodeId: string }, Res>(
 export async function callOneNode<Req, Res>(
   context: ApiContext,
   caller: Caller,
-  asked: Asked<Req, Res> & { readonly node: NodeRecord },
+  asked: NodeCall<Req, Res> & { readonly node: NodeRecord },
 ): Promise<Result<Res, NlError>> {
   const answer = await callNode(context, caller, { ...asked, timeoutMillis: ANSWER_MILLIS });
   if (answer.ok) return answer;
@@ -57,7 +57,7 @@ export async function callOneNode<Req, Res>(
 export async function callRunningNode<Req, Res>(
   context: ApiContext,
   caller: Caller,
-  { nodeId, ...asked }: Asked<Req, Res> & { readonly nodeId: NodeId },
+  { nodeId, ...asked }: NodeCall<Req, Res> & { readonly nodeId: NodeId },
 ): Promise<Result<Res, NlError>> {
   const node = context.replica.view.nodes.get(nodeId);
   const sentence = `node ${nodeId}, which runs the job, is unreachable`;
@@ -71,7 +71,7 @@ export async function callRunningNode<Req, Res>(
 function callNode<Req, Res>(
   context: ApiContext,
   caller: Caller,
-  asked: Asked<Req, Res> & { readonly node: NodeRecord; readonly timeoutMillis: number },
+  asked: NodeCall<Req, Res> & { readonly node: NodeRecord; readonly timeoutMillis: number },
 ): Promise<Result<Res, NlError>> {
   const { node, rpc, timeoutMillis } = asked;
   const request = rpc.requestSerialize(asked.request);

@@ -57,7 +57,7 @@ export type Unproposed =
   /** Rejected by a check in the API, before it was proposed. */
   | { readonly kind: "rejected"; readonly error: NlError };
 
-const RETRY_WHEN_ROOM_MILLIS = 5_000;
+const RETRY_LOW_DISK_MILLIS = 5_000;
 
 /**
  * Converts a failed proposal to an API error. `subject` names the action, such as "removing job X".
@@ -75,7 +75,7 @@ export function proposeError(failure: Unproposed, subject: string): NlError {
         "low_disk",
         failure.shortage,
         "nothing was changed; free up disk space on that node, then try again",
-        RETRY_WHEN_ROOM_MILLIS,
+        RETRY_LOW_DISK_MILLIS,
       );
     case "rejected":
       return failure.error;

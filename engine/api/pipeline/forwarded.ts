@@ -14,7 +14,7 @@ export async function answerForwarded(
   bytes: Buffer,
 ): Promise<Result<Uint8Array, NlError>> {
   const request = decode(bytes);
-  const asking = request && askingIn(request);
+  const asking = request && callerIn(request);
   if (request === null || asking === null) {
     return err(
       nlError("invalid_argument", "a forwarded call must specify the caller and the method"),
@@ -27,7 +27,7 @@ export async function answerForwarded(
 }
 
 /** Older servers do not send the credential. One that is sent must be parsed: it may be revoked. */
-function askingIn(request: ForwardRequest): Pick<Caller, "principal" | "shown"> | null {
+function callerIn(request: ForwardRequest): Pick<Caller, "principal" | "shown"> | null {
   const principal = parsePrincipal(request.principal);
   if (principal === null) return null;
   if (principal.kind === "node" || request.shown === "") return { principal, shown: null };

@@ -42,10 +42,10 @@ export class LongLivedCalls {
 
   /** Also called after a snapshot is installed, because no facts describe what it changed. */
   judgeAll(): void {
-    for (const one of [...this.#open.keys()]) this.#judge(one);
+    for (const one of [...this.#open.keys()]) this.#reauthorize(one);
   }
 
-  #judge(one: LongLived): void {
+  #reauthorize(one: LongLived): void {
     const admitted = authorize(this.#context, one.caller, one.path);
     const rejection = admitted.ok ? rejectUses(admitted.value, one) : admitted.error;
     if (rejection !== null && this.#forget(one)) one.end(rejection);
@@ -55,7 +55,7 @@ export class LongLivedCalls {
   #tracked(one: LongLived, caller: Caller, signal: AbortSignal): Reader {
     const onOwnerCheck = (method: string, { principal }: Owned): void => {
       one.uses.push({ method, object: { principal } });
-      this.#judge(one);
+      this.#reauthorize(one);
     };
     return { ...caller, signal, onOwnerCheck };
   }
@@ -71,7 +71,7 @@ export class LongLivedCalls {
     const leftMillis = Math.max(0, shown.expiresAt - clock.now());
     const look = (): void => {
       this.#keep(one);
-      this.#judge(one);
+      this.#reauthorize(one);
     };
     this.#open.set(one, timers.after(Math.min(leftMillis, POLL_MILLIS), look));
   }

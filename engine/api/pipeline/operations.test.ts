@@ -323,7 +323,7 @@ describe("a job whose record was removed", () => {
     );
     const expired = {
       code: "expired",
-      message: expect.stringMatching(/^job 000000000001 expired on \d{4}-\d\d-\d\d because of its age/),
+      message: expect.stringMatching(/^job 000000000001 expired on [\d-]{10} because of its age/),
     };
     const calls = [
       getJob(context, caller, { jobId, stale: false }),

@@ -13,7 +13,7 @@ export const PAYLOAD_BYTES_MAX = 4 * 1024 * 1024;
 const CHUNK_BYTES = 1024 * 1024;
 
 /** Calls the API as the caller. */
-type Ask = <Req, Res>(rpc: Rpc<Req, Res>, request: Req) => Promise<Result<Res, NlError>>;
+type CallApi = <Req, Res>(rpc: Rpc<Req, Res>, request: Req) => Promise<Result<Res, NlError>>;
 
 type TypedJob = {
   readonly name: string;
@@ -22,7 +22,7 @@ type TypedJob = {
 };
 
 /** Renders a template to a job spec, for protocols that have job types. */
-export async function specByType(ask: Ask, typed: TypedJob): Promise<Result<JobSpec, NlError>> {
+export async function specByType(ask: CallApi, typed: TypedJob): Promise<Result<JobSpec, NlError>> {
   const { name, parameters, payload } = typed;
   const isLarge = payload.length > SPEC_FILES_BYTES_MAX;
   const rendered = await ask(TemplatesService.renderTemplate, {
@@ -40,7 +40,7 @@ export async function specByType(ask: Ask, typed: TypedJob): Promise<Result<JobS
 }
 
 async function withUpload(
-  ask: Ask,
+  ask: CallApi,
   spec: JobSpec,
   { payload, place }: { readonly payload: Uint8Array; readonly place: string },
 ): Promise<Result<JobSpec, NlError>> {

@@ -98,7 +98,7 @@ export class FakeTaskHost
   write(attemptId: AttemptId, text: string | Uint8Array): void {
     const task = this.#task(attemptId);
     task.output = Buffer.concat([task.output, Buffer.from(text)]);
-    for (const tell of [...task.changed]) tell();
+    for (const notify of [...task.changed]) notify();
   }
 
   exit(attemptId: AttemptId, exitCode: number): void {
@@ -145,12 +145,12 @@ export class FakeTaskHost
       offset += data.length;
       if (complete || signal.aborted) return;
       await new Promise<void>((resolve) => {
-        const tell = (): void => {
-          task.changed.delete(tell);
+        const notify = (): void => {
+          task.changed.delete(notify);
           resolve();
         };
-        task.changed.add(tell);
-        signal.addEventListener("abort", tell);
+        task.changed.add(notify);
+        signal.addEventListener("abort", notify);
       });
     }
   }
@@ -179,7 +179,7 @@ export class FakeTaskHost
     const finishedAt = Date.now() as UnixMillis;
     task.status = { ...task.status, ...change, finishedAt, stdoutBytes: task.output.length };
     this.#onEvent({ kind: "task", task: task.status });
-    for (const tell of [...task.changed]) tell();
+    for (const notify of [...task.changed]) notify();
   }
 
   #task(attemptId: AttemptId): FakeTask {

@@ -79,7 +79,7 @@ class Reader implements WatchSink {
         start: (controller) => {
           this.#controller = controller;
         },
-        pull: () => this.#onRoom(),
+        pull: () => this.#onDrained(),
         cancel: () => {
           this.#controller = null;
           this.#session?.close();
@@ -108,7 +108,7 @@ class Reader implements WatchSink {
     this.#controller = null;
   }
 
-  #onRoom(): void {
+  #onDrained(): void {
     if (!this.#isBehind) return;
     this.#isBehind = false;
     this.#session?.drained();

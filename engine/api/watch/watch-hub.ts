@@ -227,13 +227,13 @@ export class WatchHub {
           if (subscriber.wantsStatus) subscriber.send(status, now);
           subscriber.send(ping, now);
         } else {
-          this.#judge(subscriber, group, now - subscriber.blockedAtMillis);
+          this.#checkBlocked(subscriber, group, now - subscriber.blockedAtMillis);
         }
       }
     }
   }
 
-  #judge(subscriber: Subscriber, group: Group, blockedMillis: number): void {
+  #checkBlocked(subscriber: Subscriber, group: Group, blockedMillis: number): void {
     if (blockedMillis >= END_AFTER_MILLIS) {
       this.#leave(subscriber, group);
       subscriber.end(

@@ -14,7 +14,7 @@ type Fields = Readonly<Record<string, unknown>>;
 type Found = { readonly template: Template; readonly version: string };
 
 /** Fetches the cluster's template with this name; version 0 is built in. */
-type Ask = (
+type FetchTemplate = (
   name: string,
 ) => Promise<Result<{ readonly definition: string; readonly version: number }, NlError>>;
 
@@ -26,7 +26,7 @@ export type TemplateTypeError =
   | { readonly kind: "refused"; readonly error: NlError };
 
 /** Fetches each template once: thousands of jobs may have the same type. */
-export function templatesBy(ask: Ask): FindTemplate {
+export function templatesBy(ask: FetchTemplate): FindTemplate {
   const known = new Map<string, Found>();
   return async (name) => {
     const before = known.get(name);
@@ -57,7 +57,8 @@ export async function withTypes(
   {
     hasName = false,
   }: {
-    /** True if the document's single job is named outside the document. */ readonly hasName?: boolean;
+    /** True if the document's single job is named outside the document. */
+    readonly hasName?: boolean;
   } = {},
 ): Promise<Result<SpecDocument, TemplateTypeError>> {
   let fault: TemplateTypeError | null = null;

@@ -66,7 +66,7 @@ const BLANK: ReadonlySet<TokenType> = new Set([
   ...(["doc-mode", "byte-order-mark", "space", "newline", "comment"] as const),
 ]);
 
-const REFUSED: ReadonlyMap<TokenType, string> = new Map([
+const UNSUPPORTED: ReadonlyMap<TokenType, string> = new Map([
   ["anchor", "starts a value with & (anchors are not supported): quote it"],
   ["alias", "starts a value with * (aliases are not supported): quote it"],
   ["tag", "starts a value with ! (tags are not supported): quote it"],
@@ -94,7 +94,7 @@ class TokenCheck {
       const sentence = "starts a second document: write one job per file";
       return { sentence, offset: this.#endedAt };
     }
-    const sentence = REFUSED.get(type);
+    const sentence = UNSUPPORTED.get(type);
     if (sentence === undefined) return this.#nest(type, offset);
     return this.#brackets.length === 0 ? { sentence, isQuotable: true } : { sentence };
   }

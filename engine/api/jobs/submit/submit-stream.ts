@@ -47,7 +47,7 @@ const ENTRIES_IN_FLIGHT_MAX = 4;
 const ENTRY_MILLIS_MAX = 30_000;
 
 /** One request of the stream, until each of its jobs has an outcome. */
-type Asked = {
+type PendingRequest = {
   readonly sequence: number;
   readonly outcomes: SubmitOutcome[];
   missing: number;
@@ -56,7 +56,7 @@ type Asked = {
 type StreamRequest = ReturnType<typeof readStreamRequest>;
 
 type Slot = {
-  readonly asked: Asked;
+  readonly asked: PendingRequest;
   readonly position: number;
   readonly job: SubmittedJob;
 };
@@ -129,7 +129,7 @@ export class SubmitPipe {
     this.#onOver();
   }
 
-  #enqueue(asked: Asked, position: number, request: Submission): void {
+  #enqueue(asked: PendingRequest, position: number, request: Submission): void {
     const admitted = admitJob(this.#context, request);
     if (!admitted.ok) {
       this.#settle(asked, position, refusedOutcome(request.jobId, admitted.error));
@@ -190,13 +190,13 @@ export class SubmitPipe {
     );
   }
 
-  #settle(asked: Asked, position: number, outcome: SubmitOutcome): void {
+  #settle(asked: PendingRequest, position: number, outcome: SubmitOutcome): void {
     asked.outcomes[position] = outcome;
     asked.missing -= 1;
     if (asked.missing === 0) this.#answer(asked);
   }
 
-  #answer(asked: Asked): void {
+  #answer(asked: PendingRequest): void {
     this.#unanswered -= 1;
     this.#answers.push({ sequence: asked.sequence, outcomes: asked.outcomes, more: [] });
   }
@@ -239,7 +239,7 @@ async function submitWhereverLeaderIs(
     if (!context.leadership.leads) {
       const request = writeSubmissions(entry.map((slot) => slot.job));
       const answer = await callAtLeader(context, method, { caller, request });
-      if (await hasWaitedForRoom(context, caller, answer)) continue;
+      if (await hasWaitedForCapacity(context, caller, answer)) continue;
       return outcomesOf(entry, answer);
     }
     const applied = await submitEntry(context, caller, entry);
@@ -251,7 +251,7 @@ async function submitWhereverLeaderIs(
 }
 
 /** Waits for the delay that an overloaded leader advises. True if the entry should be resent. */
-async function hasWaitedForRoom(
+async function hasWaitedForCapacity(
   { platform, stopping }: ApiContext,
   { deadlineMillis }: Caller,
   answer: Result<Uint8Array, NlError>,
