@@ -2,8 +2,8 @@ import { mintJobId } from "../model/ids.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 import { isJobFinished } from "../state/jobs/attempts/attempt-lifecycle.ts";
+import { firingIds } from "../state/schedules/fire-schedule.ts";
 import { SCHEDULE, type Schedule } from "../state/schedules/schedule.ts";
-import { firingIds } from "../state/schedules/schedule-command.ts";
 import type { Leadership } from "./leadership.ts";
 import { type NextFiring, nextFiring } from "./next-firing.ts";
 

@@ -1,7 +1,7 @@
 import { lastInstants, nextInstant } from "../calendar/instants.ts";
 import type { UnixMillis } from "../model/ids.ts";
+import type { FireSchedule } from "../state/schedules/fire-schedule.ts";
 import type { Schedule } from "../state/schedules/schedule.ts";
-import type { FireSchedule } from "../state/schedules/schedule-command.ts";
 import { fractionOf } from "../state/snapshot/record-hash.ts";
 
 /** A firing later than this counts as missed. A leader change takes only seconds. */

@@ -1,37 +1,13 @@
 import { err, ok, type Result } from "../lib/result.ts";
 import type { Index, UnixMillis } from "../model/ids.ts";
-import { applyAddCredential } from "./access/add-credential.ts";
-import { applyRemoveUser } from "./access/remove-user.ts";
-import { applyRevokeCredential } from "./access/revoke-credential.ts";
-import { applySetUser } from "./access/set-user.ts";
-import { applyToJobs } from "./apply-to-jobs.ts";
 import { Applying } from "./applying.ts";
-import { applyCreateJoinToken } from "./cluster/create-join-token.ts";
-import { applyForgetNode } from "./cluster/forget-node.ts";
-import { applyLeaveNode } from "./cluster/leave-node.ts";
-import { applyRaiseFeatureLevel } from "./cluster/raise-feature-level.ts";
-import { applyRedeemJoinToken } from "./cluster/redeem-join-token.ts";
-import { applyRevokeJoinToken } from "./cluster/revoke-join-token.ts";
-import { applySetRaftRole } from "./cluster/set-raft-role.ts";
 import type { Command, CommandBody, Outcome } from "./command.ts";
 import { type CommandDecodeError, decodeCommand } from "./command-codec.ts";
+import { declarationOf } from "./command-table.ts";
 import type { ClusterState } from "./create-state.ts";
 import type { Fact } from "./fact.ts";
 import { FEATURE_LEVEL } from "./feature-level.ts";
 import { followJobs } from "./flows/follow-jobs.ts";
-import { applyAssignAttempts } from "./jobs/attempts/assign-attempts.ts";
-import { applyReportAttempts } from "./jobs/attempts/report-attempts.ts";
-import { applyDrainNode } from "./nodes/drain-node.ts";
-import { applyMarkNode } from "./nodes/mark-node.ts";
-import { applyRegisterNode } from "./nodes/register-node.ts";
-import { applyUndrainNode } from "./nodes/undrain-node.ts";
-import { applySetQuota } from "./quotas/set-quota.ts";
-import { applyScheduleCommand } from "./schedules/change-schedule.ts";
-import { applyRemoveSecret } from "./secrets/remove-secret.ts";
-import { applyResealSecret } from "./secrets/reseal-secret.ts";
-import { applySetSecret } from "./secrets/set-secret.ts";
-import { applyPutTemplate } from "./templates/put-template.ts";
-import { applyRemoveTemplate } from "./templates/remove-template.ts";
 
 /** A committed log entry; Raft's own shape fits. */
 export type CommittedEntry = {
@@ -86,70 +62,9 @@ function applyCommand(state: ClusterState, index: Index, command: Command): Chan
   }
   const at: UnixMillis = state.appliedAt;
   const applying = new Applying({ state, index, at, principal: command.principal });
-  const outcomes = applyBody(applying, command.body);
+  const result = declarationOf(command.body).apply(applying, command.body);
   followJobs(applying);
-  return { outcomes, facts: applying.facts, command };
-}
-
-function applyBody(applying: Applying, body: CommandBody): readonly Outcome[] {
-  switch (body.kind) {
-    case "assign-attempts":
-      return [applyAssignAttempts(applying, body)];
-    case "report-attempts":
-      return [applyReportAttempts(applying, body)];
-    case "register-node":
-      return [applyRegisterNode(applying, body)];
-    case "mark-node":
-      return [applyMarkNode(applying, body)];
-    case "drain-node":
-      return [applyDrainNode(applying, body)];
-    case "undrain-node":
-      return [applyUndrainNode(applying, body)];
-    case "raise-feature-level":
-      return [applyRaiseFeatureLevel(applying, body)];
-    case "create-join-token":
-      return [applyCreateJoinToken(applying, body)];
-    case "revoke-join-token":
-      return [applyRevokeJoinToken(applying, body)];
-    case "redeem-join-token":
-      return [applyRedeemJoinToken(applying, body)];
-    case "set-seat":
-      return [applySetRaftRole(applying, body)];
-    case "leave-node":
-      return [applyLeaveNode(applying, body)];
-    case "forget-node":
-      return [applyForgetNode(applying, body)];
-    case "set-user":
-      return [applySetUser(applying, body)];
-    case "remove-user":
-      return [applyRemoveUser(applying, body)];
-    case "add-credential":
-      return [applyAddCredential(applying, body)];
-    case "revoke-credential":
-      return [applyRevokeCredential(applying, body)];
-    case "set-quota":
-      return [applySetQuota(applying, body)];
-    case "note-members":
-      applying.noteMembers(body.voters, body.learners);
-      return [applying.done()];
-    case "set-secret":
-      return [applySetSecret(applying, body)];
-    case "remove-secret":
-      return [applyRemoveSecret(applying, body)];
-    case "put-template":
-      return [applyPutTemplate(applying, body)];
-    case "remove-template":
-      return [applyRemoveTemplate(applying, body)];
-    case "put-schedule":
-    case "remove-schedule":
-    case "pause-schedule":
-    case "fire-schedule":
-      return [applyScheduleCommand(applying, body)];
-    case "reseal-secret":
-      return [applyResealSecret(applying, body)];
-    default:
-      return applyToJobs(applying, body);
-  }
+  return { outcomes: "kind" in result ? [result] : result, facts: applying.facts, command };
 }
 
 const outcomeCount = (body: CommandBody): number =>

@@ -9,7 +9,8 @@ import type { Done } from "../../platform/completion.ts";
 import type { ControlLink } from "../../platform/control-link.ts";
 import type { HostLink, HostOrders } from "../../platform/host-link.ts";
 import type { Declined, StopReason, TaskStatus } from "../../platform/task-host.ts";
-import { registerToWire, reportToWire } from "../../state/command-codec.ts";
+import { reportToWire } from "../../state/jobs/attempts/report-attempts.ts";
+import { registerToWire } from "../../state/nodes/register-node.ts";
 import { decodeRequest, decodeSecrets } from "../../task-host/wire.ts";
 import type { Api } from "../pipeline/api.ts";
 

@@ -11,7 +11,8 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import type { AttemptId, Index, NodeId } from "../../model/ids.ts";
 import type { Heartbeat } from "../../platform/control-link.ts";
 import type { RegisterNode } from "../../state/command.ts";
-import { registerFromWire, reportFromWire } from "../../state/command-codec.ts";
+import { reportFromWire } from "../../state/jobs/attempts/report-attempts.ts";
+import { registerFromWire } from "../../state/nodes/register-node.ts";
 import { authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 

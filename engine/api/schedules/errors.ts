@@ -1,5 +1,5 @@
 import { type NlError, nlError } from "../../model/error-code.ts";
-import type { ScheduleRejection } from "../../state/schedules/schedule-command.ts";
+import type { ScheduleRejection } from "../../state/schedules/rejection.ts";
 import { templateRejection } from "../templates/errors.ts";
 
 export const unknownSchedule = (name: string): NlError =>

@@ -20,8 +20,8 @@ import type { ClusterView } from "../../state/cluster-state.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
+import type { PutSchedule } from "../../state/schedules/put-schedule.ts";
 import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedules/schedule.ts";
-import type { ScheduleCommand } from "../../state/schedules/schedule-command.ts";
 import { auditOnBehalf, inNameOf, isOwner, nameOf } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { isSameWork, restrictFor } from "../access/node-account.ts";
@@ -35,8 +35,6 @@ import { proposeOne } from "../pipeline/propose.ts";
 import { rejectOverLimit } from "../quotas/record-limits.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { whenOf, withDefaults } from "./schedule-message.ts";
-
-type PutSchedule = Extract<ScheduleCommand, { kind: "put-schedule" }>;
 
 /**
  * Runs on the leader, which computes the first run time. An unchanged schedule creates no entry.

@@ -1,10 +1,36 @@
+import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
 import { ACCESS_LEVEL } from "../feature-level.ts";
 import { forgetExpired } from "../forget-expired.ts";
+import type { LogCommand } from "../log-command.ts";
+import { parseEnum } from "../parse-enum.ts";
 import { CREDENTIAL, type CredentialRecord } from "./credential.ts";
+import { USER_ROLES, type UserRole } from "./user.ts";
 
-type AddCredential = Extract<CommandBody, { kind: "add-credential" }>;
+type AddCredential = {
+  readonly kind: "add-credential";
+  readonly credentialId: string;
+  readonly user: string;
+  readonly role: UserRole;
+  readonly note: string;
+  readonly expiresAt: UnixMillis;
+};
+
+export const ADD_CREDENTIAL: LogCommand<AddCredential, "addCredential"> = {
+  kind: "add-credential",
+  wireCase: "addCredential",
+  level: 2,
+  encode: (body) => body,
+  decode: (message) => ({
+    kind: "add-credential",
+    ...message,
+    role: parseEnum(USER_ROLES, message.role),
+    expiresAt: message.expiresAt as UnixMillis,
+  }),
+  describe: ({ user, role, credentialId }) => `give ${user} (${role}) ${credentialId}`,
+  apply: applyAddCredential,
+};
 
 /** Below `ACCESS_LEVEL`, a user with this many records loses the oldest valid one to a new one. */
 export const EVICTED_FROM = 500;
@@ -14,7 +40,7 @@ export const credentialsMax = (featureLevel: number): number =>
   featureLevel < ACCESS_LEVEL ? 4_000 : 15_000;
 
 /** Lists a token or a certificate that was made. */
-export function applyAddCredential(applying: Applying, command: AddCredential): Outcome {
+function applyAddCredential(applying: Applying, command: AddCredential): Outcome {
   const { state, at: createdAt, principal } = applying;
   const { credentialId: id, user, role, note, expiresAt } = command;
   const records = state.records(CREDENTIAL);

@@ -1,16 +1,27 @@
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
 import { ACCESS_LEVEL } from "../feature-level.ts";
+import type { LogCommand } from "../log-command.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { credentialRights } from "./owner-rights.ts";
 import { requireAdmin } from "./require-admin.ts";
 import { USER } from "./user.ts";
 
-type RemoveUser = Extract<CommandBody, { kind: "remove-user" }>;
+type RemoveUser = { readonly kind: "remove-user"; readonly name: string };
+
+export const REMOVE_USER: LogCommand<RemoveUser, "removeUser"> = {
+  kind: "remove-user",
+  wireCase: "removeUser",
+  level: 2,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "remove-user", ...message }),
+  describe: ({ name }) => `remove user ${name}`,
+  apply: applyRemoveUser,
+};
 
 /** The role in somebody's certificates holds again. */
-export function applyRemoveUser(applying: Applying, { name }: RemoveUser): Outcome {
+function applyRemoveUser(applying: Applying, { name }: RemoveUser): Outcome {
   const before = applying.state.records(USER).get(name);
   if (before === undefined) return { kind: "refused", rejection: { kind: "unknown-user", name } };
   // Nobody knows here what their certificate says.

@@ -1,16 +1,37 @@
+import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
 import { forgetExpired } from "../forget-expired.ts";
+import type { LogCommand } from "../log-command.ts";
 import { credentialsMax } from "./add-credential.ts";
 import { CREDENTIAL } from "./credential.ts";
 
-type RevokeCredential = Extract<CommandBody, { kind: "revoke-credential" }>;
+type RevokeCredential = {
+  readonly kind: "revoke-credential";
+  readonly credentialId: string;
+  /** Used only if the credential has no record. */
+  readonly expiresAt: UnixMillis;
+};
+
+export const REVOKE_CREDENTIAL: LogCommand<RevokeCredential, "revokeCredential"> = {
+  kind: "revoke-credential",
+  wireCase: "revokeCredential",
+  level: 2,
+  encode: (body) => body,
+  decode: (message) => ({
+    kind: "revoke-credential",
+    ...message,
+    expiresAt: message.expiresAt as UnixMillis,
+  }),
+  describe: ({ credentialId }) => `revoke ${credentialId}`,
+  apply: applyRevokeCredential,
+};
 
 /** Above what may be listed: what was given out never takes the room of what must be refused. */
 const REVOKED_EXTRA = 1_000;
 
 /** It is remembered as worthless until it would have expired, also when it was never listed. */
-export function applyRevokeCredential(applying: Applying, command: RevokeCredential): Outcome {
+function applyRevokeCredential(applying: Applying, command: RevokeCredential): Outcome {
   const { state, at: createdAt, principal } = applying;
   const { credentialId: id, expiresAt } = command;
   const known = state.records(CREDENTIAL).get(id);

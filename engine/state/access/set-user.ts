@@ -1,14 +1,38 @@
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
+import { parseEnum } from "../parse-enum.ts";
 import { requireAdmin } from "./require-admin.ts";
-import { USER, type UserRecord } from "./user.ts";
+import { USER, USER_ROLES, type UserRecord, type UserRole } from "./user.ts";
 
-type SetUser = Extract<CommandBody, { kind: "set-user" }>;
+type SetUser = {
+  readonly kind: "set-user";
+  readonly name: string;
+  /** Empty leaves it unchanged. */
+  readonly role: UserRole | "";
+  /** Null leaves it unchanged. */
+  readonly disabled: boolean | null;
+};
+
+export const SET_USER: LogCommand<SetUser, "setUser"> = {
+  kind: "set-user",
+  wireCase: "setUser",
+  level: 2,
+  encode: ({ name, role, disabled }) => ({ name, role, disabled: disabled ?? undefined }),
+  decode: ({ name, role, disabled }) => ({
+    kind: "set-user",
+    name,
+    role: parseEnum(["", ...USER_ROLES], role),
+    disabled: disabled ?? null,
+  }),
+  describe: (body) => `set user ${body.name}${describeChange(body)}`,
+  apply: applySetUser,
+};
 
 const USERS_MAX = 1_000;
 
 /** Says what somebody may do, or that they may do nothing. What is not said stays as it was. */
-export function applySetUser(applying: Applying, { name, role, disabled }: SetUser): Outcome {
+function applySetUser(applying: Applying, { name, role, disabled }: SetUser): Outcome {
   const { at: updatedAt, principal, state } = applying;
   const before = state.records(USER).get(name);
   if (before === undefined && state.records(USER).size >= USERS_MAX) {
@@ -25,4 +49,9 @@ export function applySetUser(applying: Applying, { name, role, disabled }: SetUs
   if (rejection !== null) return { kind: "refused", rejection };
   applying.put(USER, after);
   return applying.done(before !== undefined);
+}
+
+function describeChange({ role, disabled }: SetUser): string {
+  const state = disabled === null ? "" : disabled ? " disabled" : " enabled";
+  return role === "" ? state : ` ${role}${state}`;
 }

@@ -2,7 +2,8 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { choice, flag, number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-export type UserRole = "admin" | "operator" | "submitter" | "viewer";
+export const USER_ROLES = ["admin", "operator", "submitter", "viewer"] as const;
+export type UserRole = (typeof USER_ROLES)[number];
 
 /** What the cluster itself says of somebody, whatever their certificates say. */
 export type UserRecord = {

@@ -1,9 +1,34 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { NodeRole } from "../cluster-state.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
+import { NODE_ROLES } from "../nodes/node-role.ts";
+import { parseEnum } from "../parse-enum.ts";
 import { JOIN_TOKEN } from "./join-token.ts";
 
-type CreateJoinToken = Extract<CommandBody, { kind: "create-join-token" }>;
+type CreateJoinToken = {
+  readonly kind: "create-join-token";
+  readonly tokenId: string;
+  readonly secretHash: string;
+  readonly role: NodeRole;
+  readonly lifetimeMillis: number;
+  readonly uses: number;
+};
+
+export const CREATE_JOIN_TOKEN: LogCommand<CreateJoinToken, "createJoinToken"> = {
+  kind: "create-join-token",
+  wireCase: "createJoinToken",
+  level: 1,
+  encode: (body) => body,
+  decode: (message) => ({
+    kind: "create-join-token",
+    ...message,
+    role: parseEnum(NODE_ROLES, message.role),
+  }),
+  describe: ({ tokenId, role }) => `create join token ${tokenId} for a ${role}`,
+  apply: applyCreateJoinToken,
+};
 
 /** Tokens that are remembered, usable or not. */
 const TOKENS_MAX = 1_000;
@@ -11,7 +36,7 @@ const TOKENS_MAX = 1_000;
 const EXPIRED_KEPT_MILLIS = 7 * 24 * 3_600_000;
 
 /** Remembers a permission to join; only the hash of its secret is known here. */
-export function applyCreateJoinToken(applying: Applying, command: CreateJoinToken): Outcome {
+function applyCreateJoinToken(applying: Applying, command: CreateJoinToken): Outcome {
   const { state, at, principal } = applying;
   const { tokenId, secretHash, role, lifetimeMillis, uses } = command;
   if (state.joinTokens.has(tokenId)) return applying.done(true);

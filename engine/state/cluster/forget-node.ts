@@ -1,15 +1,27 @@
+import type { NodeId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { NodeRecord } from "../cluster-state.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
 import { settleJob } from "../jobs/attempts/settle-job.ts";
+import type { LogCommand } from "../log-command.ts";
 
-type ForgetNode = Extract<CommandBody, { kind: "forget-node" }>;
+type ForgetNode = { readonly kind: "forget-node"; readonly nodeId: NodeId };
+
+export const FORGET_NODE: LogCommand<ForgetNode, "forgetNode"> = {
+  kind: "forget-node",
+  wireCase: "forgetNode",
+  level: 1,
+  encode: (body) => body,
+  decode: ({ nodeId }) => ({ kind: "forget-node", nodeId: nodeId as NodeId }),
+  describe: ({ nodeId }) => `forget ${nodeId}`,
+  apply: applyForgetNode,
+};
 
 /**
  * The last step of leaving: the record goes. Only a node that is lost may still have attempts here,
  * those that wait for it; as it never comes back, they end.
  */
-export function applyForgetNode(applying: Applying, command: ForgetNode): Outcome {
+function applyForgetNode(applying: Applying, command: ForgetNode): Outcome {
   const { state } = applying;
   const { nodeId } = command;
   const node = state.nodes.get(nodeId);

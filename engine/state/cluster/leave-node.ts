@@ -1,14 +1,29 @@
-import type { UnixMillis } from "../../model/ids.ts";
+import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 
-type LeaveNode = Extract<CommandBody, { kind: "leave-node" }>;
+type LeaveNode = {
+  readonly kind: "leave-node";
+  readonly nodeId: NodeId;
+  readonly deadlineMillis: number;
+};
+
+export const LEAVE_NODE: LogCommand<LeaveNode, "leaveNode"> = {
+  kind: "leave-node",
+  wireCase: "leaveNode",
+  level: 1,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "leave-node", ...message, nodeId: message.nodeId as NodeId }),
+  describe: ({ nodeId }) => `let ${nodeId} leave`,
+  apply: applyLeaveNode,
+};
 
 /**
  * Records that a node leaves for good. It drains like any other, keeps its vote until nothing runs
  * on it any more, and there is no way back: asking again only moves the deadline.
  */
-export function applyLeaveNode(applying: Applying, command: LeaveNode): Outcome {
+function applyLeaveNode(applying: Applying, command: LeaveNode): Outcome {
   const { nodeId } = command;
   const node = applying.state.nodes.get(nodeId);
   if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };

@@ -1,10 +1,21 @@
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 
-type RaiseFeatureLevel = Extract<CommandBody, { kind: "raise-feature-level" }>;
+type RaiseFeatureLevel = { readonly kind: "raise-feature-level"; readonly featureLevel: number };
+
+export const RAISE_FEATURE_LEVEL: LogCommand<RaiseFeatureLevel, "raiseFeatureLevel"> = {
+  kind: "raise-feature-level",
+  wireCase: "raiseFeatureLevel",
+  level: 1,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "raise-feature-level", ...message }),
+  describe: ({ featureLevel }) => `raise the feature level to ${featureLevel}`,
+  apply: applyRaiseFeatureLevel,
+};
 
 /** Holds only when every member has recorded that it understands the new level. */
-export function applyRaiseFeatureLevel(applying: Applying, command: RaiseFeatureLevel): Outcome {
+function applyRaiseFeatureLevel(applying: Applying, command: RaiseFeatureLevel): Outcome {
   const { state } = applying;
   const { featureLevel } = command;
   if (featureLevel <= state.featureLevel) return applying.done(true);

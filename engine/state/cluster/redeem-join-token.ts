@@ -1,17 +1,44 @@
 import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { JoinToken, NodeRecord } from "../cluster-state.ts";
-import type { CommandBody, Outcome, Rejection } from "../command.ts";
+import type { JoiningNode, Outcome, Rejection } from "../command.ts";
 import type { ClusterState } from "../create-state.ts";
+import type { LogCommand } from "../log-command.ts";
 
-type RedeemJoinToken = Extract<CommandBody, { kind: "redeem-join-token" }>;
+type RedeemJoinToken = {
+  readonly kind: "redeem-join-token";
+  readonly tokenId: string;
+  readonly secretHash: string;
+  readonly node: JoiningNode;
+};
+
+export const REDEEM_JOIN_TOKEN: LogCommand<RedeemJoinToken, "redeemJoinToken"> = {
+  kind: "redeem-join-token",
+  wireCase: "redeemJoinToken",
+  level: 1,
+  encode: ({ tokenId, secretHash, node: { seat, ...node } }) => ({
+    tokenId,
+    secretHash,
+    ...node,
+    learner: seat === "learner",
+  }),
+  decode: ({ tokenId, secretHash, learner, ...node }) => ({
+    kind: "redeem-join-token",
+    tokenId,
+    secretHash,
+    node: { ...node, name: node.name as NodeId | "", seat: learner ? "learner" : "voter" },
+  }),
+  describe: ({ node, tokenId }) =>
+    `join ${node.name || "a node"} at ${node.rpcAddress} by token ${tokenId}`,
+  apply: applyRedeemJoinToken,
+};
 
 /**
  * A node joins: it gets a name and a number that nobody ever had. Asking again with the same store
  * finds the node that is there already, so that a lost answer costs nothing; until it has registered,
  * that is how it says that it listens elsewhere now. Expiry is judged in replicated time.
  */
-export function applyRedeemJoinToken(applying: Applying, command: RedeemJoinToken): Outcome {
+function applyRedeemJoinToken(applying: Applying, command: RedeemJoinToken): Outcome {
   const { state } = applying;
   const { node, tokenId, secretHash } = command;
   const token = state.joinTokens.get(tokenId);

@@ -1,10 +1,21 @@
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 
-type RevokeJoinToken = Extract<CommandBody, { kind: "revoke-join-token" }>;
+type RevokeJoinToken = { readonly kind: "revoke-join-token"; readonly tokenId: string };
+
+export const REVOKE_JOIN_TOKEN: LogCommand<RevokeJoinToken, "revokeJoinToken"> = {
+  kind: "revoke-join-token",
+  wireCase: "revokeJoinToken",
+  level: 1,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "revoke-join-token", ...message }),
+  describe: ({ tokenId }) => `revoke join token ${tokenId}`,
+  apply: applyRevokeJoinToken,
+};
 
 /** Nobody joins with it any more; who has joined stays. */
-export function applyRevokeJoinToken(applying: Applying, command: RevokeJoinToken): Outcome {
+function applyRevokeJoinToken(applying: Applying, command: RevokeJoinToken): Outcome {
   const token = applying.state.joinTokens.get(command.tokenId);
   if (token === undefined) {
     return { kind: "refused", rejection: { kind: "bad-token", why: "unknown" } };

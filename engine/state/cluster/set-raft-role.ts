@@ -1,11 +1,31 @@
-import { NOBODY } from "../../model/ids.ts";
+import { NOBODY, type NodeId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { AssignableRaftRole, Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
+import { parseEnum } from "../parse-enum.ts";
 
-type SetRaftRole = Extract<CommandBody, { kind: "set-seat" }>;
+type SetRaftRole = {
+  readonly kind: "set-seat";
+  readonly nodeId: NodeId;
+  readonly seat: AssignableRaftRole;
+};
+
+export const SET_RAFT_ROLE: LogCommand<SetRaftRole, "setSeat"> = {
+  kind: "set-seat",
+  wireCase: "setSeat",
+  level: 1,
+  encode: (body) => body,
+  decode: ({ nodeId, seat }) => ({
+    kind: "set-seat",
+    nodeId: nodeId as NodeId,
+    seat: parseEnum(["voter", "learner"], seat),
+  }),
+  describe: ({ nodeId, seat }) => `make ${nodeId} a ${seat}`,
+  apply: applySetRaftRole,
+};
 
 /** Records that a server shall vote, or shall not; the leader brings it about. */
-export function applySetRaftRole(applying: Applying, command: SetRaftRole): Outcome {
+function applySetRaftRole(applying: Applying, command: SetRaftRole): Outcome {
   const { nodeId, seat } = command;
   const node = applying.state.nodes.get(nodeId);
   if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };

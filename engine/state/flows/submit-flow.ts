@@ -1,15 +1,46 @@
 import type { JobId } from "../../model/ids.ts";
 import { idsOf, rejectFlowIds } from "../access/id-owners.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome, SubmittedFlow } from "../command.ts";
+import type { Outcome, SubmittedFlow } from "../command.ts";
 import { ACCESS_LEVEL } from "../feature-level.ts";
-import { admitJob, rejectionOf, type Submitting } from "../jobs/submit-jobs.ts";
+import {
+  admitJob,
+  rejectionOf,
+  type Submitting,
+  submittedFromWire,
+  submittedToWire,
+} from "../jobs/submit-jobs.ts";
+import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
 import { FLOW } from "./flow.ts";
 
-type SubmitFlow = Extract<CommandBody, { kind: "submit-flow" }>;
+type SubmitFlow = {
+  readonly kind: "submit-flow";
+  readonly flow: SubmittedFlow;
+  readonly mayUseAll: boolean;
+};
 
-export const applySubmitFlow = (applying: Applying, command: SubmitFlow): Outcome =>
-  submitFlow(applying, command.flow, { mayUseAll: command.mayUseAll });
+export const SUBMIT_FLOW: LogCommand<SubmitFlow, "submitFlow"> = {
+  kind: "submit-flow",
+  wireCase: "submitFlow",
+  level: 3,
+  encode: ({ flow: { flowId, name, jobs }, mayUseAll }) => ({
+    flowId,
+    name,
+    jobs: jobs.map((job) => ({ name: job.name, job: submittedToWire(job) })),
+    mayUseAll,
+  }),
+  decode: ({ flowId, name, jobs, mayUseAll }) => ({
+    kind: "submit-flow",
+    flow: { flowId, name, jobs: jobs.map(stepFromWire) },
+    mayUseAll,
+  }),
+  describe: ({ flow }) => `submit flow ${flow.name}: ${summarize(flow.jobs, ({ name }) => name)}`,
+  apply: applySubmitFlow,
+};
+
+function applySubmitFlow(applying: Applying, command: SubmitFlow): Outcome {
+  return submitFlow(applying, command.flow, { mayUseAll: command.mayUseAll });
+}
 
 /**
  * All of its jobs or none. Its id is the idempotency key. `schedule` names the one that made it;
@@ -50,3 +81,10 @@ export function submitFlow(
 /** Of a flow whose own record has gone since. */
 const isKnown = ({ state }: Applying, { jobId }: SubmittedFlow["jobs"][number]): boolean =>
   state.jobs.has(jobId) || state.expired(jobId) !== undefined;
+
+type WireStep = WireMessage<"submitFlow">["jobs"][number];
+
+function stepFromWire({ name, job }: WireStep): SubmittedFlow["jobs"][number] {
+  if (job === undefined) throw new Error("it has a flow with an empty place");
+  return { name, ...submittedFromWire(job) };
+}

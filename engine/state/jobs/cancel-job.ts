@@ -1,11 +1,23 @@
 import { unreachable } from "../../lib/assert.ts";
+import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
 import { cancelArray } from "../flows/arrays.ts";
+import type { LogCommand } from "../log-command.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { NEVER_RUN } from "./attempts/never-run.ts";
 
-type CancelJob = Extract<CommandBody, { kind: "cancel-job" }>;
+type CancelJob = { readonly kind: "cancel-job"; readonly jobId: JobId };
+
+export const CANCEL_JOB: LogCommand<CancelJob, "cancelJob"> = {
+  kind: "cancel-job",
+  wireCase: "cancelJob",
+  level: 1,
+  encode: (body) => body,
+  decode: ({ jobId }) => ({ kind: "cancel-job", jobId: jobId as JobId }),
+  describe: ({ jobId }) => `cancel ${jobId}`,
+  apply: applyCancelJob,
+};
 
 /**
  * A job that nobody runs is cancelled at once. One that has a live attempt is only marked: it ends

@@ -1,8 +1,22 @@
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
+import type { Outcome } from "../command.ts";
+import { type LogCommand, summarize } from "../log-command.ts";
 import { evictOldest } from "../quotas/evict-oldest.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { DEAD_LETTER } from "./dead-letter.ts";
+
+type DropDeadLetters = { readonly kind: "drop-dead-letters"; readonly jobIds: readonly JobId[] };
+
+export const DROP_DEAD_LETTERS: LogCommand<DropDeadLetters, "dropDeadLetters"> = {
+  kind: "drop-dead-letters",
+  wireCase: "dropDeadLetters",
+  level: 3,
+  encode: ({ jobIds }) => ({ jobIds: [...jobIds] }),
+  decode: ({ jobIds }) => ({ kind: "drop-dead-letters", jobIds: jobIds as JobId[] }),
+  describe: ({ jobIds }) => `let be ${summarize(jobIds, String)}`,
+  apply: applyDropDeadLetters,
+};
 
 /** A job whose dead letter is dropped to make room stays as long as every other job. */
 export const DEAD_LETTERS_MAX = 10_000;
@@ -18,3 +32,8 @@ export function addDeadLetter(applying: Applying, job: StoredJob): void {
 /** Somebody has seen to it. */
 export const dropDeadLetter = (applying: Applying, id: JobId): void =>
   applying.remove(DEAD_LETTER, id);
+
+function applyDropDeadLetters(applying: Applying, { jobIds }: DropDeadLetters): Outcome {
+  for (const jobId of jobIds) dropDeadLetter(applying, jobId);
+  return applying.done();
+}

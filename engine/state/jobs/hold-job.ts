@@ -1,13 +1,36 @@
+import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
 import { reasonToWait, reconsider } from "../flows/follow-jobs.ts";
 import { isElement } from "../flows/job-relations.ts";
+import type { LogCommand } from "../log-command.ts";
 
-type HoldJob = Extract<CommandBody, { kind: "hold-job" }>;
-type ReleaseJob = Extract<CommandBody, { kind: "release-job" }>;
+type HoldJob = { readonly kind: "hold-job"; readonly jobId: JobId };
+
+export const HOLD_JOB: LogCommand<HoldJob, "holdJob"> = {
+  kind: "hold-job",
+  wireCase: "holdJob",
+  level: 3,
+  encode: (body) => body,
+  decode: ({ jobId }) => ({ kind: "hold-job", jobId: jobId as JobId }),
+  describe: ({ jobId }) => `hold ${jobId}`,
+  apply: applyHoldJob,
+};
+
+type ReleaseJob = { readonly kind: "release-job"; readonly jobId: JobId };
+
+export const RELEASE_JOB: LogCommand<ReleaseJob, "releaseJob"> = {
+  kind: "release-job",
+  wireCase: "releaseJob",
+  level: 3,
+  encode: (body) => body,
+  decode: ({ jobId }) => ({ kind: "release-job", jobId: jobId as JobId }),
+  describe: ({ jobId }) => `release ${jobId}`,
+  apply: applyReleaseJob,
+};
 
 /** A job that waits goes on waiting, until somebody releases it. */
-export function applyHoldJob(applying: Applying, { jobId }: HoldJob): Outcome {
+function applyHoldJob(applying: Applying, { jobId }: HoldJob): Outcome {
   const job = applying.state.jobs.get(jobId);
   if (job === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
   if (job.state !== "pending") {
@@ -19,7 +42,7 @@ export function applyHoldJob(applying: Applying, { jobId }: HoldJob): Outcome {
 }
 
 /** It takes its old place in the queue, or among those that wait for other jobs. */
-export function applyReleaseJob(applying: Applying, { jobId }: ReleaseJob): Outcome {
+function applyReleaseJob(applying: Applying, { jobId }: ReleaseJob): Outcome {
   const job = applying.state.jobs.get(jobId);
   if (job === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
   if (job.state !== "pending") {

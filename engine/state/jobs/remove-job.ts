@@ -1,11 +1,23 @@
+import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 import { isJobFinished } from "./attempts/attempt-lifecycle.ts";
 
-type RemoveJob = Extract<CommandBody, { kind: "remove-job" }>;
+type RemoveJob = { readonly kind: "remove-job"; readonly jobId: JobId };
+
+export const REMOVE_JOB: LogCommand<RemoveJob, "removeJob"> = {
+  kind: "remove-job",
+  wireCase: "removeJob",
+  level: 2,
+  encode: (body) => body,
+  decode: ({ jobId }) => ({ kind: "remove-job", jobId: jobId as JobId }),
+  describe: ({ jobId }) => `remove ${jobId}`,
+  apply: applyRemoveJob,
+};
 
 /** Somebody does not need this job any more. What has not ended must be cancelled first. */
-export function applyRemoveJob(applying: Applying, { jobId }: RemoveJob): Outcome {
+function applyRemoveJob(applying: Applying, { jobId }: RemoveJob): Outcome {
   const { state } = applying;
   const job = state.jobs.get(jobId);
   if (job === undefined) {

@@ -4,10 +4,11 @@ import { mayAccess } from "../../security/ownership.ts";
 import { rejectJobIds } from "../access/id-owners.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, SpecRecord } from "../cluster-state.ts";
-import type { CommandBody, Outcome, Rejection, SubmittedJob } from "../command.ts";
+import type { Outcome, Rejection, SubmittedJob } from "../command.ts";
 import { ACCESS_LEVEL } from "../feature-level.ts";
 import { NO_LINKS } from "../flows/arrays.ts";
 import { reconsider } from "../flows/follow-jobs.ts";
+import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../quotas/quota.ts";
 import { isUserOf, SECRET } from "../secrets/secret.ts";
 import { hashBytes } from "../snapshot/record-hash.ts";
@@ -19,11 +20,36 @@ import { dropDeadLetter } from "./dead-letters.ts";
 import type { JobLinks } from "./job-fields.ts";
 import { specOf } from "./spec-of.ts";
 
-type SubmitJobs = Extract<CommandBody, { kind: "submit-jobs" }>;
+type SubmitJobs = {
+  readonly kind: "submit-jobs";
+  readonly jobs: readonly SubmittedJob[];
+  /** Set for an administrator, who may use every secret. */
+  readonly mayUseAll?: true;
+};
+
+export const SUBMIT_JOBS: LogCommand<SubmitJobs, "submitJobs"> = {
+  kind: "submit-jobs",
+  wireCase: "submitJobs",
+  level: 1,
+  encode: ({ jobs, mayUseAll }) => ({
+    jobs: jobs.map(submittedToWire),
+    mayUseAll: mayUseAll === true,
+  }),
+  decode: ({ jobs, mayUseAll }) => ({
+    kind: "submit-jobs",
+    jobs: jobs.map(submittedFromWire),
+    ...(mayUseAll ? { mayUseAll } : {}),
+  }),
+  describe: ({ jobs }) => `submit ${summarize(jobs, ({ jobId }) => jobId)}`,
+  apply: applySubmitJobs,
+};
 
 /** Records jobs as wanted, one by one: one outcome each; placing them is the scheduler's concern. */
-export const applySubmitJobs = (applying: Applying, command: SubmitJobs): readonly Outcome[] =>
-  command.jobs.map((job) => submitJob(applying, job, { mayUseAll: command.mayUseAll === true }));
+function applySubmitJobs(applying: Applying, command: SubmitJobs): readonly Outcome[] {
+  return command.jobs.map((job) =>
+    submitJob(applying, job, { mayUseAll: command.mayUseAll === true }),
+  );
+}
 
 export type Submitting = {
   /** An administrator's: they may have every secret. */
@@ -177,3 +203,20 @@ export function rejectSecrets(
   }
   return null;
 }
+
+type WireJob = WireMessage<"submitJobs">["jobs"][number];
+
+/** The generated type says Buffer; writing needs no more than bytes, so they are not copied. */
+export const submittedToWire = (job: SubmittedJob): WireJob => ({
+  jobId: job.jobId,
+  spec: job.spec as Buffer,
+  secrets: job.secrets === undefined ? [] : [...job.secrets],
+  rerunOf: job.rerunOf ?? "",
+});
+
+export const submittedFromWire = (job: WireJob): SubmittedJob => ({
+  jobId: job.jobId as JobId,
+  spec: job.spec,
+  ...(job.secrets.length === 0 ? {} : { secrets: job.secrets }),
+  ...(job.rerunOf === "" ? {} : { rerunOf: job.rerunOf as JobId }),
+});

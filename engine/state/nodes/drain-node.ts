@@ -1,14 +1,31 @@
-import type { UnixMillis } from "../../model/ids.ts";
+import type { NodeId, UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 
-type DrainNode = Extract<CommandBody, { kind: "drain-node" }>;
+type DrainNode = {
+  readonly kind: "drain-node";
+  readonly nodeId: NodeId;
+  readonly deadlineMillis: number;
+  readonly message: string;
+};
+
+export const DRAIN_NODE: LogCommand<DrainNode, "drainNode"> = {
+  kind: "drain-node",
+  wireCase: "drainNode",
+  level: 1,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "drain-node", ...message, nodeId: message.nodeId as NodeId }),
+  describe: ({ nodeId, deadlineMillis }) =>
+    `drain ${nodeId} within ${Math.round(deadlineMillis / 1000)} s`,
+  apply: applyDrainNode,
+};
 
 /**
  * Records the intent: ineligible from here on, for every leader to come. Draining
  * again moves the deadline; "drained" is not a state but the absence of live attempts.
  */
-export function applyDrainNode(applying: Applying, command: DrainNode): Outcome {
+function applyDrainNode(applying: Applying, command: DrainNode): Outcome {
   const { nodeId } = command;
   const node = applying.state.nodes.get(nodeId);
   if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };

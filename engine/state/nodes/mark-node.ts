@@ -1,17 +1,38 @@
 import { assert } from "../../lib/assert.ts";
+import type { NodeId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Attempt, NodeRecord } from "../cluster-state.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
 import { settleJob } from "../jobs/attempts/settle-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import type { LogCommand } from "../log-command.ts";
+import { parseEnum } from "../parse-enum.ts";
 
-type MarkNode = Extract<CommandBody, { kind: "mark-node" }>;
+type MarkNode = {
+  readonly kind: "mark-node";
+  readonly nodeId: NodeId;
+  readonly liveness: "alive" | "lost";
+};
+
+export const MARK_NODE: LogCommand<MarkNode, "markNode"> = {
+  kind: "mark-node",
+  wireCase: "markNode",
+  level: 1,
+  encode: (body) => body,
+  decode: ({ nodeId, liveness }) => ({
+    kind: "mark-node",
+    nodeId: nodeId as NodeId,
+    liveness: parseEnum(["alive", "lost"], liveness),
+  }),
+  describe: ({ nodeId, liveness }) => `mark ${nodeId} ${liveness}`,
+  apply: applyMarkNode,
+};
 
 /**
  * The leader's verdict on a node. `lost` ends its live attempts, as fencing has ended their tasks;
  * `alive` makes it eligible again and gives nothing back.
  */
-export function applyMarkNode(applying: Applying, command: MarkNode): Outcome {
+function applyMarkNode(applying: Applying, command: MarkNode): Outcome {
   const { nodeId, liveness } = command;
   const node = applying.state.nodes.get(nodeId);
   if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };

@@ -1,15 +1,28 @@
-import { NOBODY } from "../../model/ids.ts";
+import { NOBODY, type NodeId, type PeerId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome, RegisterNode, Rejection } from "../command.ts";
+import type { Outcome, RegisterNode, Rejection } from "../command.ts";
 import type { ClusterState } from "../create-state.ts";
+import type { LogCommand, WireMessage } from "../log-command.ts";
+import { parseEnum } from "../parse-enum.ts";
+import { NODE_ROLES } from "./node-role.ts";
 
-type RegisterNodeBody = Extract<CommandBody, { kind: "register-node" }>;
+type RegisterNodeBody = { readonly kind: "register-node"; readonly node: RegisterNode };
+
+export const REGISTER_NODE: LogCommand<RegisterNodeBody, "registerNode"> = {
+  kind: "register-node",
+  wireCase: "registerNode",
+  level: 1,
+  encode: ({ node }) => registerToWire(node),
+  decode: (message) => ({ kind: "register-node", node: registerFromWire(message) }),
+  describe: ({ node }) => `register ${node.nodeId} at ${node.rpcAddress}`,
+  apply: applyRegisterNode,
+};
 
 /**
  * A node says what it is and what it can run; a restarted one says it again. A known name with
  * another store is a wiped or copied data directory: it is not that node.
  */
-export function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outcome {
+function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outcome {
   const { node } = command;
   const rejection = rejectionFor(applying.state, node);
   if (rejection !== null) return { kind: "refused", rejection };
@@ -61,3 +74,17 @@ function rejectionForUnknown(
     ? { kind: "removed-node", nodeId }
     : { kind: "unknown-node", nodeId };
 }
+
+export const registerToWire = (node: RegisterNode): WireMessage<"registerNode"> => ({
+  ...node,
+  roles: [...node.roles],
+  drivers: [...node.drivers],
+  labels: { ...node.labels },
+});
+
+export const registerFromWire = (node: WireMessage<"registerNode">): RegisterNode => ({
+  ...node,
+  nodeId: node.nodeId as NodeId,
+  peerId: node.peerId as PeerId,
+  roles: node.roles.map((role) => parseEnum(NODE_ROLES, role)),
+});

@@ -1,10 +1,22 @@
+import type { NodeId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 
-type UndrainNode = Extract<CommandBody, { kind: "undrain-node" }>;
+type UndrainNode = { readonly kind: "undrain-node"; readonly nodeId: NodeId };
+
+export const UNDRAIN_NODE: LogCommand<UndrainNode, "undrainNode"> = {
+  kind: "undrain-node",
+  wireCase: "undrainNode",
+  level: 1,
+  encode: (body) => body,
+  decode: ({ nodeId }) => ({ kind: "undrain-node", nodeId: nodeId as NodeId }),
+  describe: ({ nodeId }) => `undrain ${nodeId}`,
+  apply: applyUndrainNode,
+};
 
 /** Takes the intent back: what still runs there goes on, and new work may come. */
-export function applyUndrainNode(applying: Applying, command: UndrainNode): Outcome {
+function applyUndrainNode(applying: Applying, command: UndrainNode): Outcome {
   const { nodeId } = command;
   const node = applying.state.nodes.get(nodeId);
   if (node === undefined) return { kind: "refused", rejection: { kind: "unknown-node", nodeId } };

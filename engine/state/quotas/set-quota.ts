@@ -1,13 +1,31 @@
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 import { QUOTA } from "./quota.ts";
 
-type SetQuota = Extract<CommandBody, { kind: "set-quota" }>;
+/** 0 means no limit. If all three values are 0, the quota is removed. */
+type SetQuota = {
+  readonly kind: "set-quota";
+  readonly user: string;
+  readonly running: number;
+  readonly jobs: number;
+  readonly share: number;
+};
+
+export const SET_QUOTA: LogCommand<SetQuota, "setQuota"> = {
+  kind: "set-quota",
+  wireCase: "setQuota",
+  level: 3,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "set-quota", ...message }),
+  describe: ({ user }) => `set the quota of ${user}`,
+  apply: applySetQuota,
+};
 
 const QUOTAS_MAX = 1_000;
 
 /** What is there already stays, also above a new limit: only what comes later is measured by it. */
-export function applySetQuota(applying: Applying, command: SetQuota): Outcome {
+function applySetQuota(applying: Applying, command: SetQuota): Outcome {
   const { user: id, running, jobs, share } = command;
   const quotas = applying.state.records(QUOTA);
   const existed = quotas.has(id);

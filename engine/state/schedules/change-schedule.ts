@@ -1,45 +1,59 @@
-import { unreachable } from "../../lib/assert.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { applyFireSchedule } from "./fire-schedule.ts";
-import { applyPutSchedule } from "./put-schedule.ts";
+import type { LogCommand } from "../log-command.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
-import type { ScheduleCommand } from "./schedule-command.ts";
 
-type RemoveSchedule = Extract<ScheduleCommand, { kind: "remove-schedule" }>;
-type PauseSchedule = Extract<ScheduleCommand, { kind: "pause-schedule" }>;
+type RemoveSchedule = {
+  readonly kind: "remove-schedule";
+  readonly name: string;
+  readonly mayChangeAny: boolean;
+};
 
-export function applyScheduleCommand(applying: Applying, command: ScheduleCommand): Outcome {
-  switch (command.kind) {
-    case "put-schedule":
-      return applyPutSchedule(applying, command);
-    case "remove-schedule":
-      return applyRemoveSchedule(applying, command);
-    case "pause-schedule":
-      return applyPauseSchedule(applying, command);
-    case "fire-schedule":
-      return applyFireSchedule(applying, command);
-    default:
-      return unreachable(command);
-  }
-}
+export const REMOVE_SCHEDULE: LogCommand<RemoveSchedule, "removeSchedule"> = {
+  kind: "remove-schedule",
+  wireCase: "removeSchedule",
+  level: 3,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "remove-schedule", ...message }),
+  describe: ({ name }) => `remove schedule ${name}`,
+  apply: applyRemoveSchedule,
+};
+
+type PauseSchedule = {
+  readonly kind: "pause-schedule";
+  readonly name: string;
+  readonly paused: boolean;
+  readonly mayChangeAny: boolean;
+};
+
+export const PAUSE_SCHEDULE: LogCommand<PauseSchedule, "pauseSchedule"> = {
+  kind: "pause-schedule",
+  wireCase: "pauseSchedule",
+  level: 3,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "pause-schedule", ...message }),
+  describe: ({ name, paused }) => `${paused ? "pause" : "resume"} schedule ${name}`,
+  apply: applyPauseSchedule,
+};
 
 /** What it has submitted goes on. */
-const applyRemoveSchedule = (applying: Applying, command: RemoveSchedule): Outcome =>
-  change(applying, command, () => {
+function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outcome {
+  return change(applying, command, () => {
     applying.remove(SCHEDULE, command.name);
     return applying.done();
   });
+}
 
 /** Nothing that was planned before holds any more: paused means that nothing starts. */
-const applyPauseSchedule = (applying: Applying, command: PauseSchedule): Outcome =>
-  change(applying, command, (schedule) => {
+function applyPauseSchedule(applying: Applying, command: PauseSchedule): Outcome {
+  return change(applying, command, (schedule) => {
     const { paused } = command;
     if (schedule.paused === paused) return applying.done(true);
     applying.put(SCHEDULE, { ...schedule, paused, revision: applying.index });
     return applying.done();
   });
+}
 
 function change(
   { state, principal }: Applying,

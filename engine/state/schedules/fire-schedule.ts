@@ -1,5 +1,5 @@
 import { assert } from "../../lib/assert.ts";
-import type { JobId } from "../../model/ids.ts";
+import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../access/id-owners.ts";
@@ -8,13 +8,60 @@ import type { Applying } from "../applying.ts";
 import type { Outcome, Rejection } from "../command.ts";
 import { ACCESS_LEVEL } from "../feature-level.ts";
 import { bindFlow } from "../flows/bind-flow.ts";
+import { elementId } from "../flows/element-id.ts";
 import { submitFlow } from "../flows/submit-flow.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { applyCancelJob } from "../jobs/cancel-job.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { submitJob } from "../jobs/submit-jobs.ts";
+import { type LogCommand, summarize } from "../log-command.ts";
+import { parseEnum } from "../parse-enum.ts";
 import { type Firing, SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
-import type { FireSchedule } from "./schedule-command.ts";
+
+/** Decides one scheduled time. The leader chose the job ids and the next time. */
+export type FireSchedule = {
+  readonly kind: "fire-schedule";
+  readonly name: string;
+  readonly revision: Index;
+  /** The time is due, it was queued behind earlier jobs, or a user requested the run. */
+  readonly cause: (typeof CAUSES)[number];
+  readonly instant: UnixMillis;
+  readonly nextAt: UnixMillis | null;
+  /** The first scheduled time that was missed and will not be caught up. */
+  readonly missedAt: UnixMillis | null;
+  /** One for each job of the schedule. Empty if this time is missed too. */
+  readonly jobIds: readonly JobId[];
+  /** The id that `firingIds` derives the job ids from. With several jobs, the id of their flow. */
+  readonly flowId: string;
+  /** Whether the caller may run the schedules of other users. */
+  readonly mayChangeAny: boolean;
+};
+
+const CAUSES = ["due", "waiting", "asked"] as const;
+
+export const FIRE_SCHEDULE: LogCommand<FireSchedule, "fireSchedule"> = {
+  kind: "fire-schedule",
+  wireCase: "fireSchedule",
+  level: 3,
+  encode: (body) => ({
+    ...body,
+    nextAt: body.nextAt ?? undefined,
+    missedAt: body.missedAt ?? undefined,
+    jobIds: [...body.jobIds],
+  }),
+  decode: (message) => ({
+    kind: "fire-schedule",
+    ...message,
+    cause: parseEnum(CAUSES, message.cause),
+    revision: message.revision as Index,
+    instant: message.instant as UnixMillis,
+    nextAt: (message.nextAt ?? null) as UnixMillis | null,
+    missedAt: (message.missedAt ?? null) as UnixMillis | null,
+    jobIds: message.jobIds as JobId[],
+  }),
+  describe: ({ name, jobIds }) => `fire schedule ${name}: ${summarize(jobIds, String) || "missed"}`,
+  apply: applyFireSchedule,
+};
 
 const HISTORY_MAX = 20;
 const WAITING_MAX = 100;
@@ -25,7 +72,7 @@ const RUNNING_MAX = 100;
  * Decides one instant, once: whoever led proposed it, and may have done so twice. What runs of the
  * schedule is looked at here, where the answer is the same on every node.
  */
-export function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
+function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
   const { name, jobIds } = command;
   const known = applying.state.records(SCHEDULE).get(name);
   if (known === undefined) return refused({ kind: "unknown-schedule", name });
@@ -167,3 +214,7 @@ const noted = (schedule: Schedule, firing: Firing): Schedule => ({
     -HISTORY_MAX,
   ),
 });
+
+/** The ids of the jobs that start together. */
+export const firingIds = (id: JobId, count: number): readonly JobId[] =>
+  count === 1 ? [id] : Array.from({ length: count }, (_, i) => elementId(id, i));

@@ -1,12 +1,33 @@
 import type { UnixMillis } from "../../model/ids.ts";
+import { OVERLAPS, type When } from "../../model/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { rejectSecrets } from "../jobs/submit-jobs.ts";
-import { SCHEDULE } from "./schedule.ts";
-import type { ScheduleCommand } from "./schedule-command.ts";
+import type { LogCommand, WireMessage } from "../log-command.ts";
+import { parseEnum } from "../parse-enum.ts";
+import { SCHEDULE, type ScheduleSpec } from "./schedule.ts";
 
-type PutSchedule = Extract<ScheduleCommand, { kind: "put-schedule" }>;
+export type PutSchedule = {
+  readonly kind: "put-schedule";
+  readonly name: string;
+  readonly order: ScheduleSpec;
+  /** Null leaves it unchanged. */
+  readonly paused: boolean | null;
+  readonly nextAt: UnixMillis | null;
+  /** Set for an administrator, who may use every secret and replace any schedule. */
+  readonly mayUseAll: boolean;
+};
+
+export const PUT_SCHEDULE: LogCommand<PutSchedule, "putSchedule"> = {
+  kind: "put-schedule",
+  wireCase: "putSchedule",
+  level: 3,
+  encode: putToWire,
+  decode: putFromWire,
+  describe: ({ name }) => `set schedule ${name}`,
+  apply: applyPutSchedule,
+};
 
 const SCHEDULES_MAX = 1_000;
 
@@ -18,7 +39,7 @@ const NEVER_FIRED = {
 } as const;
 
 /** Who says what it does owns it from then on: its jobs never run with the rights of somebody else. */
-export function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
+function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   const { state, index, at, principal } = applying;
   const { name, order, nextAt, mayUseAll } = command;
   const schedules = state.records(SCHEDULE);
@@ -57,3 +78,60 @@ const LOST_MILLIS = 5_000;
  */
 const bornAt = (at: UnixMillis, { when }: PutSchedule["order"]): UnixMillis =>
   (when.kind === "at" ? at - LOST_MILLIS : at) as UnixMillis;
+
+type PutMessage = WireMessage<"putSchedule">;
+
+function putToWire({ name, order, paused, nextAt, mayUseAll }: PutSchedule): PutMessage {
+  const { when, timezone, startsAt, overlap, catchUpMax, jitterMillis } = order;
+  return {
+    name,
+    timezone,
+    startsAt,
+    overlap,
+    catchUpMax,
+    jitterMillis,
+    mayUseAll,
+    ...whenToWire(when),
+    // The generated type says Buffer; writing needs no more than bytes, so they are not copied.
+    jobs: order.jobs.map((job) => ({
+      name: job.name,
+      spec: job.spec as Buffer,
+      secrets: [...job.secrets],
+    })),
+    paused: paused ?? undefined,
+    nextAt: nextAt ?? undefined,
+  };
+}
+
+function putFromWire(value: PutMessage): PutSchedule {
+  const { name, timezone, catchUpMax, jitterMillis, jobs, mayUseAll } = value;
+  return {
+    kind: "put-schedule",
+    name,
+    mayUseAll,
+    order: {
+      timezone,
+      catchUpMax,
+      jitterMillis,
+      jobs,
+      when: whenFromWire(value),
+      startsAt: value.startsAt as UnixMillis,
+      overlap: parseEnum(OVERLAPS, value.overlap),
+    },
+    paused: value.paused ?? null,
+    nextAt: (value.nextAt ?? null) as UnixMillis | null,
+  };
+}
+
+type WireWhen = Pick<PutMessage, "cron" | "everyMillis" | "at">;
+
+const whenToWire = (when: When): WireWhen => ({
+  cron: when.kind === "cron" ? when.cron : "",
+  everyMillis: when.kind === "every" ? when.everyMillis : 0,
+  at: when.kind === "at" ? when.at : 0,
+});
+
+function whenFromWire({ cron, everyMillis, at }: WireWhen): When {
+  if (cron !== "") return { kind: "cron", cron };
+  return everyMillis > 0 ? { kind: "every", everyMillis } : { kind: "at", at: at as UnixMillis };
+}

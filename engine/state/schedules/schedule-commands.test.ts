@@ -5,10 +5,9 @@ import { FLOW } from "../flows/flow.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
 import { encodeState } from "../snapshot/state-walk.ts";
 import { job, START, specWith, TestCluster } from "../testing/test-cluster.ts";
+import { type FireSchedule, firingIds } from "./fire-schedule.ts";
+import type { PutSchedule } from "./put-schedule.ts";
 import { type Firing, SCHEDULE, type Schedule } from "./schedule.ts";
-import { type FireSchedule, firingIds, type ScheduleCommand } from "./schedule-command.ts";
-
-type PutSchedule = Extract<ScheduleCommand, { kind: "put-schedule" }>;
 
 const MINUTE = 60_000;
 const minute = (number: number): UnixMillis => (START + number * MINUTE) as UnixMillis;

@@ -1,12 +1,27 @@
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 import { SECRET } from "./secret.ts";
 
-type RemoveSecret = Extract<CommandBody, { kind: "remove-secret" }>;
+type RemoveSecret = {
+  readonly kind: "remove-secret";
+  readonly name: string;
+  readonly mayChangeAny: boolean;
+};
+
+export const REMOVE_SECRET: LogCommand<RemoveSecret, "removeSecret"> = {
+  kind: "remove-secret",
+  wireCase: "removeSecret",
+  level: 2,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "remove-secret", ...message }),
+  describe: ({ name }) => `remove secret ${name}`,
+  apply: applyRemoveSecret,
+};
 
 /** What runs keeps it; what starts later does not get it. */
-export function applyRemoveSecret(applying: Applying, command: RemoveSecret): Outcome {
+function applyRemoveSecret(applying: Applying, command: RemoveSecret): Outcome {
   const { name } = command;
   const known = applying.state.records(SECRET).get(name);
   if (known === undefined) return { kind: "refused", rejection: { kind: "unknown-secret", name } };

@@ -1,11 +1,29 @@
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 import { SECRET } from "./secret.ts";
 
-type ResealSecret = Extract<CommandBody, { kind: "reseal-secret" }>;
+type ResealSecret = {
+  readonly kind: "reseal-secret";
+  readonly name: string;
+  readonly sealed: string;
+  readonly sealedBy: string;
+  /** The ciphertext to replace, so that a value set in the meantime is not overwritten. */
+  readonly was: string;
+};
+
+export const RESEAL_SECRET: LogCommand<ResealSecret, "resealSecret"> = {
+  kind: "reseal-secret",
+  wireCase: "resealSecret",
+  level: 3,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "reseal-secret", ...message }),
+  describe: ({ name }) => `seal anew secret ${name}`,
+  apply: applyResealSecret,
+};
 
 /** Nothing but the seal changes: it stays the secret of who has set it. */
-export function applyResealSecret(applying: Applying, command: ResealSecret): Outcome {
+function applyResealSecret(applying: Applying, command: ResealSecret): Outcome {
   const { name, sealed, sealedBy, was } = command;
   const known = applying.state.records(SECRET).get(name);
   if (known?.sealed === was) applying.put(SECRET, { ...known, sealed, sealedBy });

@@ -1,14 +1,34 @@
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 import { SECRET } from "./secret.ts";
 
-type SetSecret = Extract<CommandBody, { kind: "set-secret" }>;
+type SetSecret = {
+  readonly kind: "set-secret";
+  readonly name: string;
+  /** Encrypted (see `secret.ts`): the plaintext never enters the log. */
+  readonly sealed: string;
+  readonly sealedBy: string;
+  /** Empty keeps the current users. For a new secret it means the caller alone. */
+  readonly users: readonly string[];
+  readonly mayChangeAny: boolean;
+};
+
+export const SET_SECRET: LogCommand<SetSecret, "setSecret"> = {
+  kind: "set-secret",
+  wireCase: "setSecret",
+  level: 2,
+  encode: (body) => ({ ...body, users: [...body.users] }),
+  decode: (message) => ({ kind: "set-secret", ...message }),
+  describe: ({ name }) => `set secret ${name}`,
+  apply: applySetSecret,
+};
 
 const SECRETS_MAX = 1_000;
 
 /** A new value keeps the users, unless others are named. */
-export function applySetSecret(applying: Applying, command: SetSecret): Outcome {
+function applySetSecret(applying: Applying, command: SetSecret): Outcome {
   const { state, at, index, principal } = applying;
   const { name, sealed, sealedBy } = command;
   const secrets = state.records(SECRET);

@@ -1,8 +1,23 @@
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 import { TEMPLATE, versionId } from "./template.ts";
 
-type PutTemplate = Extract<CommandBody, { kind: "put-template" }>;
+type PutTemplate = {
+  readonly kind: "put-template";
+  readonly name: string;
+  readonly definition: string;
+};
+
+export const PUT_TEMPLATE: LogCommand<PutTemplate, "putTemplate"> = {
+  kind: "put-template",
+  wireCase: "putTemplate",
+  level: 3,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "put-template", ...message }),
+  describe: ({ name }) => `put template ${name}`,
+  apply: applyPutTemplate,
+};
 
 /** Versions before the newest one that can still be asked for. */
 export const FORMER_VERSIONS_MAX = 9;
@@ -11,7 +26,7 @@ const RECORDS_MAX = 2_000;
 const CHARACTERS_MAX = 16 * 1024 * 1024;
 
 /** The same again changes nothing; `existed` says so. */
-export function applyPutTemplate(applying: Applying, command: PutTemplate): Outcome {
+function applyPutTemplate(applying: Applying, command: PutTemplate): Outcome {
   const { state, at, principal } = applying;
   const { name, definition } = command;
   const templates = state.records(TEMPLATE);

@@ -1,12 +1,23 @@
 import type { Applying } from "../applying.ts";
-import type { CommandBody, Outcome } from "../command.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
 import { FORMER_VERSIONS_MAX } from "./put-template.ts";
 import { TEMPLATE, versionId } from "./template.ts";
 
-type RemoveTemplate = Extract<CommandBody, { kind: "remove-template" }>;
+type RemoveTemplate = { readonly kind: "remove-template"; readonly name: string };
+
+export const REMOVE_TEMPLATE: LogCommand<RemoveTemplate, "removeTemplate"> = {
+  kind: "remove-template",
+  wireCase: "removeTemplate",
+  level: 3,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "remove-template", ...message }),
+  describe: ({ name }) => `remove template ${name}`,
+  apply: applyRemoveTemplate,
+};
 
 /** With its former versions. Jobs have specs of their own: they stay as they are. */
-export function applyRemoveTemplate(applying: Applying, { name }: RemoveTemplate): Outcome {
+function applyRemoveTemplate(applying: Applying, { name }: RemoveTemplate): Outcome {
   const templates = applying.state.records(TEMPLATE);
   const known = templates.get(name);
   if (known === undefined)

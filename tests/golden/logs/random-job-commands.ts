@@ -6,8 +6,8 @@ import type { CommandBody, SubmittedJob } from "../../../engine/state/command.ts
 import { bindFlow } from "../../../engine/state/flows/bind-flow.ts";
 import { encodeSpec } from "../../../engine/state/jobs/spec-codec.ts";
 import { NOTIFICATION } from "../../../engine/state/notifications/notification.ts";
+import { firingIds } from "../../../engine/state/schedules/fire-schedule.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
-import { firingIds } from "../../../engine/state/schedules/schedule-command.ts";
 import { node, reportOf, type TestCluster } from "../../../engine/state/testing/test-cluster.ts";
 import type { SimRandom } from "../../sim/world/sim-random.ts";
 import { randomSpec } from "./random-spec.ts";

@@ -3,6 +3,7 @@ import { assert } from "../../../engine/lib/assert.ts";
 import { following } from "../../../engine/model/ids.ts";
 import { apply } from "../../../engine/state/apply.ts";
 import { decodeCommand, encodeCommand } from "../../../engine/state/command-codec.ts";
+import { COMMANDS } from "../../../engine/state/command-table.ts";
 import type { ClusterState } from "../../../engine/state/create-state.ts";
 import { decodeState } from "../../../engine/state/snapshot/state-loader.ts";
 import { encodeState } from "../../../engine/state/snapshot/state-walk.ts";
@@ -54,5 +55,7 @@ describe.each([
     }
 
     expect(kinds.size).toBe(commandCount);
+    const declared = Object.values(COMMANDS).filter((command) => command.level <= level);
+    expect(kinds).toEqual(new Set(declared.map(({ kind }) => kind)));
   });
 });

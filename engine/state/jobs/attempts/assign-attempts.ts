@@ -1,18 +1,36 @@
-import { attemptId } from "../../../model/ids.ts";
+import { attemptId, type JobId, type NodeId } from "../../../model/ids.ts";
 import { NOTHING_RAN } from "../../../model/run-facts.ts";
 import type { Applying } from "../../applying.ts";
-import type { Attempt, JobRun, NodeRecord } from "../../cluster-state.ts";
-import type { Assignment, CommandBody, Outcome } from "../../command.ts";
+import type { Attempt, AttemptCause, JobRun, NodeRecord } from "../../cluster-state.ts";
+import type { Assignment, Outcome } from "../../command.ts";
+import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
+import { parseEnum } from "../../parse-enum.ts";
 import { isParked } from "../../store/pending-queue.ts";
 import type { StoredJob } from "../../store/state-store.ts";
 
-type AssignAttempts = Extract<CommandBody, { kind: "assign-attempts" }>;
+type AssignAttempts = {
+  readonly kind: "assign-attempts";
+  readonly assignments: readonly Assignment[];
+};
+
+export const ASSIGN_ATTEMPTS: LogCommand<AssignAttempts, "assignAttempts"> = {
+  kind: "assign-attempts",
+  wireCase: "assignAttempts",
+  level: 1,
+  encode: ({ assignments }) => ({ assignments: [...assignments] }),
+  decode: ({ assignments }) => ({
+    kind: "assign-attempts",
+    assignments: assignments.map(assignmentFromWire),
+  }),
+  describe: ({ assignments }) => `assign ${summarize(assignments, describeAssignment)}`,
+  apply: applyAssignAttempts,
+};
 
 /**
  * Gives pending jobs a node. The plan was made before the log, so each assignment is checked again
  * here; one that no longer holds is dropped without effect, and the scheduler plans anew (S3, S5).
  */
-export function applyAssignAttempts(applying: Applying, command: AssignAttempts): Outcome {
+function applyAssignAttempts(applying: Applying, command: AssignAttempts): Outcome {
   for (const assignment of command.assignments) {
     const job = applying.state.jobs.get(assignment.jobId);
     const node = applying.state.nodes.get(assignment.nodeId);
@@ -80,3 +98,24 @@ const runOf = (job: StoredJob, attempt: Attempt): JobRun => ({
   cancelRequestedAt: null,
   detail: "",
 });
+
+const describeAssignment = ({ jobId, number, nodeId }: Assignment): string =>
+  `${jobId}.${number} to ${nodeId}`;
+
+type WireAssignment = WireMessage<"assignAttempts">["assignments"][number];
+
+const assignmentFromWire = (assignment: WireAssignment): Assignment => ({
+  jobId: assignment.jobId as JobId,
+  number: assignment.number,
+  nodeId: assignment.nodeId as NodeId,
+  cause: parseEnum(CAUSES, assignment.cause),
+});
+
+const CAUSES = [
+  "first",
+  "retry",
+  "node-lost",
+  "drain",
+  "declined",
+  "agent-fault",
+] as const satisfies readonly AttemptCause[];

@@ -1,20 +1,36 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
-import { neverStarted } from "../../../model/run-facts.ts";
+import type { AttemptId, Index, NodeId, UnixMillis } from "../../../model/ids.ts";
+import { type AttemptEnd, neverStarted } from "../../../model/run-facts.ts";
 import type { Applying } from "../../applying.ts";
 import type { Attempt } from "../../cluster-state.ts";
-import type { AttemptReport, CommandBody, Outcome } from "../../command.ts";
+import type { AttemptReport, Outcome } from "../../command.ts";
 import { PROGRESS_LEVEL, UNBEGUN_LEVEL } from "../../feature-level.ts";
+import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
+import { parseEnum } from "../../parse-enum.ts";
 import { mayBecome } from "./attempt-lifecycle.ts";
 import { isLateResult } from "./late-result.ts";
 import { settleJob } from "./settle-job.ts";
 
-type ReportAttempts = Extract<CommandBody, { kind: "report-attempts" }>;
+type ReportAttempts = {
+  readonly kind: "report-attempts";
+  readonly reports: readonly AttemptReport[];
+};
+
+export const REPORT_ATTEMPTS: LogCommand<ReportAttempts, "reportAttempts"> = {
+  kind: "report-attempts",
+  wireCase: "reportAttempts",
+  level: 1,
+  encode: ({ reports }) => ({ reports: reports.map(reportToWire) }),
+  decode: ({ reports }) => ({ kind: "report-attempts", reports: reports.map(reportFromWire) }),
+  describe: ({ reports }) => `report ${summarize(reports, describeReport)}`,
+  apply: applyReportAttempts,
+};
 
 /**
  * Takes what executors say about their attempts. Reports repeat until they are seen as committed,
  * and may be late, doubled or from an older fence: those change nothing.
  */
-export function applyReportAttempts(applying: Applying, command: ReportAttempts): Outcome {
+function applyReportAttempts(applying: Applying, command: ReportAttempts): Outcome {
   for (const report of command.reports) {
     const attempt = applying.state.attempt(report.attemptId);
     if (attempt !== undefined && holds(applying, attempt, report)) take(applying, attempt, report);
@@ -126,3 +142,65 @@ function declinesUpTo(applying: Applying, attempt: Attempt): number {
   );
   return other === -1 ? newestFirst.length : other;
 }
+
+function describeReport(report: AttemptReport): string {
+  if (report.phase !== "exited") return `${report.attemptId} ${report.phase}`;
+  if (report.exitCode !== null) return `${report.attemptId} ${report.end} ${report.exitCode}`;
+  return `${report.attemptId} ${report.end}`;
+}
+
+type WireReport = WireMessage<"reportAttempts">["reports"][number];
+
+/** Field by field: a `null` must become an absent field, and nothing else may slip in. */
+export const reportToWire = (report: AttemptReport): WireReport => ({
+  attemptId: report.attemptId,
+  nodeId: report.nodeId,
+  fence: report.fence,
+  phase: report.phase,
+  startedAt: report.startedAt ?? 0,
+  finishedAt: report.finishedAt ?? 0,
+  end: report.end ?? "",
+  exitCode: report.exitCode ?? undefined,
+  signal: report.signal,
+  detail: report.detail,
+  stdoutBytes: report.stdoutBytes,
+  stderrBytes: report.stderrBytes,
+  outputAtLeast: report.outputAtLeast,
+  driver: report.driver,
+  peakMemoryBytes: report.peakMemoryBytes,
+});
+
+export const reportFromWire = (report: WireReport): AttemptReport => ({
+  attemptId: report.attemptId as AttemptId,
+  nodeId: report.nodeId as NodeId,
+  fence: report.fence as Index,
+  phase: parseEnum(PHASES, report.phase),
+  startedAt: report.startedAt === 0 ? null : (report.startedAt as UnixMillis),
+  finishedAt: report.finishedAt === 0 ? null : (report.finishedAt as UnixMillis),
+  end: report.end === "" ? null : parseEnum(ENDS, report.end),
+  exitCode: report.exitCode ?? null,
+  signal: report.signal,
+  detail: report.detail,
+  stdoutBytes: report.stdoutBytes,
+  stderrBytes: report.stderrBytes,
+  outputAtLeast: report.outputAtLeast,
+  driver: report.driver,
+  peakMemoryBytes: report.peakMemoryBytes,
+});
+
+const PHASES = ["starting", "running", "exited", "declined"] as const;
+const ENDS = [
+  "exited",
+  "signalled",
+  "timeout",
+  "start-timeout",
+  "oom-killed",
+  "cancelled",
+  "output-limit",
+  "not-started",
+  "no-docker",
+  "no-image",
+  "lease-lost",
+  "drained",
+  "agent-fault",
+] as const satisfies readonly AttemptEnd[];

@@ -1,0 +1,34 @@
+import type { PeerId } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import type { Outcome } from "../command.ts";
+import type { LogCommand } from "../log-command.ts";
+
+type NoteMembers = {
+  readonly kind: "note-members";
+  readonly voters: readonly PeerId[];
+  readonly learners: readonly PeerId[];
+};
+
+export const NOTE_MEMBERS: LogCommand<NoteMembers, "noteMembers"> = {
+  kind: "note-members",
+  wireCase: "noteMembers",
+  level: 1,
+  encode: ({ voters, learners }) => ({ voters: [...voters], learners: [...learners] }),
+  decode: ({ voters, learners }) => ({
+    kind: "note-members",
+    voters: voters as PeerId[],
+    learners: learners as PeerId[],
+  }),
+  describe: ({ voters, learners }) =>
+    `members are now: ${numbered("voter", voters)}${numbered(", learner", learners)}`,
+  apply: applyNoteMembers,
+};
+
+/** Follows a membership change, which is final once this entry is committed. */
+function applyNoteMembers(applying: Applying, { voters, learners }: NoteMembers): Outcome {
+  applying.noteMembers(voters, learners);
+  return applying.done();
+}
+
+const numbered = (word: string, peers: readonly number[]): string =>
+  peers.length === 0 ? "" : `${word}s ${peers.join(" ")}`;

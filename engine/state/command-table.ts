@@ -1,0 +1,93 @@
+import { ADD_CREDENTIAL } from "./access/add-credential.ts";
+import { REMOVE_USER } from "./access/remove-user.ts";
+import { REVOKE_CREDENTIAL } from "./access/revoke-credential.ts";
+import { SET_USER } from "./access/set-user.ts";
+import { CREATE_JOIN_TOKEN } from "./cluster/create-join-token.ts";
+import { FORGET_NODE } from "./cluster/forget-node.ts";
+import { LEAVE_NODE } from "./cluster/leave-node.ts";
+import { NOTE_MEMBERS } from "./cluster/note-members.ts";
+import { RAISE_FEATURE_LEVEL } from "./cluster/raise-feature-level.ts";
+import { REDEEM_JOIN_TOKEN } from "./cluster/redeem-join-token.ts";
+import { REVOKE_JOIN_TOKEN } from "./cluster/revoke-join-token.ts";
+import { SET_RAFT_ROLE } from "./cluster/set-raft-role.ts";
+import type { CommandBody } from "./command.ts";
+import { SUBMIT_FLOW } from "./flows/submit-flow.ts";
+import { ASSIGN_ATTEMPTS } from "./jobs/attempts/assign-attempts.ts";
+import { REPORT_ATTEMPTS } from "./jobs/attempts/report-attempts.ts";
+import { CANCEL_JOB } from "./jobs/cancel-job.ts";
+import { COLLECT_JOBS } from "./jobs/collect-jobs.ts";
+import { DROP_DEAD_LETTERS } from "./jobs/dead-letters.ts";
+import { HOLD_JOB, RELEASE_JOB } from "./jobs/hold-job.ts";
+import { REMOVE_JOB } from "./jobs/remove-job.ts";
+import { SUBMIT_JOBS } from "./jobs/submit-jobs.ts";
+import type { LogCommand, WireCase } from "./log-command.ts";
+import { DRAIN_NODE } from "./nodes/drain-node.ts";
+import { MARK_NODE } from "./nodes/mark-node.ts";
+import { REGISTER_NODE } from "./nodes/register-node.ts";
+import { UNDRAIN_NODE } from "./nodes/undrain-node.ts";
+import { DROP_NOTIFICATIONS } from "./notifications/drop-notifications.ts";
+import { SET_QUOTA } from "./quotas/set-quota.ts";
+import { PAUSE_SCHEDULE, REMOVE_SCHEDULE } from "./schedules/change-schedule.ts";
+import { FIRE_SCHEDULE } from "./schedules/fire-schedule.ts";
+import { PUT_SCHEDULE } from "./schedules/put-schedule.ts";
+import { REMOVE_SECRET } from "./secrets/remove-secret.ts";
+import { RESEAL_SECRET } from "./secrets/reseal-secret.ts";
+import { SET_SECRET } from "./secrets/set-secret.ts";
+import { PUT_TEMPLATE } from "./templates/put-template.ts";
+import { REMOVE_TEMPLATE } from "./templates/remove-template.ts";
+
+/** Every log command, by its case in `command.proto`. A case without a row does not compile. */
+export const COMMANDS = {
+  submitJobs: SUBMIT_JOBS,
+  cancelJob: CANCEL_JOB,
+  holdJob: HOLD_JOB,
+  releaseJob: RELEASE_JOB,
+  removeJob: REMOVE_JOB,
+  collectJobs: COLLECT_JOBS,
+  dropDeadLetters: DROP_DEAD_LETTERS,
+  assignAttempts: ASSIGN_ATTEMPTS,
+  reportAttempts: REPORT_ATTEMPTS,
+
+  submitFlow: SUBMIT_FLOW,
+
+  dropNotices: DROP_NOTIFICATIONS,
+
+  putSchedule: PUT_SCHEDULE,
+  removeSchedule: REMOVE_SCHEDULE,
+  pauseSchedule: PAUSE_SCHEDULE,
+  fireSchedule: FIRE_SCHEDULE,
+
+  putTemplate: PUT_TEMPLATE,
+  removeTemplate: REMOVE_TEMPLATE,
+
+  setSecret: SET_SECRET,
+  removeSecret: REMOVE_SECRET,
+  resealSecret: RESEAL_SECRET,
+
+  setQuota: SET_QUOTA,
+
+  setUser: SET_USER,
+  removeUser: REMOVE_USER,
+  addCredential: ADD_CREDENTIAL,
+  revokeCredential: REVOKE_CREDENTIAL,
+
+  registerNode: REGISTER_NODE,
+  markNode: MARK_NODE,
+  drainNode: DRAIN_NODE,
+  undrainNode: UNDRAIN_NODE,
+
+  raiseFeatureLevel: RAISE_FEATURE_LEVEL,
+  createJoinToken: CREATE_JOIN_TOKEN,
+  revokeJoinToken: REVOKE_JOIN_TOKEN,
+  redeemJoinToken: REDEEM_JOIN_TOKEN,
+  setSeat: SET_RAFT_ROLE,
+  leaveNode: LEAVE_NODE,
+  forgetNode: FORGET_NODE,
+  noteMembers: NOTE_MEMBERS,
+} as const satisfies { readonly [Case in WireCase]: { readonly wireCase: Case } };
+
+const BY_KIND = new Map<string, unknown>(Object.values(COMMANDS).map((row) => [row.kind, row]));
+
+/** The compiler cannot see that the row of a body's `kind` accepts that body, hence the cast. */
+export const declarationOf = ({ kind }: CommandBody): LogCommand<CommandBody, WireCase> =>
+  BY_KIND.get(kind) as LogCommand<CommandBody, WireCase>;
