@@ -2,11 +2,8 @@ import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec_LabelsEntry as LabelMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { patternTest } from "../../lib/text-pattern.ts";
 import type { Job } from "../../state/cluster-state.ts";
-import { fieldsOf } from "../../state/jobs/spec-wire-fields.ts";
+import { fieldsOf, SPEC_FIELD } from "../../state/jobs/spec-wire-fields.ts";
 
-const NAME_FIELD = 1;
-const COMMAND_FIELD = 2;
-const LABELS_FIELD = 16;
 
 type Test = (job: Job) => boolean;
 
@@ -32,18 +29,18 @@ export function jobMatcher(request: ListJobsRequest): Test {
 
 function nameTest(name: string): Test {
   const fits = patternTest(name);
-  return ({ spec }) => fits(fieldsOf(spec.bytes, NAME_FIELD).map(textOf).join(""));
+  return ({ spec }) => fits(fieldsOf(spec.bytes, SPEC_FIELD.name).map(textOf).join(""));
 }
 
 const commandLine = (bytes: Uint8Array): string =>
-  fieldsOf(bytes, COMMAND_FIELD).map(textOf).join(" ");
+  fieldsOf(bytes, SPEC_FIELD.command).map(textOf).join(" ");
 
 function labelTest(label: string): Test {
   const equals = label.indexOf("=");
   const key = equals < 0 ? label : label.slice(0, equals);
   const wanted = equals < 0 ? null : label.slice(equals + 1);
   return ({ spec }) =>
-    fieldsOf(spec.bytes, LABELS_FIELD).some((bytes) => {
+    fieldsOf(spec.bytes, SPEC_FIELD.labels).some((bytes) => {
       const entry = LabelMessage.decode(bytes);
       return entry.key === key && (wanted === null || entry.value === wanted);
     });

@@ -1,5 +1,5 @@
 import { DRIVERS, type DriverChoice } from "../../model/job-spec.ts";
-import { VARINT, varintAt } from "./spec-wire-fields.ts";
+import { SPEC_FIELD, VARINT, varintAt } from "./spec-wire-fields.ts";
 
 /** What placing a job needs of its spec. */
 export type Placement = {
@@ -12,23 +12,6 @@ export type Placement = {
   readonly isPlain: boolean;
 };
 
-/** Numbers of the fields of the message `JobSpec`. */
-const FIELDS = {
-  image: 3,
-  driver: 4,
-  cpuMillis: 6,
-  memoryBytes: 7,
-  tmpBytes: 22,
-  user: 19,
-  network: 21,
-  volumes: 29,
-  devices: 32,
-  gpus: 33,
-  require: 34,
-  prefer: 35,
-  placement: 36,
-} as const;
-
 /** Read as `priorityOf` reads, for the same reasons. */
 export function placementOf(bytes: Uint8Array): Placement {
   let cpuMillis = 0;
@@ -39,27 +22,27 @@ export function placementOf(bytes: Uint8Array): Placement {
     const tag = varintAt(bytes, position);
     const value = varintAt(bytes, tag.end);
     switch (tag.value >>> 3) {
-      case FIELDS.image:
+      case SPEC_FIELD.image:
         if (value.value > 0) driver = "docker";
         break;
-      case FIELDS.driver:
+      case SPEC_FIELD.driver:
         if (driver === "auto") driver = driverAt(bytes, value);
         break;
-      case FIELDS.cpuMillis:
+      case SPEC_FIELD.cpuMillis:
         cpuMillis = value.value;
         break;
-      case FIELDS.memoryBytes:
-      case FIELDS.tmpBytes:
+      case SPEC_FIELD.memoryBytes:
+      case SPEC_FIELD.tmpBytes:
         memoryBytes += value.value;
         break;
-      case FIELDS.user:
-      case FIELDS.network:
-      case FIELDS.volumes:
-      case FIELDS.devices:
-      case FIELDS.gpus:
-      case FIELDS.require:
-      case FIELDS.prefer:
-      case FIELDS.placement:
+      case SPEC_FIELD.user:
+      case SPEC_FIELD.network:
+      case SPEC_FIELD.volumes:
+      case SPEC_FIELD.devices:
+      case SPEC_FIELD.gpus:
+      case SPEC_FIELD.require:
+      case SPEC_FIELD.prefer:
+      case SPEC_FIELD.placement:
         isPlain = false;
         break;
     }

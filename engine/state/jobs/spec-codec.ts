@@ -2,9 +2,9 @@ import { JobSpec as WireSpec } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, type Result } from "../../lib/result.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { specFromMessage, specToMessage } from "../../model/wire/spec-message.ts";
-import { BYTES, VARINT, varintAt } from "./spec-wire-fields.ts";
+import { BYTES, SPEC_FIELD, VARINT, varintAt } from "./spec-wire-fields.ts";
 
-const PRIORITY_TAG = 15 << 3;
+const PRIORITY_TAG = SPEC_FIELD.priority << 3;
 
 /** The canonical bytes of a spec: maps are written in key order, so equal specs give equal bytes. */
 export function encodeSpec(spec: JobSpec): Uint8Array {
@@ -38,15 +38,15 @@ export function priorityOf(bytes: Uint8Array): number {
   return 0;
 }
 
-/** The lowest field about other jobs (`spec.proto`); all of them come last. */
-const OTHERS_FIELD = 50;
-
-/** Whether a spec says anything about other jobs: read as `priorityOf` reads, and as seldom decoded. */
+/**
+ * Whether a spec has `after`, `array` or `concurrency`, which have the highest field numbers. Scans the
+ * bytes in place, like `priorityOf`.
+ */
 export function relatesToOthers(bytes: Uint8Array): boolean {
   let position = 0;
   while (position < bytes.length) {
     const tag = varintAt(bytes, position);
-    if (tag.value >>> 3 >= OTHERS_FIELD) return true;
+    if (tag.value >>> 3 >= SPEC_FIELD.after) return true;
     const value = varintAt(bytes, tag.end);
     const wireType = tag.value & 7;
     if (wireType === VARINT) position = value.end;

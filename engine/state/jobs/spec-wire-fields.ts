@@ -1,6 +1,33 @@
 /**
- * Copies of the texts and messages in a field of canonical spec bytes, whose fields are in the order of
- * their numbers: for whoever looks at one field of thousands of specs.
+ * The field numbers of the `JobSpec` message, for code that reads spec bytes without decoding them. A test
+ * compares them with the generated codec.
+ */
+export const SPEC_FIELD = {
+  name: 1,
+  command: 2,
+  image: 3,
+  driver: 4,
+  cpuMillis: 6,
+  memoryBytes: 7,
+  priority: 15,
+  labels: 16,
+  user: 20,
+  network: 21,
+  tmpBytes: 22,
+  upload: 28,
+  volumes: 29,
+  devices: 32,
+  gpus: 33,
+  require: 34,
+  prefer: 35,
+  placement: 36,
+  notify: 49,
+  after: 50,
+} as const;
+
+/**
+ * Returns copies of the strings or messages in one field of canonical spec bytes, whose fields are sorted
+ * by number. For callers that read one field of thousands of specs.
  */
 export function fieldsOf(bytes: Uint8Array, number: number): readonly Uint8Array[] {
   const found: Uint8Array[] = [];
@@ -24,7 +51,7 @@ type Varint = { readonly value: number; readonly end: number };
 
 const VARINT_BYTES_MAX = 8;
 
-/** Up to 53 bits; what is longer is no value of a spec, and ends the reading. */
+/** Reads up to 53 bits. A longer varint cannot occur in a spec, and ends the scan. */
 export function varintAt(bytes: Uint8Array, start: number): Varint {
   let value = 0;
   let scale = 1;

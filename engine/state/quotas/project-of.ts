@@ -1,7 +1,6 @@
-import { BYTES, VARINT, varintAt } from "../jobs/spec-wire-fields.ts";
+import { BYTES, VARINT, varintAt, SPEC_FIELD } from "../jobs/spec-wire-fields.ts";
 import { PROJECT_LABEL } from "./quota.ts";
 
-const LABELS_FIELD = 16;
 const KEY = new TextEncoder().encode(PROJECT_LABEL);
 
 /** `project=NAME`, when canonical spec bytes have this label; else empty. */
@@ -21,9 +20,9 @@ export function labelOf(spec: Uint8Array, key: Uint8Array): string | null {
     const value = varintAt(spec, tag.end);
     const field = Math.floor(tag.value / 8);
     const isBytes = (tag.value & 7) === BYTES;
-    if (field > LABELS_FIELD || !(isBytes || (tag.value & 7) === VARINT)) return null;
+    if (field > SPEC_FIELD.labels || !(isBytes || (tag.value & 7) === VARINT)) return null;
     position = isBytes ? value.end + value.value : value.end;
-    if (field !== LABELS_FIELD) continue;
+    if (field !== SPEC_FIELD.labels) continue;
     const found = valueIn(spec, key, value.end, position);
     if (found !== null) return found;
   }

@@ -1,6 +1,6 @@
 import type { SpecRecord } from "../cluster-state.ts";
 import { priorityOf, relatesToOthers } from "../jobs/spec-codec.ts";
-import { fieldsOf } from "../jobs/spec-wire-fields.ts";
+import { fieldsOf, SPEC_FIELD } from "../jobs/spec-wire-fields.ts";
 import { projectOf } from "../quotas/project-of.ts";
 import { hashBytes, hexOf } from "../snapshot/record-hash.ts";
 import type { HashLanes } from "../snapshot/record-hasher.ts";
@@ -10,7 +10,6 @@ import { RecentMap } from "./recent-map.ts";
 /** Distinct specs that are remembered: equal ones mostly arrive close together. */
 const REMEMBERED_MIN = 4096;
 
-const NOTIFY_FIELD = 49;
 
 const TRAITS = { relates: 1, notifies: 2, hasProject: 4 } as const;
 /** The hash as two numbers: as text it would cost as much as the rest of the record. */
@@ -32,7 +31,7 @@ export class InternedSpec implements SpecRecord {
     this.priority = priorityOf(bytes);
     this.#traits =
       (relatesToOthers(bytes) ? TRAITS.relates : 0) +
-      (fieldsOf(bytes, NOTIFY_FIELD).length > 0 ? TRAITS.notifies : 0) +
+      (fieldsOf(bytes, SPEC_FIELD.notify).length > 0 ? TRAITS.notifies : 0) +
       (projectOf(bytes) !== "" ? TRAITS.hasProject : 0);
   }
 

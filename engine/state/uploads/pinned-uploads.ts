@@ -1,15 +1,14 @@
 import type { ClusterView, SpecRecord } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
-import { fieldsOf } from "../jobs/spec-wire-fields.ts";
+import { fieldsOf, SPEC_FIELD } from "../jobs/spec-wire-fields.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 import { TEMPLATE } from "../templates/template.ts";
 
-const UPLOAD_FIELD = 28;
 const IN_DEFINITION = /"upload"\s*:\s*"([0-9a-f]{64})"/g;
 
 /** The hash that canonical spec bytes name; empty = none. */
 export function uploadOf(spec: Uint8Array): string {
-  const [hash] = fieldsOf(spec, UPLOAD_FIELD);
+  const [hash] = fieldsOf(spec, SPEC_FIELD.upload);
   return hash === undefined ? "" : new TextDecoder().decode(hash);
 }
 
