@@ -1,6 +1,6 @@
-/** What a user wants run. One shape for YAML, JSON, flags, wire and state. */
+/** A job as the user specified it. Each field also has a row in `job-fields/job-fields.ts`. */
 export type JobSpec = {
-  /** A label, not unique. */
+  /** Display name; not unique. */
   readonly name: string;
   /** The argv. A shell line arrives as `["sh", "-ec", line]`. Never empty. */
   readonly command: readonly string[];
@@ -17,33 +17,33 @@ export type JobSpec = {
   readonly killGraceMillis: number;
   readonly retries: RetryPolicy;
   readonly onLost: OnLost;
-  /** Never starts a second time, whatever happened to the first attempt. */
+  /** The job never gets a second attempt, however the first one ended. */
   readonly once: boolean;
   /** 0–100, higher first. */
   readonly priority: number;
   readonly labels: Readonly<Record<string, string>>;
-  /** Bytes kept of each of stdout and stderr: this many first and this many last. */
+  /** Bytes kept from the start, and again from the end, of both stdout and stderr. */
   readonly outputKeepBytes: number;
 
-  /** Replaces the image's ENTRYPOINT; empty = the image's own, one empty word = none. */
+  /** Replaces the image's ENTRYPOINT; empty = the image's own, one empty string = none. */
   readonly entrypoint: readonly string[];
   /** Empty = the image's WORKDIR, or /tmp. */
   readonly workdir: string;
-  /** `UID`, `UID:GID` or a name of the image; empty = the image's USER, or nobody. */
+  /** `UID`, `UID:GID` or a user name in the image; empty = the image's USER, or nobody. */
   readonly user: string;
   readonly network: Network;
-  /** Room in /tmp, reserved on top of `memoryBytes`; 0 = the default room, within it. */
+  /** Size of /tmp, in addition to `memoryBytes`; 0 = the default size, counted within it. */
   readonly tmpBytes: number;
   readonly pull: PullPolicy;
   /** What the task reads from its standard input, in base64. */
   readonly stdin: string;
   /** The submitter's own standard input is streamed to the task, which starts only once. */
   readonly interactive: boolean;
-  /** Its output waits for the `nl run` that submitted it, instead of losing what that has not read. */
+  /** Output is held until the submitting `nl run` has read it, instead of being truncated. */
   readonly held: boolean;
   /** Written before the task starts. */
   readonly files: readonly SpecFile[];
-  /** The directory that was uploaded for it, by its hash; empty = none. */
+  /** The hash of the uploaded directory; empty = none. */
   readonly upload: string;
   readonly volumes: readonly Volume[];
   readonly secrets: readonly SpecSecret[];
@@ -53,21 +53,21 @@ export type JobSpec = {
   readonly devices: readonly string[];
   /** A number, or `all`; empty = none. */
   readonly gpus: string;
-  /** A file with a JSON value that it leaves for the jobs after it; empty = none. */
+  /** A file with a JSON value that is passed to dependent jobs; empty = none. */
   readonly result: string;
-  /** Who is told of its end. */
+  /** Where to send notifications when the job finishes. */
   readonly notify: readonly Notify[];
-  /** Labels that its node must have: `KEY=VALUE`, or `KEY` with whatever value; `node` is its name. */
+  /** Required node labels: `KEY=VALUE`, or `KEY` for any value; `node` matches the node's name. */
   readonly require: readonly string[];
-  /** Labels that its node has if there is one with room. */
+  /** Labels of nodes to use first if they have capacity. */
   readonly prefer: readonly string[];
-  /** Which of the nodes with room it gets; empty = as the cluster is set. */
+  /** How to choose among nodes with capacity; empty = the cluster's policy. */
   readonly placement: Placement | "";
-  /** What must have ended before it may start. */
+  /** Jobs that must finish before this one starts. */
   readonly after: readonly Dependency[];
-  /** Many of one; null = a single job. */
+  /** Runs the job as an array; null = a single job. */
   readonly array: ArraySpec | null;
-  /** Of the jobs that have the same key one runs at a time; null = it has none. */
+  /** Only one job with the same key runs at a time; null = no key. */
   readonly concurrency: Concurrency | null;
 };
 
@@ -84,21 +84,21 @@ export type Placement = (typeof PLACEMENTS)[number];
 export const WHENS = ["success", "failure", "any"] as const;
 export type When = (typeof WHENS)[number];
 
-/** `to` is a URL, or `command`: the node's own. */
+/** `to` is a webhook URL, or `command` for the node's notification command. */
 export type Notify = {
   readonly to: string;
   readonly when: When;
-  /** The name of the secret that signs what is sent; empty = it is not signed. */
+  /** The name of the secret that signs the notification; empty = unsigned. */
   readonly secret: string;
 };
 
 /** `job` is an id; in a flow that has not been submitted, the name of another job there. */
 export type Dependency = { readonly job: string; readonly when: When };
 
-/** Each element is a job like others, with its index in `NL_ARRAY_INDEX`. */
+/** Each element is an ordinary job, with its index in `NL_ARRAY_INDEX`. */
 export type ArraySpec = {
   readonly count: number;
-  /** Elements that may be under way at a time; 0 = as many as there is room for. */
+  /** Maximum elements running at once; 0 = no limit. */
   readonly maxParallel: number;
   /** One for each index, in `NL_ARRAY_ITEM`; empty = none. */
   readonly items: readonly string[];
@@ -106,13 +106,13 @@ export type ArraySpec = {
   readonly only: readonly number[];
 };
 
-/** What becomes of a job that finds its key taken: it waits, takes its place, or is refused. */
+/** What a job does if its key is held: wait, replace the holder, or be rejected. */
 export const OVERLAPS = ["queue", "replace", "refuse"] as const;
 export type Overlap = (typeof OVERLAPS)[number];
 
 export type Concurrency = { readonly key: string; readonly overlap: Overlap };
 
-/** `bridge`: out of the machine, but not into its loopback; `host`: the machine's own network. */
+/** `bridge`: outbound access, except to the node's loopback; `host`: the node's own network. */
 export const NETWORKS = ["none", "bridge", "host"] as const;
 export type Network = (typeof NETWORKS)[number];
 
@@ -121,7 +121,7 @@ export type PullPolicy = (typeof PULLS)[number];
 
 export type SpecFile = {
   readonly path: string;
-  /** In base64: a spec is JSON in many places. */
+  /** In base64, because specs are often serialized as JSON. */
   readonly content: string;
   readonly executable: boolean;
 };
@@ -136,7 +136,7 @@ export type Volume = {
 /** The value of a secret is given as a file, or as a variable when one is named. */
 export type SpecSecret = { readonly name: string; readonly variable: string };
 
-/** `process` is the sandbox of a machine, whichever it has. */
+/** `process` selects whichever process sandbox the node has. */
 export const DRIVERS = ["auto", "docker", "process", "plain"] as const;
 export type DriverChoice = (typeof DRIVERS)[number];
 
@@ -164,13 +164,13 @@ export type RetryPolicy = {
 /** Jobs that name no image run in this one, unless their node is set to another. */
 export const DEFAULT_IMAGE = "alpine:latest";
 
-/** The names of all that it may use. */
+/** The names of all secrets that the job uses. */
 export const secretsOf = ({ secrets, notify }: Pick<JobSpec, "secrets" | "notify">) => [
   ...secrets.map(({ name }) => name),
   ...notify.flatMap(({ secret }) => (secret === "" ? [] : secret)),
 ];
 
-/** An entry of the log holds several of them. */
+/** Small enough that a log entry holds several specs. */
 export const COMMAND_BYTES_MAX = 64 * 1024;
 export const SPEC_BYTES_MAX = 128 * 1024;
 /** Of `stdin` and `files` together. */

@@ -5,7 +5,7 @@ import { parseJobSpec } from "../documents/jobs/job-spec-schema.ts";
 import { specToMessage } from "../model/wire/spec-message.ts";
 import { definitionOf } from "./definition.ts";
 
-/** As a job file says it, through the wire, and back. */
+/** Converts a job file to a message and back. */
 function again(document: object): unknown {
   const first = parseJobSpec(document);
   if (!first.ok) throw new Error(`${first.error.field} ${first.error.message}`);
@@ -16,7 +16,7 @@ function again(document: object): unknown {
 }
 
 describe("definitionOf", () => {
-  test("says what a job file said, and no defaults", () => {
+  test("returns the original job file, without defaults", () => {
     const document = {
       name: "nightly",
       run: "make report",
@@ -41,7 +41,7 @@ describe("definitionOf", () => {
     expect(again(document)).toEqual(document);
   });
 
-  test("gives the same job again, whatever its numbers are", () => {
+  test("round-trips arbitrary numeric values", () => {
     const millis = fc.integer({ min: 1_000, max: 86_400_000 }).map((value) => `${value}ms`);
     const document = fc.record({
       command: fc.array(fc.constantFrom("a", "sh", "-ec", "x y", ""), {
@@ -67,7 +67,7 @@ describe("definitionOf", () => {
     );
   });
 
-  test("of somebody else's job is refused, not submitted with its hidden values", () => {
+  test("a redacted definition is rejected on submission", () => {
     const hidden = { run: "true", env: { TOKEN: "(hidden)" } };
 
     expect(parseJobSpec(hidden)).toMatchObject({ ok: false, error: { field: "env.TOKEN" } });

@@ -2,7 +2,7 @@ import type { Attempt, Job } from "../../proto/gen/nl/v1/jobs.ts";
 import { definitionOf } from "./definition.ts";
 import type { AttemptRecord, JobDetail, JobRecord } from "./job-schema.ts";
 
-/** Stable names, RFC 3339 UTC, exact numbers. */
+/** A job as lists show it, without attempts. */
 export function jobRecord(job: Job): JobRecord {
   const { spec } = job;
   return {
@@ -25,7 +25,7 @@ export function jobRecord(job: Job): JobRecord {
   };
 }
 
-/** What ties it to other jobs: only where there is something to say. */
+/** Links to other jobs, present only where they apply. */
 const linksOf = ({ flow, rerunOf, array, arrayIndex, elements }: Job) => ({
   ...(flow === "" ? {} : { flow }),
   ...(rerunOf === "" ? {} : { rerunOf }),
@@ -33,7 +33,7 @@ const linksOf = ({ flow, rerunOf, array, arrayIndex, elements }: Job) => ({
   ...(elements === undefined ? {} : { elements }),
 });
 
-/** The same with every attempt: what one job is asked for. Lists come without attempts. */
+/** A single job, with all its attempts. */
 export const jobDetail = (job: Job): JobDetail => ({
   ...jobRecord(job),
   attempts: job.attempts.map(attemptRecord),

@@ -2,7 +2,7 @@ import type { Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.t
 import { timeOrNull } from "./job-record.ts";
 import type { FiringRecord, ScheduleRecord } from "./schedule-schema.ts";
 
-/** A schedule in lists and alone; what its jobs do comes with the latter. */
+/** A schedule. Its jobs' specs are included only when a single schedule is requested. */
 export function scheduleRecord(schedule: Schedule): ScheduleRecord {
   const { definition } = schedule;
   return {

@@ -1,2 +1,2 @@
-/** Every record that a program reads begins with this: the names in it do not change with it. */
+/** Adds the API version, within which field names never change. */
 export const versioned = <Data extends object>(data: Data) => ({ api: "v1", ...data });

@@ -79,7 +79,7 @@ const spec = fc.record({
 describe("spec-codec", () => {
   test("every spec comes back as it went, and its priority can be read alone", () => {
     fc.assert(
-      fc.property(spec, (one) => {
+      fc.property(spec.map(specWith), (one) => {
         const bytes = encodeSpec(one);
 
         expect(decodeSpec(bytes)).toEqual({ ok: true, value: one });

@@ -64,7 +64,7 @@ function relationFlags(invocation: Invocation): SpecChange {
     const array =
       count === null ? spec.array : { maxParallel: 0, items: [], only: [], ...spec.array, count };
     if (array === null && maxParallel !== null) {
-      throw new UsageError("--max-parallel says something of an array only", "--array 200");
+      throw new UsageError("--max-parallel applies only to arrays", "--array 200");
     }
     return {
       ...spec,
@@ -129,6 +129,6 @@ function readSmall(file: string): Buffer {
       ),
     );
   }
-  const sentence = `${file} is larger than the ${SPEC_FILES_BYTES_MAX / 1024} KiB that a job carries`;
-  throw new NlFailure(nlError("too_large", sentence, "--upload DIR takes a whole directory"));
+  const sentence = `${file} is larger than the ${SPEC_FILES_BYTES_MAX / 1024} KiB that can be stored with a job`;
+  throw new NlFailure(nlError("too_large", sentence, "use --upload DIR for larger files"));
 }

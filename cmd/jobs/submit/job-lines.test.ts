@@ -64,10 +64,10 @@ test("flags override a line's own fields", async () => {
 });
 
 test.each([
-  ["[]", "is no spec in JSON"],
+  ["[]", "is not a JSON job spec"],
   // In YAML, one line of a multi-line spec would parse as a job of its own.
-  ['  "run": "true"', "is no spec in JSON, one on each line"],
-  ["  {", "has only the beginning of a spec"],
+  ['  "run": "true"', "is not a JSON job spec; write one spec per line"],
+  ["  {", "is an incomplete job spec"],
   ["{bad", "has a { without its }"],
   ['{"runn":"x"}', "runn: is not a field of a job spec (did you mean run?)"],
   ['{"run":"x","id":"zzz"}', "id: must be 12 characters"],

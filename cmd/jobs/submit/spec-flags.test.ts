@@ -26,13 +26,13 @@ describe("specFlags", () => {
     expect(specFlags(given({ network: "none" }), {})(auto).network).toBe("none");
   });
 
-  test("without flags a command is the job that a document of only this command describes", () => {
+  test("a command without flags equals a job file with only that command", () => {
     const command = ["/usr/bin/env", "true"];
 
     expect(specFlags(given({}), {})(plainSpec(command))).toEqual(fromDocument({ command }));
   });
 
-  test("--array and --concurrency keep what else the file says about them", () => {
+  test("--array and --concurrency keep the file's other settings for them", () => {
     const file = fromDocument({
       run: "true",
       array: { count: 5, max_parallel: 2 },
@@ -45,7 +45,7 @@ describe("specFlags", () => {
     });
   });
 
-  test("what the help calls the default is the default", () => {
+  test("the defaults in the help are the actual defaults", () => {
     const defaults = Object.entries(SPEC_ARGS).flatMap(([flag, { description }]) => {
       const [, value] = /\(default ([^)]+)\)/.exec(description ?? "") ?? [];
       return value === undefined ? [] : [[flag, value] as const];
@@ -56,7 +56,7 @@ describe("specFlags", () => {
     expect(specFlags(given(Object.fromEntries(defaults)), {})(job)).toEqual(job);
   });
 
-  test("flags say what the fields of a document say", () => {
+  test("flags set the same values as the fields of a job file", () => {
     const command = ["make", "test"];
     const flags = given({
       image: "alpine:3.20",
@@ -92,7 +92,7 @@ describe("specFlags", () => {
     expect(specFlags(flags, {})(plainSpec(command))).toEqual(fromDocument(document));
   });
 
-  test("what the flags do not say stays as the document says", () => {
+  test("fields without a flag keep the job file's values", () => {
     const resources = { cpu: 2, memory: "1Gi" };
     const document = { run: "x", env: { A: "1", B: "2" }, resources, retries: { backoff: "9s" } };
 
@@ -106,7 +106,7 @@ describe("specFlags", () => {
     expect(spec.retries).toMatchObject({ count: 1, backoffMillis: 9_000 });
   });
 
-  test("a variable without a value, and a directory that begins with a dot, are those of who types", () => {
+  test("a bare variable name and a relative volume resolve on the client", () => {
     const typed = given({ env: ["STAGE"], volume: [".:/data:ro"] });
 
     const spec = specFlags(typed, { STAGE: "test" })(plainSpec(["true"]));
@@ -123,7 +123,7 @@ describe("specFlags", () => {
     [{ "on-lost": "cry" }, "on_lost: must be one of rerun, fail, wait"],
     [{ env: ["__proto__=x"] }, "env.__proto__: is reserved"],
     [{ once: true, retries: "1" }, "retries: "],
-  ])("%j is refused with its field", (flags, message) => {
+  ])("%j is rejected with its field", (flags, message) => {
     const read = () => specFlags(given(flags), {})(plainSpec(["true"]));
 
     expect(read).toThrow(NlFailure);

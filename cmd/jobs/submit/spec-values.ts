@@ -5,7 +5,7 @@ import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
-/** A spec with what the flags say; the rest stays as it is. */
+/** Applies flags to a spec, leaving the other fields unchanged. */
 export type SpecChange = (spec: JobSpec) => JobSpec;
 
 export function oneOf<T extends string>(field: string, text: string, words: readonly T[]): T {
@@ -14,7 +14,7 @@ export function oneOf<T extends string>(field: string, text: string, words: read
   return known;
 }
 
-/** The spec, or the failure thrown: its message begins with the field. */
+/** Returns the spec, or throws a failure whose message starts with the field. */
 export function orReject(checked: Result<JobSpec, SpecError>): JobSpec {
   if (checked.ok) return checked.value;
   throw rejection(checked.error);

@@ -4,7 +4,6 @@ import { patternTest } from "../../lib/text-pattern.ts";
 import type { Job } from "../../state/cluster-state.ts";
 import { fieldsOf, SPEC_FIELD } from "../../state/jobs/spec-wire-fields.ts";
 
-
 type Test = (job: Job) => boolean;
 
 /**

@@ -3,7 +3,7 @@ import { parseEnvFile } from "./env-file.ts";
 
 const own = (name: string) => (name === "HOME" ? "/home/me" : undefined);
 
-test("an env file as people save it: comments, blanks, Windows lines, a byte order mark", () => {
+test("accepts comments, blank lines, CRLF and a byte order mark", () => {
   const text =
     '\uFEFF# database\r\nPGHOST=db.example\r\nspring.profiles.active=test\r\n\r\n  PGUSER=a b="c"\r\nHOME\r\nNOT_SET\r\n';
 
@@ -18,14 +18,14 @@ test("an env file as people save it: comments, blanks, Windows lines, a byte ord
   });
 });
 
-test("a file whose lines end as on old Macs is no single comment", () => {
+test("treats a lone CR as a line ending", () => {
   expect(parseEnvFile("# database\rA=1\rB=2\r", own)).toEqual({
     ok: true,
     value: { A: "1", B: "2" },
   });
 });
 
-test("a line that is none is refused by its number", () => {
+test("rejects an invalid line with its line number", () => {
   const refused = parseEnvFile("A=1\nexport B=2\n", own);
 
   const error = 'line 2: "export B" is not a variable name: leave out "export"';

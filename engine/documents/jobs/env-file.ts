@@ -4,8 +4,8 @@ import { isVariableName } from "../../model/variable-name.ts";
 type Inherit = (name: string) => string | undefined;
 
 /**
- * The variables of an env file, as `docker run --env-file` reads it: `NAME=VALUE` as it stands, `NAME`
- * alone for the reader's own value, `#` for a comment. The error names the line.
+ * The variables of an env file, as `docker run --env-file` reads it: `NAME=VALUE` literally, `NAME`
+ * alone for the caller's value, `#` for a comment. The error names the line.
  */
 export function parseEnvFile(
   text: string,
@@ -33,9 +33,9 @@ function readLine(line: string, own: Inherit): Result<[string, string | undefine
 }
 
 function notName(text: string): string {
-  const wayOut = text.startsWith("export ") ? ': leave out "export"' : "";
-  return `"${text.slice(0, 40)}" is not a variable name${wayOut}`;
+  const hint = text.startsWith("export ") ? ': leave out "export"' : "";
+  return `"${text.slice(0, 40)}" is not a variable name${hint}`;
 }
 
-/** Blanks come from lines that were written for a shell. Docker refuses them here, too. */
+/** Whitespace comes from lines written for a shell. Docker also rejects it. */
 const isName = (text: string): boolean => isVariableName(text) && !/\s/.test(text);

@@ -4,8 +4,8 @@ import { BASE32, JOB_ID_LENGTH, type JobId } from "../../model/ids.ts";
 export const KEY_LENGTH_MAX = 255;
 
 /**
- * The same key of the same caller is the same id on every node: nothing has to be remembered.
- * `author` as it stands in the log, such as user/alice.
+ * Every node derives the same id from the same caller and key, so no mapping has to be stored.
+ * `author` is the principal as recorded in the log, such as user/alice.
  */
 export function idFromKey(author: string, key: string): JobId {
   const digest = createHash("sha256").update(`${author}\n${key}`).digest();

@@ -6,9 +6,9 @@ const TAG = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$/;
 const DIGEST = /^[a-z0-9]+(?:[.+_-][a-z0-9]+)*:[0-9a-f]{32,128}$/;
 
 /**
- * What is wrong with an image name, as the end of "the image …"; null when nothing is. The grammar
- * of the OCI distribution reference. The first character rules out anything that a command line
- * would read as an option.
+ * Checks an image name against the OCI distribution reference grammar, and returns the end of a
+ * sentence that starts with "the image", or null. The rule for the first character keeps a name from
+ * being read as a command-line option.
  */
 export function imageError(image: string): string | null {
   if (image.length > LENGTH_MAX) return `is longer than ${LENGTH_MAX} characters`;
@@ -20,7 +20,7 @@ export function imageError(image: string): string | null {
   return pathError(rest.split("/"));
 }
 
-/** Takes off the digest, then the tag: a colon before the last slash belongs to a port. */
+/** Removes the digest, then the tag: a colon before the last slash belongs to a port. */
 function cut(image: string): {
   readonly rest: string;
   readonly tag: string | null;

@@ -15,7 +15,7 @@ function accepted(document: unknown): JobSpec {
   return result.value;
 }
 
-function refused(document: unknown): SpecError {
+function rejected(document: unknown): SpecError {
   const result = parseJobSpec(document);
   if (result.ok) throw new Error("the document was accepted");
   return result.error;
@@ -23,11 +23,11 @@ function refused(document: unknown): SpecError {
 
 describe("parseJobSpec", () => {
   test("rejects network: none for the plain driver, which cannot enforce it", () => {
-    expect(refused({ run: "true", driver: "plain", network: "none" }).field).toBe("network");
+    expect(rejected({ run: "true", driver: "plain", network: "none" }).field).toBe("network");
     expect(accepted({ run: "true", driver: "plain" }).driver).toBe("plain");
   });
 
-  test("a shell line is all it takes", () => {
+  test("a shell script is the only required field", () => {
     expect(accepted({ run: "echo hello" })).toEqual({
       ...SPEC_DEFAULTS,
       retries: { ...SPEC_DEFAULTS.retries, onExit: [], notOnExit: [] },
@@ -39,7 +39,7 @@ describe("parseJobSpec", () => {
     });
   });
 
-  test("every field can be said", () => {
+  test("parses a job file with many fields", () => {
     const document = {
       name: "nightly",
       command: ["python3", "-c", "print()"],
@@ -84,6 +84,7 @@ describe("parseJobSpec", () => {
     };
 
     expect(accepted(document)).toEqual({
+      ...SPEC_DEFAULTS,
       name: "nightly",
       command: ["python3", "-c", "print()"],
       image: "registry.example:5000/team/python:3.12",
@@ -198,7 +199,7 @@ describe("parseJobSpec", () => {
     ],
     [{ run: "x", result: "../n.json" }, "result", "result: /work/summary.json"],
   ])("%j names the field and what to write instead", (document, field, suggestion) => {
-    const error = refused(document);
+    const error = rejected(document);
 
     expect(error.field).toBe(field);
     expect(error.suggestion).toStartWith(suggestion);
@@ -206,7 +207,7 @@ describe("parseJobSpec", () => {
   });
 
   test.each(["3.10", "0755", "12e3456", "01234", "0x1F", ".5", "~", "True"])(
-    "V: %s is to be quoted as it was written",
+    "V: %s is quoted as written in the suggestion",
     async (text) => {
       const document = await parseSpecDocument(`run: x\nenv:\n  V: ${text}\n`);
       const { value, written } = document.ok
@@ -219,7 +220,7 @@ describe("parseJobSpec", () => {
     },
   );
 
-  test("items of an array are taken as they are written, or not at all", async () => {
+  test("array items keep their spelling or are rejected", async () => {
     const itemsOf = async (items: string) => {
       const document = await parseSpecDocument(`run: x\narray: {items: ${items}}\n`);
       if (!document.ok) throw new Error("it is YAML");
@@ -232,14 +233,14 @@ describe("parseJobSpec", () => {
     expect(await itemsOf("[007]")).toBe('quote it: "007"');
   });
 
-  test("a key that would poison an object is refused, wherever it stands", () => {
+  test("__proto__ is rejected at any depth", () => {
     const text = '{"run":"x","env":{"__proto__":{"A":"1"}}}';
 
-    expect(refused(JSON.parse(text)).field).toBe("env.__proto__");
-    expect(refused(JSON.parse('{"__proto__":{"run":"x"}}')).field).toBe("__proto__");
+    expect(rejected(JSON.parse(text)).field).toBe("env.__proto__");
+    expect(rejected(JSON.parse('{"__proto__":{"run":"x"}}')).field).toBe("__proto__");
   });
 
-  test("whatever comes, the answer is a spec or an error", () => {
+  test("never throws, whatever the input", () => {
     fc.assert(
       fc.property(fc.anything({ withNullPrototype: true, withBigInt: true }), (anything) => {
         expect(typeof parseJobSpec(anything).ok).toBe("boolean");
@@ -250,11 +251,11 @@ describe("parseJobSpec", () => {
     );
   });
 
-  test("nesting without end is refused, not followed", () => {
+  test("rejects excessive nesting", () => {
     let deep: unknown = "x";
     for (let level = 0; level < 100_000; level++) deep = { a: deep };
 
-    expect(refused({ run: "x", env: deep }).message).toContain("nested deeper");
+    expect(rejected({ run: "x", env: deep }).message).toContain("nested deeper");
   });
 });
 
@@ -263,7 +264,7 @@ describe("validateSpec", () => {
   const long = (length: number): string => "x".repeat(length);
 
   const RETRY = base.retries;
-  const ROOM = base.resources;
+  const RESOURCES = base.resources;
 
   test.each<[string, Partial<JobSpec>]>([
     ["command", { command: [] }],
@@ -293,12 +294,12 @@ describe("validateSpec", () => {
     ["labels.a b", { labels: { "a b": "x" } }],
     ["labels.a", { labels: { a: "x\u001b[0m" } }],
     ["labels.a", { labels: { a: long(256) } }],
-    ["resources.cpu", { resources: { ...ROOM, cpuMillis: 0 } }],
-    ["resources.cpu", { resources: { ...ROOM, cpuMillis: Number.NaN } }],
-    ["resources.cpu", { resources: { ...ROOM, cpuMillis: 1e9 } }],
-    ["resources.memory", { resources: { ...ROOM, memoryBytes: 1 } }],
-    ["resources.memory", { resources: { ...ROOM, memoryBytes: 2 ** 50 } }],
-    ["resources.pids", { resources: { ...ROOM, pids: 0 } }],
+    ["resources.cpu", { resources: { ...RESOURCES, cpuMillis: 0 } }],
+    ["resources.cpu", { resources: { ...RESOURCES, cpuMillis: Number.NaN } }],
+    ["resources.cpu", { resources: { ...RESOURCES, cpuMillis: 1e9 } }],
+    ["resources.memory", { resources: { ...RESOURCES, memoryBytes: 1 } }],
+    ["resources.memory", { resources: { ...RESOURCES, memoryBytes: 2 ** 50 } }],
+    ["resources.pids", { resources: { ...RESOURCES, pids: 0 } }],
     ["timeout", { timeoutMillis: 0 }],
     ["timeout", { timeoutMillis: -1 }],
     ["timeout", { timeoutMillis: 1e12 }],
@@ -314,13 +315,13 @@ describe("validateSpec", () => {
     ["priority", { priority: -1 }],
     ["output_keep", { outputKeepBytes: 1025 * MIB }],
     ["", { env: { A: long(128 * 1024) } }],
-  ])("the server refuses %s of %j", (field, change) => {
+  ])("rejects %s in %j", (field, change) => {
     const result = validateSpec({ ...base, ...change });
 
     expect(result.ok ? "accepted" : result.error.field).toBe(field);
   });
 
-  test("variables that concern the job alone reach it", () => {
+  test("accepts variables that affect only the job", () => {
     const names = ["LD_LIBRARY_PATH", "LD_PRELOAD", "DOCKER_HOST", "BASH_ENV", "PATH", "IFS"];
     const env = Object.fromEntries(names.map((name) => [name, "/x"]));
 
@@ -342,23 +343,23 @@ describe("validateSpec", () => {
     expect(validateSpec({ ...base, image }).ok).toBe(true);
   });
 
-  test("a size is refused in the unit that it is written in", () => {
+  test("a size error states the range with units", () => {
     const result = validateSpec({ ...base, outputKeepBytes: 1025 * MIB });
 
     expect(result.ok ? "accepted" : result.error.message).toBe("must be from 1Ki to 1Gi");
   });
 
-  test("a hostile image name is refused, and not tried in every way that it could be read", () => {
+  test("rejects a malicious image name without regex backtracking", () => {
     const image = `${"a".repeat(120)}${"-".repeat(120)}!`;
 
     expect(validateSpec({ ...base, image }).ok).toBe(false);
   });
 });
 
-test("a streamed input is refused where nobody would send it", () => {
+test("a job file cannot request streamed input", () => {
   const spec = parseJobSpec({ run: "cat", interactive: true });
 
   expect(spec).toMatchObject({
-    error: { field: "interactive", message: "needs somebody who sends the input" },
+    error: { field: "interactive", message: "cannot be set in a job file" },
   });
 });

@@ -28,15 +28,15 @@ import { PLAIN_HAS_NETWORK, validateSpec } from "./spec-rules.ts";
 const jobSpecDocument = jobFileSchema("parse");
 
 /**
- * Reads one job spec; the error names the first field that is wrong. With `written` it repeats a
- * value as it stands in the document: `3.10` is a version, and 3.1 is another one.
+ * Parses one job spec; the error names the first invalid field. With `written`, errors quote a value
+ * as the document spells it, because `3.10` and `3.1` are different versions.
  */
 export function parseJobSpec(
   input: unknown,
   written: Written = () => null,
 ): Result<JobSpec, SpecError> {
-  const oddity = rejectOddity(input);
-  if (oddity !== null) return err(oddity);
+  const inputError = checkInput(input);
+  if (inputError !== null) return err(inputError);
   const result = jobSpecDocument.safeParse(input, { reportInput: true });
   if (!result.success) return err(firstIssue(result.error.issues, written));
   const fields = readFields(JOB_FIELDS, "", { document: result.data, written });
@@ -46,7 +46,7 @@ export function parseJobSpec(
   return validateSpec({ ...spec, name: name ?? nameOfProgram(run ?? spec.command[0] ?? "") });
 }
 
-/** Paths at which the schema wants no text, of those where one stands. */
+/** The paths at which `input` has a value of the wrong type, such as text for a number. */
 export function pathsOfNumbers(input: unknown): ReadonlySet<string> {
   const issues = jobSpecDocument.safeParse(input).error?.issues ?? [];
   return new Set(issues.filter(({ code }) => code === "invalid_type").map(pathOf));
@@ -54,9 +54,9 @@ export function pathsOfNumbers(input: unknown): ReadonlySet<string> {
 
 const pathOf = ({ path }: Issue): string => path.join(".");
 
-function rejectOddity(input: unknown): SpecError | null {
+function checkInput(input: unknown): SpecError | null {
   if (!isMapping(input)) {
-    return specError("", "a job spec is a mapping of fields", "run: echo hello");
+    return specError("", "a job spec must be a mapping of fields", "run: echo hello");
   }
   const isPlain = Reflect.get(input, "driver") === "plain";
   if (isPlain && Reflect.get(input, "network") === "none") return PLAIN_HAS_NETWORK;
@@ -72,8 +72,8 @@ function rejectLossy(value: object, path: readonly string[]): SpecError | null {
     const inner: unknown = Reflect.get(value, key);
     const here = [...path, key];
     if (key === "__proto__") return specError(here.join("."), "is reserved", "choose another name");
-    const fault = rejectValue(inner, here);
-    if (fault !== null) return fault;
+    const error = rejectValue(inner, here);
+    if (error !== null) return error;
   }
   return null;
 }
@@ -81,7 +81,7 @@ function rejectLossy(value: object, path: readonly string[]): SpecError | null {
 function rejectValue(value: unknown, path: readonly string[]): SpecError | null {
   const isText = typeof value !== "string" || value.isWellFormed();
   if (!isText || path.at(-1)?.isWellFormed() === false) {
-    return specError(path.join("."), "is not valid UTF-8", "binary data goes into files as base64");
+    return specError(path.join("."), "is not valid UTF-8", "pass binary data in files, as base64");
   }
   return typeof value === "object" && value !== null ? rejectLossy(value, path) : null;
 }
@@ -161,8 +161,8 @@ const namesIn = (parent: string): readonly string[] =>
     .filter((parts) => parts.slice(0, -1).join(".") === parent)
     .map((parts) => parts.at(-1) ?? "");
 
-/** Words of other tools for what has another name or place here. */
-const ELSEWHERE: Readonly<Record<string, string>> = {
+/** Field names of other tools, with their equivalent here. */
+const SYNONYMS: Readonly<Record<string, string>> = {
   args: "command",
   depends_on: "after",
   needs: "after",
@@ -190,11 +190,11 @@ function unknownKey(path: readonly string[], key: string): SpecError {
   const field = [...path, key].join(".");
   const known = namesIn(parent);
   if (field === "interactive") {
-    const hint = "nl run -i does, and curl with /v1/jobs?interactive; or stdin: TEXT";
-    return specError(field, "needs somebody who sends the input", hint);
+    const hint = "use nl run -i, POST /v1/jobs?interactive, or stdin: TEXT";
+    return specError(field, "cannot be set in a job file", hint);
   }
-  const elsewhere = parent === "" && Object.hasOwn(ELSEWHERE, key) ? ELSEWHERE[key] : undefined;
-  const suggestion = elsewhere ?? nearest(key, known);
+  const synonym = parent === "" && Object.hasOwn(SYNONYMS, key) ? SYNONYMS[key] : undefined;
+  const suggestion = synonym ?? nearest(key, known);
   return specError(
     field,
     "is not a field of a job spec",
@@ -206,12 +206,12 @@ type Input = { readonly value: unknown; readonly text: string | null };
 
 function wrongType(field: string, expected: string, input: Input): SpecError {
   const { value } = input;
-  const message = `must be a ${SPOKEN_TYPES[expected] ?? expected}, not ${typeName(value)}`;
-  return specError(field, message, insteadOf(expected, input));
+  const message = `must be a ${TYPE_NAMES[expected] ?? expected}, not ${typeName(value)}`;
+  return specError(field, message, suggestionFor(expected, input));
 }
 
-/** What was meant, as a rule; empty: who knows. */
-function insteadOf(expected: string, { value, text }: Input): string {
+/** Suggests what was probably meant; empty if there is no good guess. */
+function suggestionFor(expected: string, { value, text }: Input): string {
   if (expected === "string" && text === "") return 'leave it out, or write ""';
   if (expected === "string") return isPlain(value) ? `quote it: "${text ?? value}"` : "";
   const given: unknown = Array.isArray(value) ? value[0] : value;
@@ -222,7 +222,7 @@ const isPlain = (value: unknown): boolean =>
   value === null || typeof value === "number" || typeof value === "boolean";
 
 function unquotedOf(expected: string, text: string): string {
-  if (expected === "boolean") return TRUTHS.get(text.toLowerCase()) ?? "";
+  if (expected === "boolean") return BOOLEAN_HINTS.get(text.toLowerCase()) ?? "";
   if (expected === "record") {
     const [, name, value] = /^([A-Za-z_]\w*)=(\S*)/.exec(text) ?? [];
     return name === undefined ? "" : `write ${name}: "${value}"`;
@@ -230,13 +230,13 @@ function unquotedOf(expected: string, text: string): string {
   return /^\d+$/.test(text) ? `without quotes: ${text}` : "";
 }
 
-/** Other tools, and YAML until 1.1, take them for what they say. */
-const TRUTHS: ReadonlyMap<string, string> = new Map([
+/** Other tools and YAML 1.1 read these words as booleans. */
+const BOOLEAN_HINTS: ReadonlyMap<string, string> = new Map([
   ...["true", "yes", "on"].map((word) => [word, "write true"] as const),
   ...["false", "no", "off"].map((word) => [word, "write false"] as const),
 ]);
 
-const SPOKEN_TYPES: Readonly<Record<string, string>> = {
+const TYPE_NAMES: Readonly<Record<string, string>> = {
   array: "list",
   object: "mapping",
   record: "mapping",

@@ -1,7 +1,7 @@
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 
-/** The spec of a job of which nothing is said but its command. */
+/** The spec of a job that sets only its command. */
 export const plainSpec = (command: readonly string[]): JobSpec => ({
   ...SPEC_DEFAULTS,
   name: nameOfProgram(command[0] ?? ""),
@@ -13,7 +13,7 @@ export const plainSpec = (command: readonly string[]): JobSpec => ({
 
 const NAME_LENGTH_MAX = 40;
 
-/** The program's own name, when it is a plain word: a label for lists, nothing more. */
+/** The default job name: the program's base name if it is a plain word. */
 export function nameOfProgram(line: string): string {
   const program = line.trim().split(/\s/, 1)[0]?.split("/").at(-1) ?? "";
   return /^[\w.+-]+$/.test(program) ? program.slice(0, NAME_LENGTH_MAX) : "job";

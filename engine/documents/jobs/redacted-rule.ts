@@ -4,7 +4,7 @@ import { type SpecError, specError } from "./spec-error.ts";
 
 const AS_CONTENT = Buffer.from(REDACTED, "utf8").toString("base64");
 
-/** A definition that was read by somebody else than its owner is no definition any more. */
+/** Rejects a definition whose values were redacted because another user read it. */
 export function checkRedacted({ env, files, notify, stdin, upload }: JobSpec): SpecError | null {
   if (upload === REDACTED) return hidden("upload");
   if (notify.some(({ to }) => to.endsWith(REDACTED))) return hidden("notify");
@@ -17,4 +17,8 @@ export function checkRedacted({ env, files, notify, stdin, upload }: JobSpec): S
 }
 
 const hidden = (field: string): SpecError =>
-  specError(field, "was hidden when this definition was read", "only the owner of a job sees it");
+  specError(
+    field,
+    "was hidden when this definition was read",
+    "only the job's owner can read this value",
+  );

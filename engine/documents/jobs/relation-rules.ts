@@ -4,7 +4,7 @@ import { isWithin } from "./field-rules.ts";
 import { isSecretName } from "./sandbox-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
-/** What a spec may say about other jobs. */
+/** Validation of notifications, dependencies, arrays and concurrency keys. */
 
 const KEY_LENGTH_MAX = 128;
 const NOTIFY_MAX = 8;
@@ -23,16 +23,20 @@ export const RELATION_RULES: readonly Rule[] = [
 
 function checkNotify({ notify }: JobSpec): SpecError | null {
   if (notify.length > NOTIFY_MAX) {
-    return specError("notify", `names more than ${NOTIFY_MAX}`, "let one of them tell the others");
+    return specError(
+      "notify",
+      `has more than ${NOTIFY_MAX} entries`,
+      "use one webhook that forwards to the others",
+    );
   }
   for (const { to, secret } of notify) {
     const isAddress = URL.canParse(to) && /^https?:$/.test(new URL(to).protocol);
     if (to.length > ADDRESS_LENGTH_MAX || !(to === TO_COMMAND || isAddress)) {
-      const words = 'must be an http or https address, or "command"';
-      return specError("notify", words, "notify: https://hooks.example.com/x");
+      const message = 'must be an http or https URL, or "command"';
+      return specError("notify", message, "notify: https://hooks.example.com/x");
     }
     if (secret !== "" && !isSecretName(secret)) {
-      return specError("notify.secret", "is no name of a secret", "nl secret ls");
+      return specError("notify.secret", "is not a valid secret name", "nl secret ls");
     }
   }
   return null;
@@ -40,12 +44,16 @@ function checkNotify({ notify }: JobSpec): SpecError | null {
 
 function checkAfter({ after }: JobSpec): SpecError | null {
   if (after.length > DEPENDENCIES_MAX) {
-    const words = `names ${after.length} jobs, and the limit is ${DEPENDENCIES_MAX}`;
-    return specError("after", words, "let one job in between wait for some of them");
+    const message = `names ${after.length} jobs, and the limit is ${DEPENDENCIES_MAX}`;
+    return specError("after", message, "add an intermediate job that waits for some of them");
   }
   const wrong = after.find(({ job }) => !JOB.test(job));
   if (wrong !== undefined) {
-    return specError("after", `names no job: ${JSON.stringify(wrong.job)}`, "after: [build]");
+    return specError(
+      "after",
+      `has an invalid job id or name: ${JSON.stringify(wrong.job)}`,
+      "after: [build]",
+    );
   }
   const names = after.map(({ job }) => job);
   const twice = names.find((name, i) => names.indexOf(name) !== i);
@@ -55,13 +63,13 @@ function checkAfter({ after }: JobSpec): SpecError | null {
 function checkArray({ array, interactive }: JobSpec): SpecError | null {
   if (array === null) return null;
   const { count, items, only, maxParallel } = array;
-  if (interactive) return specError("array", "has no standard input to share", "leave out -i");
+  if (interactive) return specError("array", "cannot be used with streamed input", "leave out -i");
   if (!isWithin(count, 1, ARRAY_COUNT_MAX)) {
     return specError("array.count", `must be from 1 to ${ARRAY_COUNT_MAX}`, "array: 200");
   }
   if (items.length > 0 && items.length !== count) {
-    const words = `has ${items.length} items for ${count} elements`;
-    return specError("array.items", words, "leave out count");
+    const message = `has ${items.length} items for ${count} elements`;
+    return specError("array.items", message, "leave out count");
   }
   if (maxParallel > ARRAY_COUNT_MAX || maxParallel < 0) {
     return specError("array.max_parallel", `must be from 0 to ${ARRAY_COUNT_MAX}`, "0 is no limit");
@@ -70,7 +78,11 @@ function checkArray({ array, interactive }: JobSpec): SpecError | null {
     (index, i) => !isWithin(index, 0, count - 1) || index <= (only[i - 1] ?? -1),
   );
   return isWrong
-    ? specError("array.only", `must have indexes below ${count}, in their order`, "only: [3, 7]")
+    ? specError(
+        "array.only",
+        `must have indexes below ${count}, in ascending order`,
+        "only: [3, 7]",
+      )
     : null;
 }
 

@@ -11,7 +11,7 @@ import {
 import type { Written } from "../document-error.ts";
 import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 
-/** What a document says about other jobs: each field has a short form and a long one. */
+/** Parsers for notify, after, array and concurrency, which each have a short and a long form. */
 
 /** `command`, `https://hooks.example.com/x`, `[{to: …, when: "any", secret: NAME}]`. */
 export function parseNotify(input: unknown): Result<readonly Notify[], SpecError> {
@@ -23,7 +23,7 @@ export function parseNotify(input: unknown): Result<readonly Notify[], SpecError
     if (!read.ok) return read;
     const { to, when = "failure", secret = "" } = read.value;
     if (typeof to !== "string" || typeof secret !== "string") {
-      return err(specError("notify", "needs an address", "notify: https://hooks.example.com/x"));
+      return err(specError("notify", "needs a URL", "notify: https://hooks.example.com/x"));
     }
     const known = WHENS.find((word) => word === when);
     if (known === undefined) return err(notOneOf("notify.when", WHENS, when));
@@ -78,10 +78,10 @@ export function parseArray(input: unknown, written: Written): Result<ArraySpec |
   return ok({ count: size, maxParallel, items: texts.value, only });
 }
 
-/** A number is taken as it is written, or not at all: 3.10 is a version, and 3.1 is another one. */
+/** Rejects a number that would not keep its spelling: 3.10 and 3.1 are different versions. */
 function parseItems(items: unknown, written: Written): Result<readonly string[], SpecError> {
   if (!isListOf(items, isText)) {
-    return err(specError("array.items", "must be a list of texts", "items: [a.csv, b.csv]"));
+    return err(specError("array.items", "must be a list of strings", "items: [a.csv, b.csv]"));
   }
   const texts = items.map((item, i) =>
     typeof item === "string" ? item : (written(["array", "items", `${i}`]) ?? `${item}`),
@@ -100,7 +100,7 @@ export function parseConcurrency(input: unknown): Result<Concurrency | null, Spe
   if (!read.ok) return read;
   const { key, overlap = "queue" } = read.value;
   if (typeof key !== "string") {
-    return err(specError("concurrency.key", "must be a text", "concurrency: deploy"));
+    return err(specError("concurrency.key", "must be a string", "concurrency: deploy"));
   }
   const known = OVERLAPS.find((word) => word === overlap);
   return known === undefined
@@ -116,13 +116,13 @@ function fieldsOf(
   known: readonly string[],
 ): Result<Fields, SpecError> {
   if (typeof input !== "object" || input === null || Array.isArray(input)) {
-    return err(specError(field, "is not understood", `fields: ${known.join(", ")}`));
+    return err(specError(field, "has the wrong type", `fields: ${known.join(", ")}`));
   }
   for (const key of Object.keys(input)) {
     if (known.includes(key)) continue;
     const close = nearest(key, known);
-    const words = close === null ? `fields: ${known.join(", ")}` : `did you mean ${close}?`;
-    return err(specError(`${field}.${key}`, "is not a field", words));
+    const hint = close === null ? `fields: ${known.join(", ")}` : `did you mean ${close}?`;
+    return err(specError(`${field}.${key}`, "is not a field", hint));
   }
   return ok({ ...input });
 }

@@ -4,7 +4,7 @@ import { hasIdOutOfRange, USER_ID_MAX } from "../../model/user-ids.ts";
 import { tooMany } from "./field-rules.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
-/** What a spec may say about the place that its job finds: directories, files, user, network. */
+/** Validation of a job's sandbox: directories, files, user and devices. */
 
 const FILES_MAX = 64;
 const LIST_MAX = 64;
@@ -33,7 +33,7 @@ export const SANDBOX_RULES: readonly Rule[] = [
   ({ prefer }) => nodeLabelError("prefer", prefer),
 ];
 
-/** `KEY=VALUE`, or `KEY` with whatever value. */
+/** `KEY=VALUE`, or `KEY` for any value. */
 const NODE_LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9_./-]{0,61}[A-Za-z0-9])?(?:=[!-~]{1,255})?$/;
 
 export function nodeLabelError(field: string, labels: readonly string[]): SpecError | null {
@@ -41,21 +41,21 @@ export function nodeLabelError(field: string, labels: readonly string[]): SpecEr
   const wrong = labels.find((label) => !NODE_LABEL.test(label));
   return wrong === undefined
     ? null
-    : specError(field, `"${wrong}" is not a label of a node`, `${field}: {gpu: a100}`);
+    : specError(field, `"${wrong}" is not a valid node label`, `${field}: {gpu: a100}`);
 }
 
-/** An absolute path that stays where it says. */
+/** Requires an absolute path without `..`. */
 function pathError(path: string): string | null {
   if (!path.startsWith("/")) return "must be an absolute path";
   if (path.length > PATH_LENGTH_MAX) return `is longer than ${PATH_LENGTH_MAX} characters`;
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for.
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: the check is for control characters.
   if (/[\u0000-\u001f\u007f]/.test(path)) return "contains a control character";
-  return path.split("/").includes("..") ? "must not go up with .." : null;
+  return path.split("/").includes("..") ? "must not contain .." : null;
 }
 
 function checkWorkdir({ workdir }: JobSpec): SpecError | null {
-  const fault = workdir === "" ? null : pathError(workdir);
-  return fault === null ? null : specError("workdir", fault, "workdir: /work");
+  const error = workdir === "" ? null : pathError(workdir);
+  return error === null ? null : specError("workdir", error, "workdir: /work");
 }
 
 function checkUser({ user }: JobSpec): SpecError | null {
@@ -64,19 +64,23 @@ function checkUser({ user }: JobSpec): SpecError | null {
   }
   return user === "" || USER.test(user)
     ? null
-    : specError("user", "is not a user", "user: 1000, 1000:1000, or a name of the image");
+    : specError(
+        "user",
+        "is not a valid user",
+        "user: 1000, 1000:1000, or a user name in the image",
+      );
 }
 
 function checkStdin({ stdin, interactive, retries }: JobSpec): SpecError | null {
   if (!BASE64.test(stdin)) return specError("stdin", "is not base64");
   if (interactive && stdin !== "") {
-    return specError("stdin", "stands beside a streamed input", "keep one of --stdin and -i");
+    return specError("stdin", "cannot be used with streamed input", "keep one of --stdin and -i");
   }
   return interactive && retries.count > 0
     ? specError(
         "retries",
-        "a streamed input comes only once",
-        "--stdin FILE for what may run again",
+        "cannot be used with streamed input, which can be read only once",
+        "use --stdin FILE for a job with retries",
       )
     : null;
 }
@@ -86,15 +90,15 @@ function checkFiles({ files, stdin }: JobSpec): SpecError | null {
   let bytes = (stdin.length * 3) / 4;
   const seen = new Set<string>();
   for (const { path, content } of files) {
-    const fault = pathError(path) ?? (path.endsWith("/") ? "names a directory" : null);
-    if (fault !== null) return specError(`files.${path}`, fault, "files: {/work/a.txt: text}");
-    if (seen.has(path)) return specError(`files.${path}`, "is there twice");
+    const error = pathError(path) ?? (path.endsWith("/") ? "names a directory" : null);
+    if (error !== null) return specError(`files.${path}`, error, "files: {/work/a.txt: text}");
+    if (seen.has(path)) return specError(`files.${path}`, "is listed twice");
     if (!BASE64.test(content)) return specError(`files.${path}`, "is not base64");
     seen.add(path);
     bytes += (content.length * 3) / 4;
   }
   return bytes > SPEC_FILES_BYTES_MAX + 2 * (files.length + 1)
-    ? specError("files", "are over 64 KiB together with stdin", "--upload DIR takes more")
+    ? specError("files", "exceed 64 KiB together with stdin", "use --upload DIR for larger files")
     : null;
 }
 
@@ -102,10 +106,10 @@ function checkVolumes({ volumes, upload }: JobSpec): SpecError | null {
   if (volumes.length > LIST_MAX) return tooMany("volumes", LIST_MAX);
   const seen = new Set(upload === "" ? [] : ["/work"]);
   for (const volume of volumes) {
-    const fault = volumeError(volume);
-    if (fault !== null) return specError("volumes", fault, "/srv/data:/data:ro");
+    const error = volumeError(volume);
+    if (error !== null) return specError("volumes", error, "/srv/data:/data:ro");
     if (seen.has(volume.target)) {
-      return specError("volumes", `something else has the target ${volume.target}, too`);
+      return specError("volumes", `the target ${volume.target} is used twice`);
     }
     seen.add(volume.target);
   }
@@ -114,24 +118,24 @@ function checkVolumes({ volumes, upload }: JobSpec): SpecError | null {
 
 function volumeError({ source, target }: Volume): string | null {
   const isNamed = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/.test(source);
-  const sourceFault = isNamed ? null : pathError(source);
-  if (sourceFault !== null) return `the source ${source} ${sourceFault}`;
-  const targetFault = target === "/" ? "is the whole root" : pathError(target);
-  return targetFault === null ? null : `the target ${target} ${targetFault}`;
+  const sourceError = isNamed ? null : pathError(source);
+  if (sourceError !== null) return `the source ${source} ${sourceError}`;
+  const targetError = target === "/" ? "must not be the root directory" : pathError(target);
+  return targetError === null ? null : `the target ${target} ${targetError}`;
 }
 
 function checkSecrets({ secrets, env }: JobSpec): SpecError | null {
   if (secrets.length > LIST_MAX) return tooMany("secrets", LIST_MAX);
   for (const { name, variable } of secrets) {
     if (!isSecretName(name)) {
-      return specError("secrets", `"${name}" is not the name of a secret`, "a-z 0-9 _ . -");
+      return specError("secrets", `"${name}" is not a valid secret name`, "a-z 0-9 _ . -");
     }
     if (variable === "") continue;
     if (!VARIABLE.test(variable)) {
       return specError("secrets", `"${variable}" is not a variable name`, "db-password:PGPASSWORD");
     }
     if (Object.hasOwn(env, variable)) {
-      return specError("secrets", `${variable} is in env as well`, "keep one of them");
+      return specError("secrets", `${variable} is also set in env`, "keep one of them");
     }
   }
   return null;
@@ -139,32 +143,33 @@ function checkSecrets({ secrets, env }: JobSpec): SpecError | null {
 
 function checkResult({ result, workdir }: JobSpec): SpecError | null {
   if (result === "") return null;
-  const isFile = !/[*?[\]{}]/.test(result) && !result.endsWith("/") && faultOf(result) === null;
+  const isFile =
+    !/[*?[\]{}]/.test(result) && !result.endsWith("/") && relativePathError(result) === null;
   const isKept = isFile && artifactPath(artifactPattern(result, workdir)) !== null;
   if (isKept) return null;
-  return specError("result", "must be a file below /work or /tmp", "result: /work/summary.json");
+  return specError("result", "must be a file under /work or /tmp", "result: /work/summary.json");
 }
 
 function checkArtifacts({ artifacts, workdir }: JobSpec): SpecError | null {
   for (const glob of artifacts) {
-    const fault = faultOf(glob);
-    if (fault !== null)
-      return specError("artifacts", `"${glob}" ${fault}`, "artifacts: [out/*.csv]");
+    const error = relativePathError(glob);
+    if (error !== null)
+      return specError("artifacts", `"${glob}" ${error}`, "artifacts: [out/*.csv]");
     if (artifactPath(artifactPattern(glob, workdir)) !== null) continue;
     const from = glob.startsWith("/") || workdir === "" ? "" : ` in ${workdir}`;
-    const why = "is not below /work or /tmp, where a job leaves its artifacts";
+    const why = "is not under /work or /tmp, the directories that artifacts are collected from";
     return specError("artifacts", `"${glob}"${from} ${why}`, "artifacts: [/work/out/*.csv]");
   }
   return null;
 }
 
-const faultOf = (path: string): string | null =>
+const relativePathError = (path: string): string | null =>
   path === "" ? "is empty" : pathError(path.startsWith("/") ? path : `/${path}`);
 
 function checkDevices({ devices }: JobSpec): SpecError | null {
   for (const device of devices) {
-    const fault = device.startsWith("/dev/") ? pathError(device) : "is not below /dev";
-    if (fault !== null) return specError("devices", `${device} ${fault}`, "devices: [/dev/fuse]");
+    const error = device.startsWith("/dev/") ? pathError(device) : "is not under /dev";
+    if (error !== null) return specError("devices", `${device} ${error}`, "devices: [/dev/fuse]");
   }
   return null;
 }

@@ -2,13 +2,13 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { SpecSecret, Volume } from "../../model/job-spec.ts";
 import { type SpecError, specError } from "./spec-error.ts";
 
-/** The short forms in which people write what a job finds around it, in files and in flags. */
+/** The short syntax for volumes and secrets, shared by job files and flags. */
 
-/** `SOURCE:TARGET`, with `:ro` or `:rw` behind it, as for `docker run -v`. */
+/** `SOURCE:TARGET`, optionally followed by `:ro` or `:rw`, as for `docker run -v`. */
 export function parseVolume(text: string): Result<Volume, SpecError> {
   const [source = "", target = "", mode = "rw", ...rest] = text.split(":");
-  const isFine = source !== "" && target !== "" && rest.length === 0;
-  if (!isFine || (mode !== "rw" && mode !== "ro")) {
+  const isValid = source !== "" && target !== "" && rest.length === 0;
+  if (!isValid || (mode !== "rw" && mode !== "ro")) {
     return err(specError("volumes", `"${text}" is not SOURCE:TARGET[:ro]`, "/srv/data:/data:ro"));
   }
   return ok({ source, target, readOnly: mode === "ro" });
@@ -17,8 +17,8 @@ export function parseVolume(text: string): Result<Volume, SpecError> {
 /** `NAME`: a file; `NAME:VARIABLE`: a variable. */
 export function parseSecret(text: string): Result<SpecSecret, SpecError> {
   const [name = "", variable = "", ...rest] = text.split(":");
-  const isFine = name !== "" && rest.length === 0 && !text.endsWith(":");
-  return isFine
+  const isValid = name !== "" && rest.length === 0 && !text.endsWith(":");
+  return isValid
     ? ok({ name, variable })
     : err(specError("secrets", `"${text}" is not NAME or NAME:VARIABLE`, "db-password"));
 }

@@ -8,13 +8,13 @@ async function read(text: string): Promise<unknown> {
   return result.ok ? result.value.value : describeDocumentError(result.error);
 }
 
-async function fault(text: string): Promise<string> {
+async function errorOf(text: string): Promise<string> {
   const result = await parseSpecDocument(text);
   return result.ok ? "accepted" : describeDocumentError(result.error);
 }
 
 describe("parseSpecDocument", () => {
-  test("YAML and JSON of the same document are the same", async () => {
+  test("YAML and JSON give the same values", async () => {
     const yaml = "run: echo hi\nenv:\n  A: '1'\nretries: {count: 2, on_exit: [1, 2]}\n";
     const json = '{"run":"echo hi","env":{"A":"1"},"retries":{"count":2,"on_exit":[1,2]}}';
 
@@ -41,8 +41,8 @@ describe("parseSpecDocument", () => {
     "--- {run: a}",
     "run: x\n---\n",
     "run: x\rname: y\r",
-  ])("%j is read", async (text) => {
-    expect(await fault(text)).toBe("accepted");
+  ])("%j is accepted", async (text) => {
+    expect(await errorOf(text)).toBe("accepted");
   });
 
   test.each([
@@ -72,8 +72,8 @@ describe("parseSpecDocument", () => {
     ["run: a\0b", "NUL"],
     ["", "empty"],
     ["  \n", "empty"],
-  ])("%j is refused", async (text, words) => {
-    expect(await fault(text)).toContain(words);
+  ])("%j is rejected", async (text, words) => {
+    expect(await errorOf(text)).toContain(words);
   });
 
   test.each([
@@ -100,19 +100,19 @@ describe("parseSpecDocument", () => {
     ["run: a\n  name: b", "line 1 is followed by a line that is indented further", ""],
     ['run: "C:\\dir"', "line 1 has an invalid \\ escape in double quotes", ""],
     ["name: x\nrun: a\uFFFDb", "line 2 has a byte that is not UTF-8", "save the file as UTF-8"],
-  ])("%j is refused with its line and the cause", async (text, sentence, suggestion) => {
+  ])("%j is rejected with its line and the cause", async (text, sentence, suggestion) => {
     const result = await parseSpecDocument(text);
 
-    expect(await fault(text)).toStartWith(sentence);
+    expect(await errorOf(text)).toStartWith(sentence);
     expect(result).toMatchObject({ ok: false, error: { suggestion } });
   });
 
-  test("JSON is read with the comments and last commas that editors let pass", async () => {
+  test("accepts comments and trailing commas in JSON", async () => {
     const text =
       '// nightly\n{\n  "run": "curl http://x /* y */, ]", /* a\n b */ "name": "x", // z\n}';
 
     expect(await read(text)).toEqual({ run: "curl http://x /* y */, ]", name: "x" });
-    expect(await fault('{\n"run": "a", // b\n"run": "c",\n}')).toBe(
+    expect(await errorOf('{\n"run": "a", // b\n"run": "c",\n}')).toBe(
       'line 3 has the duplicate key "run"',
     );
   });
@@ -120,7 +120,7 @@ describe("parseSpecDocument", () => {
   test.each([
     ["V: 3.10\nW: [0755, ~, 1e3]", ["3.10", "0755", "~", "1e3"]],
     ['{"V": 3.10, "W": [755, null, 1e3]}', ["3.10", "755", "null", "1e3"]],
-  ])("%s knows how its values were written", async (text, sources) => {
+  ])("%s keeps the source text of its values", async (text, sources) => {
     const result = await parseSpecDocument(text);
     const { written } = result.ok ? result.value : { written: () => null };
 
@@ -128,7 +128,7 @@ describe("parseSpecDocument", () => {
     expect(written(["nothing", "there"])).toBeNull();
   });
 
-  test("a name of digits is a name", async () => {
+  test("a numeric key is read as a string", async () => {
     expect(await read("labels: {1.10: a, 0755: b, true: c}\nrun: x")).toEqual({
       labels: { "1.10": "a", "0755": "b", true: "c" },
       run: "x",
@@ -141,19 +141,19 @@ describe("parseSpecDocument", () => {
     ["YAML dashes", "- ".repeat(50_000)],
     ["YAML mappings", Array.from({ length: 200 }, (_, i) => `${" ".repeat(i)}a:`).join("\n")],
     ["YAML brackets", `a: ${"[".repeat(100_000)}`],
-  ])("%s nested without end are refused", async (_, text) => {
-    expect(await fault(text)).toContain("nested deeper than 32 levels");
+  ])("rejects excessively nested %s", async (_, text) => {
+    expect(await errorOf(text)).toContain("nested deeper than 32 levels");
   });
 
-  test("a text that would keep its reader busy is refused soon", async () => {
-    expect(await fault("}".repeat(200_000))).toContain("size limit for YAML");
+  test("quickly rejects input that is expensive to parse", async () => {
+    expect(await errorOf("}".repeat(200_000))).toContain("size limit for YAML");
   });
 
-  test("a document over 256 KiB is refused before it is read", async () => {
-    expect(await fault(`run: ${"x".repeat(256 * 1024)}`)).toContain("larger than 256 KiB");
+  test("rejects a document over 256 KiB before parsing it", async () => {
+    expect(await errorOf(`run: ${"x".repeat(256 * 1024)}`)).toContain("larger than 256 KiB");
   });
 
-  test("whatever JSON can say is read as JSON.parse reads it", async () => {
+  test("parses any JSON as JSON.parse does", async () => {
     await fc.assert(
       fc.asyncProperty(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 6 })), async (value) => {
         const text = JSON.stringify(value, null, 2);
@@ -163,7 +163,7 @@ describe("parseSpecDocument", () => {
     );
   });
 
-  test("a YAML mapping is read whole, and refused as soon as one of its keys is repeated", async () => {
+  test("parses every key of a YAML mapping and rejects duplicates", async () => {
     const key = fc.stringMatching(/^[a-z]{1,8}$/);
     const scalar = fc.oneof(
       fc.string().map((text) => JSON.stringify(text)),
@@ -185,12 +185,14 @@ describe("parseSpecDocument", () => {
         expect(typeof value === "object" ? Object.keys(Object(value)) : value).toEqual(
           pairs.map(([name]) => name),
         );
-        expect(await fault([...lines, `${repeated}: again`].join("\n"))).toContain("duplicate key");
+        expect(await errorOf([...lines, `${repeated}: again`].join("\n"))).toContain(
+          "duplicate key",
+        );
       }),
     );
   });
 
-  test("any text is answered, never thrown at", async () => {
+  test("never throws, whatever the text", async () => {
     await fc.assert(
       fc.asyncProperty(fc.string({ unit: "binary", maxLength: 200 }), async (text) => {
         expect(typeof (await parseSpecDocument(text)).ok).toBe("boolean");

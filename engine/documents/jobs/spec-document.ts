@@ -5,15 +5,15 @@ import { readJson } from "../json-document.ts";
 const DOCUMENT_BYTES_MAX = 256 * 1024;
 
 /**
- * The values of a YAML or JSON text, for `parseJobSpec` to judge. The parser of YAML is loaded only
- * for what is no JSON (ADR-0019).
+ * Parses YAML or JSON text into values for `parseJobSpec`. The YAML parser is loaded only if the
+ * text is not JSON (ADR-0019).
  */
 export async function parseSpecDocument(
   text: string,
 ): Promise<Result<SpecDocument, DocumentError>> {
   const clean = text.startsWith("\uFEFF") ? text.slice(1) : text;
-  const fault = rejectText(clean);
-  if (fault !== null) return err(fault);
+  const error = rejectText(clean);
+  if (error !== null) return err(error);
   const json = readJson(clean);
   if (json !== null) return json;
   const { readYaml } = await import("../yaml/yaml-document.ts");

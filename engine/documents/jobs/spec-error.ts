@@ -1,6 +1,6 @@
 import { nearest } from "../../lib/nearest.ts";
 
-/** What is wrong with a job spec: one field, one sentence, and what to write instead (or nothing). */
+/** A validation error: the field, one sentence, and an optional suggestion. */
 export type SpecError = {
   /** As the user writes it, for example `resources.memory`; empty = the document as a whole. */
   readonly field: string;
@@ -14,7 +14,7 @@ export const specError = (field: string, message: string, suggestion = ""): Spec
   suggestion,
 });
 
-/** For a field that takes one of a few words. */
+/** The error for a field that accepts only certain values. */
 export function notOneOf(field: string, words: readonly string[], input: unknown): SpecError {
   const close = typeof input === "string" ? nearest(input, words) : null;
   const suggestion = close === null ? "" : `did you mean ${close}?`;

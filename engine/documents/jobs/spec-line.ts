@@ -1,16 +1,16 @@
-/** Job specs as JSON, one on each line: what stands there beside them, and what is none. */
+/** Helpers for JSON Lines input, which has one job spec per line. */
 
-const ONE_A_LINE = ", one on each line (jq -c '.[]' FILE makes them of a list)";
+const ONE_A_LINE = "; write one spec per line (jq -c '.[]' FILE converts a JSON array)";
 
-/** Nothing to submit: a comment, or a bracket around a list whose specs have a line each. */
+/** True for blank lines, comments, and the brackets of a JSON array with one spec per line. */
 export const isBetweenSpecs = (text: string): boolean => /^\s*(?:$|#|\/\/|[[\]],?\s*$)/.test(text);
 
-/** Lines that were cut from a list still have their commas. */
+/** Lines copied from a JSON array still end with a comma. */
 export const withoutComma = (text: string): string => text.replace(/(?<=\}),\s*$/, "");
 
-/** Why this line is no spec; null = it may be one. */
+/** Why this line cannot be a spec; null if it may be one. */
 export function specLineError(text: string): string | null {
-  // In YAML a line of a longer spec would be a job of its own.
-  if (!text.trimStart().startsWith("{")) return `is no spec in JSON${ONE_A_LINE}`;
-  return text.trim() === "{" ? `has only the beginning of a spec${ONE_A_LINE}` : null;
+  // If YAML were accepted, each line of a multi-line spec would become a separate job.
+  if (!text.trimStart().startsWith("{")) return `is not a JSON job spec${ONE_A_LINE}`;
+  return text.trim() === "{" ? `is an incomplete job spec${ONE_A_LINE}` : null;
 }

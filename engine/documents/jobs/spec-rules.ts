@@ -22,26 +22,26 @@ const LABEL_COUNT_MAX = 64;
 const LABEL_LENGTH_MAX = 255;
 
 /**
- * What nl says to the job, but for the parameters of its template. All others concern the job alone:
- * they are set inside of its sandbox.
+ * Names that nl sets itself, except for template parameters. Other variables are safe to allow,
+ * because they are set only inside the sandbox.
  */
 const ENV_RESERVED = /^NL_(?!PARAM_)|^__proto__$/;
 const LABEL_KEY = /^[A-Za-z0-9](?:[A-Za-z0-9_./-]{0,61}[A-Za-z0-9])?$/;
-/** Controls, and what a decoder puts where the bytes were not UTF-8. */
+/** Control characters, and the replacement character that decoders use for invalid UTF-8. */
 const UNPRINTABLE = /[\p{Cc}\p{Zl}\p{Zp}\p{Cs}\uFFFD]/u;
 
 type Rule = (spec: JobSpec) => SpecError | null;
 
 /**
- * What a spec may say, whoever wrote it: asked by the client before it sends and by the server
- * before it admits. Nothing is clamped; the first fault is named.
+ * Validates a spec, in the client before sending and in the server before admitting. Values are
+ * never clamped; the first error is returned.
  */
 export function validateSpec(spec: JobSpec): Result<JobSpec, SpecError> {
   for (const rule of RULES) {
-    const fault = rule(spec);
-    if (fault !== null) return err(fault);
+    const error = rule(spec);
+    if (error !== null) return err(error);
   }
-  // What was read from a stream cannot be read again.
+  // Streamed input cannot be replayed, so the job runs at most once.
   return ok(spec.interactive ? { ...spec, once: true } : spec);
 }
 
@@ -49,7 +49,7 @@ const RULES: readonly Rule[] = [
   checkRedacted,
   checkName,
   checkCommand,
-  checkOtherWords,
+  checkOtherArguments,
   checkImage,
   checkDriver,
   checkEnv,
@@ -83,7 +83,7 @@ function checkCommand({ command }: JobSpec): SpecError | null {
   return command.every(isPassable) ? null : specError("command", UNPASSABLE);
 }
 
-function checkOtherWords({ entrypoint, array }: JobSpec): SpecError | null {
+function checkOtherArguments({ entrypoint, array }: JobSpec): SpecError | null {
   if (!entrypoint.every(isPassable)) return specError("entrypoint", UNPASSABLE);
   const at = array?.items.findIndex((item) => !isPassable(item)) ?? -1;
   return at < 0 ? null : specError(`array.items.${at}`, UNPASSABLE);
@@ -91,8 +91,8 @@ function checkOtherWords({ entrypoint, array }: JobSpec): SpecError | null {
 
 function checkImage({ image }: JobSpec): SpecError | null {
   if (image === "") return null;
-  const fault = imageError(image);
-  return fault === null ? null : specError("image", fault, "for example alpine:3.20");
+  const error = imageError(image);
+  return error === null ? null : specError("image", error, "for example alpine:3.20");
 }
 
 function checkDriver({ image, driver }: JobSpec): SpecError | null {
@@ -138,12 +138,12 @@ function checkExitCodes({ retries: { onExit, notOnExit } }: JobSpec): SpecError 
   const both = onExit.find((code) => notOnExit.includes(code));
   return both === undefined
     ? null
-    : specError("retries.on_exit", `${both} is in not_on_exit as well`, "keep it in one of them");
+    : specError("retries.on_exit", `${both} is also in not_on_exit`, "keep it in one of them");
 }
 
 function checkOnce({ once, retries }: JobSpec): SpecError | null {
   if (!once || retries.count === 0) return null;
-  return specError("retries", "a job with once never starts again", "remove retries, or once");
+  return specError("retries", "cannot be used with once", "remove retries, or once");
 }
 
 function checkTotal(spec: JobSpec): SpecError | null {
@@ -160,18 +160,17 @@ function checkTotal(spec: JobSpec): SpecError | null {
     bytes += byteLength(word) + 4;
   }
   bytes += spec.stdin.length;
-  // The fixed fields are some 100 bytes.
+  // The fixed-size fields take about 100 bytes.
   return bytes + 256 > SPEC_BYTES_MAX
     ? specError("", `the spec is larger than ${SPEC_BYTES_MAX / 1024} KiB`, "use a file")
     : null;
 }
 
-const UNPASSABLE = "contains a NUL byte or broken characters, which no program can be given";
+const UNPASSABLE = "contains a NUL byte or invalid Unicode, which cannot be passed to a program";
 
 /** An argument or a variable's value ends at its first NUL. */
 const isPassable = (text: string): boolean => !text.includes("\0") && text.isWellFormed();
 
 const encoder = new TextEncoder();
 
-/** The common case, plain ASCII, is told by its length alone only when encoding; so encode. */
 const byteLength = (text: string): number => encoder.encode(text).length;

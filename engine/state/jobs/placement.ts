@@ -1,18 +1,18 @@
 import { DRIVERS, type DriverChoice } from "../../model/job-spec.ts";
 import { SPEC_FIELD, VARINT, varintAt } from "./spec-wire-fields.ts";
 
-/** What placing a job needs of its spec. */
+/** The fields of a spec that the scheduler needs. */
 export type Placement = {
   readonly cpuMillis: number;
-  /** With the room that was asked for in /tmp, which is memory beside that of the processes. */
+  /** Includes the requested size of /tmp, which is backed by memory. */
   readonly memoryBytes: number;
-  /** An image asks for Docker. */
+  /** A spec with an image requires Docker. */
   readonly driver: DriverChoice;
-  /** Nothing else in it concerns placement; else it must be decoded. */
+  /** True if no other field affects placement; otherwise the spec must be decoded. */
   readonly isPlain: boolean;
 };
 
-/** Read as `priorityOf` reads, for the same reasons. */
+/** Scans the bytes in place, for the same reasons as `priorityOf`. */
 export function placementOf(bytes: Uint8Array): Placement {
   let cpuMillis = 0;
   let memoryBytes = 0;

@@ -20,9 +20,9 @@ export function decodeSpec(bytes: Uint8Array): Result<JobSpec, string> {
 }
 
 /**
- * Reads the priority alone: submit needs nothing else of a spec, and decoding all of it would cost
- * more than the rest of apply. Reads the bytes where they are: a reader object would hang an
- * ArrayBuffer on them, 100 B for as long as the job is kept. 0 when the bytes are not a spec.
+ * Reads only the priority, because decoding the whole spec would cost more than the rest of apply.
+ * Scans the bytes in place: a reader object would attach an ArrayBuffer to them, which costs 100 B for
+ * as long as the job is kept. Returns 0 if the bytes are not a spec.
  */
 export function priorityOf(bytes: Uint8Array): number {
   let position = 0;

@@ -1,4 +1,4 @@
-import { BYTES, VARINT, varintAt, SPEC_FIELD } from "../jobs/spec-wire-fields.ts";
+import { BYTES, SPEC_FIELD, VARINT, varintAt } from "../jobs/spec-wire-fields.ts";
 import { PROJECT_LABEL } from "./quota.ts";
 
 const KEY = new TextEncoder().encode(PROJECT_LABEL);

@@ -10,7 +10,6 @@ import { RecentMap } from "./recent-map.ts";
 /** Distinct specs that are remembered: equal ones mostly arrive close together. */
 const REMEMBERED_MIN = 4096;
 
-
 const TRAITS = { relates: 1, notifies: 2, hasProject: 4 } as const;
 /** The hash as two numbers: as text it would cost as much as the rest of the record. */
 export class InternedSpec implements SpecRecord {

@@ -1,3 +1,4 @@
+import { JobSpec } from "../../../../proto/gen/nl/v1/spec.ts";
 import type { Attempt, ClusterStatus, Job, Node } from "../../../client/client.ts";
 import { createModel, type Model, reduce } from "../model.ts";
 
@@ -127,6 +128,7 @@ export function sampleJob(id: string, change: Partial<Job> = {}): Job {
   return {
     id,
     spec: {
+      ...JobSpec.create(),
       name: "",
       command: ["echo", "hello"],
       image: "",
@@ -144,30 +146,6 @@ export function sampleJob(id: string, change: Partial<Job> = {}): Job {
       priority: 50,
       labels: {},
       outputKeepBytes: 262_144,
-      entrypoint: [],
-      workdir: "",
-      user: "",
-      network: "",
-      tmpBytes: 0,
-      pull: "",
-      stdin: "",
-      interactive: false,
-      held: false,
-      files: [],
-      upload: "",
-      volumes: [],
-      secrets: [],
-      artifacts: [],
-      devices: [],
-      gpus: "",
-      require: [],
-      prefer: [],
-      placement: "",
-      result: "",
-      notify: [],
-      after: [],
-      array: undefined,
-      concurrency: undefined,
     },
     state: "pending",
     reason: "queued",
