@@ -13,7 +13,7 @@ import { isAdmin, rejectStart } from "./node-account.ts";
 export const isOwner = (caller: Caller, object: Owned): boolean =>
   mayAccess({ principal: authorOf(caller.principal) }, object);
 
-/** Who proposes a submission, and whether its jobs may use the secrets of all users. */
+/** The caller that proposes a submission, and whether its jobs may use the secrets of all users. */
 export type Submitter = { readonly caller: Caller; readonly mayUseAll: boolean };
 
 /** A job, or the jobs of a flow. `subject` names it in errors. */
@@ -60,7 +60,7 @@ function keepsAdminSecrets(view: ClusterView, jobs: readonly Job[]): boolean {
   return borrowed.length > 0 && borrowed.every(({ secret, job }) => mayStillUse(view, secret, job));
 }
 
-/** The log entry names the owner, so the audit log of this node records who asked for it. */
+/** The log entry names the owner, so this node's audit log records the real caller. */
 export function auditOnBehalf(
   context: ApiContext,
   caller: Caller,

@@ -118,7 +118,7 @@ test("the jobs of a submitter's flow are restricted, and the flow may be sent ag
   expect(again.ok && again.value.jobs.map(({ jobId }) => runsRestricted(jobId))).toEqual([true]);
 });
 
-test("a submitter's schedule stays restricted whoever starts it, until its owner sets it as admin", async () => {
+test("a submitter's schedule stays restricted until its owner sets it as admin", async () => {
   const { schedule, start, jobOf } = machine();
   await schedule("submitter");
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Role } from "../../security/identity.ts";
 import { LiveCluster, newJobId, value } from "../testing/live-cluster.ts";
 
-/** A whole node, asked over its plain port as curl does. */
+/** A whole node, called over its plain HTTP port as curl does. */
 
 let cluster: LiveCluster;
 let address: string;

@@ -34,9 +34,9 @@ const RETRY_MILLIS = 1_000;
 const RETRIES_MAX = 5;
 
 /**
- * The output of a job wherever it ran, through any node. With `follow` it waits for an attempt that
- * has not started; with `untilJobOver` it goes on through the later attempts. The last result is a
- * chunk with `complete`, or an error.
+ * Reads a job's output through any node. With `follow` it waits for an attempt that has not
+ * started; with `untilJobOver` it continues with later attempts. The last result is a chunk with
+ * `complete`, or an error.
  */
 export async function* readOutput(
   context: ApiContext,

@@ -155,7 +155,7 @@ export function rejectionError(rejection: Rejection): NlError {
   }
 }
 
-/** The same whether or not somebody else has uploaded it. */
+/** The error is the same whether or not another user has uploaded it. */
 export const notYourUpload = (hash: string): NlError =>
   nlError(
     "forbidden",

@@ -338,7 +338,7 @@ describe("watch", () => {
   });
 });
 
-describe("who may do what", () => {
+describe("authorization", () => {
   test("a viewer sees but may not submit, cancel or read output", async () => {
     const viewer = await cluster.client({ role: "viewer", user: "vera" });
     const jobId = newJobId();

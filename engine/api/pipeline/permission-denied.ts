@@ -20,7 +20,7 @@ const ACTIONS: Readonly<Record<string, string>> = {
   RotateAuthority: "rotate the CA",
 };
 
-/** Says what was denied and which role allows it, without naming the RPC. */
+/** Names the denied action and the roles that allow it, in terms that need no knowledge of RPCs. */
 export function permissionDenied(principal: Principal, method: string): NlError {
   const name = method.slice(method.lastIndexOf("/") + 1);
   const who =

@@ -19,7 +19,7 @@ const CONFIRM_WAIT_MILLIS = 100;
 
 export type Reading = {
   readonly view: ClusterView;
-  /** How old the answer may be: 0 for a linearizable read, `UNKNOWN_AGE_MILLIS` when nobody knows. */
+  /** The maximum age of the result: 0 for a linearizable read, `UNKNOWN_AGE_MILLIS` if unknown. */
   readonly ageMillis: number;
 };
 

@@ -3,7 +3,7 @@ import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
-/** Who may set, use and see a secret, and what a job that starts gets of it. */
+/** Permissions to set, use and list a secret, and what a starting job receives. */
 
 let cluster: LiveCluster;
 let alice: GrpcClient;

@@ -51,7 +51,7 @@ export class FakeNode {
   readonly stopping = new AbortController();
   /** Calls that went to another node. */
   readonly hops: ForwardedCall[] = [];
-  /** Nodes that were told to expect calls from here. */
+  /** Nodes that were notified to expect calls from this one. */
   readonly greeted: NodeId[] = [];
   answerHop: Answer = () => err(nlError("no_leader", "nobody answers hops here"));
 

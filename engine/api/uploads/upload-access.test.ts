@@ -181,7 +181,7 @@ describe("when another server may have the upload", () => {
     expect(await askAsBob(yes(true), true)).toEqual(ok(new Set()));
   });
 
-  test("and does not answer, the client is told to try again", async () => {
+  test("and does not respond, the client gets a retryable error", async () => {
     const answer = await askAsBob(() => err(nlError("no_leader", "no answer")), false);
 
     expect(answer).toMatchObject({ error: { code: "unreachable" } });

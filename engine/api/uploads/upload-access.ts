@@ -32,7 +32,7 @@ function namedBy(view: ClusterView, body: CommandBody): readonly string[] {
   return body.order.jobs.map(({ spec }) => uploadOf(spec)).filter((hash) => !kept.has(hash));
 }
 
-/** Empty for a rerun that keeps the upload of its job: who may rerun what is checked elsewhere. */
+/** Empty for a rerun that keeps its job's upload: permission to rerun is checked elsewhere. */
 export function newUploadOf(view: ClusterView, { spec, rerunOf }: SubmittedJob): string {
   const hash = uploadOf(spec);
   const before = rerunOf === undefined ? undefined : view.jobs.get(rerunOf);
