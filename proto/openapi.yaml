@@ -21,7 +21,7 @@ paths:
               - string
               - boolean
         - name: Idempotency-Key
-          description: "any text: calls of one user with the same one make one thing"
+          description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
@@ -834,7 +834,7 @@ paths:
           schema:
             type: string
         - name: Idempotency-Key
-          description: "any text: calls of one user with the same one make one thing"
+          description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
@@ -952,7 +952,7 @@ paths:
             description: the id of the last event received
             type: string
         - name: Last-Event-ID
-          description: "the id of the last event seen, through whichever node: go on after it"
+          description: "resume after this event id, which may come from any node"
           in: header
           required: false
           schema:
@@ -1199,7 +1199,7 @@ paths:
       summary: Submit a flow of jobs with dependencies
       parameters:
         - name: Idempotency-Key
-          description: "any text: calls of one user with the same one make one thing"
+          description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
@@ -1393,7 +1393,7 @@ paths:
           schema:
             type: string
         - name: Idempotency-Key
-          description: "any text: calls of one user with the same one make one thing"
+          description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
@@ -2996,7 +2996,7 @@ paths:
           schema:
             type: string
         - name: Idempotency-Key
-          description: "any text: calls of one user with the same one make one thing"
+          description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
@@ -3571,7 +3571,7 @@ paths:
           schema:
             type: string
         - name: Idempotency-Key
-          description: "any text: calls of one user with the same one make one thing"
+          description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
@@ -4075,7 +4075,7 @@ paths:
             description: resume after the event with this id
             type: string
         - name: Last-Event-ID
-          description: "the id of the last event seen, through whichever node: go on after it"
+          description: "resume after this event id, which may come from any node"
           in: header
           required: false
           schema:

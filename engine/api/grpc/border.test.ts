@@ -55,7 +55,7 @@ function open(leaf: KeyedCertificate): Client {
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-/** The code of the failure that a call ends with; empty = it succeeded. */
+/** The error code that a call ends with, or empty if it succeeded. */
 function call(client: Client, path: string, request: Uint8Array): Promise<string> {
   return new Promise((resolve) => {
     client.makeUnaryRequest(path, asIs, asIs, Buffer.from(request), (failure) => {
@@ -92,22 +92,22 @@ const beat = (nodeId: string): Buffer =>
     version: "",
   });
 
-describe("the border of the API", () => {
-  test("refuses bytes that are no message, with a reason", async () => {
+describe("the gRPC boundary", () => {
+  test("rejects a malformed message with a reason", async () => {
     const garbage = Buffer.from([0xff, 0xff, 0xff, 0xff]);
 
     expect(await call(user, JobsService.submitJob.path, garbage)).toBe("invalid_argument");
     expect(await call(user, JobsService.getJob.path, garbage)).toBe("invalid_argument");
   });
 
-  test("measures a request before it decodes it, method by method", async () => {
+  test("checks each method's size limit before decoding", async () => {
     const large = Buffer.alloc(300 * 1024);
 
     expect(await call(user, JobsService.submitJob.path, large)).toBe("too_large");
     expect(await call(user, JobsService.submitJobs.path, large)).not.toBe("too_large");
   });
 
-  test("gives a reason that breaks no connection, which others may share", async () => {
+  test("truncates an error message that would break a shared connection", async () => {
     const submit = (driver: string): Promise<string> => {
       const spec = JobSpec.fromPartial({ command: ["true"], driver });
       const request = JobsService.submitJob.requestSerialize({ jobId: newJobId(), spec });
@@ -119,7 +119,7 @@ describe("the border of the API", () => {
     expect(await submit(`x${"\u{1F600}".repeat(25_000)}`)).toBe("invalid_spec");
   });
 
-  test("lets no user speak for the nodes, and no node for its users", async () => {
+  test("denies node methods to users and user methods to nodes", async () => {
     const submit = forward("user/root:admin", JobsService.submitJob.path);
 
     expect(await call(user, ForwardService.call.path, submit)).toBe("forbidden");
@@ -127,14 +127,14 @@ describe("the border of the API", () => {
     expect(await call(node, JobsService.submitJob.path, Buffer.alloc(0))).toBe("forbidden");
   });
 
-  test("lets no worker relay calls: only a server of the cluster does", async () => {
+  test("accepts forwarded calls only from servers, not from workers", async () => {
     const list = forward("user/root:admin", JobsService.listJobs.path);
 
     expect(await call(worker, ForwardService.call.path, list)).toBe("forbidden");
     expect(await call(node, ForwardService.call.path, list)).toBe("");
   });
 
-  test("authorises a relayed call again, and takes none without a name", async () => {
+  test("authorizes a forwarded call again, and rejects one without a principal", async () => {
     const asViewer = forward("user/vera:viewer", JobsService.submitJob.path);
     const nameless = forward("somebody", JobsService.listJobs.path);
 
@@ -142,12 +142,12 @@ describe("the border of the API", () => {
     expect(await call(node, ForwardService.call.path, nameless)).toBe("invalid_argument");
   });
 
-  test("lets a node speak for itself only", async () => {
+  test("lets a node act only for itself", async () => {
     expect(await call(node, WorkerService.heartbeat.path, beat("n2"))).toBe("forbidden");
     expect(await call(node, WorkerService.heartbeat.path, beat("n1"))).toBe("");
   });
 
-  test("lets no worker make a server of itself, which could then relay for every user", async () => {
+  test("prevents a worker from registering as a server, which could impersonate users", async () => {
     const asServer = WorkerService.register.requestSerialize({
       nodeId: "w1",
       peerId: 77,
@@ -167,7 +167,7 @@ describe("the border of the API", () => {
     expect(await call(worker, WorkerService.register.path, asServer)).toBe("forbidden");
   });
 
-  test("refuses a stream that opens with nonsense", async () => {
+  test("rejects a stream with a malformed first message", async () => {
     const stream = user.makeServerStreamRequest(
       WatchService.watch.path,
       asIs,
@@ -183,7 +183,7 @@ describe("the border of the API", () => {
     expect(await ended).toBe("too_large");
   });
 
-  test("refuses a number that it could not say again: the node would end with it", async () => {
+  test("rejects a number that would crash the node when it is encoded again", async () => {
     const stream = user.makeBidiStreamRequest(JobsService.submitStream.path, asIs, asIs);
     const ended = new Promise<string>((resolve) => {
       stream.on("error", (failure: ServiceError) => resolve(codeOf(failure)));
@@ -195,7 +195,7 @@ describe("the border of the API", () => {
     expect(await ended).toBe("invalid_argument");
   });
 
-  test("tells apart what does not exist from what may not be seen", async () => {
+  test("distinguishes not found from forbidden", async () => {
     const request = JobsService.getJob.requestSerialize({ jobId: newJobId(), stale: false });
 
     expect(await call(user, JobsService.getJob.path, request)).toBe("not_found");

@@ -6,7 +6,7 @@ import { type IdentityError, identifyCaller, type Principal } from "../../securi
 import { presentedCertificate } from "../../security/presented-credential.ts";
 import type { Caller } from "../pipeline/caller.ts";
 
-/** A call without a deadline gets this one; nobody gets more than the longest. */
+/** The default and maximum deadlines of a call. */
 const DEADLINE_MILLIS_DEFAULT = 30_000;
 const DEADLINE_MILLIS_MAX = 10 * 60_000;
 
@@ -15,11 +15,11 @@ type AnyCall = Pick<ServerUnaryCall<unknown, unknown>, "getAuthContext" | "getDe
 export type IdentifyingNode = {
   readonly clusterId: string;
   readonly clock: Clock;
-  /** Who everybody is on a port where nobody shows a certificate. */
+  /** The identity of every caller on a port without client certificates. */
   readonly everybody?: Principal;
 };
 
-/** Who calls, from the certificate that TLS verified, and until when they wait. */
+/** The caller's identity, from the certificate that TLS verified, and the call's deadline. */
 export function callerOf(call: AnyCall, node: IdentifyingNode): Result<Caller, NlError> {
   const identified = identityOf(call, node);
   if (!identified.ok) return identified;
@@ -52,10 +52,14 @@ function notIdentified(error: IdentityError): NlError {
   const hint = "use a certificate of this cluster: nl certs init, or --cert and --key";
   switch (error.kind) {
     case "no-certificate":
-      return nlError("unauthenticated", "the caller shows no certificate", hint);
+      return nlError("unauthenticated", "the client presented no certificate", hint);
     case "malformed-certificate":
     case "not-an-identity":
-      return nlError("unauthenticated", `the certificate names nobody: ${error.detail}`, hint);
+      return nlError(
+        "unauthenticated",
+        `the certificate has no valid identity: ${error.detail}`,
+        hint,
+      );
     case "other-cluster":
       return nlError("unauthenticated", "the certificate belongs to another cluster", hint);
   }

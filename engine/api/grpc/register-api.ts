@@ -38,8 +38,8 @@ type Rpc = Pick<MethodDefinition<never, never>, "path" | "requestStream" | "resp
 type Service = Readonly<Record<string, Rpc>>;
 
 /**
- * Serves the API on a gRPC server. Everything travels as bytes and is measured, decoded and
- * refused by the operations themselves, so that a bad request is an answer with a reason.
+ * Serves every row of the table of operations on a gRPC server. Requests are passed on as bytes, so
+ * that the pipeline can reject an oversized or malformed one with a proper error.
  */
 export function registerApi(server: Server, options: GrpcApiOptions): void {
   const ownHandlers: Readonly<Record<string, UntypedHandleCall>> = {
@@ -63,7 +63,7 @@ export function registerApi(server: Server, options: GrpcApiOptions): void {
   }
 }
 
-/** Tells a client whose call took a hop where the leader is. */
+/** The trailer that gives a client the leader's address after a forwarded call. */
 const LEADER_TRAILER = "nl-leader";
 
 function handleMethod(
@@ -88,7 +88,7 @@ type Answering = (
   caller: Caller,
 ) => Promise<Result<Uint8Array, NlError>>;
 
-/** A rejected promise would leave the call hanging for ever: every way out of here answers. */
+/** Responds on every path, because an unhandled rejection would leave the call hanging. */
 export const handleUnary =
   (
     options: GrpcApiOptions,
@@ -123,7 +123,7 @@ function leaderHint(api: Api): Metadata | undefined {
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-/** The same methods, with bytes for messages. */
+/** The service's methods with raw bytes as their messages. */
 export function inBytes(service: Service): Record<string, MethodDefinition<Buffer, Uint8Array>> {
   const methods: Record<string, MethodDefinition<Buffer, Uint8Array>> = {};
   for (const [name, { path, requestStream, responseStream }] of Object.entries(service)) {

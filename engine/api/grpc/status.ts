@@ -2,12 +2,12 @@ import { Metadata, type StatusObject } from "@grpc/grpc-js";
 import { Failure } from "../../../proto/gen/nl/v1/jobs.ts";
 import { ERROR_CODES, type NlError, nlError } from "../../model/error-code.ts";
 
-/** The trailer that carries a refusal in full; the gRPC status alone is only its kind. */
+/** The trailer that carries the full error. The gRPC status gives only its category. */
 const FAILURE_TRAILER = "nl-failure-bin";
 
 /**
- * A reason may repeat what the caller wrote. It travels in headers, and too many of them end the
- * connection with all the other calls on it.
+ * An error message may echo the caller's input. It is sent in headers, and oversized headers close
+ * the connection along with all other calls on it.
  */
 const SENTENCE_LENGTH_MAX = 1_000;
 
@@ -19,16 +19,16 @@ export function statusOf(error: NlError): StatusObject {
   return { code: ERROR_CODES[error.code].grpc, details: message, metadata };
 }
 
-/** Never with half a character at its end: grpc-js throws at that. */
+/** Never cuts a surrogate pair, which would make grpc-js throw. */
 function short(text: string): string {
   const isShort = text.length <= SENTENCE_LENGTH_MAX;
   return (isShort ? text : `${text.slice(0, SENTENCE_LENGTH_MAX)}…`).toWellFormed();
 }
 
-/** What a caller is told of a bug: nothing that is only for those who can repair it. */
+/** The error that a caller gets for a bug. Details go only to the node's log. */
 export const internalError = (): NlError =>
   nlError(
     "internal",
-    "nl made a mistake while answering",
-    "please report it: the node's log says more",
+    "internal error while handling the request",
+    "please report this bug; the node's log has the details",
   );

@@ -19,7 +19,7 @@ import { callerOf } from "./grpc-caller.ts";
 import type { GrpcApiOptions } from "./register-api.ts";
 import { internalError, statusOf } from "./status.ts";
 
-/** A request that opens a stream is a few ids and numbers. */
+/** A request that opens a stream contains only a few ids and numbers. */
 const OPENING_BYTES_MAX = 4 * 1024;
 
 type Outgoing = ServerWritableStream<Buffer, Uint8Array>;
@@ -62,7 +62,7 @@ type Served<Req, Res> = {
   readonly serialize: (item: Res) => Uint8Array;
 };
 
-/** One item after the other, as fast as they are read. */
+/** Sends the items in order, with backpressure. */
 export function serve<Req, Res>(
   options: GrpcApiOptions,
   call: Outgoing,
@@ -127,7 +127,7 @@ export const handleWatch =
         if (!begun.ok) return fail(call, begun.error);
         session = begun.value;
         if (call.cancelled) session.close();
-        // The reader may have caught up while the session was not known here yet.
+        // The reader may have drained before the session was assigned.
         else if (!call.writableNeedDrain) session.drained();
       },
       (bug: unknown) => {
@@ -178,7 +178,7 @@ function guard(options: GrpcApiOptions, call: Both, work: () => void): void {
   }
 }
 
-/** Who opens a stream, with what. */
+/** The caller and the decoded request of a new stream. */
 function open<T>(
   options: GrpcApiOptions,
   call: Outgoing,
@@ -201,7 +201,7 @@ type Codec<T> = { readonly decode: (bytes: Buffer) => T };
 
 function decode<T>(codec: Codec<T>, bytes: Buffer, limitBytes: number): Result<T, NlError> {
   if (bytes.length > limitBytes) {
-    return err(nlError("too_large", `a request of at most ${limitBytes} bytes is taken here`));
+    return err(nlError("too_large", `the request exceeds the limit of ${limitBytes} bytes`));
   }
   try {
     return ok(codec.decode(bytes));
@@ -215,5 +215,5 @@ function fail(call: Outgoing | Both, error: NlError): void {
   if (!call.cancelled) call.emit("error", statusOf(error));
 }
 
-/** A stream that its reader reset says so by `cancelled`; the error event adds nothing. */
+/** A client's reset is reported by `cancelled`, so the error event can be ignored. */
 function ignoreReset(): void {}

@@ -12,30 +12,30 @@ import { invalid, knownFields, queryOf, readDocument, validate } from "./input.t
 import { problemResponse } from "./problem.ts";
 import type { WebDeps } from "./web-deps.ts";
 
-/** One request of somebody who is known. */
+/** An authenticated HTTP request. */
 export type Call = {
   readonly deps: WebDeps;
   readonly caller: WebCaller;
-  /** What stands in the path as `{id}`. */
+  /** The `{id}` path parameter. */
   readonly id: string;
-  /** What stands there as `{path}`, slashes included; else empty. */
+  /** The `{path}` path parameter, including slashes; empty if the route has none. */
   readonly path: string;
   readonly request: Request;
-  /** To be called before an answer that may pause for longer than a connection is kept silent. */
+  /** Disables the idle timeout. Call it before a response that may pause for a long time. */
   readonly lastsLong: () => void;
 };
 
-/** What can be asked over HTTP: the router, the OpenAPI document and the tests read this. */
+/** A REST route. The router, the OpenAPI document and the tests read it. */
 export type Route = {
   readonly verb: "get" | "post" | "delete";
   readonly path: string;
   readonly summary: string;
-  /** The gRPC methods that it translates. */
+  /** The gRPC paths that it calls. The caller needs access to all of them. */
   readonly serves: readonly string[];
   readonly query: z.ZodObject;
-  /** What it reads beside who asks, and for what. */
+  /** An optional request header that the route reads. */
   readonly header?: RequestHeader;
-  /** Type of content → what it is. */
+  /** Schemas by content type. */
   readonly body: Contents;
   readonly answer: Contents;
   readonly handle: (call: Call) => Promise<Response>;
@@ -45,12 +45,12 @@ export type RequestHeader = { readonly name: string; readonly description: strin
 
 export const IDEMPOTENCY_KEY: RequestHeader = {
   name: "Idempotency-Key",
-  description: "any text: calls of one user with the same one make one thing",
+  description: "a string of your choice; requests by one user with the same key create one object",
 };
 
 export const LAST_EVENT_ID: RequestHeader = {
   name: "Last-Event-ID",
-  description: "the id of the last event seen, through whichever node: go on after it",
+  description: "resume after this event id, which may come from any node",
 };
 
 export type Contents = Readonly<Record<string, z.ZodType>>;
@@ -61,13 +61,13 @@ export type Rpc<Req, Res> = {
   readonly responseDeserialize: (bytes: Buffer) => Res;
 };
 
-/** Asks the API of this very process, as the caller. */
+/** Calls the API in this process on behalf of the caller. */
 export async function callApi<Req, Res>(
   { deps, caller }: Pick<Call, "deps" | "caller">,
   rpc: Rpc<Req, Res>,
   request: Req,
 ): Promise<Result<Res, NlError>> {
-  // Anew for each call: a long request makes many.
+  // Each call gets its own deadline, because a long request makes many calls.
   const deadlineMillis = deps.platform.clock.monotonicMillis() + DEADLINE_MILLIS;
   const asking = { ...caller, deadlineMillis };
   const answer = await deps.api.call(rpc.path, asking, rpc.requestSerialize(request));
@@ -96,7 +96,7 @@ export const NOTHING = z.strictObject({});
 
 const SMALL_BODY_BYTES = 16 * 1024;
 
-/** A route that translates one call with one answer. */
+/** A route that maps to one unary call. */
 export function translated<
   Req,
   Res,
@@ -113,7 +113,7 @@ export function translated<
       readonly id: string;
       readonly query: z.output<Query>;
       readonly body: z.output<Body>;
-      /** For what the call makes: by its `Idempotency-Key`, or a new one. */
+      /** The id of the object to create: derived from `Idempotency-Key`, or random. */
       readonly newId: JobId;
     }) => Req;
     readonly answer: z.ZodType;
@@ -131,7 +131,7 @@ export function translated<
     if (!body.ok) return problemResponse(body.error);
     const newId = chosenId(call, `${path}/${id}`);
     if (!newId.ok) return problemResponse(newId.error);
-    // The defaults of both generics are the one schema that stands in for them.
+    // Both type parameters default to `NOTHING`, the schema used when the row has none.
     const input = { query: asked.value as z.output<Query>, body: body.value as z.output<Body> };
     const response = await callApi(call, rpc, row.request({ id, newId: newId.value, ...input }));
     return response.ok ? json(show(response.value)) : problemResponse(response.error);
@@ -149,7 +149,7 @@ export function translated<
   };
 }
 
-/** No body is one without any field. */
+/** A missing body is treated as an empty object. */
 async function readBody(
   request: Request,
   schema: z.ZodObject | undefined,

@@ -12,7 +12,7 @@ describe("the table of routes", () => {
     expect(implemented.sort()).toEqual([...declared].sort());
   });
 
-  test("is what proto/openapi.yaml says (UPDATE=1 writes it)", async () => {
+  test("matches proto/openapi.yaml (UPDATE=1 rewrites it)", async () => {
     const file = join(import.meta.dir, "../../../proto/openapi.yaml");
     const text = `${Bun.YAML.stringify(openApi(), null, 2)}\n`;
 

@@ -14,7 +14,7 @@ import { uploadRoute } from "../uploads/routes.ts";
 import { watchRoute } from "../watch/routes.ts";
 import type { Route } from "./route.ts";
 
-/** All that can be asked over HTTP. */
+/** Every REST route. Verbs and paths come from `engine/model/operations.ts`. */
 export const ROUTES: readonly Route[] = [
   ...JOB_ROUTES,
   uploadRoute,

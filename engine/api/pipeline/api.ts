@@ -42,9 +42,9 @@ import type { Method } from "./method.ts";
 import { METHODS } from "./methods.ts";
 import { CallRates } from "./rate-limits.ts";
 
-/** Streams of a kind on one node; watchers are counted by the hub. */
+/** Limits for each kind of stream on one node. The hub counts watchers itself. */
 const READERS_MAX = 1_000;
-/** Other servers read for their users, each within its own limits. */
+/** Other servers read on behalf of their users, and apply their own limits. */
 const RELAYS_MAX = 5 * READERS_MAX;
 const SUBMIT_STREAMS_MAX = 1_000;
 const SAVERS_MAX = 4;
@@ -54,20 +54,20 @@ type Chunks = AsyncIterable<Result<OutputChunk, NlError>>;
 type Artifacts = AsyncIterable<Result<ArtifactPiece, NlError>>;
 
 /**
- * The cluster's operations on this node. Every call is authorised here, whatever translated it;
- * who is calling has been established by the translation.
+ * The cluster's operations on this node. The transport authenticates the caller; every call is
+ * authorized here.
  */
 export interface Api {
   start(): void;
-  /** New calls are sent elsewhere, those that last are ended. */
+  /** Redirects new calls to other nodes and ends long-lived ones. */
   stop(): void;
-  /** A call with one answer. Requests and answers are messages of `proto/nl/v1`. */
+  /** A unary call. The request and response are encoded messages of `proto/nl/v1`. */
   call(path: string, caller: Caller, request: Buffer): Promise<Result<Uint8Array, NlError>>;
-  /** Where the leader is, when that is another node; else empty. */
+  /** The leader's address if it is another node, otherwise empty. */
   leaderAddress(): string;
-  /** Null: the caller may call `path` today. The call itself is judged again. */
+  /** Null if the caller may currently call `path`. The call itself is authorized again. */
   refuse(caller: Caller, path: string): Promise<NlError | null>;
-  /** A call that another server received and sent here, with the identity it verified. */
+  /** A call that another server forwarded, with the identity that it verified. */
   forwarded(caller: Caller, request: Buffer): Promise<Result<Uint8Array, NlError>>;
   readOutput(caller: Reader, request: ReadOutputRequest): Chunks;
   readLocalOutput(caller: Reader, request: ReadOutputRequest): Chunks;
@@ -79,14 +79,14 @@ export interface Api {
     request: WatchRequest,
     sink: WatchSink,
   ): Promise<Result<WatchSession, NlError>>;
-  /** For a job that starts here: its directory, with what the jobs before it have left. */
+  /** Prepares the upload and the inputs from dependencies for a job that starts on this node. */
   stageInputs(request: TaskRequest): Promise<Result<TaskRequest, string>>;
-  /** For a job that starts here: what it may have of its secrets, or why not. */
+  /** Decrypts the secrets of a job that starts on this node, or reports why it may not use them. */
   openSecrets(request: TaskRequest): Promise<readonly TaskSecret[]>;
   submitStream(caller: Caller, channel: SubmitChannel): Result<SubmitPipe, NlError>;
 }
 
-/** To be created once the replica has started, and started before the first call arrives. */
+/** Create it after the replica has started, and start it before the first call arrives. */
 export function createApi(deps: ApiDeps): Api {
   const stopping = new AbortController();
   const leadership = new Leadership(deps.replica, deps.platform.timers);
@@ -182,7 +182,7 @@ function operations(
       const left = enterBoth(admitted.value, userStreams, streams);
       if (!left.ok) return left;
       const onOver = left.value;
-      // As they came: each of their entries is judged by what is known then.
+      // The caller as authenticated: each batch is authorized against the state at that time.
       const pipe = { context, caller: asking, submitJobs: submitJobsMethod, channel, onOver };
       return ok(new SubmitPipe(pipe));
     },
@@ -214,7 +214,7 @@ function counted(method: Method, waits: UserGate): Method {
 type Answering = {
   readonly context: ApiContext;
   readonly lasting: LongLivedCalls;
-  /** As they came: judged again while a call waits. */
+  /** The caller as authenticated, who is authorized again while a call waits. */
   readonly asking: Caller;
 };
 
@@ -238,7 +238,7 @@ type LongLived = Pick<
   | "watch"
 >;
 
-/** What is sent chunk by chunk, at the pace of its reader. */
+/** The server-streaming operations. */
 function longLivedOperations(
   context: ApiContext & { readonly hub: WatchHub },
   lasting: LongLivedCalls,
@@ -282,7 +282,7 @@ function leaderAddress({ leadership }: ApiContext): string {
   return route.kind === "other" ? route.address : "";
 }
 
-/** Whether a job is the caller's own is seen only while it is answered. */
+/** Also audits rejections by the handler, because only the handler can check ownership. */
 const noted = (method: Method): Method => ({
   ...method,
   run: async (context, caller, request) => {
@@ -297,10 +297,10 @@ function rejectCall(path: string, method: Method | undefined, bytes: number): Nl
   if (bytes <= method.limitBytes) return null;
   return nlError(
     "too_large",
-    `the request has ${bytes} bytes; the limit of this call is ${method.limitBytes}`,
-    "send less at once",
+    `the request has ${bytes} bytes; the limit for this call is ${method.limitBytes}`,
+    "send a smaller request",
   );
 }
 
 const unknownMethod = (path: string): NlError =>
-  nlError("invalid_argument", `there is no method ${path.slice(0, 100)}`, "see proto/nl/v1");
+  nlError("invalid_argument", `unknown method ${path.slice(0, 100)}`, "see proto/nl/v1");
