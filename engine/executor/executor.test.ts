@@ -25,7 +25,7 @@ const setRunMillis = (cluster: WorkCluster, millis: number): void => {
 describe("the lease of the task host", () => {
   const newestOf = ({ host }: WorkNode) => host.leases.at(-1)?.sentAtBootMillis ?? 0;
 
-  test("is renewed rarely while it has no tasks, but long before it could end", () => {
+  test("is renewed rarely while it has no tasks, but well before it expires", () => {
     const cluster = new WorkCluster(1);
     cluster.settle();
     const node = runsOnFirst(cluster);
@@ -42,7 +42,7 @@ describe("the lease of the task host", () => {
     expect(oldestMillis).toBeLessThan(8_000);
   });
 
-  test("is renewed with every heartbeat while it has one, and at once when it gets one", () => {
+  test("is renewed when it gets a task, and with every heartbeat while it has one", () => {
     const cluster = new WorkCluster(1);
     cluster.settle();
     setRunMillis(cluster, 60_000);
@@ -79,7 +79,7 @@ describe("a job on a single node", () => {
     expect(runsOn(cluster, FIRST).host.starts).toEqual([FIRST]);
   });
 
-  test("a short job is over within a few milliseconds of its submission", () => {
+  test("a short job finishes within a few milliseconds of its submission", () => {
     const cluster = new WorkCluster(1);
     cluster.settle();
     setRunMillis(cluster, 5);
@@ -91,7 +91,7 @@ describe("a job on a single node", () => {
     expect(cluster.world.clock.monotonicMillis() - submittedAt).toBeLessThan(40);
   });
 
-  test("only a slow start is told: a short one is not worth an entry of the log", () => {
+  test("only a slow start is reported, as a fast one is not worth a log entry", () => {
     const cluster = new WorkCluster(1);
     cluster.settle();
     setRunMillis(cluster, 5_000);
@@ -155,7 +155,7 @@ describe("a job on a single node", () => {
     expect(runsOnFirst(cluster).host.starts).toEqual([FIRST]);
   });
 
-  test("what exited while the agent was away is reported", () => {
+  test("a task that exited while the agent was down is reported", () => {
     const cluster = new WorkCluster(1);
     cluster.settle();
     setRunMillis(cluster, 500);
@@ -190,7 +190,7 @@ describe("a job on a single node", () => {
     expect(cluster.attempt(SECOND)?.cause).toBe("agent-fault");
   });
 
-  test("finished tasks keep their output until there are too many, the oldest go first", () => {
+  test("finished tasks keep their output up to a limit, then the oldest are removed", () => {
     const cluster = new WorkCluster(1, { finishedKept: 2 });
     cluster.settle();
     setRunMillis(cluster, 5);
@@ -203,7 +203,7 @@ describe("a job on a single node", () => {
     expect(runsOnFirst(cluster).host.removed).toEqual(["0123456789ab.1" as AttemptId]);
   });
 
-  test("the output of a job goes with its record", () => {
+  test("the output of a job is deleted with its record", () => {
     const cluster = new WorkCluster(1);
     cluster.settle();
     setRunMillis(cluster, 5);
@@ -221,7 +221,7 @@ describe("a job on a single node", () => {
 });
 
 describe("a job on three nodes", () => {
-  test("runs again elsewhere when its node is lost, after its lease there is over", () => {
+  test("runs again elsewhere when its node is lost, after the lease has expired", () => {
     const cluster = new WorkCluster(3);
     cluster.settle();
     setRunMillis(cluster, 300_000);
@@ -262,7 +262,7 @@ describe("a job on three nodes", () => {
     expect(node.executor.holdsLease()).toBe(true);
   });
 
-  test("goes on and is reported to the next leader when the leader dies", () => {
+  test("keeps running and is reported to the next leader when the leader dies", () => {
     const cluster = new WorkCluster(3);
     cluster.settle();
     setRunMillis(cluster, 2_000);
@@ -309,7 +309,7 @@ describe("a job on three nodes", () => {
     expect(stale).toEqual([]);
   });
 
-  test("a node that missed its log does at once what a snapshot wants of it", () => {
+  test("a node that catches up by snapshot acts on it immediately", () => {
     const snapshots = { entries: 1, logBytes: 1e9, keepEntries: 0, recordsPerSlice: 100 };
     const cluster = new WorkCluster(3, { lookMillis: 600_000 }, { snapshots });
     cluster.settle();
@@ -338,7 +338,7 @@ describe("a job on three nodes", () => {
     expect(lost.host.stops).toMatchObject([{ attemptId: running?.id, reason: "cancelled" }]);
   });
 
-  test("drain declines nothing that runs and hands leadership over first", () => {
+  test("a drain declines nothing that is running and transfers leadership first", () => {
     const cluster = new WorkCluster(3);
     cluster.settle();
     setRunMillis(cluster, 1_000);
@@ -386,7 +386,7 @@ const runsOnFirst = (cluster: WorkCluster): WorkNode => {
   return first;
 };
 
-test("a removal that a full disk refused is tried again", () => {
+test("a removal that failed on a full disk is retried", () => {
   const cluster = new WorkCluster(1, { finishedKept: 0 });
   cluster.settle();
   const { host } = runsOnFirst(cluster);
@@ -402,12 +402,12 @@ test("a removal that a full disk refused is tried again", () => {
   cluster.world.advance(10_000);
 
   expect([asked, host.tasks.size]).toEqual([3, 0]);
-  // Found again in the job's trace.
+  // The log line links to the job's trace.
   const trace = traceIdOf(JOB, {});
   expect(cluster.logged).toMatchObject(new Array(2).fill({ attempt: FIRST, trace }));
 });
 
-test("an attempt that its task host goes on refusing leaves the node after its start time-out", () => {
+test("an attempt that the host keeps rejecting moves after its start timeout", () => {
   const cluster = new WorkCluster(1);
   cluster.settle();
   const { host } = runsOnFirst(cluster);
@@ -433,7 +433,7 @@ test("an attempt that its task host goes on refusing leaves the node after its s
 describe("S16: wall clocks that jump", () => {
   const DAY_MILLIS = 24 * 3_600_000;
 
-  test("a retry comes in time, though the clocks were a day ahead for a moment", () => {
+  test("a retry is on time although the clocks were briefly a day ahead", () => {
     const cluster = new WorkCluster(1);
     cluster.settle();
     const { host } = runsOnFirst(cluster);
@@ -448,7 +448,7 @@ describe("S16: wall clocks that jump", () => {
     expect(host.starts).toEqual([FIRST, SECOND]);
   });
 
-  test("a jump does not end the time that a drain leaves to running work", () => {
+  test("a clock jump does not shorten the deadline of a drain", () => {
     const cluster = new WorkCluster(1);
     cluster.settle();
     setRunMillis(cluster, 600_000);
@@ -467,7 +467,7 @@ describe("S16: wall clocks that jump", () => {
     expect(host.stops.map(({ reason }) => reason)).toEqual(["drain"]);
   });
 
-  test("a machine that was a day ahead when nl began leaves running work the time of a drain", () => {
+  test("a clock that was a day ahead at startup does not shorten the deadline of a drain", () => {
     const cluster = new WorkCluster(1);
     cluster.settle();
     setRunMillis(cluster, 600_000);

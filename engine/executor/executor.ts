@@ -78,7 +78,7 @@ class RunningExecutor implements Executor {
   #time: SteadyTime;
   #isTurnDue = false;
   #isRunning = false;
-  #cancelLook: () => void = () => {};
+  #cancelPoll: () => void = () => {};
   #unsubscribe: () => void = () => {};
 
   constructor(options: ExecutorOptions) {
@@ -110,7 +110,7 @@ class RunningExecutor implements Executor {
   stop(): void {
     this.#isRunning = false;
     this.#unsubscribe();
-    this.#cancelLook();
+    this.#cancelPoll();
     this.#heartbeats.stop();
     this.#registration.stop();
     this.#options.taskHost.stop();
@@ -190,7 +190,7 @@ class RunningExecutor implements Executor {
     this.#wake();
     const { clock, timers, settings } = this.#options;
     const millis = pollDelayMillis(clock.monotonicMillis(), settings.lookMillis);
-    this.#cancelLook = timers.after(millis, () => this.#lookAgain());
+    this.#cancelPoll = timers.after(millis, () => this.#lookAgain());
   }
 
   #turn(): void {

@@ -58,7 +58,7 @@ export class HeartbeatSender {
 
   /** Forwards the latest lease before the task host gets work. */
   renewHost(): void {
-    if (this.#renewedAtMillis > this.#hostRenewedAtMillis) this.#tellHost();
+    if (this.#renewedAtMillis > this.#hostRenewedAtMillis) this.#forwardLease();
   }
 
   /** Resends the lease after the task host reconnects. */
@@ -106,7 +106,7 @@ export class HeartbeatSender {
     return this.#renewedAtMillis - this.#hostRenewedAtMillis >= termAfterMillis / IDLE_RENEWALS;
   }
 
-  #tellHost(): void {
+  #forwardLease(): void {
     this.#hostRenewedAtMillis = this.#renewedAtMillis;
     const { termAfterMillis, killAfterMillis } = this.#options.settings;
     this.#options.taskHost.renewLease({

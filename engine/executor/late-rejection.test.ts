@@ -5,7 +5,7 @@ import { WorkCluster } from "./testing/work-cluster.ts";
 
 const JOB = "0123456789ab" as JobId;
 
-test("a start that was refused says nothing of the one that was sent after it (S5)", () => {
+test("a rejected start does not affect a start that was sent after it (S5)", () => {
   const cluster = new WorkCluster(3);
   cluster.settle();
   // The host of the job is busy for a moment: calls wait in its socket.

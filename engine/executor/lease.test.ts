@@ -5,11 +5,11 @@ import { Lease } from "./lease.ts";
 const at = (index: number): Index => index as Index;
 
 describe("a lease", () => {
-  test("does not hold before the first grant", () => {
+  test("is invalid before the first grant", () => {
     expect(new Lease(15_000).mayAct(0, at(100))).toBe(false);
   });
 
-  test("holds from the send time of the heartbeat, not from its answer", () => {
+  test("counts from the send time of the heartbeat, not from the response", () => {
     const lease = new Lease(15_000);
     lease.grant({ sentAtMillis: 1_000, commitIndex: at(5) });
 
@@ -27,7 +27,7 @@ describe("a lease", () => {
     expect(lease.isAhead).toBe(false);
   });
 
-  test("an older grant that is applied holds while a newer one is not", () => {
+  test("an older applied grant stays valid while a newer one is not applied", () => {
     const lease = new Lease(15_000);
     lease.grant({ sentAtMillis: 1_000, commitIndex: at(5) });
     lease.grant({ sentAtMillis: 3_000, commitIndex: at(50) });
@@ -38,7 +38,7 @@ describe("a lease", () => {
     expect(lease.mayAct(18_000, at(60))).toBe(false);
   });
 
-  test("an answer that comes late does not shorten what a later one gave", () => {
+  test("a late response does not shorten a newer grant", () => {
     const lease = new Lease(15_000);
     lease.grant({ sentAtMillis: 3_000, commitIndex: at(5) });
     lease.grant({ sentAtMillis: 1_000, commitIndex: at(5) });

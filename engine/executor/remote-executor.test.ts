@@ -14,7 +14,7 @@ const WORKER = "w1" as NodeId;
 const HOP_MILLIS = 1;
 const AWAY = nlError("unreachable", "no server answers");
 
-/** One server that drains, so that a node without a replica gets the work. */
+/** One draining server, so that the worker node gets the jobs. */
 let cluster: WorkCluster;
 let host: FakeTaskHost;
 let calls = 0;
@@ -87,7 +87,7 @@ function agent(): RemoteExecutor {
   });
 }
 
-test("work reaches it at once, and its end the log", () => {
+test("receives work immediately and reports its end to the log", () => {
   cluster.submit(JOB);
   cluster.world.advance(250);
 
@@ -95,7 +95,7 @@ test("work reaches it at once, and its end the log", () => {
   expect(host.starts).toHaveLength(1);
 });
 
-test("without work it asks about once a heartbeat, and is not lost", () => {
+test("when idle, it calls about once per heartbeat interval and is not lost", () => {
   const before = calls;
 
   cluster.world.advance(60_000);
@@ -105,7 +105,7 @@ test("without work it asks about once a heartbeat, and is not lost", () => {
   expect(calls - before).toBeLessThan(35);
 });
 
-test("with little room on its disk it gets no work, and its new slots are known", () => {
+test("with low disk space it gets no jobs, and its new slot count is reported", () => {
   [slots, lowDisk] = [7, true];
   cluster.world.advance(5_000);
   cluster.submit(JOB);
@@ -119,7 +119,7 @@ test("with little room on its disk it gets no work, and its new slots are known"
   expect(cluster.leadingNode().replica.view.nodes.get(WORKER)?.slots).toBe(7);
 });
 
-test("it says whether a leader answers it", () => {
+test("reports whether a leader is responding", () => {
   cluster.world.advance(2 * EXECUTOR_DEFAULTS.heartbeatMillis);
   const before = executor.isLed;
 
@@ -129,7 +129,7 @@ test("it says whether a leader answers it", () => {
   expect([before, executor.isLed]).toEqual([true, false]);
 });
 
-test("once it is removed, it hears that it is no node any more", () => {
+test("learns that it was removed from the cluster", () => {
   const leave = { kind: "leave-node", nodeId: WORKER, deadlineMillis: 1_000 } as const;
   cluster.proposeSoon(leave);
   cluster.world.advance(1_000);
@@ -152,7 +152,7 @@ test("a cancel reaches its task", () => {
   expect(host.stops).toMatchObject([{ reason: "cancelled" }]);
 });
 
-test("the next life of its agent goes on with its tasks", () => {
+test("a restarted agent adopts its tasks", () => {
   host.runMillis = 5_000;
   cluster.submit(JOB);
   cluster.world.advance(100);
@@ -165,7 +165,7 @@ test("the next life of its agent goes on with its tasks", () => {
   expect([host.starts.length, host.declined.length]).toEqual([1, 0]);
 });
 
-test("what its host refuses is asked at a pace, and ends here once its start has taken too long", () => {
+test("a start that its host rejects is retried with backoff until the start timeout", () => {
   let starts = 0;
   host.startTask = (_request, done) => {
     starts += 1;
@@ -205,7 +205,7 @@ test("a start that is delayed until its lost node is back does not run", () => {
   expect(host.starts).toEqual([]);
 });
 
-test("a delayed order does not start an attempt that was given up", () => {
+test("a delayed order does not start an abandoned attempt", () => {
   const start = host.startTask.bind(host);
   host.startTask = (_request, done) => {
     cluster.world.timers.soon(() => done(err({ kind: "refused", detail: "the disk is full" })));
@@ -213,7 +213,7 @@ test("a delayed order does not start an attempt that was given up", () => {
   host.decline = () => {};
   delayed = [];
   cluster.submit(JOB, { startTimeoutMillis: 1_000, once: true });
-  // Each change of another task causes a beat beside the one that waits for its answer.
+  // Each change of another task sends a heartbeat in addition to the pending one.
   for (let number = 1; number <= 10; number++) {
     cluster.world.advance(500);
     const attemptId = `ba9876543210.${number}` as AttemptId;

@@ -34,7 +34,7 @@ export type RemoteExecutorOptions = {
 };
 
 /** Finished tasks reported per heartbeat, oldest first. The rest follow in later ones. */
-const TASKS_TOLD_MAX = 500;
+const TASKS_REPORTED_MAX = 500;
 
 /**
  * The executor of a worker node, which has no replicated state. It reports its tasks to the leader
@@ -159,7 +159,7 @@ export class RemoteExecutor {
     const refused = this.#refused;
     this.#refused = [];
     if (refused.length > 0) this.#gaveUpAtMillis = sentAtMillis;
-    const tasks = [...refused, ...this.#tasks.open.values()].slice(0, TASKS_TOLD_MAX);
+    const tasks = [...refused, ...this.#tasks.open.values()].slice(0, TASKS_REPORTED_MAX);
     const agent = { ...stats(), version: registration.version, waitMillis };
     link.holdTasks({ nodeId, tasks, agent }, (answer) => {
       if (!this.#isRunning) return;

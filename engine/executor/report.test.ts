@@ -7,7 +7,7 @@ import { taskStatus } from "./testing/fake-task-host.ts";
 const NODE = "n1" as NodeId;
 const ID = "0123456789ab.1" as AttemptId;
 
-test("S12: a report stays small, whatever a driver had to say", () => {
+test("S12: a report stays small, however long the driver's message is", () => {
   const attempt = { id: ID, fence: 7 as Index } as Attempt;
   const said = "the daemon says no; ".repeat(100_000);
   const task = { ...taskStatus(ID, "exited"), end: "not-started", detail: said } as const;

@@ -29,7 +29,7 @@ describe("a small job", () => {
   });
 });
 
-test("a plan that the log has refused is made again", () => {
+test("a plan that the log rejected is made again", () => {
   const cluster = new LedCluster(1);
   cluster.register("n1");
   const { replica } = cluster.leading().node;
@@ -48,7 +48,7 @@ test("a plan that the log has refused is made again", () => {
   expect(replica.view.jobs.get(numbered(1))?.state).toBe("assigned");
 });
 
-test("a quota that is raised lets its user's jobs start, while nothing else happens", () => {
+test("raising a quota starts the user's jobs without any other event", () => {
   const cluster = new LedCluster(3);
   for (const nodeId of ["n1", "n2", "n3"]) cluster.register(nodeId, FEATURE_LEVEL);
   const { replica } = cluster.leading().node;
@@ -70,7 +70,7 @@ test("a quota that is raised lets its user's jobs start, while nothing else happ
   expect(assigned()).toBe(2);
 });
 
-test("who submits a job is answered before anybody looks for a place for it", () => {
+test("a submission is acknowledged before the job is scheduled", () => {
   const cluster = new LedCluster(3);
   cluster.register("n2");
   const { replica } = cluster.leading().node;
@@ -83,7 +83,7 @@ test("who submits a job is answered before anybody looks for a place for it", ()
 
   const jobs = [{ jobId: numbered(1), spec: encodeSpec(specWith()) }];
   replica.propose({ principal: "user/alice", body: { kind: "submit-jobs", jobs } }, () => {
-    // What is written in this turn leaves at its end.
+    // Responses written in this turn are sent at its end.
     cluster.world.timers.soon(() => order.push("answered"));
   });
   cluster.world.advance(100);
@@ -91,8 +91,8 @@ test("who submits a job is answered before anybody looks for a place for it", ()
   expect(order).toEqual(["answered", "placed"]);
 });
 
-describe("work after a node's process ended", () => {
-  test("goes to the nodes that answer, long before the other is lost", () => {
+describe("new jobs after a node's process exited", () => {
+  test("go to the responsive nodes long before that node is lost", () => {
     const cluster = new LedCluster(3);
     for (const nodeId of ["n1", "n2", "n3"]) cluster.register(nodeId);
     const { node } = cluster.leading();

@@ -8,7 +8,7 @@ import { LEADER_DEFAULTS, type LeaderSettings } from "./settings.ts";
 
 const MINUTE = 60_000;
 
-/** Three servers of the newest level, whose jobs are over as soon as they were cancelled. */
+/** Three servers at the newest level, whose jobs finish as soon as they are cancelled. */
 class OldCluster extends FakeCluster {
   constructor(settings: Partial<LeaderSettings>, featureLevel = 2) {
     super(3);
@@ -53,14 +53,14 @@ class OldCluster extends FakeCluster {
     return [...this.leader().replica.view.jobs.keys()];
   }
 
-  /** Why a job went. */
+  /** Why a job was deleted. */
   ruleOf(number: number): string | undefined {
     return this.leader().replica.view.expired(job(number))?.rule;
   }
 }
 
 describe("finished jobs", () => {
-  test("go when they are old, on every node; others stay", () => {
+  test("are deleted on every node when they expire; others are kept", () => {
     const cluster = new OldCluster({ jobsKeptMillis: 10 * MINUTE });
     cluster.submit(1, 2, 3);
     cluster.end(1);
@@ -77,7 +77,7 @@ describe("finished jobs", () => {
     expect(cluster.ruleOf(1)).toBe("age");
   });
 
-  test("go also behind thousands that are kept, as another job is to get their files", () => {
+  test("are deleted even behind thousands that are kept as inputs of another job", () => {
     const cluster = new OldCluster({ jobsKeptMillis: MINUTE }, 3);
     cluster.submit(1, 2);
     cluster.end(1);
@@ -97,7 +97,7 @@ describe("finished jobs", () => {
     expect(cluster.known).toEqual([...kept, job(3)]);
   });
 
-  test("go when there are too many, but never before their submitters may have asked for them", () => {
+  test("are deleted when there are too many, but not before the minimum retention time", () => {
     const cluster = new OldCluster({ finishedMax: 2 });
     cluster.submit(1, 2, 3, 4, 5);
     cluster.end(4, 3, 2, 1);
@@ -110,7 +110,7 @@ describe("finished jobs", () => {
     expect(cluster.ruleOf(4)).toBe("room");
   });
 
-  test("make room for those that wait", () => {
+  test("are deleted to make space for pending jobs", () => {
     const cluster = new OldCluster({ jobsMax: 3 });
     cluster.submit(1, 2, 3, 4);
     cluster.end(1, 2);
@@ -120,7 +120,7 @@ describe("finished jobs", () => {
     expect(cluster.known).toEqual([2, 3, 4].map(job));
   });
 
-  test("stay while clocks disagree, and go once they agree again", () => {
+  test("are kept while clocks disagree, and deleted once they agree", () => {
     const cluster = new OldCluster({ jobsKeptMillis: MINUTE });
     cluster.submit(1);
     cluster.end(1);
@@ -135,7 +135,7 @@ describe("finished jobs", () => {
     expect(cluster.known).toEqual([]);
   });
 
-  test("stay while a member has the first nl, which would not understand it", () => {
+  test("are kept while a member runs the first nl version, which cannot delete them", () => {
     const cluster = new OldCluster({ jobsKeptMillis: MINUTE }, 1);
     cluster.submit(1);
     cluster.end(1);

@@ -33,7 +33,7 @@ export class CollectJobs {
 
   start(): void {
     this.#markTime();
-    this.#lookIn(this.#leadership.options.settings.collectMillis);
+    this.#scheduleIn(this.#leadership.options.settings.collectMillis);
   }
 
   /**
@@ -46,7 +46,7 @@ export class CollectJobs {
     this.#leadership.after(settings.endedMillisMin, () => this.#markTime());
   }
 
-  #lookIn(millis: number): void {
+  #scheduleIn(millis: number): void {
     this.#leadership.after(millis, () => this.#look());
   }
 
@@ -55,13 +55,13 @@ export class CollectJobs {
     const { collectMillis, collectAgainMillis } = settings;
     const body = this.#due(replica.view);
     if (body === null) {
-      this.#lookIn(collectMillis);
+      this.#scheduleIn(collectMillis);
       return;
     }
     this.#leadership.propose(body, (proposed) => {
       if (this.#leadership.isOver) return;
       const isMore = proposed.ok && body.jobIds.length === JOBS_PER_ENTRY_MAX;
-      this.#lookIn(isMore ? collectAgainMillis : collectMillis);
+      this.#scheduleIn(isMore ? collectAgainMillis : collectMillis);
     });
   }
 

@@ -4,7 +4,7 @@ import type { ClusterView, NodeRecord } from "../state/cluster-state.ts";
 import { CompareStates } from "./compare-states.ts";
 import type { Leadership } from "./leadership.ts";
 
-/** A leader n1 whose state had the hash "right" at index 256, and who said what of its own. */
+/** A leader n1 whose state hash at index 256 is "right", and the hashes that others reported. */
 function compare(said: Readonly<Record<string, string>>, versions: Record<string, string> = {}) {
   const ids = Object.keys(said) as NodeId[];
   const nodes = new Map(ids.map((id) => [id, { id, seat: "voter" } as NodeRecord]));
@@ -24,21 +24,21 @@ function compare(said: Readonly<Record<string, string>>, versions: Record<string
   return ids.filter((id) => states.isOutvoted(id));
 }
 
-test("nobody is outvoted while all that can be compared are the same", () => {
+test("no node is outvoted while all comparable states match", () => {
   expect(compare({ n1: "right", n2: "right", n3: "right" })).toEqual([]);
   expect(compare({ n1: "right", n2: "right", n3: "" })).toEqual([]);
 });
 
-test("who differs from a majority must stop, the leader, too", () => {
+test("a node that differs from the majority must stop, even the leader", () => {
   expect(compare({ n1: "right", n2: "right", n3: "wrong" })).toEqual(["n3" as NodeId]);
   expect(compare({ n1: "right", n2: "wrong", n3: "wrong" })).toEqual(["n1" as NodeId]);
 });
 
-test("without a majority nobody knows who is right", () => {
+test("without a majority no node is outvoted", () => {
   expect(compare({ n1: "right", n2: "wrong" })).toEqual([]);
   expect(compare({ n1: "right", n2: "wrong", n3: "" })).toEqual([]);
 });
 
-test("another version may have another hash of the same state", () => {
+test("another version may hash the same state differently", () => {
   expect(compare({ n1: "right", n2: "right", n3: "other" }, { n3: "2" })).toEqual([]);
 });

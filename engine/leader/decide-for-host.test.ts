@@ -7,7 +7,7 @@ import { decideForHost } from "./decide-for-host.ts";
 
 const NODE = node(1);
 
-/** The newest attempt of that job, as its host holds it. */
+/** The newest attempt of that job, as its host reports it. */
 function held(cluster: TestCluster, number: number, change: Partial<TaskStatus> = {}): TaskStatus {
   const { id, fence } = cluster.newest(number);
   return { attemptId: id, fence, phase: "running", ...NOTHING_RAN, driver: "plain", ...change };
@@ -32,7 +32,7 @@ const decideFor = (cluster: TestCluster, tasks: readonly TaskStatus[], now: Unix
 const standIn = (cluster: TestCluster, tasks: readonly TaskStatus[]) =>
   decideFor(cluster, tasks, cluster.now);
 
-test("what runs and is wanted is left alone; what was cancelled is stopped", () => {
+test("a wanted task keeps running, and a cancelled one is stopped", () => {
   const cluster = new TestCluster({ nodes: 1 });
   for (const number of [1, 2]) cluster.start(number, { killGraceMillis: 70 });
   cluster.cancel(2);
@@ -44,7 +44,7 @@ test("what runs and is wanted is left alone; what was cancelled is stopped", () 
   expect([orders.declines, orders.settled, reports]).toEqual([[], [], []]);
 });
 
-test("what has ended is reported until the log has it", () => {
+test("a finished task is reported until the log has it", () => {
   const cluster = new TestCluster({ nodes: 1 });
   cluster.start(1);
   const ended = held(cluster, 1, { phase: "exited", end: "exited", exitCode: 0 });
@@ -58,7 +58,7 @@ test("what has ended is reported until the log has it", () => {
   expect(second.reports).toEqual([]);
 });
 
-test("without an agent nothing starts: what the host does not name, it is to write down as ended", () => {
+test("without an agent nothing starts, and the host must record unlisted attempts as ended", () => {
   const cluster = new TestCluster({ nodes: 1 });
   cluster.submit(1);
   cluster.assign(1);
@@ -72,11 +72,11 @@ test("without an agent nothing starts: what the host does not name, it is to wri
     { attemptId: first.id, fence: first.fence, end: "drained" },
     { attemptId: second.id, fence: second.fence, end: "agent-fault" },
   ]);
-  // Only the host knows whether it is so.
+  // Only the host knows whether the task exists.
   expect(reports).toEqual([]);
 });
 
-test("an agent without a replica is told what to start, unless its node drains", () => {
+test("a worker node is ordered to start its attempts, unless it is draining", () => {
   const cluster = new TestCluster({ nodes: 1 });
   cluster.submit(1);
   cluster.assign(1);
@@ -93,7 +93,7 @@ test("an agent without a replica is told what to start, unless its node drains",
   expect(draining.declines).toEqual([{ attemptId, fence, end: "drained" }]);
 });
 
-test("a task is started there as on a server: its result is kept", () => {
+test("a task starts as it does on a server, and its result is kept", () => {
   const cluster = new TestCluster({ nodes: 1 });
   cluster.submit(1, { artifacts: ["a.txt"], result: "n.json" });
   cluster.assign(1);
@@ -104,7 +104,7 @@ test("a task is started there as on a server: its result is kept", () => {
   expect(starts.map(({ spec }) => spec.artifacts)).toEqual([["a.txt", "n.json"]]);
 });
 
-test("a drain ends at its deadline, also without an agent", () => {
+test("a drain ends at its deadline, even without an agent", () => {
   const cluster = new TestCluster({ nodes: 1 });
   cluster.start(1);
   cluster.run({ kind: "drain-node", nodeId: NODE, deadlineMillis: 1_000, message: "" });

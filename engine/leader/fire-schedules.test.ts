@@ -11,7 +11,7 @@ import { nextFiring } from "./next-firing.ts";
 import { LEADER_DEFAULTS } from "./settings.ts";
 
 const MINUTE = 60_000;
-/** The wall clocks of a fake world show it when it begins; a whole minute is 20 s away. */
+/** The initial wall-clock time of a fake world, 20 s before a whole minute. */
 const START = 1_700_000_000_000;
 const EVERY_MINUTE: When = { kind: "cron", cron: "* * * * *" };
 
@@ -56,7 +56,7 @@ class Scheduled extends FakeCluster {
     this.world.advance(5);
   }
 
-  /** Minutes since the first whole one, by what has become of them. */
+  /** The firings, in minutes since the first whole minute, grouped by outcome. */
   history({ replica }: FakeNode = this.leader()): readonly string[] {
     const schedule = replica.view.records(SCHEDULE).get("minutely");
     return (schedule?.history ?? []).map(({ instant, outcome }) => {
@@ -75,7 +75,7 @@ const sample = (when: When) => ({
 });
 
 describe("a schedule", () => {
-  test("starts at each of its instants, and goes on under another leader", () => {
+  test("fires at each of its times, and continues under another leader", () => {
     const cluster = new Scheduled();
 
     cluster.world.advance(2 * MINUTE);
@@ -89,7 +89,7 @@ describe("a schedule", () => {
     expect(view.jobs.size).toBe(outcomes.length);
   });
 
-  test("S16: waits while clocks disagree, and then starts what it has missed last", () => {
+  test("S16: pauses while clocks disagree, then starts the latest missed firing", () => {
     const cluster = new Scheduled();
     cluster.world.advance(MINUTE);
     const before = cluster.history();
@@ -107,7 +107,7 @@ describe("a schedule", () => {
     expect(cluster.history()).toEqual(["started 0", "missed 1", "started 3"]);
   });
 
-  test("that queues starts the next one as soon as the last is over", () => {
+  test("that queues starts the next firing as soon as the previous one finishes", () => {
     const cluster = new Scheduled({ overlap: "queue" });
     cluster.world.advance(2 * MINUTE);
     const [first] = cluster.leader().replica.view.jobs.keys();
@@ -121,7 +121,7 @@ describe("a schedule", () => {
   });
 });
 
-describe("what nobody could start in time", () => {
+describe("a missed firing", () => {
   const at = (minute: number): UnixMillis => (START + 40_000 + minute * MINUTE) as UnixMillis;
   const schedule = (change: Partial<Schedule>): Schedule => ({
     ...sample(EVERY_MINUTE),
@@ -151,7 +151,7 @@ describe("what nobody could start in time", () => {
     expect(nextFiring(schedule(change), afterTenMinutes, true)).toMatchObject(expected);
   });
 
-  test("is given up by who wants none of it, but a change of the leader is no delay", () => {
+  test("is skipped without catch-up, but a leader change does not count as a miss", () => {
     const daily = { when: { kind: "cron", cron: "40 * * * *" }, catchUpMax: 0 } as const;
     const [soon, late] = [at(0.5), at(20)].map((now) => nextFiring(schedule(daily), now, true));
 
@@ -159,7 +159,7 @@ describe("what nobody could start in time", () => {
     expect(late).toMatchObject({ starts: false, instant: at(0), missedAt: at(0) });
   });
 
-  test("is nothing of one that is paused, nor of one that is late by its own wish", () => {
+  test("does not occur for a paused schedule, or one delayed by its own settings", () => {
     const jittery = schedule({ jitterMillis: 50_000 });
     const delayed = nextFiring(jittery, at(0), true);
 

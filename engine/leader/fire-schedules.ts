@@ -19,7 +19,7 @@ const RETRY_MILLIS = 500;
 export class FireSchedules {
   readonly #leadership: Leadership;
   readonly #proposed = new Set<string>();
-  #cancelLook: (() => void) | null = null;
+  #cancelPoll: (() => void) | null = null;
   /** Whether a firing is waiting for earlier jobs to finish. */
   #isWaiting = false;
 
@@ -37,12 +37,12 @@ export class FireSchedules {
         (fact.kind === "record-changed" && fact.recordKind === SCHEDULE.name) ||
         (this.#isWaiting && (fact.kind === "job-changed" || fact.kind === "job-removed")),
     );
-    if (isConcerned) this.#lookIn(0);
+    if (isConcerned) this.#scheduleIn(0);
   }
 
-  #lookIn(millis: number): void {
-    this.#cancelLook?.();
-    this.#cancelLook = this.#leadership.after(millis, () => this.#look());
+  #scheduleIn(millis: number): void {
+    this.#cancelPoll?.();
+    this.#cancelPoll = this.#leadership.after(millis, () => this.#look());
   }
 
   #look(): void {
@@ -51,7 +51,7 @@ export class FireSchedules {
     // The next fact about a schedule restarts the timer.
     if (schedules.size === 0) return;
     if (replica.status().strayClocks.length > 0) {
-      this.#lookIn(RETRY_MILLIS);
+      this.#scheduleIn(RETRY_MILLIS);
       return;
     }
     const now = replica.time();
@@ -64,7 +64,7 @@ export class FireSchedules {
       if (next.kind === "fire") this.#fire(schedule, next);
       else if (next.until !== null) millis = Math.min(millis, next.until - now);
     }
-    this.#lookIn(millis);
+    this.#scheduleIn(millis);
   }
 
   #fire(schedule: Schedule, next: Extract<NextFiring, { kind: "fire" }>): void {
@@ -77,7 +77,7 @@ export class FireSchedules {
     const chosen = { ...instant, jobIds, flowId, mayChangeAny: false };
     this.#leadership.propose({ kind: "fire-schedule", name, revision, ...chosen }, (proposed) => {
       this.#proposed.delete(name);
-      if (!this.#leadership.isOver) this.#lookIn(proposed.ok ? 0 : RETRY_MILLIS);
+      if (!this.#leadership.isOver) this.#scheduleIn(proposed.ok ? 0 : RETRY_MILLIS);
     });
   }
 }

@@ -65,7 +65,7 @@ describe("heartbeats", () => {
     expect(cluster.network.messageCount - before).toBeLessThan(10);
   });
 
-  test("are refused by a node that does not lead", () => {
+  test("are rejected by a node that is not the leader", () => {
     const cluster = new LedCluster(3);
     const leading = cluster.leading();
     const other = cluster.led.find((led) => led !== leading) ?? leading;
@@ -76,7 +76,7 @@ describe("heartbeats", () => {
     expect(grants(answers)).toEqual(["no_leader"]);
   });
 
-  test("are never granted by a leader that was cut off", () => {
+  test("are never granted by a partitioned leader", () => {
     const cluster = new LedCluster(3);
     cluster.register("n2");
     const { duties, node } = cluster.leading();
@@ -105,7 +105,7 @@ describe("silent nodes", () => {
     expect(cluster.liveness("n2")).toBe("lost");
   });
 
-  test("are suspect no more with their next heartbeat", () => {
+  test("are no longer suspect after their next heartbeat", () => {
     const cluster = new LedCluster(3);
     cluster.register("n2");
     const { duties } = cluster.leading();
@@ -176,7 +176,7 @@ describe("silent nodes", () => {
     expect(grants(answers)).toEqual([true]);
   });
 
-  test("have their clocks started afresh by a new leader", () => {
+  test("have their timers restarted by a new leader", () => {
     const cluster = new LedCluster(3);
     cluster.register("n2");
     const old = cluster.leading();
@@ -193,7 +193,7 @@ describe("silent nodes", () => {
     expect(view.nodes.get("n2" as NodeId)?.liveness).toBe("alive");
   });
 
-  test("are forgiven the time in which the leader itself did not run", () => {
+  test("are not charged for the time that the leader itself was stalled", () => {
     const cluster = new LedCluster(1);
     cluster.register("n1");
     cluster.world.advance(1_000);
@@ -243,7 +243,7 @@ describe("reports", () => {
     expect(node.replica.status().raft.lastIndex).toBe((before + 1) as Index);
   });
 
-  test("that wait when leadership ends are answered, so that they are sent elsewhere", () => {
+  test("that are pending when leadership ends fail, so that they are sent elsewhere", () => {
     const cluster = new LedCluster(1);
     const { duties } = cluster.leading();
     const codes: string[] = [];
@@ -264,7 +264,7 @@ describe("a leader that is low on disk (S17)", () => {
     }
   };
 
-  test("hands leadership to a node that has room", () => {
+  test("transfers leadership to a node with free space", () => {
     const cluster = new LedCluster(3);
     const { duties, node } = cluster.leading();
     const others = cluster.nodes.filter(({ nodeId }) => nodeId !== node.nodeId);
@@ -278,7 +278,7 @@ describe("a leader that is low on disk (S17)", () => {
     expect(cluster.leader().nodeId).toBe(others[1]?.nodeId as NodeId);
   });
 
-  test("leads on while no other is known to have room, and goes once one has", () => {
+  test("keeps leading until another node is known to have free space", () => {
     const cluster = new LedCluster(3);
     const { duties, node } = cluster.leading();
     cluster.lowOnDisk.add(node.nodeId);
@@ -298,7 +298,7 @@ describe("a leader that is low on disk (S17)", () => {
 });
 
 describe("registration", () => {
-  test("of another store under a known name is refused with a reason", () => {
+  test("of another store under a known name is rejected with a reason", () => {
     const cluster = new LedCluster(3);
     const answers: Result<Index, NlError>[] = [];
     const stranger = { ...registration("n2"), storeId: "another" };

@@ -26,7 +26,7 @@ const everySecond: Schedule = {
   history: [],
 };
 
-test("of several that are due the newest starts, and the others are missed", () => {
+test("of several due firings the latest starts, and the others are missed", () => {
   expect(nextFiring(everySecond, at(5_500), true)).toMatchObject({
     kind: "fire",
     starts: true,
@@ -36,7 +36,7 @@ test("of several that are due the newest starts, and the others are missed", () 
   });
 });
 
-test("an instant that was decided while somebody changed the schedule is neither due nor missed", () => {
+test("a firing that was decided during a schedule update is neither due nor missed", () => {
   const changed = { ...everySecond, nextAt: at(2_000) };
 
   expect(nextFiring(changed, at(2_500), true)).toEqual({ kind: "wait", until: at(3_000) });

@@ -13,8 +13,8 @@ import { LEADER_DEFAULTS } from "./settings.ts";
 
 const HOOK = "https://hooks.example.com/x";
 
-/** Three servers; whoever leads tells a receiver that answers with `problem`. */
-class TellingCluster extends FakeCluster {
+/** Three servers. The leader notifies a receiver that responds with `problem`. */
+class NotifyingCluster extends FakeCluster {
   readonly told: Message[] = [];
   problem: string | null = null;
 
@@ -69,8 +69,8 @@ class TellingCluster extends FakeCluster {
   }
 }
 
-test("many ends are told in one message, once; who wants to hear of success is not told", () => {
-  const cluster = new TellingCluster();
+test("many finished jobs share one notification; a success-only receiver gets none", () => {
+  const cluster = new NotifyingCluster();
   const hook = { to: HOOK, when: "failure", secret: "" } as const;
 
   for (const number of [1, 2, 3]) cluster.end(number, [hook, { ...hook, when: "success" }]);
@@ -83,8 +83,8 @@ test("many ends are told in one message, once; who wants to hear of success is n
   expect(cluster.notifications).toBe(0);
 });
 
-test("a receiver that is away is asked again, more and more seldom, by the next leader too", () => {
-  const cluster = new TellingCluster();
+test("an unavailable receiver is retried with backoff, also by the next leader", () => {
+  const cluster = new NotifyingCluster();
   cluster.problem = "cannot connect to the webhook";
   cluster.end(1, [{ to: HOOK, when: "any", secret: "" }]);
 
@@ -98,8 +98,8 @@ test("a receiver that is away is asked again, more and more seldom, by the next 
   expect(cluster.notifications).toBe(0);
 });
 
-test("ends whose receiver rests are not read again with each new one", () => {
-  const cluster = new TellingCluster();
+test("notifications in backoff are not decoded again for each new one", () => {
+  const cluster = new NotifyingCluster();
   cluster.problem = "cannot connect to the webhook";
   cluster.end(1, [{ to: HOOK, when: "any", secret: "" }]);
   // The next spec is compared with the last one.
@@ -125,7 +125,7 @@ test("ends whose receiver rests are not read again with each new one", () => {
   expect(reads).toBe(0);
 });
 
-/** What is remembered of decoded specs is of others then, as where thousands have ended. */
+/** Fills the cache of decoded specs with others, as when thousands of jobs have finished. */
 function forgetDecoded(): void {
   for (let i = 0; i < 2_048; i++) specOf({ ...SPEC, hash: `${i}` });
 }
@@ -138,7 +138,7 @@ const SPEC: SpecRecord = {
 };
 
 test("a notification is not signed with a secret that the job's owner has lost since", () => {
-  const cluster = new TellingCluster();
+  const cluster = new NotifyingCluster();
   const secret = { kind: "set-secret", name: "key", sealed: "x", sealedBy: "ca" } as const;
   cluster.run({ ...secret, users: ["test"], mayChangeAny: false });
   const hook = { to: HOOK, when: "failure", secret: "key" } as const;
@@ -153,7 +153,7 @@ test("a notification is not signed with a secret that the job's owner has lost s
 });
 
 test("the notifications of a disabled user are dropped", () => {
-  const cluster = new TellingCluster();
+  const cluster = new NotifyingCluster();
   cluster.end(1, [{ to: HOOK, when: "failure", secret: "" }]);
   const body = { kind: "set-user", name: "test", role: "", disabled: true } as const;
 

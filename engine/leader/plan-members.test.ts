@@ -76,8 +76,8 @@ const change = (...ops: readonly (readonly [string, number])[]) => ({
   changes: ops.map(([op, id]) => ({ op, id })),
 });
 
-describe("the members' next step", () => {
-  test("is none when everybody has the seat it shall have", () => {
+describe("the next membership change", () => {
+  test("is none when every node has its desired role", () => {
     const worker = node(0, "none", { id: "w1" as NodeId });
 
     expect(plan(conf([1, 2, 3], [4]), [...three, node(4, "learner"), worker])).toEqual({
@@ -85,13 +85,13 @@ describe("the members' next step", () => {
     });
   });
 
-  test("makes newcomers learners first, also those that shall vote", () => {
+  test("adds new nodes as learners first, including future voters", () => {
     expect(plan(conf([1, 2, 3]), [...three, node(4, "voter"), node(5, "learner")])).toEqual(
       change(["learner", 4], ["learner", 5]) as MembersStep,
     );
   });
 
-  test("lets a learner vote once it answers and its lag is small (P18)", () => {
+  test("promotes a learner once it responds and its lag is small (P18)", () => {
     const members = conf([1, 2, 3], [4]);
     const nodes = [...three, node(4, "voter")];
 
@@ -102,7 +102,7 @@ describe("the members' next step", () => {
     );
   });
 
-  test("never lets vote who has acknowledged nothing, however short the log is (P18)", () => {
+  test("never promotes a learner that has acknowledged nothing, even on a short log (P18)", () => {
     const nodes = [...three, node(4, "voter")];
     const peers = [{ id: 4, match: 0 }];
 
@@ -112,14 +112,14 @@ describe("the members' next step", () => {
     ).toEqual(change(["voter", 4]) as MembersStep);
   });
 
-  test("never lets vote who has just died: quorums would count on it (P18)", () => {
+  test("never promotes a learner that has just died (P18)", () => {
     const nodes = [...three, node(4, "voter"), node(5, "voter")];
     const peers = [4, 5].map((id) => ({ id, active: true, state: "probe" }) as const);
 
     expect(plan(conf([1, 2, 3], [4, 5]), nodes, { peers }).kind).toBe("wait");
   });
 
-  test("never lets vote who needs a snapshot first, however little it is behind (P18)", () => {
+  test("never promotes a learner that needs a snapshot, however small its lag (P18)", () => {
     const nodes = [...three, node(4, "voter")];
     const peers = [{ id: 4, match: 4_900 }];
 
@@ -129,7 +129,7 @@ describe("the members' next step", () => {
     );
   });
 
-  test("removes who was forgotten while the change that added it was still under way", () => {
+  test("removes a node that was deleted while it was still being added", () => {
     expect(plan(conf([1, 2, 3], [4]), three)).toEqual(change(["remove", 4]) as MembersStep);
     expect(plan(conf([1, 2, 3, 4]), three)).toEqual(change(["remove", 4]) as MembersStep);
   });
@@ -140,7 +140,7 @@ describe("the members' next step", () => {
     expect(plan(joint, [...three, node(4, "voter")]).kind).toBe("wait");
   });
 
-  test("keeps who leaves until nothing runs there, or it is lost (S5)", () => {
+  test("keeps a leaving node until it runs nothing or is lost (S5)", () => {
     const leaving = [node(1, "voter"), node(2, "voter"), node(3, "leaving")];
     const lost = [node(1, "voter"), node(2, "voter"), node(3, "leaving", { liveness: "lost" })];
     const members = conf([1, 2, 3]);
@@ -153,7 +153,7 @@ describe("the members' next step", () => {
     expect(plan(conf([1, 2]), leaving)).toEqual({ kind: "forget", nodeId: "n3" as NodeId });
   });
 
-  test("replaces a member by one change", () => {
+  test("replaces a member in one change", () => {
     const nodes = [node(1, "voter"), node(2, "voter"), node(3, "leaving"), node(4, "voter")];
 
     expect(plan(conf([1, 2, 3], [4]), nodes)).toEqual(
@@ -161,7 +161,7 @@ describe("the members' next step", () => {
     );
   });
 
-  test("removes nobody when the rest would have no majority that answers", () => {
+  test("removes no node if the rest would have no responsive majority", () => {
     const nodes = [node(1, "voter"), node(2, "leaving"), node(3, "voter")];
     const peers = [{ id: 3, active: false }];
 
@@ -171,7 +171,7 @@ describe("the members' next step", () => {
     );
   });
 
-  test("never removes the leader that decides: it hands over first (P14)", () => {
+  test("never removes the current leader, which transfers leadership first (P14)", () => {
     const nodes = [node(1, "leaving"), node(2, "voter"), node(3, "voter")];
 
     expect(plan(conf([1, 2, 3]), nodes).kind).toBe("wait");

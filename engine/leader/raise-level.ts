@@ -31,11 +31,11 @@ export class RaiseLevel {
     logger.log("info", "raising the feature level: every node supports it", { featureLevel });
     this.#leadership.propose({ kind: "raise-feature-level", featureLevel }, (proposed) => {
       this.#isUnderWay = false;
-      if (!proposed.ok) this.#lookLater();
+      if (!proposed.ok) this.#pollLater();
     });
   }
 
-  #lookLater(): void {
+  #pollLater(): void {
     if (this.#leadership.isOver) return;
     const { membersRetryMillis } = this.#leadership.options.settings;
     this.#leadership.after(membersRetryMillis, () => this.#consider());

@@ -49,7 +49,7 @@ function waiting(): FakeCluster {
   return cluster;
 }
 
-test("what a silent node has runs again once, for its own user, when nobody had a copy", () => {
+test("output with no copy on a silent node is recomputed once, as its own user", () => {
   const cluster = waiting();
   const { view } = cluster.leader().replica;
   const reruns = () => view.rerunsOf(job(1)).map(({ principal }) => principal);

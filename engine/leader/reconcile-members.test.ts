@@ -5,7 +5,7 @@ import type { CommandBody, JoiningNode } from "../state/command.ts";
 import { createLeaderDuties } from "./leader-duties.ts";
 import { LEADER_DEFAULTS } from "./settings.ts";
 
-/** Servers with a leader's duties; the first `voters` vote, and all of them shall. */
+/** Servers that run the leader's duties. The first `voters` vote, and all are meant to. */
 class MembersCluster extends FakeCluster {
   constructor(size: number, voters: number) {
     super(size, () => ({}), voters);
@@ -35,7 +35,7 @@ class MembersCluster extends FakeCluster {
     this.run({ kind: "leave-node", nodeId: node.nodeId, deadlineMillis: 1_000 });
   }
 
-  /** Until the group is exactly these voters, and everybody else is forgotten. */
+  /** Waits until the group is exactly these voters and all other nodes are removed. */
   settles(voters: readonly number[], among: readonly FakeNode[] = this.nodes): boolean {
     return this.world.advanceUntil(() => {
       const node = among.find(({ replica }) => replica.status().role === "leader");
@@ -48,8 +48,8 @@ class MembersCluster extends FakeCluster {
   }
 }
 
-describe("the leader keeps the members", () => {
-  test("newcomers learn, vote, and leave again: three, five, three", () => {
+describe("the leader reconciles the membership", () => {
+  test("new nodes become learners, then voters, then leave: three, five, three", () => {
     const cluster = new MembersCluster(5, 3);
     expect(cluster.settles([1, 2, 3, 4, 5])).toBe(true);
 
@@ -59,7 +59,7 @@ describe("the leader keeps the members", () => {
     expect([...cluster.leader().replica.view.formerNodes.keys()]).toEqual(["n4", "n5"] as NodeId[]);
   });
 
-  test("a node that joined with an empty log gets a snapshot, learns, votes, and is like the rest", () => {
+  test("a node that joined with an empty log gets a snapshot, catches up and votes", () => {
     const cluster = new MembersCluster(3, 3);
     cluster.run({
       kind: "create-join-token",
@@ -91,7 +91,7 @@ describe("the leader keeps the members", () => {
     expect(votersOf(again.replica)).toEqual([1, 2, 3, 4] as PeerId[]);
   });
 
-  test("a leader that leaves hands over first, and is removed by the next (P14)", () => {
+  test("a leaving leader transfers leadership first, and the next removes it (P14)", () => {
     const cluster = new MembersCluster(3, 3);
     const leader = cluster.leader();
     const rest = [1, 2, 3].filter((id) => id !== leader.peerId);
@@ -102,7 +102,7 @@ describe("the leader keeps the members", () => {
     expect(leader.replica.status().role).not.toBe("leader");
   });
 
-  test("what a dead leader left half done is finished by the next", () => {
+  test("the next leader finishes a change that a dead leader left incomplete", () => {
     const cluster = new MembersCluster(5, 3);
     const leader = cluster.leader();
     cluster.world.advanceUntil(() => leader.replica.status().raft.conf.learners.length > 0);
@@ -113,7 +113,7 @@ describe("the leader keeps the members", () => {
     expect(cluster.settles([1, 2, 3, 4, 5], living)).toBe(true);
   });
 
-  test("a dead member that leaves is forgotten; one more could not be", () => {
+  test("a dead member that leaves is removed, but a second one cannot be", () => {
     const cluster = new MembersCluster(3, 3);
     const [dead, other] = cluster.nodes.filter((node) => node !== cluster.leader());
     if (dead === undefined || other === undefined) throw new Error("three nodes");
@@ -131,7 +131,7 @@ describe("the leader keeps the members", () => {
   });
 
   test.each(["leader", "follower"])(
-    "a %s that has just died is no reason to let another go",
+    "no other member is removed after a %s has just died",
     (who) => {
       const cluster = new MembersCluster(3, 3);
       const first = cluster.leader();

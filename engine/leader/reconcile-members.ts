@@ -12,7 +12,7 @@ import { planMembers } from "./plan-members.ts";
 export class ReconcileMembers {
   readonly #leadership: Leadership;
   #isUnderWay = false;
-  #cancelLook: (() => void) | null = null;
+  #cancelPoll: (() => void) | null = null;
 
   constructor(leadership: Leadership) {
     this.#leadership = leadership;
@@ -31,7 +31,7 @@ export class ReconcileMembers {
       case "none":
         return;
       case "wait":
-        this.#lookLater();
+        this.#pollLater();
         return;
       case "change":
         this.#change(step.changes);
@@ -72,7 +72,7 @@ export class ReconcileMembers {
         what,
         why: changed.error.kind,
       });
-      this.#lookLater();
+      this.#pollLater();
     });
   }
 
@@ -81,15 +81,15 @@ export class ReconcileMembers {
     this.#leadership.propose({ kind: "forget-node", nodeId }, (proposed) => {
       this.#isUnderWay = false;
       if (proposed.ok) this.consider();
-      else this.#lookLater();
+      else this.#pollLater();
     });
   }
 
-  #lookLater(): void {
-    if (this.#cancelLook !== null || this.#leadership.isOver) return;
+  #pollLater(): void {
+    if (this.#cancelPoll !== null || this.#leadership.isOver) return;
     const { membersRetryMillis } = this.#leadership.options.settings;
-    this.#cancelLook = this.#leadership.after(membersRetryMillis, () => {
-      this.#cancelLook = null;
+    this.#cancelPoll = this.#leadership.after(membersRetryMillis, () => {
+      this.#cancelPoll = null;
       this.consider();
     });
   }

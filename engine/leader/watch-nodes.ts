@@ -90,7 +90,7 @@ export class WatchNodes {
   #look(): void {
     const { watchMillis, lostMillis } = this.#leadership.options.settings;
     this.#leadership.after(pollDelayMillis(this.#now(), watchMillis), () => this.#look());
-    this.#forgiveOwnStall();
+    this.#discountOwnStall();
     for (const node of this.#leadership.options.replica.view.nodes.values()) {
       if (!node.registered || node.liveness !== "alive") continue;
       if (this.#silentMillis(node.id) >= lostMillis) this.#proposeLost(node.id);
@@ -99,7 +99,7 @@ export class WatchNodes {
   }
 
   /** A stalled leader cannot distinguish its own pause from silence of the nodes. */
-  #forgiveOwnStall(): void {
+  #discountOwnStall(): void {
     const { watchMillis, ownStallMillis } = this.#leadership.options.settings;
     const now = this.#now();
     const lateMillis = now - this.#lookedAtMillis - watchMillis;

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { WorkCluster } from "../executor/testing/work-cluster.ts";
 
-test("a node whose task host speaks for its agent is not lost, but gets no new work", () => {
+test("a node whose task host proxies the lease is not lost, but gets no new jobs", () => {
   const cluster = new WorkCluster(3);
   cluster.settle();
   const { duties, replica } = cluster.leadingNode();

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { BoundedQueue } from "./bounded-queue.ts";
 
 describe("bounded queue", () => {
-  test("gives back in order what it took, and refuses when it is full", () => {
+  test("returns items in order, and rejects them when full", () => {
     const queue = new BoundedQueue<number>(2);
 
     expect([queue.push(1), queue.push(2), queue.push(3)]).toEqual([true, true, false]);
@@ -24,7 +24,7 @@ describe("bounded queue", () => {
     expect(taken).toEqual(Array.from({ length: 10_000 }, (_, i) => i));
   });
 
-  test("lets go of what it gave back", async () => {
+  test("releases the items that it returned", async () => {
     const queue = new BoundedQueue<object>(100);
     const references = fillAndEmpty(queue);
     queue.push({});
@@ -32,7 +32,7 @@ describe("bounded queue", () => {
     await Promise.resolve();
     Bun.gc(true);
 
-    // The collector looks at the stack too, where one or the other may have stayed.
+    // The garbage collector also scans the stack, where a few items may remain.
     const left = references.filter((reference) => reference.deref() !== undefined);
     expect(left.length).toBeLessThan(10);
     expect(queue.size).toBe(1);

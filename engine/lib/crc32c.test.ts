@@ -11,7 +11,7 @@ describe("crc32c", () => {
     expect(crc32c(0, new Uint8Array(0))).toBe(0);
   });
 
-  test("continues where it stopped, at every cut", () => {
+  test("can be continued at every split point", () => {
     const bytes = new Uint8Array(41).map((_, at) => at * 37);
 
     for (let cut = 0; cut <= bytes.length; cut++) {

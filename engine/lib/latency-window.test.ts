@@ -26,7 +26,7 @@ describe("a window of latencies", () => {
     expect(maxMillis).toBe(777);
   });
 
-  test("never says more than the largest value", () => {
+  test("never reports more than the maximum", () => {
     const window = new LatencyWindow();
 
     window.record(5, 0);
@@ -44,7 +44,7 @@ describe("a window of latencies", () => {
     expect(after).toEqual([900, 900, 0, 0]);
   });
 
-  test("takes what is out of its bounds", () => {
+  test("accepts out-of-range values", () => {
     const window = new LatencyWindow();
     for (const millis of [0, -1, 1e9]) window.record(millis, 0);
 

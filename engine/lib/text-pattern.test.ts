@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { patternTest } from "./text-pattern.ts";
 
-test("a star stands for any text, also for none, and nothing counts twice", () => {
+test("a star matches any text, including none, and no character matches twice", () => {
   const matching = (pattern: string, ...texts: string[]) => texts.filter(patternTest(pattern));
 
   expect(matching("train", "train", "trains")).toEqual(["train"]);

@@ -10,13 +10,13 @@ const raiseTo = (featureLevel: number) =>
     kind: { $case: "raiseFeatureLevel", value: { featureLevel } },
   });
 
-test("what could not be encoded leaves nothing in the next message", () => {
+test("a failed encoding leaves nothing in the next message", () => {
   expect(() => toBytes(Command, raiseTo(-1))).toThrow();
 
   expect(Command.decode(toBytes(Command, raiseTo(2)))).toEqual(raiseTo(2));
 });
 
-test("bytes that were given away do not change any more", () => {
+test("returned bytes do not change afterwards", () => {
   const first = toBytes(Command, raiseTo(2));
   const before = Buffer.from(first);
 

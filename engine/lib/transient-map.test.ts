@@ -5,7 +5,7 @@ import { TransientMap } from "./transient-map.ts";
 const ENTRIES = 50_000;
 const AT_ONCE = 64;
 
-test("keeps what is there, in order, however much has come and gone", () => {
+test("keeps its entries in order after many insertions and deletions", () => {
   const map = new TransientMap<number, string>();
 
   for (let i = 0; i < ENTRIES; i++) {
@@ -21,7 +21,7 @@ test("keeps what is there, in order, however much has come and gone", () => {
   );
 });
 
-test("may lose each entry while it is visited", () => {
+test("allows deleting each entry during iteration", () => {
   const map = new TransientMap<number, number>();
   for (let i = 0; i < ENTRIES; i++) map.set(i, i);
 
@@ -35,7 +35,7 @@ test("may lose each entry while it is visited", () => {
   expect(map.size).toBe(0);
 });
 
-test("what has gone is garbage for a collection of young objects", () => {
+test("deleted entries are freed by a young collection", () => {
   const map = new TransientMap<number, readonly string[]>();
   const comeAndGo = (): void => {
     for (let i = 0; i < ENTRIES; i++) {

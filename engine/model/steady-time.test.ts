@@ -4,7 +4,7 @@ import { SteadyTime } from "./steady-time.ts";
 
 const START = 1_000_000 as UnixMillis;
 
-test("goes on at the pace of the monotonic clock, below a floor that stands still", () => {
+test("advances with the monotonic clock while the floor stands still", () => {
   const time = new SteadyTime(START, 50);
 
   expect([time.at(0, 50), time.at(START, 60), time.at(START, 1_060)]).toEqual([
@@ -30,7 +30,7 @@ test("adds up steps that are shorter than a millisecond", () => {
   expect(last).toBe((START + 10) as UnixMillis);
 });
 
-test("a monotonic clock that seems to go back costs nothing", () => {
+test("a monotonic clock that seems to go back has no effect", () => {
   const time = new SteadyTime(START, 100);
 
   time.at(0, 50);

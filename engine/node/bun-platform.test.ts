@@ -3,7 +3,7 @@ import { bunClock } from "./bun-platform.ts";
 
 const HOUR = 3_600_000;
 
-/** What a machine's three clocks show, and the time that is made of it. */
+/** A machine's three clocks, and the clock that nl derives from them. */
 function start() {
   const shown = { wall: 1_700_000_000_000, process: 40, boot: 90_000 };
   const clock = bunClock({
@@ -14,7 +14,7 @@ function start() {
   return { shown, clock, before: clock.monotonicMillis() };
 }
 
-test("time that the machine slept has passed as soon as it wakes up", () => {
+test("time spent in suspend is counted as soon as the machine resumes", () => {
   const { shown, clock, before } = start();
 
   shown.wall += 8 * HOUR;
@@ -23,7 +23,7 @@ test("time that the machine slept has passed as soon as it wakes up", () => {
   expect(clock.monotonicMillis() - before).toBe(8 * HOUR);
 });
 
-test("a wall clock that is set changes nothing else", () => {
+test("setting the wall clock changes no other clock", () => {
   const { shown, clock, before } = start();
 
   for (const jump of [HOUR, -2 * HOUR]) {

@@ -9,7 +9,7 @@ import { bunClock, bunRandom } from "./bun-platform.ts";
 import { createCluster } from "./create-cluster.ts";
 
 test.skipIf(isMissing("root"))(
-  "a disk that has no room left for the certificates is the disk's fault, not a bug",
+  "a disk too full for the certificates is reported as a disk error, not a bug",
   async () => {
     const disk = mkdtempSync(join(tmpdir(), "nl-full-"));
     // Enough files for the log, not for what comes after it.

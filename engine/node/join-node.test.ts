@@ -27,7 +27,7 @@ const planFor = (directory: string): JoinPlan => ({
   random: bunRandom(),
 });
 
-test("a place where no directory can appear is refused before the cluster is asked", async () => {
+test("an unusable path is rejected before contacting the cluster", async () => {
   // A mount point, on every Linux: nothing can be renamed to it.
   const joined = await joinNode(planFor("/proc"));
 
@@ -37,7 +37,7 @@ test("a place where no directory can appear is refused before the cluster is ask
   });
 });
 
-test("what an earlier try left half written does not end the next one", async () => {
+test("partial files from an earlier try do not break the next one", async () => {
   const parent = mkdtempSync(join(tmpdir(), "nl-joined-"));
   writeFileSync(join(parent, ".n4.joining.json"), "");
 
@@ -47,7 +47,7 @@ test("what an earlier try left half written does not end the next one", async ()
   rmSync(parent, { recursive: true });
 });
 
-test("a node that no member has reached does not move without telling them", async () => {
+test("a node that no member has reached must announce a new address", async () => {
   const parent = mkdtempSync(join(tmpdir(), "nl-joined-"));
   const directory = join(parent, "n4");
   const self = { clusterId: "blue-1", nodeId: "n4" as NodeId, peerId: 4 as PeerId, storeId: "s" };
@@ -67,7 +67,7 @@ test("a node that no member has reached does not move without telling them", asy
   rmSync(parent, { recursive: true });
 });
 
-test("nor does one that has heard of a term, and waits for its first snapshot", async () => {
+test("nor can one that has seen a term and is waiting for its first snapshot", async () => {
   const directory = join(mkdtempSync(join(tmpdir(), "nl-joined-")), "n4");
   const self = { clusterId: "blue-1", nodeId: "n4" as NodeId, peerId: 4 as PeerId, storeId: "s" };
   initJoinedDirectory({ directory, ...self });
@@ -83,13 +83,13 @@ test("nor does one that has heard of a term, and waits for its first snapshot", 
   rmSync(dirname(directory), { recursive: true });
 });
 
-test("a node that is told where it listens already writes nothing: its disk may be full", async () => {
+test("a node given its current address writes nothing, because its disk may be full", async () => {
   const directory = mkdtempSync(join(tmpdir(), "nl-joined-"));
   const self = { clusterId: "blue-1", nodeId: "n4" as NodeId, peerId: 4 as PeerId, storeId: "s" };
   const { addresses } = planFor(directory);
   initJoinedDirectory({ directory, ...self });
   writeNodeAddresses(directory, addresses);
-  // What it would write first cannot be written.
+  // Makes the first write fail.
   mkdirSync(join(directory, "node.json.new"));
 
   const moved = await moveNode(directory, addresses, null);
@@ -98,7 +98,7 @@ test("a node that is told where it listens already writes nothing: its disk may 
   rmSync(directory, { recursive: true });
 });
 
-test("after a lost answer, a new token goes on with what the old one has begun", async () => {
+test("after a lost response, a new token resumes the request of the old one", async () => {
   const parent = mkdtempSync(join(tmpdir(), "nl-joined-"));
   const member = await startMember(["indefinite", "forbidden", "server"]);
   const directory = join(parent, "n4");
@@ -119,7 +119,7 @@ test("after a lost answer, a new token goes on with what the old one has begun",
   rmSync(parent, { recursive: true });
 });
 
-test("a token that does not let in takes nothing from what another one has begun", async () => {
+test("a rejected token does not discard the request of another one", async () => {
   const parent = mkdtempSync(join(tmpdir(), "nl-joined-"));
   const member = await startMember(["indefinite", "forbidden", "server"]);
   const directory = join(parent, "n4");
@@ -132,7 +132,7 @@ test("a token that does not let in takes nothing from what another one has begun
   rmSync(parent, { recursive: true });
 });
 
-test("after a token for a worker, one for a server begins anew", async () => {
+test("after a worker token, a server token starts a new request", async () => {
   const parent = mkdtempSync(join(tmpdir(), "nl-joined-"));
   const member = await startMember(["worker", "server"]);
 
@@ -146,7 +146,7 @@ test("after a token for a worker, one for a server begins anew", async () => {
   rmSync(parent, { recursive: true });
 });
 
-/** One that answers in turn; what a cluster makes of a request is tested in `state`. */
+/** A member with scripted responses. How a cluster handles the request is tested in `state`. */
 async function startMember(answers: ("server" | "worker" | ErrorCode)[]) {
   const lab = new LoopbackLab();
   const authority = await lab.authority("blue");

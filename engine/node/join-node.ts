@@ -66,7 +66,7 @@ export async function joinNode(plan: JoinPlan): Promise<Result<Joined, NlError>>
     // If the response to an earlier try was lost, only this request can still be granted, whatever
     // is wrong with the current token. So keep it until a node has been created from it.
     const { code } = joined.error;
-    const isFinished = known === null ? SAYS_NO.has(code) : code === "wrong_state";
+    const isFinished = known === null ? DEFINITE_REJECTIONS.has(code) : code === "wrong_state";
     if (isFinished) rmSync(joinRequestFile(plan.directory), { force: true });
     return joined;
   }
@@ -101,7 +101,7 @@ export async function moveNode(
   // A worker node announces its address when it registers.
   if (!isWorkerOnly(directory) && isUnreached(directory)) {
     const token = plan === null ? null : parseJoinToken(plan.token);
-    if (plan === null || token === null) return err(notLookedFor(nodeId));
+    if (plan === null || token === null) return err(addressNotAnnounced(nodeId));
     // The node keeps its certificate, because the addresses in it are never checked.
     const { requestPem } = await createKeyRequest();
     // Join by name, so that a node that was removed meanwhile does not join as a new one.
@@ -119,7 +119,7 @@ function listensAt(directory: string, { rpcAddress, httpAddress }: NodeAddresses
   return known.value.rpcAddress === rpcAddress && known.value.httpAddress === httpAddress;
 }
 
-const notLookedFor = (nodeId: NodeId): NlError =>
+const addressNotAnnounced = (nodeId: NodeId): NlError =>
   nlError(
     "refused",
     `${nodeId} does not know the members yet, and they expect it at its previous address`,
@@ -170,7 +170,7 @@ const SERVER_TOKEN = nlError(
 );
 
 /** Errors that prove that the cluster has not admitted this node. */
-const SAYS_NO: ReadonlySet<NlError["code"]> = new Set([
+const DEFINITE_REJECTIONS: ReadonlySet<NlError["code"]> = new Set([
   "forbidden",
   "unauthenticated",
   "invalid_argument",

@@ -21,14 +21,14 @@ function limitOf(cgroup: string, files: Readonly<Record<string, string>>): numbe
   return cgroupLimit(root, join(root, "own"));
 }
 
-test("a container's own limit holds, in both versions of cgroups", () => {
+test("a container's limit applies with both cgroup versions", () => {
   expect(limitOf("0::/", { "memory.max": `${512 * MIB}` })).toBe(512 * MIB);
 
   const files = { "memory/memory.limit_in_bytes": `${256 * MIB}` };
   expect(limitOf("9:cpu:/docker/x\n4:memory:/docker/x", files)).toBe(256 * MIB);
 });
 
-test("the smallest limit above a process holds, and without one the machine's memory does", () => {
+test("the smallest limit above a process applies, or else the machine's memory", () => {
   const files = { "system.slice/memory.max": `${64 * MIB}`, "system.slice/nl/memory.max": "max" };
 
   expect(limitOf("0::/system.slice/nl", files)).toBe(64 * MIB);

@@ -21,7 +21,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 const write = (text: string | Uint8Array): void =>
   writeFileSync(nodeAddressesPath(directory), text);
 
-test("addresses come back as they were written, also without their checksum", () => {
+test("addresses are read back as written, even without their checksum", () => {
   write(nodeAddressesText(ADDRESSES));
   expect(readNodeAddresses(directory)).toEqual({ ok: true, value: ADDRESSES });
 
@@ -30,7 +30,7 @@ test("addresses come back as they were written, also without their checksum", ()
 });
 
 test.skipIf(isMissing("strace"))(
-  "new addresses are on the disk before the old ones are gone",
+  "new addresses are on disk before the old ones are removed",
   () => {
     const script = `
     const { writeNodeAddresses } = await import("${import.meta.dir}/node-addresses.ts");
@@ -46,7 +46,7 @@ test.skipIf(isMissing("strace"))(
   },
 );
 
-test("a file that was edited beside its checksum is refused with what to do", () => {
+test("a file that no longer matches its checksum is rejected with a remedy", () => {
   write(nodeAddressesText(ADDRESSES).replace("7171", "7271"));
 
   expect(readNodeAddresses(directory)).toMatchObject({

@@ -24,7 +24,7 @@ const entry = (index: number, body: CommandBody | null, outcome: Outcome = DONE)
   command: body && { level: 2, at: 0 as UnixMillis, principal: "user/alice", body },
 });
 
-/** One life of a node, in which it applies these entries. */
+/** One run of a node, in which it applies these entries. */
 async function live(...entries: readonly Applied[]): Promise<void> {
   let listener: ReplicaListener = {};
   const audit = startAudit({
@@ -43,7 +43,7 @@ async function live(...entries: readonly Applied[]): Promise<void> {
   await audit.stop();
 }
 
-test("what is applied is written once, over restarts, and what a snapshot took is said", async () => {
+test("audits each entry once across restarts, and records snapshot gaps", async () => {
   const refused: Outcome = {
     kind: "refused",
     rejection: { kind: "unknown-job", jobId: "b" as JobId },

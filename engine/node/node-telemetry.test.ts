@@ -4,7 +4,7 @@ import type { Replica } from "../replica/replica.ts";
 import { TestCluster } from "../state/testing/test-cluster.ts";
 import { startTraces } from "./node-telemetry.ts";
 
-test("a leader that reads its log again after a start tells no old traces", async () => {
+test("a leader that replays its log after a restart exports no old traces", async () => {
   const first = Promise.withResolvers<string>();
   const collector = Bun.serve({
     port: 0,

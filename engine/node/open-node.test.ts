@@ -9,12 +9,12 @@ import { checkSettings, openNode } from "./open-node.ts";
 
 const root = mkdtempSync(join(tmpdir(), "nl-open-node-"));
 
-/** Certificates take their time on a machine with other things to do. */
+/** Creating certificates is slow on a busy machine. */
 setDefaultTimeout(60_000);
 
 afterAll(() => rmSync(root, { recursive: true }));
 
-test("a CA key that has rotted is noticed before a newcomer needs it", async () => {
+test("a corrupt CA key is detected before a joining node needs it", async () => {
   const directory = join(root, "cluster");
   await createCluster({
     directory,

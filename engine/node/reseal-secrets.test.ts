@@ -35,7 +35,7 @@ function saved() {
   return state;
 }
 
-test("a restored cluster opens the secrets of the old one, when it had the old CA's key", () => {
+test("a restored cluster decrypts the old secrets if it was given the old CA key", () => {
   const state = saved();
 
   expect(resealSecrets(state, oldPem, to).ok).toBe(true);
@@ -46,7 +46,7 @@ test("a restored cluster opens the secrets of the old one, when it had the old C
   expect(secret?.users).toEqual(["alice"]);
 });
 
-test("without that key they go, and with another one nothing is made", () => {
+test("without that key the secrets are dropped, and a wrong key creates nothing", () => {
   const state = saved();
 
   expect(resealSecrets(state, newPem(), to)).toMatchObject({

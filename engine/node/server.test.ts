@@ -38,7 +38,7 @@ async function starting(host: string, port: number, bindHost: string | null) {
   return { started, remove: () => rmSync(parent, { recursive: true }) };
 }
 
-test("an address that is not this machine's is not said to be held by another process", async () => {
+test("an address of another machine is not reported as in use by another process", async () => {
   const { started, remove } = await starting("192.0.2.1", 7, null);
 
   expect(started).toMatchObject({
@@ -51,7 +51,7 @@ test("an address that is not this machine's is not said to be held by another pr
   remove();
 });
 
-test("a node that others reach through NAT listens where it is told to", async () => {
+test("a node behind NAT listens on its bind address", async () => {
   const [port = 0] = await freePorts(1);
 
   const { started, remove } = await starting("127.0.0.2", port, "127.0.0.1");

@@ -46,7 +46,7 @@ const tell = (
   return new Promise((done) => sender.send({ to, secret, cluster: "dev", jobs: [job] }, done));
 };
 
-test("a message says which jobs have ended, signed by a secret", async () => {
+test("a notification lists the finished jobs and is signed with a secret", async () => {
   const secret = { name: "hook", sealed: "", sealedBy: "" };
 
   expect(await tell(`${server.url}x`, secret)).toBeNull();
@@ -61,12 +61,12 @@ test("a message says which jobs have ended, signed by a secret", async () => {
   expect(headers.get("nl-signature")).toBe(`sha256=${digest}`);
 });
 
-test("what does not take it is told of, without its address", async () => {
+test("a failed delivery is reported without the URL", async () => {
   expect(await tell(`${server.url}full`)).toBe("the webhook returned status 503");
   expect(await tell("http://127.0.0.1:1/secret-token")).toMatch(/^cannot connect to the webhook/);
 });
 
-test("what cannot be signed is not sent, and says why", async () => {
+test("a notification that cannot be signed is not sent, and reports why", async () => {
   const before = taken.length;
 
   const problem = await tell(`${server.url}x`, { name: "gone", sealed: "", sealedBy: "" });
@@ -75,7 +75,7 @@ test("what cannot be signed is not sent, and says why", async () => {
   expect(taken).toHaveLength(before);
 });
 
-test("no redirection is followed, and no other host is asked", async () => {
+test("redirects are not followed, and no other host is contacted", async () => {
   const before = taken.length;
 
   expect(await tell(`${server.url}moved`)).toBe("the webhook returned status 302");

@@ -30,7 +30,7 @@ export class NotificationSender implements Notifier {
     const url = mayNotify(message.to, settings);
     if (!url.ok) return url.error;
     const body = bodyOf(message);
-    if (url.value === null) return tellCommand(settings.command ?? "", body);
+    if (url.value === null) return runCommand(settings.command ?? "", body);
     const signature = await this.#sign(message, body);
     if (!signature.ok) return signature.error;
     const headers = { "content-type": "application/json", ...signature.value };
@@ -96,7 +96,7 @@ const asPlainText = (line: string): string =>
 
 const timeOf = (millis: number): string => new Date(millis).toISOString();
 
-async function tellCommand(command: string, body: string): Promise<string | null> {
+async function runCommand(command: string, body: string): Promise<string | null> {
   const child = Bun.spawn(["sh", "-c", command], {
     stdin: new Blob([body]),
     stdout: "ignore",

@@ -19,7 +19,7 @@ describe("identify", () => {
     expect((await identifyNames([dns(`web, URI:${node}`)])).ok).toBe(false);
   });
 
-  test("refuses a certificate with no name, two names, or a name of another shape", async () => {
+  test("rejects a certificate with no name, two names, or a malformed name", async () => {
     const refused: readonly (readonly Name[])[] = [
       [],
       [dns("node-n1")],
@@ -42,7 +42,7 @@ describe("identify", () => {
     }
   });
 
-  test("refuses two subject alternative name extensions", async () => {
+  test("rejects two subject alternative name extensions", async () => {
     const san = new x509.SubjectAlternativeNameExtension([url(node)]);
     const der = await certificate([{ CN: ["n1"] }], [san, san]);
 
@@ -63,7 +63,7 @@ describe("identify", () => {
     expect(await roleOf(["viewer", "admin"])).toBeNull();
   });
 
-  test("refuses a caller without a certificate", () => {
+  test("rejects a caller without a certificate", () => {
     expect(identifyCaller({}, "blue")).toEqual({ ok: false, error: { kind: "no-certificate" } });
   });
 
@@ -94,7 +94,7 @@ describe("identify", () => {
 });
 
 describe("readDer", () => {
-  test("refuses what is not DER", () => {
+  test("rejects invalid DER", () => {
     const refused = [
       [0x30],
       [0x30, 0x02, 0x00],

@@ -8,9 +8,9 @@ import { DriverLab } from "./driver-lab.ts";
 import { commandLines } from "./process-list.ts";
 
 /**
- * Run in network and mount namespaces of its own: makes a machine there with a neighbour that serves
- * names and a page, and runs a job with `--network bridge` on it, for root or an ordinary user. Prints
- * what the job reached, and how many helpers it left.
+ * Runs in its own network and mount namespaces. Sets up a machine with a neighbour that serves DNS
+ * and a web page, and runs a job with `--network bridge` on it, as root or an ordinary user.
+ * Prints what the job reached and how many helper processes it left.
  */
 const OUTSIDE = "10.77.0.1";
 const MACHINE = "10.77.0.2";
@@ -27,7 +27,7 @@ async function makeMachine(name: string, isUser: boolean): Promise<void> {
     stdout: "pipe",
   });
   await line(outside.stdout);
-  // Nothing is ever sent to the link-local address: the way to it is looked up, no more.
+  // Nothing is ever sent to the link-local address. Only its route is looked up.
   run(`ip link set lo up; ip link add d0 type veth peer name d1 netns ${outside.pid}
     ip addr add ${MACHINE}/24 dev d0; ip link set d0 up; ip route add default via ${OUTSIDE}
     ip route add ${LINK_LOCAL} dev d0`);
@@ -38,7 +38,7 @@ async function makeMachine(name: string, isUser: boolean): Promise<void> {
   writeFileSync(join(directory, "resolv.conf"), `nameserver ${OUTSIDE}\n`);
   run(`mount --bind ${join(directory, "resolv.conf")} "$(readlink -f /etc/resolv.conf)"`);
   const own = Bun.listen({ hostname: "0.0.0.0", port: 0, socket: { data: () => undefined } });
-  // An ordinary user to itself and to nl, who owns the files of this machine.
+  // Appears to itself and to nl as an ordinary user, but owns this machine's files.
   const asUser = ["unshare", "--user", "--map-user=12345", "--map-group=12345"];
   const job = [process.execPath, import.meta.path, "job", name, `${own.port}`];
   const child = Bun.spawn([...(isUser ? asUser : []), ...job], {
@@ -55,7 +55,8 @@ async function runJob(name: string, ownPort: number): Promise<void> {
     const sandbox = name === "unshare" ? unshareSandbox() : bubblewrapSandbox(hostDirectory);
     return new ProcessDriver({ sandbox, cgroups: null, hostDirectory });
   });
-  // Who is there answers, however late on a busy machine; for who is not, two seconds are enough.
+  // A reachable host may respond late on a busy machine. Two seconds suffice for an unreachable
+  // one.
   const reach = (what: string, host: string, port: number, seconds = 2) =>
     `timeout ${seconds} bash -c "exec 3<>/dev/tcp/${host}/${port}" 2>/dev/null && echo ${what}`;
   const script = [
@@ -64,7 +65,7 @@ async function runJob(name: string, ownPort: number): Promise<void> {
     reach("loopback", "127.0.0.1", ownPort),
     reach("gateway", OUTSIDE, ownPort),
     reach("machine", MACHINE, ownPort),
-    // The filter of bubblewrap keeps a job from asking.
+    // bubblewrap's seccomp filter keeps a job from querying routes.
     name === "unshare" ? `ip route get ${LINK_LOCAL} 2>&1` : "",
     "exit 7",
   ].join("\n");
@@ -80,7 +81,7 @@ async function runJob(name: string, ownPort: number): Promise<void> {
   lab.remove();
 }
 
-/** The neighbour: it says when it is there, and when it serves. */
+/** The neighbour, which reports when it has started and when it is serving. */
 async function serveOutside(): Promise<void> {
   console.log("here");
   for await (const _ of console) break;
@@ -94,7 +95,7 @@ async function serveOutside(): Promise<void> {
   console.log("serves");
 }
 
-/** Every name has the address of the neighbour, and none in IPv6. */
+/** Every name resolves to the neighbour's IPv4 address, and has no IPv6 address. */
 function answer(query: Buffer): Buffer {
   const end = query.indexOf(0, 12) + 5;
   const isAddress = query.readUInt16BE(end - 4) === 1;

@@ -6,7 +6,7 @@ setDefaultTimeout(60_000);
 
 const UNREACHABLE = "RTNETLINK answers: Network is unreachable\n";
 
-/** Nothing of this machine's own network is touched: see the lab. */
+/** The host's own network is not touched: see `bridge-lab.ts`. */
 if (!isMissing("root") && !isMissing("pasta")) {
   test.each([
     ["root", "bubblewrap", ""],
@@ -14,7 +14,7 @@ if (!isMissing("root") && !isMissing("pasta")) {
     ["user", "bubblewrap", ""],
     ["user", "unshare", UNREACHABLE],
   ])(
-    "for %s a bridge of %s leads to others by address and by name, not into the machine or its link",
+    "for %s a bridge of %s reaches other hosts by address and name, but not the host or link-local",
     async (who, sandbox, linkLocal) => {
       const own = [
         "unshare",

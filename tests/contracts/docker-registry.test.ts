@@ -13,7 +13,7 @@ const USER = "team";
 const PASSWORD = "only:here";
 const hostKey = `registry-${process.pid}`;
 
-/** Debian's registry on loopback, where only those who log in may read and write. */
+/** Debian's registry on loopback, which requires a login to read and write. */
 class Registry {
   readonly directory = mkdtempSync(join(tmpdir(), "nl-registry-"));
   readonly address: string;
@@ -94,7 +94,7 @@ if (!isMissing("docker", "registry"))
       await registry.stop();
     });
 
-    test("are not shown to strangers, and a job that may not pull says so at once", async () => {
+    test("need credentials, and a job that may not pull fails immediately", async () => {
       process.env["DOCKER_CONFIG"] = stranger;
 
       const refused = await lab.run(["true"], { image }).then(String, String);
@@ -105,7 +105,7 @@ if (!isMissing("docker", "registry"))
       expect(never).toContain(`no-image: image ${image} not found`);
     });
 
-    test("are pulled with the login of `docker login`, and say so", async () => {
+    test("are pulled with the credentials of `docker login`, with progress", async () => {
       process.env["DOCKER_CONFIG"] = known;
       const told: string[] = [];
       const launch = lab.launch(["echo", "hi"], { image });
@@ -122,7 +122,7 @@ if (!isMissing("docker", "registry"))
       await lab.driver.remove(launch.attemptId);
     });
 
-    test("are pulled with what a credential helper knows, and anew with `always`", async () => {
+    test("are pulled with a credential helper, and again with `always`", async () => {
       const helper = join(registry.directory, "docker-credential-nltest");
       const answer = JSON.stringify({ Username: USER, Secret: PASSWORD });
       writeFileSync(helper, `#!/bin/sh\n[ "$(cat)" = ${registry.address} ] && echo '${answer}'\n`);

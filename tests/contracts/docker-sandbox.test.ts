@@ -18,7 +18,7 @@ function docker(words: readonly string[], stdin: Buffer | null = null): Buffer {
   return ran.stdout;
 }
 
-/** The stand-in for alpine with other words in its configuration. */
+/** The local alpine substitute with a different image configuration. */
 function makeImage(name: string, ...changes: readonly string[]): string {
   const tag = `nl-${hostKey}/${name}:1`;
   const flags = changes.flatMap((change) => ["--change", change]);
@@ -30,14 +30,14 @@ function makeImage(name: string, ...changes: readonly string[]): string {
 let root: Buffer = Buffer.alloc(0);
 
 if (!isMissing("docker"))
-  describe("the place that a container gives a task", () => {
+  describe("the sandbox of a container", () => {
     const lab = new DriverLab((directory) => new DockerDriver({ hostKey, directory }));
     const shared = mkdtempSync(join(tmpdir(), "nl-place-"));
     beforeAll(async () => {
       const container = docker(["create", "alpine:latest", "true"]).toString().trim();
       root = docker(["export", container]);
       docker(["rm", container]);
-      // That of a task host.
+      // The umask of a task host.
       const umask = process.umask(0o077);
       await lab.driver.probe();
       process.umask(umask);
@@ -48,7 +48,7 @@ if (!isMissing("docker"))
       if (madeImages.length > 0) docker(["rmi", "--force", ...madeImages]);
     });
 
-    /** With a place that the task host has prepared. */
+    /** Runs in a sandbox that the task host has prepared. */
     async function runIn(place: Partial<TaskLaunch>, command: readonly string[]): Promise<Ran> {
       const output = { stdout: [], stderr: [] };
       const launch = { ...lab.launch(command, place.spec, output), ...place };
@@ -59,7 +59,7 @@ if (!isMissing("docker"))
       return lab.end({ task: started.value, launch, output });
     }
 
-    test("the image's WORKDIR, ENTRYPOINT, USER and HOME hold", async () => {
+    test("the image's WORKDIR, ENTRYPOINT, USER and HOME apply", async () => {
       const changes = [
         "WORKDIR /bin",
         'ENTRYPOINT ["./busybox", "env", "A=b"]',
@@ -73,7 +73,7 @@ if (!isMissing("docker"))
       expect(stdout).toBe("/bin\n1234\n5\nb /etc\n");
     });
 
-    test("the words of a spec replace the image's", async () => {
+    test("the spec's settings override the image's", async () => {
       const image = makeImage("replaced", "WORKDIR /bin", 'ENTRYPOINT ["false"]', "USER 1234:5");
       const words = { image, workdir: "/etc", user: "nobody" };
 
@@ -90,7 +90,7 @@ if (!isMissing("docker"))
       expect(stdout).toBe("4321\n");
     });
 
-    test("nobody becomes root, under whichever name", async () => {
+    test("no user name leads to root", async () => {
       const asRoot = makeImage("root", "USER root");
       docker(["create", "--name", hostKey, "alpine:latest", "true"]);
       writeFileSync(join(shared, "passwd"), "65534:x:0:0::/:/bin/sh\ntoor:x:0:0::/:/bin/sh\n");
@@ -118,7 +118,7 @@ if (!isMissing("docker"))
       for (const answer of await Promise.all(refused)) expect(answer).toContain("is root, which");
     });
 
-    test("there are localhost, a /tmp for programs, /dev/shm, and the directories that it was given", async () => {
+    test("has localhost, an executable /tmp, /dev/shm and the mounted directories", async () => {
       const readable = { source: shared, target: "/data/in", readOnly: true };
       const own = mkdtempSync(join(shared, "own-"));
       const writable = { source: own, target: "/tmp/out", readOnly: false };
@@ -142,7 +142,7 @@ if (!isMissing("docker"))
       expect(stdout).toBe("2\nof the host\nkept\nruns\nruns\n65536\n65536\n");
     });
 
-    test("a /tmp of a size of one's own comes on top of the memory", async () => {
+    test("a requested /tmp size is added to the memory limit", async () => {
       const resources = { cpuMillis: 1000, memoryBytes: 32 * 1024 * 1024, pids: 32 };
       const script = "head -c 90000000 /dev/zero >/tmp/file && ls -l /tmp/file | awk '{print $5}'";
 
@@ -160,7 +160,7 @@ if (!isMissing("docker"))
       expect((await lab.run(["echo", "ran"], { resources })).stdout).toBe("ran\n");
     });
 
-    test("input comes whole, and a task that reads none of it is not held up", async () => {
+    test("input arrives complete, and a task that ignores it is not blocked", async () => {
       let given = 0;
       async function* chunks(count: number) {
         for (given = 0; given < count; given += 1) yield Buffer.alloc(65_536, "x");
@@ -174,7 +174,7 @@ if (!isMissing("docker"))
       expect(given).toBeLessThan(1000);
     });
 
-    test("a bridge leads to this machine by its own address, the machine's network to its loopback", async () => {
+    test("a bridge reaches the host by its address, and the host network by loopback", async () => {
       const answer = {
         open: (socket: { end: (text: string) => void }) => socket.end("hello"),
         data: () => {},

@@ -2,11 +2,11 @@ import { expect, test } from "bun:test";
 import type { ExecLaunch } from "../../engine/task-host/drivers/task-driver.ts";
 import { type DriverLab, firstOutput, type StartedTask, typed } from "./driver-lab.ts";
 
-/** A program that runs beside a task: in its place, with no more rights, and no longer than it. */
+/** An exec command runs in the task's sandbox, with no more privileges, and does not outlive it. */
 export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox: boolean }): void {
   const runsOn = ["sh", "-c", "echo mine >place; echo up; sleep 1000"];
 
-  test("runs a program beside a task, in its place", async () => {
+  test("runs an exec command inside the task's sandbox", async () => {
     const started = await lab.start(runsOn, { env: { COLOUR: "green" } });
     await firstOutput(started);
 
@@ -22,7 +22,7 @@ export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox
     await stop(lab, started);
   });
 
-  test("a program beside a task has the same rights", async () => {
+  test("an exec command has the task's privileges", async () => {
     const started = await lab.start(["sh", "-c", `said=$(${RIGHTS}); echo "$said"; sleep 1000`]);
     await firstOutput(started);
     const ran = await lab.open(started, ["sh", "-c", RIGHTS]);
@@ -30,15 +30,15 @@ export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox
 
     expect(ran.stdout).toContain("CapEff");
     if (isSandbox) expect(ran.stdout).toContain("NoNewPrivs:\t1");
-    // Of those that have no way up the kernel's list of all rights says nothing.
+    // The bounding set is irrelevant for a process that cannot gain privileges.
     const said = Buffer.concat(started.output.stdout).toString();
     expect(withoutBounds(ran.stdout)).toBe(withoutBounds(said));
   });
 
-  test("a terminal is one for the program, and has the size of the caller's", async () => {
+  test("an exec command gets a terminal of the client's size", async () => {
     const started = await lab.start(runsOn);
 
-    // Docker gives a terminal its size when the program runs already.
+    // Docker sets the terminal size only after the command has started.
     const size = "until stty size 2>/dev/null | grep -v '^0'; do sleep 0.01; done";
     const ran = await lab.open(started, ["sh", "-c", `test -t 0 && test -t 1 && ${size}; exit 3`], {
       terminal: { columns: 91, rows: 31 },
@@ -61,7 +61,7 @@ export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox
     await stop(lab, started);
   });
 
-  test("ends a program that is told to end, and no other", async () => {
+  test("kills only the exec command that it is asked to", async () => {
     const started = await lab.start(runsOn);
     const { task } = started;
     await firstOutput(started);
@@ -75,7 +75,7 @@ export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox
     await stop(lab, started);
   });
 
-  test("a program ends with its task", async () => {
+  test("an exec command ends with its task", async () => {
     const started = await lab.start(runsOn);
     const opened = await started.task.open(silent(["sleep", "1000"]));
     if (!opened.ok) throw new Error(opened.error);
@@ -86,7 +86,7 @@ export function runsPrograms(lab: DriverLab, { isSandbox }: { readonly isSandbox
   });
 
   if (!isSandbox) return;
-  test("a program beside a task sees its processes, and none of the machine's", async () => {
+  test("an exec command sees the task's processes, and none of the host's", async () => {
     const started = await lab.start(["sh", "-c", "echo up; exec sleep 4711"]);
     await firstOutput(started);
     const ran = await lab.open(started, ["sh", "-c", "cat /proc/[0-9]*/cmdline | tr '\\0' ' '"]);

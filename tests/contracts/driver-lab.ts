@@ -24,7 +24,7 @@ export type StartedTask = {
 
 type Beside = { readonly input?: string; readonly terminal?: ExecLaunch["terminal"] };
 
-/** A task is started when its command is about to run: by its first output it has begun. */
+/** A start returns just before the command runs. The first output proves that it is running. */
 export async function firstOutput({ output }: StartedTask): Promise<void> {
   while (output.stdout.length === 0) await Bun.sleep(5);
 }
@@ -33,10 +33,12 @@ export async function* typed(text: string): AsyncGenerator<Uint8Array> {
   if (text !== "") yield Buffer.from(text);
 }
 
-/** Over all drivers and test processes: what one has not removed yet must not be another's. */
+/**
+ * Unique across drivers and test processes, so that leftovers of one never collide with another.
+ */
 let attemptCount = process.pid * 1_000;
 
-/** Runs commands with one driver, each as an attempt of its own. */
+/** Runs commands with one driver, each as its own attempt. */
 export class DriverLab {
   readonly #create: (directory: string) => TaskDriver;
   #made: { readonly directory: string; readonly driver: TaskDriver } | null = null;
@@ -74,7 +76,7 @@ export class DriverLab {
     return this.end(await this.start(command, spec, place));
   }
 
-  /** Runs a program beside a task, to its end. */
+  /** Runs an exec command to completion. */
   async open(
     { task }: StartedTask,
     command: readonly string[],
@@ -125,7 +127,7 @@ export class DriverLab {
     if (this.#made !== null) rmSync(this.#made.directory, { recursive: true, force: true });
   }
 
-  /** At the first use, so that a suite of which nothing runs leaves nothing. */
+  /** Opens on first use, so that a skipped suite leaves nothing behind. */
   #open(): { readonly directory: string; readonly driver: TaskDriver } {
     if (this.#made === null) {
       const directory = mkdtempSync(join(tmpdir(), "nl-driver-"));

@@ -9,16 +9,16 @@ import type { DriverLab } from "./driver-lab.ts";
 
 const sh = (script: string): readonly string[] => ["sh", "-c", script];
 
-/** What a job says about its command means the same in every driver. */
+/** The command options of a job mean the same in every driver. */
 export function obeysTheCommand(lab: DriverLab): void {
-  test("puts the entrypoint before the command, and an empty one is none", async () => {
+  test("puts the entrypoint before the command, and ignores an empty one", async () => {
     const named = await lab.run(["b"], { entrypoint: ["echo", "a"] });
     const none = await lab.run(["echo", "b"], { entrypoint: [""] });
 
     expect([named.stdout, none.stdout]).toEqual(["a b\n", "b\n"]);
   });
 
-  test("starts in the workdir, which it makes where the job may write", async () => {
+  test("starts in the workdir, creating it where the job may write", async () => {
     const workdir = `/tmp/nl-workdir-${process.pid}/deep`;
 
     const { stdout } = await lab.run(sh("pwd; rmdir $PWD $(dirname $PWD)"), { workdir });
@@ -26,7 +26,7 @@ export function obeysTheCommand(lab: DriverLab): void {
     expect(stdout).toBe(`${workdir}\n`);
   });
 
-  test("an input that is larger than any buffer arrives whole, and then ends", async () => {
+  test("input larger than any buffer arrives complete, and then ends", async () => {
     const chunk = new Uint8Array(1_000_000).fill(65);
     async function* input() {
       for (let count = 0; count < 5; count++) yield chunk;
@@ -37,7 +37,7 @@ export function obeysTheCommand(lab: DriverLab): void {
     expect(stdout.trim()).toBe("5000000");
   });
 
-  test("a task that does not read its input ends all the same", async () => {
+  test("a task that does not read its input still finishes", async () => {
     let isFinished = false;
     async function* input() {
       try {
@@ -53,13 +53,13 @@ export function obeysTheCommand(lab: DriverLab): void {
     while (!isFinished) await Bun.sleep(1);
   });
 
-  test("without an input there is an empty one", async () => {
+  test("the default input is empty", async () => {
     expect((await lab.run(sh("cat; echo end"))).stdout).toBe("end\n");
   });
 }
 
 /** What a program expects of any machine that it runs on. */
-export function givesAPlace(lab: DriverLab): void {
+export function providesEnvironment(lab: DriverLab): void {
   let directory = "";
   beforeAll(() => {
     directory = mkdtempSync(join(tmpdir(), "nl-place-"));
@@ -75,7 +75,7 @@ export function givesAPlace(lab: DriverLab): void {
     expect(stdout).toEndWith("\nnobody\n/tmp\n");
   });
 
-  test("runs programs from /tmp, which has the room that was asked for", async () => {
+  test("runs programs from /tmp, which has the requested size", async () => {
     const tool = "printf '#!/bin/sh\\necho ran\\n' >/tmp/tool; chmod +x /tmp/tool; /tmp/tool";
     const size = "df -k /tmp | tail -1 | awk '{print $2}'";
     const fill = "head -c 90000000 /dev/zero >/tmp/a && wc -c </tmp/a";
@@ -117,9 +117,9 @@ export function givesAPlace(lab: DriverLab): void {
   });
 }
 
-/** What a job leaves in its directory and in /tmp comes out, whichever driver ran it. */
+/** Artifacts in the job's directory and in /tmp are collected with every driver. */
 export function givesArtifacts(lab: DriverLab): void {
-  test("what the job leaves is kept, and never what a link leads to", async () => {
+  test("collects the job's artifacts, but never the target of a link", async () => {
     const artifacts = ["out/*", "/tmp/report"];
     const started = lab.launch(sh(LEAVE), { artifacts, workdir: "/work" });
     const { directory, spec } = started;
@@ -144,7 +144,7 @@ const LEAVE =
 
 /** What Docker leaves to the image, or does in its own way. */
 export function namesEverything(lab: DriverLab): void {
-  test("the job's own host has an address, and any user a name", async () => {
+  test("the job's hostname resolves, and every user has a name", async () => {
     const ids = { uid: 4321, gid: 4322 };
 
     const { stdout } = await lab.run(
@@ -178,7 +178,7 @@ export function namesEverything(lab: DriverLab): void {
     expect(ran).toMatch(/^65534\n$|did not become user/);
   });
 
-  test("a workdir that the job may not make is named", async () => {
+  test("reports a workdir that the job cannot create", async () => {
     const launch = lab.launch(["true"], { workdir: "/nowhere/to/be" });
     const gate = { mayStart: () => true, signal: new AbortController().signal };
 

@@ -8,7 +8,7 @@ import { nodeIdOf } from "./transport.ts";
 
 const REDIAL_MILLIS = 20;
 
-/** Transports that reach each other through memory: for tests of what is built on the port. */
+/** In-memory transports, for tests of the code above the port. */
 export class FakeNetwork implements TransportLab {
   readonly #listeners = new Map<string, FakeTransport>();
   #ports = 0;
@@ -57,7 +57,7 @@ class FakeTransport implements Transport {
   readonly #identity: Identity;
   readonly #listeners: Map<string, FakeTransport>;
   readonly #streams = new Map<PeerId, FakeStream>();
-  /** What each peer has shown. */
+  /** The identity that each peer has presented. */
   readonly #claims = new Map<PeerId, PeerAddress>();
   #nextPeerId: PeerId = NOBODY;
   #peers: ReadonlyMap<PeerId, PeerAddress> = new Map();

@@ -22,9 +22,9 @@ import { cutOff, flipped, gone, type Harm, zeroedPage, zeroedSector } from "../s
 import { type Draw, seeded } from "../support/seeded.ts";
 
 /**
- * Issue 4: flip any single byte of any file of a stopped node. At the level of the log's opening:
- * it opens whole and equal, or damaged with nothing but what was written, or it is refused with a
- * sentence; and the vote is never forgotten. `NL_SEED` chooses other places.
+ * Flips any single byte of any file of a stopped node. The log must open intact and equal, open as
+ * damaged with only data that was written, or be rejected with a message. The vote is never
+ * forgotten. `NL_SEED` selects other positions.
  */
 
 const SEED = Number(process.env["NL_SEED"] ?? 20_261_128);
@@ -32,7 +32,7 @@ const FLIPS = 200;
 const OTHERS = 25;
 /** A file system without a disk: nothing here depends on what an fsync does. */
 const MEMORY = "/dev/shm";
-/** For each of the tests below; alone on the machine they take about two seconds. */
+/** The timeout of each test below. On an idle machine they take about two seconds. */
 const LIMIT_MILLIS = 30_000;
 
 /** The files of a node's directory at one moment, by name. */
@@ -41,7 +41,7 @@ type Image = ReadonlyMap<string, Uint8Array>;
 const SNAPSHOT_FILE = "snapshots/made-here";
 const FILES = ["log.sqlite", "log.sqlite-wal", "mark", "log.pid", SNAPSHOT_FILE];
 
-/** What was acked and made durable: all that ever stood at an index, the newest last. */
+/** What was acknowledged and made durable: every entry ever stored at an index, the newest last. */
 type Truth = { readonly versions: ReadonlyMap<Index, readonly Entry[]>; readonly last: Index };
 
 let scratch: Scratch;
@@ -114,7 +114,7 @@ function withFreePages(clock: HandClock): Image {
   return read(scratch.copy());
 }
 
-/** Idle until nothing is left to do: what was in the WAL is in the database. */
+/** Idles until the WAL has been checkpointed into the database. */
 function settle(log: SqliteLog, clock: HandClock): void {
   while (must(log.tend()) !== null) clock.millis += 1_000;
 }
@@ -164,9 +164,9 @@ describe("a file of a stopped node", () => {
   }
 });
 
-describe("a bit that only SQLite looks at, when it writes", () => {
+describe("a bit that SQLite reads only when it writes", () => {
   test(
-    `in the list of free pages: after ${FLIPS} flips the log is whole, and goes on`,
+    `in the free page list: after ${FLIPS} flips the log is intact and writable`,
     () => {
       const { outcomes, failures } = tally(flippedIn(freeListOf), outcomeOfGoingOn);
 
@@ -177,7 +177,7 @@ describe("a bit that only SQLite looks at, when it writes", () => {
   );
 
   test(
-    `in the header of the file: after ${FLIPS} flips the log goes on, or is refused at once`,
+    `in the file header: after ${FLIPS} flips the log works or is rejected immediately`,
     () => {
       const header = () => ({ from: 0, to: 100 });
       const { outcomes, failures } = tally(flippedIn(header), outcomeOfGoingOn);
@@ -202,7 +202,9 @@ describe("a bit that only SQLite looks at, when it writes", () => {
     });
   }
 
-  /** The first page of the list: the next one, a count, and so many numbers (fileformat2 §1.5). */
+  /**
+   * The first page of the free list: the next page, a count and page numbers (fileformat2 §1.5).
+   */
   function freeListOf(database: Uint8Array): Range {
     const view = new DataView(database.buffer, database.byteOffset);
     const from = (view.getUint32(32) - 1) * 4096;
@@ -212,17 +214,17 @@ describe("a bit that only SQLite looks at, when it writes", () => {
   }
 });
 
-describe("a file put back from an older copy", () => {
+describe("a file restored from an older copy", () => {
   const replacedBy = (names: readonly string[]): Image =>
     names.reduce((image, name) => replaced(image, name, older.get(name) ?? null), crashed);
 
-  test("of the log is damage, and the vote is the mark's", () => {
+  test("of the log counts as damage, and the vote comes from the mark", () => {
     const image = replacedBy(["log.sqlite", "log.sqlite-wal"]);
 
     expect(outcomeOf({ what: "an older log", image })).toBe("damaged");
   });
 
-  test("of the database alone, beside its newer WAL, never passes for the whole log", () => {
+  test("of the database alone, next to its newer WAL, never passes for the whole log", () => {
     const image = replacedBy(["log.sqlite"]);
 
     expect(outcomeOf({ what: "an older database", image })).not.toBe("refused");
@@ -234,11 +236,11 @@ describe("a file put back from an older copy", () => {
     expect(outcomeOf({ what: "an older WAL", image })).toBe("damaged");
   });
 
-  test("of the mark is damage when it names what was replaced since: the safe side", () => {
+  test("of the mark counts as damage if it names an entry that was replaced since", () => {
     expect(outcomeOf({ what: "an older mark", image: replacedBy(["mark"]) })).toBe("damaged");
   });
 
-  /** Not to be noticed here: the leader does, since it remembers what this node had acked. */
+  /** Undetectable here. The leader detects it, because it remembers what this node acknowledged. */
   test("of all of them opens as the node that it was then", () => {
     const log = lookingAt(put(older));
 
@@ -267,7 +269,7 @@ function tally(cases: readonly Case[], judged = outcomeOf) {
 const repeated = <T>(count: number, make: (at: number) => T): readonly T[] =>
   Array.from({ length: count }, (_, at) => make(at));
 
-/** Throws, naming the case, when a log passes for what it is not. */
+/** Throws, naming the case, if a damaged log passes as intact. */
 const outcomeOf = (one: Case): Outcome => outcomeBy(judge, one);
 const outcomeOfGoingOn = (one: Case): Outcome => outcomeBy(judgeGoingOn, one);
 
@@ -288,7 +290,7 @@ function judge(directory: string): Outcome {
   return booted.value.damaged ? checkRemembers(directory) : "whole";
 }
 
-/** One sentence, which says what is safe, and nothing of the program's insides. */
+/** The message must state the safe action and expose no internals. */
 function checkRejection({ kind, detail }: StorageError): Outcome {
   expect(["corrupt", "foreign", "later"]).toContain(kind);
   expect(detail).toMatch(/^[^\n]+$/);
@@ -297,7 +299,7 @@ function checkRejection({ kind, detail }: StorageError): Outcome {
   return "refused";
 }
 
-/** Enough to use every free page, and what is read afterwards is what was written. */
+/** Writes enough to use every free page, and checks that it reads back correctly. */
 function judgeGoingOn(directory: string): Outcome {
   const log = logIn(directory);
   const booted = log.boot();
@@ -337,7 +339,7 @@ function checkBoot(boot: Boot, log: SqliteLog): void {
   }
 }
 
-/** As a node opens it: its snapshot must be whole, too. */
+/** Opens the log as a node does, which also requires an intact snapshot. */
 const lookingAt = (directory: string): SqliteLog =>
   logIn(directory, { millis: 0 }, "must-be-whole");
 

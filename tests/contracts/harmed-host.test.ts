@@ -11,13 +11,13 @@ import { Agent, taskRequest } from "./task-host.ts";
 import { HostLab } from "./task-host-lab.ts";
 
 /**
- * Issue 4: flip any single byte of any file in a stopped node's directory. Here those of its task
- * host, which was killed: the next one knows what has run and how it ended, or it refuses with a
- * sentence; no attempt is started twice, and no output is shown that nobody wrote.
+ * Flips any single byte of any file of a killed task host. The next host must know what ran and
+ * how it ended, or reject the directory with a message. No attempt starts twice, and no output is
+ * returned that was not written.
  */
 
 const SEED = Number(process.env["NL_SEED"] ?? 20_261_128);
-/** Of the journal, which decides what is started again; a flip costs the start of a host. */
+/** Flips in the journal, which decides what starts again. Each one costs a host start. */
 const FLIPS = 10;
 const OTHER_FLIPS = 3;
 const FILE_MILLIS = 300_000;
@@ -25,7 +25,7 @@ const EXIT_DAMAGED = 74;
 const JOURNAL = "tasks.journal";
 
 const lab = new HostLab("plain");
-/** A line for each time that a task began. */
+/** One line for each start of a task. */
 const began = join(lab.directory, "..", "began");
 const image = join(lab.directory, "..", "image");
 const says = (word: string, then: string): readonly string[] => [
@@ -60,7 +60,7 @@ afterAll(async () => {
   await lab.tearDown();
 });
 
-/** What only tells people. */
+/** Files that are only informational. */
 const UNREAD = ["task-host.log"];
 
 const filesUnder = (directory: string): readonly string[] =>
@@ -71,7 +71,7 @@ const filesUnder = (directory: string): readonly string[] =>
 
 describe("flipped bits in each file of a task host", () => {
   test(
-    "are survived, or refused with a sentence",
+    "are survived, or rejected with a message",
     async () => {
       const outcomes = new Map<string, string>();
       for (const file of filesUnder(image)) {
@@ -124,7 +124,7 @@ class Rejection extends Error {
 
 type Serving = { readonly agent: Agent; readonly client: TaskHostClient };
 
-/** An agent of a host that was just started; throws the `Refusal` of one that ended instead. */
+/** An agent of a newly started host. Throws if the host rejects the directory and exits. */
 async function serving(): Promise<Serving> {
   const script = join(import.meta.dir, "task-host-process.ts");
   const process_ = Bun.spawn([process.execPath, script, lab.directory, "plain", "60000"], {
@@ -165,12 +165,12 @@ async function checkServes({ agent, client }: Serving): Promise<void> {
   for (const request of [ended, cut]) await agent.start(request);
   expect(readFileSync(began, "utf8")).toBe(BEGUN);
   expect(await bytesOf(client, ended, "ended")).toBe("ended\nended!\n".length);
-  // How much it wrote is known from what is there only, and its status says so.
+  // Only the stored bytes show how much it wrote, so the status marks a lower bound.
   expect(agent.tasks.get(cut.attemptId)?.outputAtLeast).toBe(true);
   expect(await bytesOf(client, cut, "cut")).toBeLessThanOrEqual("cut\ncut!\n".length);
 }
 
-/** Of each stream there is what was written or nothing. How much it says was written. */
+/** Each stream must have what was written or nothing. Returns the reported byte count. */
 async function bytesOf(
   client: TaskHostClient,
   { attemptId }: TaskRequest,
@@ -191,7 +191,7 @@ async function bytesOf(
   return bytes;
 }
 
-/** As with the whole node: gone, and its lock with it. */
+/** Kills the host, which releases its lock, as when the whole node dies. */
 async function killHost(): Promise<void> {
   host?.kill("SIGKILL");
   await host?.exited;

@@ -53,7 +53,7 @@ function onDisk(open: (directory: string) => LogStore): LogStoreCase {
   return {
     store: open(directory),
     reopen: () => {
-      // What a log names lies there whole; while nothing names it, opening has removed it.
+      // A snapshot that the log refers to must exist. Opening removes unreferenced ones.
       writeFileSync(later, LATER_BYTES);
       return open(directory);
     },
@@ -61,7 +61,7 @@ function onDisk(open: (directory: string) => LogStore): LogStoreCase {
   };
 }
 
-/** The synchronous log behind the port: what a simulator does with it. */
+/** The synchronous log behind the port, as the simulator uses it. */
 function inline(log: SqliteLog): LogStore {
   return {
     boot(done) {

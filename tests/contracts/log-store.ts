@@ -20,7 +20,7 @@ export type LogStoreCase = {
   readonly dispose: () => void;
 };
 
-/** What every implementation of `LogStore` does. A durable one knows all of it after a close. */
+/** The contract of every `LogStore`. A durable one retains everything after a close. */
 export function describeLogStore(
   name: string,
   kind: "durable" | "volatile",
@@ -47,7 +47,7 @@ export function describeLogStore(
       return log.boot();
     };
 
-    test("starts from the founding snapshot, whole and without entries", async () => {
+    test("starts from the initial snapshot, intact and without entries", async () => {
       expect(log.booted).toEqual({
         hardState: { term: 1 as Term, votedFor: 0 as PeerId, commit: 1 as Index },
         snapshot: BOOTSTRAP,
@@ -60,7 +60,7 @@ export function describeLogStore(
       });
     });
 
-    test("gives back what was written, byte for byte and in order", async () => {
+    test("returns what was written, byte for byte and in order", async () => {
       const entries = [
         entry(2, 1, "", "noop"),
         entry(3, 1, "a\0b"),
@@ -132,7 +132,7 @@ export function describeLogStore(
       ]);
     });
 
-    test("a page holds about so many bytes, and at least one entry", async () => {
+    test("a page respects the byte limit, but holds at least one entry", async () => {
       await log.write({ entries: [2, 3, 4, 5].map((index) => entry(index, 1, "12345")) });
 
       expect((await log.entries(2, 6, 10)).length).toBe(2);
@@ -190,7 +190,7 @@ export function describeLogStore(
       expect((await log.entries(2, 4)).length).toBe(2);
     });
 
-    test("takes thousands of jobs at once", async () => {
+    test("accepts thousands of jobs at once", async () => {
       const count = 3_000;
       const jobs = Array.from({ length: count }, (_, at) =>
         log.write({ entries: [entry(at + 2, 1, `job ${at}`)] }),
@@ -204,7 +204,7 @@ export function describeLogStore(
 
     if (kind === "volatile") return;
 
-    test("knows everything after a close", async () => {
+    test("retains everything after a close", async () => {
       const entries = [entry(2, 1, "a"), entry(3, 1, "b", "conf"), entry(4, 3, "c")];
       await log.write({ entries, hardState: hardState(3, 2, 3) });
 
@@ -225,7 +225,7 @@ export function describeLogStore(
       });
     });
 
-    test("keeps a commit index that asked for no fsync over a close", async () => {
+    test("keeps a commit index that needed no fsync across a close", async () => {
       await log.write({ entries: [entry(2, 1, "a")], hardState: hardState(1, 1, 1) });
       await log.write({ hardState: hardState(1, 1, 2), fsync: false });
 
@@ -292,7 +292,7 @@ export function describeLogStore(
       expect(await log.entries(4, 6)).toEqual(entries.slice(2));
     });
 
-    test("goes on writing after it was reopened", async () => {
+    test("continues writing after it was reopened", async () => {
       await log.write({ entries: [entry(2, 1, "a")] });
       await reopened();
       await log.write({ entries: [entry(3, 1, "b")] });
@@ -302,7 +302,7 @@ export function describeLogStore(
   });
 }
 
-/** A store behind promises: a test waits for an answer where the node takes it as an input. */
+/** A promise wrapper around a store, so that a test can await what a node gets as an input. */
 class Driven {
   readonly store: LogStore;
   booted: Boot | null = null;
@@ -341,7 +341,7 @@ class Driven {
     return answered((done) => this.store.recordSnapshot(snapshot, done));
   }
 
-  /** A truncation is lazy: asks again until it has happened. */
+  /** Truncation is lazy, so this polls until it has happened. */
   async readUntilCompacted(index: number): Promise<"compacted"> {
     while ((await this.read(index, index + 1)) !== "compacted") await Bun.sleep(1);
     return "compacted";
@@ -380,7 +380,7 @@ export const BOOTSTRAP: SnapshotMeta = {
   sha256: new Bun.CryptoHasher("sha256").update(BOOTSTRAP_BYTES).digest("hex"),
 };
 
-/** A later one, of which every store under test has the file: it boots with nothing else. */
+/** A later snapshot, whose file every store under test has, because it cannot boot without it. */
 export const LATER_BYTES: Uint8Array = new TextEncoder().encode("abc");
 export const LATER: SnapshotMeta = {
   index: 50 as Index,

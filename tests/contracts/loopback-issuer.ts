@@ -5,8 +5,8 @@ export type LoopbackIssuer = Awaited<ReturnType<typeof startIssuer>>;
 const LIFETIME_SECONDS = 300;
 
 /**
- * A real OpenID Connect issuer on loopback: it gives its keys by HTTP, signs with them, and lets alice
- * log in from a program, at the second time of asking.
+ * A real OpenID Connect issuer on loopback. It serves its keys over HTTP, signs with them, and
+ * completes alice's login from a program on the second poll.
  */
 export async function startIssuer() {
   const pair = await generateKeyPair("RS256", { extractable: true });
@@ -44,7 +44,7 @@ export async function startIssuer() {
     }
   }
 
-  /** A token for alice and the audience `nl`, but for what `claims` say otherwise. */
+  /** A token for alice and the audience `nl`, unless `claims` overrides them. */
   function tokenOf(
     claims: Readonly<Record<string, unknown>> = {},
     { key = pair.privateKey, alg = "RS256" }: { key?: CryptoKey | Uint8Array; alg?: string } = {},

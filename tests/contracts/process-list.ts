@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 
-/** The command lines of every process on this machine, arguments parted by blanks. */
+/** The command lines of all processes on this machine, with arguments separated by spaces. */
 export function commandLines(): readonly string[] {
   const lines: string[] = [];
   for (const name of readdirSync("/proc")) {
@@ -8,7 +8,7 @@ export function commandLines(): readonly string[] {
     try {
       lines.push(readFileSync(`/proc/${name}/cmdline`, "utf8").replaceAll("\0", " ").trim());
     } catch {
-      // It has ended meanwhile.
+      // The process has exited meanwhile.
     }
   }
   return lines;

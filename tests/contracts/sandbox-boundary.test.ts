@@ -57,7 +57,7 @@ const stateOfOutside = () =>
     return `${name} ${stats.ctimeNs} ${stats.nlink} ${content}`;
   });
 
-/** Few names, so that entries meet each other. */
+/** Few names, so that entries collide. */
 const relative = fc
   .array(fc.constantFrom("a", "b", "c"), { minLength: 1, maxLength: 2 })
   .map((names) => names.join("/"));
@@ -133,14 +133,14 @@ function launchOf(lab: DriverLab, wanted: Job) {
   return { output, launch: lab.launch(["sh", "-c", script], spec, output) };
 }
 
-/** As the task host runs a job. Null: it was rejected. Otherwise its output, and its artifacts. */
+/** Runs a job as the task host does. Returns its output and artifacts, or null if rejected. */
 async function run(lab: DriverLab, wanted: Job, starts: boolean) {
   const { launch, output } = launchOf(lab, wanted);
   const { spec, directory, attemptId } = launch;
   const { signal } = new AbortController();
   const hostDirectory = join(lab.directory, "host");
   try {
-    // Not validated first: the host must hold by itself against what an earlier version has admitted.
+    // Not validated first: the host must be safe against specs that an earlier version admitted.
     const place = await prepareSandbox({
       request: { attemptId, fence: 1, clusterId: "c", principal: "user/bob", spec },
       directory,
@@ -209,7 +209,7 @@ async function holds(create: (directory: string) => TaskDriver, numRuns: number,
   });
   const examples = EXAMPLES.map((example): [Job] => [example]);
   await fc.assert(property, { seed: SEED, numRuns, examples }).finally(() => lab.remove());
-  // A boundary that rejects everything would hold, too.
+  // A boundary that rejects everything would also pass the checks above.
   expect(ranCount).toBeGreaterThan(2);
 }
 

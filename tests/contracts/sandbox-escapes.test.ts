@@ -80,7 +80,7 @@ if (!isMissing("bubblewrap") && process.arch === "x64") {
   } as const;
 
   test.each(["a task", "a program beside one"] as const)(
-    "%s is refused every forbidden system call",
+    "%s is denied every forbidden system call",
     async (who) => {
       const calls = Object.entries(FORBIDDEN).map(
         ([name, words]) =>

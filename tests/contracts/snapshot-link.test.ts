@@ -28,10 +28,10 @@ import { metaOf } from "./snapshot-store.ts";
 
 const CHUNK_BYTES = 1024;
 const STALL_MILLIS = 100;
-/** From a chunk to the answer to it, and more. */
+/** More event loop turns than a chunk and its response need. */
 const ANSWER_TURNS = 50;
 
-/** Where this process got no time for a while, the answer that was awaited is there to be read first. */
+/** If this process was stalled, an awaited response is read before a timeout fires. */
 const timers: Timers = {
   ...realTimers,
   after(millis, callback) {
@@ -51,7 +51,7 @@ const timers: Timers = {
 class FakeLab implements SnapshotLinkLab {
   readonly chunkBytes = CHUNK_BYTES;
   readonly windowBytes = 0;
-  /** What each node shows, and what it knows of the others. */
+  /** Each node's identity, and its table of peers. */
   readonly #nodes = new Map<PeerId, { options: LinkNodeOptions; knows: readonly PeerAddress[] }>();
   readonly #network = new FakeSnapshotNetwork({
     chunkBytes: CHUNK_BYTES,
@@ -92,9 +92,9 @@ class TlsLinkLab implements SnapshotLinkLab {
   readonly chunkBytes = CHUNK_BYTES;
   readonly windowBytes = WINDOW_BYTES;
   readonly #certificates = new LoopbackLab();
-  /** Where the Raft streams of the next node have met its peers; null = where the table says. */
+  /** The peer addresses known to the next node's Raft streams. Null means those in the table. */
   metAt: string | null = null;
-  /** What the link of the next node has instead of a real one's. */
+  /** Overrides for the link of the next node. */
   changes: Partial<TlsSnapshotLinkOptions> = {};
 
   async create(options: LinkNodeOptions): Promise<LinkNode> {
@@ -150,7 +150,7 @@ const addressOf = (options: LinkNodeOptions, address: string): PeerAddress => ({
 snapshotLinkContract("in memory", () => new FakeLab());
 snapshotLinkContract("mTLS on loopback", () => new TlsLinkLab());
 
-test("a snapshot goes to where its receiver was met, not to where the table has it", async () => {
+test("a snapshot goes to the peer's connected address, not the table's", async () => {
   const lab = new TlsLinkLab();
   const there = await lab.create({ peerId: 2, store: emptyStore() });
   lab.metAt = there.address.address;
@@ -158,13 +158,13 @@ test("a snapshot goes to where its receiver was met, not to where the table has 
   expect(await ships(lab, there, { ...there.address, address: "127.0.0.1:1" })).toBe(true);
 });
 
-test("a snapshot leaves no faster than it may", async () => {
+test("a snapshot is sent no faster than the rate limit", async () => {
   const lab = new TlsLinkLab();
   const there = await lab.create({ peerId: 2, store: emptyStore() });
   const waits: number[] = [];
   lab.changes = {
     bytesPerSecond: 100 * CHUNK_BYTES,
-    // It stands still, so that a busy machine changes nothing.
+    // A frozen clock, so that a busy machine changes nothing.
     clock: { ...bunClock(), monotonicMillis: () => 0 },
     timers: {
       ...realTimers,
@@ -180,7 +180,7 @@ test("a snapshot leaves no faster than it may", async () => {
   expect(waits.filter((millis) => millis < LIMITS_MILLIS_MIN)).toEqual([10, 20, 30, 40]);
 });
 
-/** Shorter are only the pauses between two chunks. */
+/** Only the pauses between chunks are shorter than this. */
 const LIMITS_MILLIS_MIN = 1_000;
 const CHUNKS = 5;
 const emptyStore = () => new MemorySnapshots(realTimers, snapshotMemory());

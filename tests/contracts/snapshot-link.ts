@@ -18,9 +18,9 @@ export type LinkNodeOptions = {
   readonly peerId: number;
   readonly store: SnapshotStore;
   readonly storeId?: string;
-  /** A user's certificate where a node's is due. */
+  /** Presents a user certificate instead of a node certificate. */
   readonly isUser?: boolean;
-  /** The place of a node that was killed. */
+  /** Reuses the address of a node that was killed. */
   readonly at?: PeerAddress;
 };
 
@@ -29,12 +29,12 @@ export type LinkNode = {
   readonly address: PeerAddress;
   /** As the replica does: for the handshakes and for the link. */
   setPeers(peers: readonly PeerAddress[]): void;
-  /** As the process's death looks from outside. */
+  /** Simulates the death of the process. */
   kill(): Promise<void>;
 };
 
 export type SnapshotLinkLab = {
-  /** Its links send chunks of so many bytes, and so many of them ahead of the receiver. */
+  /** The chunk size of its links, and how many chunks they send ahead of the receiver. */
   readonly chunkBytes: number;
   readonly windowBytes: number;
   create(options: LinkNodeOptions): Promise<LinkNode>;
@@ -71,7 +71,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
 
     const holder = () => start(1, { memory: snapshotMemory([[snapshot.id, bytes]]) });
 
-    test("delivers a snapshot whole, and tells both sides once", async () => {
+    test("delivers a complete snapshot, and notifies both sides once", async () => {
       const [a, b] = [await holder(), await start(2)];
       introduce([a, b]);
 
@@ -82,7 +82,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(await b.read(snapshot)).toEqual(bytes);
     });
 
-    test("ships nothing again that is there already", async () => {
+    test("does not resend what the receiver already has", async () => {
       const memory = snapshotMemory([[snapshot.id, bytes]]);
       const [a, b] = [await holder(), await start(2, { memory })];
       introduce([a, b]);
@@ -93,7 +93,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(b.store.receivedAt).toEqual([]);
     });
 
-    test("goes on where it was cut, at every boundary between two pieces", async () => {
+    test("resumes after an interruption at every chunk boundary", async () => {
       const a = await holder();
       let b = await start(2);
       const { memory } = b;
@@ -114,10 +114,10 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(await b.read(snapshot)).toEqual(bytes);
     });
 
-    test("refuses bytes that are not the announced ones, and starts over the next time", async () => {
+    test("rejects bytes other than those announced, and starts over", async () => {
       const rotten = bytes.slice();
       rotten[777] = (rotten[777] ?? 0) ^ 1;
-      // What stands in the sender's store under this name was verified, and rots on the way.
+      // The sender's stored snapshot was verified, and is then corrupted in transit.
       const memory = snapshotMemory([[snapshot.id, bytes]]);
       const [a, b] = [await start(1, { memory }), await start(2)];
       introduce([a, b]);
@@ -130,7 +130,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(await b.read(snapshot)).toEqual(bytes);
     });
 
-    test("a receiver whose disk fails hears of it", async () => {
+    test("a receiver is notified when its disk fails", async () => {
       const [a, b] = [await holder(), await start(2)];
       introduce([a, b]);
       b.store.failure = { kind: "io", detail: "the disk fails" };
@@ -141,7 +141,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(b.arrived).toEqual([]);
     });
 
-    test("a later snapshot for the same peer takes the place of the one under way", async () => {
+    test("a later snapshot for the same peer replaces the one in progress", async () => {
       const later = bytes.slice().reverse();
       const next = metaOf("n1-10", later);
       const memory = snapshotMemory([
@@ -160,7 +160,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(b.arrived).toEqual([offer(next)]);
     });
 
-    test("two peers are served side by side", async () => {
+    test("two peers are served concurrently", async () => {
       const [a, b, c] = [await holder(), await start(2), await start(3)];
       introduce([a, b, c]);
 
@@ -188,7 +188,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(await sent).toBe(true);
     });
 
-    test("delivers to nobody that it does not know, or that is not there", async () => {
+    test("does not deliver to an unknown or absent peer", async () => {
       const a = await holder();
       const gone = await start(2);
       await gone.node.kill();
@@ -198,7 +198,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(await a.sends(offer(snapshot))).toBe(false);
     });
 
-    test("cuts a transfer to a peer that leaves the table", async () => {
+    test("aborts a transfer to a peer that leaves the table", async () => {
       const [a, b] = [await holder(), await start(2)];
       introduce([a, b]);
       b.store.hold();
@@ -211,7 +211,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(b.arrived).toEqual([]);
     });
 
-    test("a stopped link says nothing any more, and the other side learns of it", async () => {
+    test("a stopped link reports nothing more, and the other side notices", async () => {
       const [a, b] = [await holder(), await start(2)];
       introduce([a, b]);
       let told = 0;
@@ -241,7 +241,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(b.arrived).toEqual([]);
     });
 
-    test("a user's certificate sends no snapshot", async () => {
+    test("a user certificate cannot send a snapshot", async () => {
       const a = await start(1, { isUser: true, memory: snapshotMemory([[snapshot.id, bytes]]) });
       const b = await start(2);
       introduce([a, b]);
@@ -250,7 +250,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(b.store.receivedAt).toEqual([]);
     });
 
-    test("a sender with another data directory than it joined with is refused", async () => {
+    test("a sender with a different data directory than it joined with is rejected", async () => {
       const [a, b] = [await holder(), await start(2)];
       introduce([a, b]);
       b.node.setPeers([{ ...a.node.address, storeId: "another" }]);
@@ -259,7 +259,7 @@ export function snapshotLinkContract(name: string, createLab: () => SnapshotLink
       expect(b.store.receivedAt).toEqual([]);
     });
 
-    test("a receiver with another data directory than it joined with gets nothing", async () => {
+    test("a receiver whose data directory has changed gets nothing", async () => {
       const [a, b] = [await holder(), await start(2)];
       introduce([a, b]);
       a.node.setPeers([{ ...b.node.address, storeId: "another" }]);
@@ -288,7 +288,7 @@ function introduce(members: readonly Member[]): void {
   }
 }
 
-/** A store that tells what it is asked, and can be made to wait. */
+/** A store that records its calls and can be made to block. */
 class WatchedStore implements SnapshotStore {
   readonly create: SnapshotStore["create"];
   readonly received: SnapshotStore["received"];
@@ -296,7 +296,7 @@ class WatchedStore implements SnapshotStore {
   readonly keepOnly: SnapshotStore["keepOnly"];
   readonly receivedAt: number[] = [];
   readUpTo = 0;
-  /** What every chunk meets from now on. */
+  /** The error that every chunk gets from now on. */
   failure: StorageError | null = null;
   tamper: ((offset: number, chunk: Uint8Array) => Uint8Array) | null = null;
   readonly #inner: SnapshotStore;
@@ -333,7 +333,7 @@ class WatchedStore implements SnapshotStore {
     });
   };
 
-  /** Resolves once so many chunks were received. */
+  /** Resolves once this many chunks have been received. */
   when(count: number): Promise<void> {
     return new Promise((met) => this.#waiting.push({ count, met }));
   }
@@ -348,7 +348,7 @@ class WatchedStore implements SnapshotStore {
     };
   }
 
-  /** Answers what was held; resolves a few turns later. */
+  /** Responds to the held chunks, and resolves a few turns later. */
   async release(): Promise<void> {
     const held = this.#held ?? [];
     this.#held = null;
@@ -356,13 +356,13 @@ class WatchedStore implements SnapshotStore {
     await quietTurns();
   }
 
-  /** Nothing more was read for some turns. */
+  /** Resolves when nothing has been read for several turns. */
   async quiet(): Promise<void> {
     for (let before = -1; before !== this.readUpTo; await quietTurns()) before = this.readUpTo;
   }
 }
 
-/** Long for what goes through this process and loopback. */
+/** A long time for traffic within this process and over loopback. */
 const quietTurns = (): Promise<void> => Bun.sleep(50);
 
 class Member {

@@ -27,7 +27,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
 
     afterEach(() => open.dispose());
 
-    describe("a snapshot that this node makes", () => {
+    describe("a snapshot that this node creates", () => {
       test("is what was appended, with its length and hash", async () => {
         const writer = store.create("made");
         for (const at of [0, 100, 100, 1_000]) await append(writer, BYTES.subarray(at, at + 100));
@@ -40,7 +40,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         expect(await readAll(open.reopen(), snapshot)).toEqual(expected);
       });
 
-      test("keeps what was appended when its memory is used for the next piece", async () => {
+      test("keeps what was appended when the buffer is reused for the next chunk", async () => {
         const writer = store.create("made");
         const memory = new Uint8Array(100);
         for (const at of [0, 100, 200]) {
@@ -54,14 +54,14 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         expect(await readAll(store, metaOf("made", expected))).toEqual(expected);
       });
 
-      test("is not there before it is finished", async () => {
+      test("does not exist before it is finished", async () => {
         const writer = store.create("made");
         await append(writer, BYTES);
 
         expect(await answer(readFirst(metaOf("made", BYTES)))).toMatchObject(CORRUPT);
       });
 
-      test("is gone when it is abandoned, and what waits is told", async () => {
+      test("is deleted when it is aborted, and pending calls are notified", async () => {
         const writer = store.create("made");
         await append(writer, BYTES);
         const waiting = answer<void>((done) => writer.append(BYTES, done));
@@ -72,7 +72,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         expect(await answer(readFirst(metaOf("made", BYTES)))).toMatchObject(CORRUPT);
       });
 
-      test("is abandoned by the next one, also of the same name", async () => {
+      test("is aborted by the next one, even with the same name", async () => {
         const first = store.create("made");
         await append(first, BYTES.subarray(0, 500));
         const second = store.create("made");
@@ -83,7 +83,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         expect(await readAll(store, metaOf("made", BYTES))).toEqual(BYTES);
       });
 
-      test("never answers inside the call", async () => {
+      test("never calls back synchronously", async () => {
         const order: string[] = [];
         const writer = store.create("made");
         const told = (what: string) =>
@@ -106,7 +106,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
     describe("a snapshot that comes from a peer", () => {
       const snapshot = metaOf("sent", BYTES);
 
-      test("is there once it is received and verified, and not before", async () => {
+      test("exists only once it is received and verified", async () => {
         await receive(store, snapshot, 0, 1_500);
         await receive(store, snapshot, 1_500, BYTES.length);
 
@@ -125,7 +125,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         expect(await readAll(store, snapshot)).toEqual(BYTES);
       });
 
-      test("resumes where it was cut, also in the next process", async () => {
+      test("resumes after an interruption, even in the next process", async () => {
         expect(await received(store, snapshot)).toBe(0);
         await receive(store, snapshot, 0, 700);
         expect(await received(store, snapshot)).toBe(700);
@@ -137,7 +137,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         expect(await readAll(next, snapshot)).toEqual(BYTES);
       });
 
-      test("takes only bytes that follow, and no more than were announced", async () => {
+      test("accepts only contiguous bytes, and no more than were announced", async () => {
         await receive(store, snapshot, 0, 700);
         const refused = [
           { offset: 699, bytes: BYTES.subarray(699, 800) },
@@ -152,7 +152,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         expect(await received(store, snapshot)).toBe(700);
       });
 
-      test("is deleted when its bytes are other ones", async () => {
+      test("is deleted if its bytes are wrong", async () => {
         const other = { ...snapshot, sha256: metaOf("x", BYTES.subarray(1)).sha256 };
         await receive(store, other, 0, BYTES.length);
 
@@ -162,14 +162,14 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         expect(await received(store, other)).toBe(0);
       });
 
-      test("is deleted when it is not all there", async () => {
+      test("is deleted if it is incomplete", async () => {
         await receive(store, snapshot, 0, 700);
 
         expect(await answer<void>((done) => store.verify(snapshot, done))).toMatchObject(CORRUPT);
         expect(await received(store, snapshot)).toBe(0);
       });
 
-      test("takes the place of others that were cut: nobody goes on with those", async () => {
+      test("replaces interrupted ones, which will never be resumed", async () => {
         await receive(store, snapshot, 0, 700);
 
         for (const id of ["newer", "newest"]) {
@@ -181,14 +181,14 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
         for (const id of [snapshot.id, "newer"]) await receive(store, metaOf(id, BYTES), 0, 700);
       });
 
-      test("starts over when more is there than was announced", async () => {
+      test("starts over if more is stored than was announced", async () => {
         await receive(store, snapshot, 0, 700);
 
         expect(await received(store, { ...snapshot, bytes: 699 })).toBe(0);
         expect(await received(store, snapshot)).toBe(0);
       });
 
-      test("may come beside another one", async () => {
+      test("may arrive concurrently with another one", async () => {
         const bytes = BYTES.slice().reverse();
         const other = metaOf("other", bytes);
         for (let at = 0; at < BYTES.length; at += 1_000) {
@@ -204,7 +204,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
       });
     });
 
-    test("is not read under a name that stands for other bytes", async () => {
+    test("is not read under a name that refers to other bytes", async () => {
       await make(store, "made", BYTES);
       const meta = metaOf("made", BYTES);
 
@@ -213,7 +213,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
       }
     });
 
-    test("gives any piece, and nothing at the end", async () => {
+    test("returns any chunk, and nothing at the end", async () => {
       await make(store, "made", BYTES);
       const meta = metaOf("made", BYTES);
       const read = (offset: number, maxBytes: number) =>
@@ -224,7 +224,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
       expect((await read(BYTES.length, 20)).length).toBe(0);
     });
 
-    test("keeps what it is told to keep, whole or under way", async () => {
+    test("keeps the snapshots that it is asked to, complete or in progress", async () => {
       const sent = metaOf("sent", BYTES);
       const kept = metaOf("kept", BYTES);
       for (const id of ["a", "b"]) await make(store, id, BYTES);
@@ -238,7 +238,7 @@ export function describeSnapshotStore(name: string, create: () => SnapshotStoreC
       await receive(store, sent, 0, 700);
     });
 
-    test("forgets nothing of what comes after it was told what to keep", async () => {
+    test("does not delete snapshots that arrive after that request", async () => {
       const sent = metaOf("sent", BYTES);
 
       store.keepOnly([]);

@@ -11,14 +11,14 @@ import { commandLines } from "./process-list.ts";
 
 setDefaultTimeout(60_000);
 
-/** The process drivers without root: no cgroups, no other user to become. */
+/** Tests the process drivers without root, so without cgroups or user switching. */
 
 const USER = "12345";
 const names = isMissing("bubblewrap") ? ["unshare"] : ["bubblewrap", "unshare"];
 
 if (!isMissing("root")) {
   describe.each([...names, "plain"])("the %s driver for an ordinary user", (name) => {
-    test("runs commands, keeps streams apart and tells codes", async () => {
+    test("runs commands, keeps streams apart and reports exit codes", async () => {
       const { status, results, beside } = await asUser(name, [
         "echo out; echo err >&2; exit 7",
         "exec no-such-command",
@@ -41,7 +41,7 @@ if (!isMissing("root")) {
       expect(commandLines().filter((line) => line.includes(sleep))).toEqual([]);
     });
 
-    test("says which limits do not hold", async () => {
+    test("reports which limits are not enforced", async () => {
       const { status } = await asUser(name, []);
 
       expect(status.limits).not.toContain("memory");
@@ -78,7 +78,7 @@ if (!isMissing("root")) {
 }
 
 test.skipIf(isMissing("root"))(
-  "a plain task of root's is nobody, and leaves no directory",
+  "a plain task started by root runs as nobody, and leaves no directory",
   async () => {
     const lab = new DriverLab(
       (hostDirectory) =>

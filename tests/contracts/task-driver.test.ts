@@ -11,7 +11,7 @@ import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.t
 import { isMissing } from "../support/requirements.ts";
 import { type DriverTraits, taskDriverContract } from "./task-driver.ts";
 
-// Real processes and containers, on machines that do much else.
+// These tests start real processes and containers, which is slow on a busy machine.
 setDefaultTimeout(60_000);
 
 const CGROUPS = "/sys/fs/cgroup";
@@ -39,12 +39,17 @@ const sandboxed: DriverTraits = {
   limitsMemory,
   isAdoptable: false,
   obeys: "all",
-  isOwnPlace: true,
+  isImageless: true,
 };
-const plain: DriverTraits = { ...sandboxed, isSandbox: false, obeys: "command", isOwnPlace: false };
+const plain: DriverTraits = {
+  ...sandboxed,
+  isSandbox: false,
+  obeys: "command",
+  isImageless: false,
+};
 
 if (!isMissing("docker")) {
-  const traits = { ...sandboxed, limitsMemory: true, isAdoptable: true, isOwnPlace: false };
+  const traits = { ...sandboxed, limitsMemory: true, isAdoptable: true, isImageless: false };
   taskDriverContract("docker", (directory) => new DockerDriver({ hostKey, directory }), traits);
 }
 if (!isMissing("bubblewrap")) {

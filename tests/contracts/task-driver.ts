@@ -7,27 +7,32 @@ import type {
 } from "../../engine/task-host/drivers/task-driver.ts";
 import { runsPrograms } from "./driver-exec.ts";
 import { DriverLab, firstOutput } from "./driver-lab.ts";
-import { givesAPlace, givesArtifacts, namesEverything, obeysTheCommand } from "./driver-sandbox.ts";
+import {
+  givesArtifacts,
+  namesEverything,
+  obeysTheCommand,
+  providesEnvironment,
+} from "./driver-sandbox.ts";
 import { commandLines } from "./process-list.ts";
 
 export type DriverTraits = {
   /** Tasks cannot see or change the machine they run on. */
   readonly isSandbox: boolean;
   readonly limitsMemory: boolean;
-  /** Tasks outlive their host, so another one can go on with them. */
+  /** Tasks outlive their host, so another host can adopt them. */
   readonly isAdoptable: boolean;
   /**
-   * What it does of the place that a job asks for: `command` = entrypoint, workdir and input, `all` =
-   * directories, files and names as well.
+   * Which sandbox options it supports: `command` is entrypoint, workdir and input; `all` adds
+   * directories, files and names.
    */
   readonly obeys: "nothing" | "command" | "all";
-  /** The place is made by nl alone, and by no image. */
-  readonly isOwnPlace: boolean;
+  /** nl builds the whole sandbox, without an image. */
+  readonly isImageless: boolean;
 };
 
 const sh = (script: string): readonly string[] => ["sh", "-c", script];
 
-/** A time that no other process sleeps: so its command line tells our processes from others. */
+/** A unique sleep duration, which identifies our processes by their command line. */
 let sleepCount = 0;
 const uniqueSleep = (): string => {
   sleepCount += 1;
@@ -53,10 +58,10 @@ export function taskDriverContract(
     if (traits.isSandbox) isolates(lab);
     if (traits.obeys !== "nothing") obeysTheCommand(lab);
     if (traits.obeys === "all") {
-      givesAPlace(lab);
+      providesEnvironment(lab);
       givesArtifacts(lab);
     }
-    if (traits.isOwnPlace) namesEverything(lab);
+    if (traits.isImageless) namesEverything(lab);
     if (traits.isAdoptable) isAdopted(lab, create);
   });
 }
@@ -69,7 +74,7 @@ function runsCommands(lab: DriverLab): void {
     expect(runsUnnamed).toBe(true);
   });
 
-  test("runs a command and hands over what it writes", async () => {
+  test("runs a command and delivers its output", async () => {
     const { exit, stdout, stderr } = await lab.run(["echo", "hello"]);
 
     expect({ stdout, stderr }).toEqual({ stdout: "hello\n", stderr: "" });
@@ -86,11 +91,11 @@ function runsCommands(lab: DriverLab): void {
     );
   });
 
-  test("tells the program's own code", async () => {
+  test("reports the program's exit code", async () => {
     expect((await lab.run(sh("exit 7"))).exit).toMatchObject({ exitCode: 7, signal: "" });
   });
 
-  test("says 127 for a command that is missing and 126 for one that cannot be executed", async () => {
+  test("exits with 127 for a missing command and 126 for a non-executable one", async () => {
     const missing = await lab.run(["no-such-command"]);
     const notExecutable = await lab.run(["/proc/self/status"]);
 
@@ -114,7 +119,7 @@ function runsCommands(lab: DriverLab): void {
     expect(stderr).toBe("\x80there\n");
   });
 
-  test("hands over 50 MB without a newline, all of it", async () => {
+  test("delivers all of 50 MB without a newline", async () => {
     let bytes = 0;
     const launch = {
       ...lab.launch(["head", "-c", "50000000", "/dev/zero"]),
@@ -147,7 +152,7 @@ function runsCommands(lab: DriverLab): void {
     expect(stdout).toContain("spring.profiles.active=it's on\n");
   });
 
-  test("starts nothing when the gate is shut at the last moment", async () => {
+  test("starts nothing if mayStart returns false at the last moment", async () => {
     const launch = lab.launch(["echo", "never"]);
     const gate = { mayStart: () => false, signal: new AbortController().signal };
 
@@ -165,8 +170,8 @@ const NOTHING_BEFORE = {
 };
 
 function waitsForRoom(lab: DriverLab, { isAdoptable }: DriverTraits): void {
-  test("a task whose output finds no room waits, and loses nothing of it", async () => {
-    // Docker forgets what was not read of a container two seconds after its end.
+  test("a task blocks under output backpressure, and loses no output", async () => {
+    // Docker drops a container's unread output two seconds after it exits.
     const [written, heldMillis] = isAdoptable ? [1_300_000, 3_000] : [300_000, 200];
     let room: Promise<void> | undefined;
     let bytes = 0;
@@ -201,7 +206,7 @@ function endsTasks(lab: DriverLab): void {
     expect(exit).toMatchObject({ exitCode: 3, signal: "" });
   });
 
-  test("a signal reaches the program and not what it waits for, and its end is its own", async () => {
+  test("a signal reaches only the main process, whose exit counts as its own", async () => {
     const wait = "trap 'echo told; exit 4' USR1; sleep 60 & echo up; wait; wait; echo woken";
     const started = await lab.start(sh(`trap 'echo again' HUP; ${wait}`));
     await firstOutput(started);
@@ -215,13 +220,13 @@ function endsTasks(lab: DriverLab): void {
     expect(exit).toMatchObject({ exitCode: 4, signal: "" });
   });
 
-  test("STOP and CONT are for all of a task, and TERM ends one that has stopped", async () => {
+  test("STOP and CONT reach every process, and TERM ends a stopped task", async () => {
     const started = await lab.start(sh("(while :; do echo x; sleep 0.02; done) & wait"));
     const { task, output } = started;
     await firstOutput(started);
 
     const told = [await task.signal("STOP"), await task.signal("STOP")];
-    // What it had written before is still on its way here; one that goes on is never still for so long.
+    // Earlier output may still be in transit. A running task is never silent for this long.
     let count = -1;
     for (; count !== output.stdout.length; await Bun.sleep(200)) count = output.stdout.length;
     told.push(await task.signal("CONT"), await task.signal("CONT"));
@@ -233,7 +238,7 @@ function endsTasks(lab: DriverLab): void {
     expect(exit).toMatchObject({ signal: "SIGTERM" });
   });
 
-  test("a signal after the end says that the end was the task's own", async () => {
+  test("a signal after the exit reports that the task ended by itself", async () => {
     const started = await lab.start(["true"]);
     await started.task.exited;
 
@@ -243,7 +248,7 @@ function endsTasks(lab: DriverLab): void {
     await lab.end(started);
   });
 
-  test("KILL ends what left the session and what was forked twice", async () => {
+  test("KILL reaches processes that left the session or forked twice", async () => {
     const [first, second] = [uniqueSleep(), uniqueSleep()];
     const runaways = `setsid sleep ${first} & (setsid sleep ${second} &) ; echo up; sleep 60`;
     const started = await lab.start(sh(`trap '' TERM; ${runaways}`));
@@ -269,7 +274,7 @@ function endsTasks(lab: DriverLab): void {
 }
 
 function limitsMemory(lab: DriverLab): void {
-  test("ends a task that uses more memory than its limit, and says so", async () => {
+  test("kills a task that exceeds its memory limit, and reports it", async () => {
     const resources = { cpuMillis: 1000, memoryBytes: 32 * 1024 * 1024, pids: 32 };
     const script = "x=$(head -c 200000000 /dev/zero | tr '\\0' x); echo $" + "{#x}";
 
@@ -307,7 +312,7 @@ const ESCAPES = [
 ] as const;
 
 function isolates(lab: DriverLab): void {
-  test("runs as nobody, without capabilities and without the way to gain some", async () => {
+  test("runs as nobody, without capabilities and unable to gain any", async () => {
     const { stdout } = await lab.run(sh("id -u; id -g; cat /proc/self/status"));
 
     expect(stdout).toStartWith("65534\n65534\n");
@@ -316,18 +321,18 @@ function isolates(lab: DriverLab): void {
     expect(stdout).toMatch(/^NoNewPrivs:\s1$/m);
   });
 
-  test("a job's variables steer no program on the way into its sandbox", async () => {
+  test("a job's variables affect no program that sets up its sandbox", async () => {
     const env = { LD_PRELOAD: "/no/such/library.so" };
 
     const { stdout, stderr } = await lab.run(sh('echo "$LD_PRELOAD"'), { env });
 
     expect(stdout).toBe("/no/such/library.so\n");
-    // The loader says so once for each program: the innermost step, which becomes the command.
+    // The loader warns once per program, and only the innermost step should see the variable.
     expect(stderr.split("cannot be preloaded").length - 1).toBeLessThanOrEqual(2);
   });
 
   test("a task cannot reach out of its sandbox", async () => {
-    // Each in a shell of its own, in one task: what ends well is printed.
+    // Runs each escape in its own shell, in one task, and prints those that succeed.
     const attempts = ESCAPES.map(
       ([what, script]) => `(${script}) >/dev/null 2>&1 && echo 'it could ${what}'`,
     );
@@ -347,8 +352,8 @@ function isolates(lab: DriverLab): void {
 }
 
 /**
- * To a listener of ours: a sandbox that leaks must not reach somebody else's machine from here. Busybox
- * has `nc`, this machine perhaps only bash.
+ * Connects to our own listener, so that a leaking sandbox never reaches another machine. Busybox
+ * has `nc`; the host may have only bash.
  */
 const connect = (port: number) =>
   `command -v nc >/dev/null && exec nc -w 1 127.0.0.1 ${port} </dev/null
@@ -367,7 +372,7 @@ function findsNoServer(lab: DriverLab, isSandbox: boolean): void {
 }
 
 function isAdopted(lab: DriverLab, create: (directory: string) => TaskDriver): void {
-  test("another driver of the same host goes on with a task, output and all", async () => {
+  test("another driver of the same host adopts a task and its output", async () => {
     const started = await lab.start(sh("echo one; echo two >&2; sleep 1; echo three; exit 5"));
     await firstOutput(started);
     while (started.output.stderr.length === 0) await Bun.sleep(5);
@@ -391,7 +396,7 @@ function isAdopted(lab: DriverLab, create: (directory: string) => TaskDriver): v
     await lab.end(started);
   });
 
-  test("sweeps what no journal knows, and leaves the rest", async () => {
+  test("sweeps what is not in the journal, and leaves the rest", async () => {
     const [known, unknown] = [await lab.start(["sleep", "60"]), await lab.start(["sleep", "60"])];
 
     await lab.driver.sweep((attemptId) => attemptId === known.launch.attemptId);
@@ -402,7 +407,7 @@ function isAdopted(lab: DriverLab, create: (directory: string) => TaskDriver): v
     await lab.end(known);
   });
 
-  test("refuses a second start of the same attempt", async () => {
+  test("rejects a second start of the same attempt", async () => {
     const first = await lab.start(["sleep", "60"]);
     const gate = { mayStart: () => true, signal: new AbortController().signal };
 

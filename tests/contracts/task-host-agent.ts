@@ -5,8 +5,8 @@ import { TaskHostClient } from "../../engine/task-host/client/task-host-client.t
 import { bootMillis } from "../../engine/task-host/lease/boot-clock.ts";
 
 /**
- * An agent as a process of its own, to be killed: `DIR ATTEMPT SCRIPT`. Starts one task in a task
- * host that it starts itself, says `running` and then does nothing any more.
+ * An agent in its own process, to be killed: `DIR ATTEMPT SCRIPT`. It starts a task host and one
+ * task, prints `running` and then idles.
  */
 const [directory = "", attemptId = "", script = ""] = process.argv.slice(2);
 const hostScript = `${import.meta.dir}/task-host-process.ts`;

@@ -16,7 +16,7 @@ export class HostLab implements TaskHostWorld {
   readonly runsOn = ["sleep", "600"];
   readonly #clients: TaskHostClient[] = [];
   readonly #driver: DriverChoice;
-  /** Of each host that is started from then on. */
+  /** The idle timeout of hosts that are started from now on. */
   idleMillis: number;
 
   constructor(
@@ -38,7 +38,7 @@ export class HostLab implements TaskHostWorld {
       ...(settings === undefined ? {} : { settings }),
       directory: this.directory,
       command: this.commandFor(this.directory),
-      // Tasks leave their traces in directories of the test's.
+      // Tasks write their traces to the test's directories.
       permissions: { ...NO_PERMISSIONS, plainAsRoot: true },
       logger: { log: () => undefined },
     });
@@ -74,7 +74,7 @@ export class HostLab implements TaskHostWorld {
     return pid !== undefined && isAlive(Number(pid)) ? Number(pid) : null;
   }
 
-  /** A host that ends may take it away at any moment. */
+  /** An exiting host may remove the file at any time. */
   #pidFile(): string {
     try {
       return readFileSync(join(this.directory, "task-host.pid"), "utf8");
@@ -83,7 +83,7 @@ export class HostLab implements TaskHostWorld {
     }
   }
 
-  /** kill -9, and gone. */
+  /** Sends SIGKILL and waits for the exit. */
   async killHost(): Promise<void> {
     const pid = this.hostPid();
     if (pid === null) return;

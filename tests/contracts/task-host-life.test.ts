@@ -10,7 +10,7 @@ import { commandLines } from "./process-list.ts";
 import { Agent, taskRequest } from "./task-host.ts";
 import { HostLab } from "./task-host-lab.ts";
 
-// Real processes and containers, on machines that do much else.
+// These tests start real processes and containers, which is slow on a busy machine.
 setDefaultTimeout(60_000);
 
 /** What only the real task host can show: real processes, files, crashes. */
@@ -76,14 +76,14 @@ const uniqueSleep = (): string => {
 
 const isRunning = (sleep: string): boolean => commandLines().some((line) => line.includes(sleep));
 
-/** What the agent has sent last has arrived. */
+/** Waits until the host has received the agent's latest lease. */
 const holdsLease = (lab: HostLab, termAfterMillis: number): boolean =>
   readFileSync(join(lab.directory, "lease.json"), "utf8").includes(
     `"termAfterMillis":${termAfterMillis}`,
   );
 
 describe("an agent that is killed", () => {
-  test("tasks go on, and their output is complete", async () => {
+  test("tasks keep running, and their output is complete", async () => {
     const lab = new HostLab("process");
     labs.push(lab);
     const id = "agentkilled0.1" as AttemptId;
@@ -132,7 +132,7 @@ describe("an agent that is killed", () => {
   });
 });
 
-test("a host that goes on runs jobs as its next agent is set", async () => {
+test("a surviving host uses the settings of its next agent", async () => {
   const { lab, client } = await world("plain");
   const pid = lab.hostPid();
   client.stop();
@@ -152,7 +152,7 @@ test("a host that goes on runs jobs as its next agent is set", async () => {
 });
 
 describe("a host that is killed", () => {
-  test("its processes die with it, and the next host says so and starts none again", async () => {
+  test("its processes die with it; the next host reports that and restarts none", async () => {
     const { lab, agent, client } = await world();
     const sleep = uniqueSleep();
     const request = taskRequest(sh(`echo before; setsid sleep ${sleep} & sleep ${sleep}`));
@@ -176,7 +176,7 @@ describe("a host that is killed", () => {
     expect(next.agent.tasks.get(request.attemptId)?.end).toBe("agent-fault");
   });
 
-  test("without a sandbox the next host ends what was left", async () => {
+  test("without a sandbox, the next host kills the remaining processes", async () => {
     const { lab, agent } = await world("plain");
     const sleep = uniqueSleep();
     const request = taskRequest(sh(`setsid sleep ${sleep} & sleep ${sleep}`));
@@ -191,7 +191,7 @@ describe("a host that is killed", () => {
     expect(isRunning(sleep)).toBe(false);
   });
 
-  test("the agent starts another one by itself", async () => {
+  test("the agent starts another one automatically", async () => {
     const { lab, agent } = await world();
 
     await lab.killHost();
@@ -218,7 +218,7 @@ describe("a host that is killed", () => {
 
 if (!isMissing("docker")) {
   describe("a host that is killed while containers run", () => {
-    test("the next host goes on with them, output and all", async () => {
+    test("the next host adopts them and their output", async () => {
       const { lab, agent } = await world("docker");
       const request = taskRequest(sh("echo one; sleep 1.5; echo two >&2; sleep 0.5; exit 5"));
       await agent.start(request);
@@ -234,7 +234,7 @@ if (!isMissing("docker")) {
       expect(text(await readAll(next.client, request.attemptId))).toBe("one\ntwo\n");
     });
 
-    test("a lease that ran out meanwhile ends them", async () => {
+    test("a lease that expired meanwhile ends them", async () => {
       const { lab, agent } = await world("docker");
       const request = taskRequest(["sleep", "600"]);
       await agent.start(request);
@@ -253,7 +253,7 @@ if (!isMissing("docker")) {
       expect((await next.agent.phase(request.attemptId, "exited")).end).toBe("lease-lost");
     });
 
-    test("an image that is not there ends the attempt with the way to get it", async () => {
+    test("a missing image ends the attempt with a hint to pull it", async () => {
       const { agent } = await world("docker");
       const request = taskRequest(["true"], {
         image: "nl-test/no-such-image:1",
@@ -270,9 +270,9 @@ if (!isMissing("docker")) {
 }
 
 describe("a task host", () => {
-  test("ends a task that runs too long, hard if it must", async () => {
+  test("stops a task that times out, with KILL if necessary", async () => {
     const { agent } = await world();
-    // Time enough to set a trap, also on a busy machine.
+    // Enough time to set a trap, even on a busy machine.
     const limits = { timeoutMillis: 2_000, killGraceMillis: 300 };
     const soft = taskRequest(sh("trap 'exit 0' TERM; sleep 60 & wait"), limits);
     const hard = taskRequest(sh("trap '' TERM; sleep 60; sleep 60"), limits);
@@ -294,7 +294,7 @@ describe("a task host", () => {
     expect((await agent.phase(request.attemptId, "exited")).end).toBe("no-docker");
   });
 
-  test("streams output while it is written, and from any place", async () => {
+  test("streams output while it is written, from any offset", async () => {
     const { agent, client } = await world();
     const request = taskRequest(sh("echo first; sleep 0.3; echo second"));
     await agent.start(request);
@@ -334,7 +334,7 @@ describe("a task host", () => {
     expect(peakKib).toBeLessThan(160 * 1024);
   });
 
-  test("tells who asks for the output of an unknown attempt", async () => {
+  test("returns an error for the output of an unknown attempt", async () => {
     const { client } = await world();
 
     expect(readAll(client, "nobodyknows0.1" as AttemptId)).rejects.toThrow("no output");
@@ -349,7 +349,7 @@ describe("a task host", () => {
     expect((await agent.phase(request.attemptId, "exited")).exitCode).toBe(0);
   });
 
-  test("lets only its own user near its socket and its files", async () => {
+  test("restricts its socket and files to its own user", async () => {
     const { lab } = await world();
 
     const mode = (path: string) => (statSync(path).mode & 0o777).toString(8);
@@ -359,7 +359,7 @@ describe("a task host", () => {
     expect(mode(join(lab.directory, "task-host.lock"))).toBe("600");
   });
 
-  test("a second one for the same directory goes away", async () => {
+  test("a second one for the same directory exits", async () => {
     const { lab } = await world();
     const first = lab.hostPid();
     const script = join(import.meta.dir, "task-host-process.ts");
@@ -370,7 +370,7 @@ describe("a task host", () => {
     expect(lab.hostPid()).toBe(first);
   });
 
-  test("without tasks and without an agent it ends", async () => {
+  test("exits without tasks and without an agent", async () => {
     const { lab, agent } = await world("process", { idleMillis: 1500 });
 
     agent.disconnect();
@@ -378,7 +378,7 @@ describe("a task host", () => {
     await lab.until(() => lab.hostPid() === null);
   });
 
-  test("does not end while a task runs", async () => {
+  test("does not exit while a task runs", async () => {
     const { lab, agent } = await world("process", { idleMillis: 1500 });
     const request = taskRequest(sh("sleep 3; echo done"));
     await agent.start(request);
@@ -387,13 +387,13 @@ describe("a task host", () => {
 
     await lab.until(() => lab.hostPid() === null);
 
-    // The next one is there to be asked, however late that is.
+    // Keep the next host alive until it is queried, however late that is.
     lab.idleMillis = 60_000;
     const next = await again(lab);
     expect(next.agent.tasks.get(request.attemptId)).toMatchObject({ end: "exited", exitCode: 0 });
   });
 
-  test("told to end, it ends its tasks first and tells of them later", async () => {
+  test("on shutdown, stops its tasks first and reports them later", async () => {
     const { lab, agent, client } = await world();
     const sleep = uniqueSleep();
     const request = taskRequest(["sleep", sleep]);

@@ -6,8 +6,8 @@ import { unshareSandbox } from "../../engine/task-host/drivers/process/unshare.t
 import { DriverLab, firstOutput } from "./driver-lab.ts";
 
 /**
- * Runs shell scripts as tasks, for a test that wants it done by an ordinary user:
- * `SANDBOX PIDS SCRIPT…`. Prints the probe, what became of each script, and of a program beside a task.
+ * Runs shell scripts as tasks, for tests that need an ordinary user: `SANDBOX PIDS SCRIPT…`.
+ * Prints the probe and the outcomes of each script and of an exec command.
  */
 const [sandboxName = "", pids = "", ...scripts] = process.argv.slice(2);
 const cgroups = Cgroups.open("never");

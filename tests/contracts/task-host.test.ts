@@ -8,7 +8,7 @@ import { VirtualTime } from "../sim/world/virtual-time.ts";
 import { type TaskHostWorld, taskHostContract } from "./task-host.ts";
 import { UpgradedNode } from "./upgraded-node.ts";
 
-// Real processes and containers, on machines that do much else.
+// These tests start real processes and containers, which is slow on a busy machine.
 setDefaultTimeout(60_000);
 
 taskHostContract("real", UpgradedNode.create);
@@ -17,7 +17,7 @@ taskHostContract("simulated", async () => simulatedWorld());
 const STEP_MILLIS = 5;
 const UNTIL_MILLIS = 60_000;
 
-/** Virtual time that goes on by itself, in steps, so that a test can await what happens in it. */
+/** Virtual time that advances automatically in steps, so that a test can await events in it. */
 function simulatedWorld(): TaskHostWorld {
   const time = new VirtualTime();
   const random = new SimRandom(1, "contract");

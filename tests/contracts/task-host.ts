@@ -19,7 +19,7 @@ export type TaskHostWorld = {
   connect(): TaskHost;
   /** On the host's clock that counts suspend. */
   bootMillis(): number;
-  /** Lets time pass until it holds; rejects after a while. */
+  /** Advances time until the condition holds. Rejects after a timeout. */
   until(holds: () => boolean): Promise<void>;
   /** A command that ends by itself with this code, soon. */
   readonly exits: (code: number) => readonly string[];
@@ -65,7 +65,7 @@ export class Agent {
     return new Promise((done) => this.#host.removeTask(id, done));
   }
 
-  /** Once, for a whole test, unless it is about shorter ones. */
+  /** Grants a lease that lasts a whole test, unless the test overrides the times. */
   renew(lease: Partial<Lease> = {}): void {
     const sentAtBootMillis = this.#world.bootMillis();
     this.#host.renewLease({
@@ -148,7 +148,7 @@ function runsTasks(inWorld: InWorld): void {
     expect(finishedAt ?? 0).toBeGreaterThanOrEqual(startedAt ?? Number.POSITIVE_INFINITY);
   });
 
-  test("to start an attempt again changes nothing, before and after its end", async () => {
+  test("starting an attempt again changes nothing, before and after its end", async () => {
     const { world, agent } = inWorld();
     const request = taskRequest(world.exits(3));
     agent.renew();
@@ -165,7 +165,7 @@ function runsTasks(inWorld: InWorld): void {
     expect(agent.tasks.get(request.attemptId)).toEqual(first);
   });
 
-  test("forgets a finished task when told to", async () => {
+  test("forgets a finished task on request", async () => {
     const { world, agent } = inWorld();
     const request = taskRequest(world.exits(0));
     agent.renew();
@@ -199,7 +199,7 @@ function stopsTasks(inWorld: InWorld): void {
     expect((await agent.phase(request.attemptId, "exited")).end).toBe(end);
   });
 
-  test("a task that is not there, or has ended, counts as stopped", async () => {
+  test("an unknown or finished task counts as stopped", async () => {
     const { world, agent } = inWorld();
     const request = taskRequest(world.exits(0));
     agent.renew();
@@ -213,7 +213,7 @@ function stopsTasks(inWorld: InWorld): void {
     expect(agent.tasks.get(request.attemptId)?.end).toBe("exited");
   });
 
-  test("the first reason stays", async () => {
+  test("the first stop reason is kept", async () => {
     const { world, agent } = inWorld();
     const request = taskRequest(world.runsOn);
     agent.renew();
@@ -227,13 +227,13 @@ function stopsTasks(inWorld: InWorld): void {
   });
 }
 
-/** Tenths of the real times. */
+/** A tenth of the real times. */
 const SHORT = { termAfterMillis: 1500, killAfterMillis: 2500 };
-/** For a machine that is busy: the task itself would run much longer. */
+/** Slack for a busy machine. The task itself would run much longer. */
 const SLACK_MILLIS = 3_000;
 
 function fences(inWorld: InWorld): void {
-  test("refuses to start without a lease", async () => {
+  test("rejects a start without a lease", async () => {
     const { world, agent } = inWorld();
     const request = taskRequest(world.exits(0));
 
@@ -244,7 +244,7 @@ function fences(inWorld: InWorld): void {
     expect((await agent.start(request)).ok).toBe(true);
   });
 
-  test("refuses to start when the lease has run out", async () => {
+  test("rejects a start after the lease has expired", async () => {
     const { world, agent } = inWorld();
     agent.renew({ ...SHORT, sentAtBootMillis: world.bootMillis() - 2000 });
 
@@ -253,7 +253,7 @@ function fences(inWorld: InWorld): void {
     expect(refused).toMatchObject({ ok: false, error: { kind: "refused" } });
   });
 
-  test("ends what the cluster may run again when the lease runs out, and nothing else", async () => {
+  test("on lease expiry, ends only the tasks that the cluster may run again", async () => {
     const { world, agent } = inWorld();
     const rerun = taskRequest(world.runsOn, { onLost: "rerun" });
     const wait = taskRequest(world.runsOn, { onLost: "wait" });
@@ -285,7 +285,7 @@ function fences(inWorld: InWorld): void {
   });
 }
 
-/** However long their start takes, the lease that a test is about begins after it. */
+/** The lease under test begins after the tasks have started, however long that takes. */
 async function runUnderLease(
   agent: Agent,
   requests: readonly ReturnType<typeof taskRequest>[],
@@ -296,7 +296,7 @@ async function runUnderLease(
 }
 
 function tellsAgents(inWorld: InWorld): void {
-  test("tasks outlive their agent, and the next one is told of each", async () => {
+  test("tasks outlive their agent, and each is reported to the next one", async () => {
     const { world, agent } = inWorld();
     const [running, finished] = [taskRequest(world.runsOn), taskRequest(world.exits(5))];
     agent.renew();

@@ -4,10 +4,10 @@ import type { TaskHosts } from "../../engine/task-host/client/task-hosts.ts";
 import { Agent, taskRequest } from "./task-host.ts";
 import { UpgradedNode } from "./upgraded-node.ts";
 
-// Real processes, on machines that do much else.
+// These tests start real processes, which is slow on a busy machine.
 setDefaultTimeout(60_000);
 
-test("a task of an older host goes on to its end, and never starts a second time", async () => {
+test("a task of an older host runs to completion and never starts twice", async () => {
   const node = await UpgradedNode.create();
   const before = new Agent(node.older);
   const old = taskRequest(["sh", "-c", "echo begun; exec sleep 600"]);
@@ -36,7 +36,7 @@ test("a task of an older host goes on to its end, and never starts a second time
 
   expect((await agent.stop(old.attemptId, "cancelled")).ok).toBe(true);
   expect((await agent.phase(old.attemptId, "exited")).end).toBe("cancelled");
-  // It ends with its last task; what that has written is read and removed all the same.
+  // The older host exits after its last task, whose output can still be read and removed.
   await node.until(() => node.older.hostPid() === null);
   expect(await textOf(node.hosts, old.attemptId)).toBe("begun\n");
   expect((await agent.remove(old.attemptId)).ok).toBe(true);

@@ -3,22 +3,22 @@ import type { Index, NodeId, PeerId, Term } from "../../engine/model/ids.ts";
 import type { PeerAddress, Transport, TransportEvent } from "../../engine/platform/transport.ts";
 import type { Entry, Message } from "../../engine/raft/types.ts";
 
-/** What a node shows when it differs from what the others expect. */
+/** What a node presents if it differs from what the others expect. */
 export type NodeOptions = {
   readonly peerId: number;
   readonly nodeId?: string;
   readonly storeId?: string;
   readonly clusterId?: string;
-  /** A user's certificate where a node's is due. */
+  /** Presents a user certificate instead of a node certificate. */
   readonly isUser?: boolean;
-  /** The place of a node that was killed. */
+  /** Reuses the address of a node that was killed. */
   readonly at?: PeerAddress;
 };
 
 export type LabNode = {
   readonly transport: Transport;
   readonly address: PeerAddress;
-  /** As the process's death looks from outside. */
+  /** Simulates the death of the process. */
   kill(): Promise<void>;
 };
 
@@ -27,7 +27,7 @@ export type TransportLab = {
   create(options: NodeOptions): Promise<LabNode>;
 };
 
-/** A connection is quiet for so long before anybody asks whether its peer lives. */
+/** How long a connection is idle before the peer's liveness is checked. */
 const SILENCE_MILLIS = 5_000;
 
 /** What every `Transport` promises, on the fake and on the real one. */
@@ -75,7 +75,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       expect(b.messages.map(plain)).toEqual(sent.map(plain));
     });
 
-    test("says what the sender's clock showed", async () => {
+    test("reports the sender's clock", async () => {
       const { a, b } = await pair();
 
       const before = Date.now();
@@ -136,7 +136,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       expect(appends[20]?.entries).toHaveLength(3000);
     });
 
-    test("reports nothing inside a call of its owner", async () => {
+    test("reports no event synchronously during a call", async () => {
       const { a, b } = await pair();
 
       a.during(() => a.send(heartbeat(1, 2, 1)));
@@ -147,7 +147,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       expect(a.surprises).toBe(0);
     });
 
-    test("drops what is sent to a stranger or to itself", async () => {
+    test("drops messages to an unknown peer or to itself", async () => {
       const { a, b } = await pair();
 
       a.send(heartbeat(1, 9, 1));
@@ -159,7 +159,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       expect(a.messages).toEqual([]);
     });
 
-    test("tells that a killed peer closed, and that redials are refused, before a silence could", async () => {
+    test("reports a killed peer and refused redials before the silence timeout", async () => {
       const { a, b } = await pair();
       const from = performance.now();
 
@@ -174,7 +174,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       expect(a.count("peer-closed", 2)).toBe(a.count("peer-opened", 2));
     });
 
-    test("delivers nothing to a new life that was meant for the one before", async () => {
+    test("delivers nothing to a restarted peer that was meant for its predecessor", async () => {
       const { lab, a, b } = await pair();
 
       for (let i = 1; i <= 500; i++) a.send(heartbeat(1, 2, i));
@@ -193,7 +193,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       expect(a.messages.map(readSeqOf)).toEqual([7]);
     });
 
-    test("closes the links to peers that left the table, lets them in no more and says so", async () => {
+    test("closes and rejects links of peers that left the table, with a reason", async () => {
       const { lab, a, b } = await pair();
 
       a.setPeers([], 3);
@@ -208,7 +208,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       expect(a.count("peer-opened", 2)).toBe(1);
     });
 
-    test("who was recovered without the others removes nobody from where they know it", async () => {
+    test("a node recovered alone does not expel the members of its former cluster", async () => {
       const lab = createLab();
       const a = await start(lab, { peerId: 1, storeId: "recovered" });
       a.setPeers([], 4);
@@ -220,7 +220,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       const later = await start(lab, { peerId: 3 });
       later.setPeers([a.node.address]);
       later.start();
-      // Redials come as often to both of them.
+      // Both get redials at the same rate.
       for (let times = 0; times < 2; times++) await later.toldRemoved(1);
 
       expect(b.kinds()).toEqual([]);
@@ -258,7 +258,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       });
     }
 
-    test("refuses a caller who meant another peer", async () => {
+    test("rejects a caller that meant another peer", async () => {
       const lab = createLab();
       const a = await start(lab, { peerId: 1 });
       const b = await start(lab, { peerId: 2 });
@@ -273,7 +273,7 @@ export function transportContract(name: string, createLab: () => TransportLab): 
       expect(b.kinds()).not.toContain("peer-opened");
     });
 
-    test("lets in a node that is not in the table yet, and checks it again when it is", async () => {
+    test("admits a node that is not in the table yet, and checks it again once it is", async () => {
       const lab = createLab();
       const a = await start(lab, { peerId: 1 });
       const b = await start(lab, { peerId: 2 });

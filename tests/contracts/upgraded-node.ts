@@ -16,7 +16,7 @@ export class UpgradedNode implements TaskHostWorld {
   });
   readonly #hosts: TaskHosts[] = [];
 
-  /** Both have run: the older nl, and the agent of this one after it. */
+  /** The state after the older nl has run, followed by the agent of this version. */
   static async create(): Promise<UpgradedNode> {
     const node = new UpgradedNode();
     await new Agent(node.older).listed();

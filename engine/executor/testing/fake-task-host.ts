@@ -15,7 +15,7 @@ import type {
 } from "../../platform/task-host.ts";
 import type { Timers } from "../../platform/timers.ts";
 
-/** A status with everything that a test does not care about. */
+/** A status with defaults for everything that a test does not care about. */
 export function taskStatus(attemptId: string, phase: TaskPhase): TaskStatus {
   const isFinished = phase === "exited";
   return {
@@ -30,8 +30,8 @@ export function taskStatus(attemptId: string, phase: TaskPhase): TaskStatus {
 }
 
 /**
- * Tasks that run for `runMillis` and exit with `exitCode`; a task that is told to stop ends at
- * once. Outlives the executors that connect to it, as the real one does.
+ * Tasks run for `runMillis` and exit with `exitCode`, or immediately when stopped. Like the real
+ * host, it outlives the executors that connect to it.
  */
 export class FakeTaskHost implements TaskHost {
   startMillis = 1;

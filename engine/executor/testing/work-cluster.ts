@@ -21,7 +21,7 @@ export type WorkNode = FakeNode & {
   readonly host: FakeTaskHost;
   readonly duties: LeaderDuties;
   executor: Executor;
-  /** False: its calls to the leader are lost. */
+  /** If false, the node's calls to the leader are lost. */
   isLinked: boolean;
 };
 
@@ -60,7 +60,7 @@ export class WorkCluster extends FakeCluster {
     this.world.advance(100);
   }
 
-  /** What the executors have said in their logs, beside the sentences. */
+  /** The fields that the executors have logged. */
   readonly logged: object[] = [];
 
   leadingNode(): WorkNode {
@@ -87,14 +87,14 @@ export class WorkCluster extends FakeCluster {
     return this.leadingNode().replica.view.attempt(id as AttemptId);
   }
 
-  /** Kills the agent and starts it again: the task host and the replica go on. */
+  /** Restarts the agent. The task host and the replica keep running. */
   restartExecutor(node: WorkNode): void {
     node.executor.stop();
     node.executor = this.#createExecutor(node, node.host);
     node.executor.start();
   }
 
-  /** Kills the whole node and starts it again; its task host goes on. */
+  /** Restarts the whole node. Its task host keeps running. */
   restartNode(node: WorkNode): void {
     node.executor.stop();
     node.duties.stop();
@@ -165,7 +165,9 @@ export class WorkCluster extends FakeCluster {
     });
   }
 
-  /** Goes to whoever says it leads, a hop away; calls of a node that is not linked are lost. */
+  /**
+   * Calls whichever node claims to lead, with one hop of delay. Unlinked nodes lose their calls.
+   */
   #linkOf(nodeId: NodeId): ControlLink {
     const call = (say: (duties: LeaderDuties) => void, fail: () => void): void => {
       const self = this.work.find((node) => node.nodeId === nodeId);

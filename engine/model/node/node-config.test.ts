@@ -5,7 +5,7 @@ const base = defaultNodeConfig({ cores: 2, profile: "development" });
 
 describe("node config", () => {
   test.each(["development", "staging", "production"] as const)(
-    "the defaults of %s hold",
+    "the defaults of %s are valid",
     (profile) => {
       const config = defaultNodeConfig({ cores: 2, profile });
 
@@ -31,13 +31,13 @@ describe("node config", () => {
     ["snapshots", { snapshots: { ...base.snapshots, keepEntries: -1 } }],
     ["drivers", { profile: "production", drivers: { ...base.drivers, choice: "plain" } }],
     ["permissions", { profile: "production", permissions: { ...base.permissions, plain: true } }],
-  ])("%s is refused in %j", (field, change) => {
+  ])("%s is rejected in %j", (field, change) => {
     const result = validateNodeConfig({ ...base, ...change });
 
     expect(result.ok ? [] : result.error.map((error) => error.field)).toContain(field);
   });
 
-  test("everything that is wrong is said at once", () => {
+  test("all errors are reported at once", () => {
     const result = validateNodeConfig({ ...base, slots: 0, tickMillis: -1 });
 
     expect(result.ok ? [] : result.error.map(({ field }) => field)).toEqual([

@@ -1,16 +1,16 @@
 import { expect, test } from "bun:test";
 import { isNodeEnvironment, nodeEnvironment, taskHostEnvironment } from "./runtime-environment.ts";
 
-test("processes of ours are quiet when idle, unless the user knows better", () => {
+test("nl's processes get the idle settings, unless the user overrides them", () => {
   expect(nodeEnvironment({ HOME: "/h" })).toMatchObject({ HOME: "/h", BUN_GC_TIMER_DISABLE: "1" });
   expect(nodeEnvironment({ MIMALLOC_PURGE_DELAY: "10" })["MIMALLOC_PURGE_DELAY"]).toBe("10");
 });
 
-test("options that the user has for bun are not for nl", () => {
+test("the user's Bun options do not apply to nl", () => {
   expect(nodeEnvironment({ BUN_OPTIONS: "--smol" })).not.toHaveProperty("BUN_OPTIONS");
 });
 
-test("a node takes memory to be fast, and the task host that it starts takes none", () => {
+test("a node trades memory for speed, but its task host does not", () => {
   const ofNode = nodeEnvironment({});
   const ofTaskHost = taskHostEnvironment(ofNode);
   expect(ofNode["MIMALLOC_ALLOW_THP"]).toBe("1");

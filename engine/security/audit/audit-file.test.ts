@@ -9,7 +9,7 @@ import { type AuditRecord, verifyAuditFile } from "./audit-chain.ts";
 import { AuditFile, auditFilesOf } from "./audit-file.ts";
 import { DenialCounts } from "./denial-counts.ts";
 
-/** Nothing comes by itself: the tests write when they say so. */
+/** Timers never fire: the tests flush explicitly. */
 const timers: Timers = { after: () => () => {}, soon: () => {} };
 
 let directory: string;
@@ -40,7 +40,7 @@ async function written(...names: string[]): Promise<void> {
 const linesOf = async (): Promise<string[]> => (await readFile(path, "utf8")).trim().split("\n");
 
 describe("an audit file", () => {
-  test("goes on after a restart, also where the last line is half", async () => {
+  test("continues after a restart, even after a partial last line", async () => {
     await written("one", "two");
     await appendFile(path, '{"what":"thr');
 
@@ -56,7 +56,7 @@ describe("an audit file", () => {
     expect(failures).toEqual([]);
   });
 
-  test("keeps what is there when it could not be opened at first", async () => {
+  test("keeps its content if it could not be opened at first", async () => {
     await written("one", "two");
     const elsewhere = join(directory, "elsewhere");
     await rename(dirname(path), elsewhere);
@@ -76,7 +76,7 @@ describe("an audit file", () => {
     expect(await verifyAuditFile(path, null)).toMatchObject({ kind: "whole", lines: 4 });
   });
 
-  test("goes on when somebody has taken the file away between two writes that failed", async () => {
+  test("continues if the file was removed between two failed writes", async () => {
     const file = open();
     await rm(dirname(path), { recursive: true });
     file.add({ what: "one" });
@@ -88,7 +88,7 @@ describe("an audit file", () => {
     expect(await verifyAuditFile(path, null)).toMatchObject({ kind: "whole", lines: 2 });
   });
 
-  test("shows where a line was changed, taken out, or put in", async () => {
+  test("shows where a line was changed, removed or inserted", async () => {
     await written("one", "two", "three");
     const [begin = "", one = "", two = "", three = ""] = await linesOf();
     const verify = async (...lines: string[]) => {
@@ -106,7 +106,7 @@ describe("an audit file", () => {
     expect(await verify(begin, one, two, three)).toMatchObject({ kind: "whole" });
   });
 
-  test("is kept in a few files, and each begins where the one before ended", async () => {
+  test("is rotated over a few files, each chained to the previous one", async () => {
     const file = open(1_000);
     for (let i = 0; i < 100; i++) {
       file.add({ what: `number ${i}` });
@@ -123,7 +123,7 @@ describe("an audit file", () => {
     expect((await linesOf()).at(-1)).toContain("number 99");
   });
 
-  test("says how many lines found no room", async () => {
+  test("records how many lines were dropped", async () => {
     const file = open();
     for (let i = 0; i < 20_010; i++) file.add({ i });
     await file.flush();
@@ -134,7 +134,7 @@ describe("an audit file", () => {
   });
 });
 
-test("refusals of one caller make two lines a minute, those of many strangers one more", () => {
+test("denials produce two lines a minute per caller, and one more for all excess callers", () => {
   const lines: AuditRecord[] = [];
   const add = (record: AuditRecord) => lines.push(record);
   const counts = new DenialCounts({ timers, now: () => 0 as UnixMillis, add });

@@ -23,7 +23,7 @@ const now = 1_800_000_000_000 as UnixMillis;
 const n1 = "n1" as NodeId;
 
 describe("certificates", () => {
-  test("name a node to the members of its cluster only", async () => {
+  test("identify a node only to the members of its cluster", async () => {
     const authority = value(await createAuthority({ clusterId: "blue", now }));
 
     const node = value(
@@ -46,7 +46,7 @@ describe("certificates", () => {
     expect(certificate.verify(new X509Certificate(authority.certificatePem).publicKey)).toBe(true);
   });
 
-  test("name a user with its role, and can never pass as a node", async () => {
+  test("identify a user and role, and can never pass as a node", async () => {
     const authority = value(await createAuthority({ clusterId: "blue", now }));
 
     const client = value(
@@ -60,7 +60,7 @@ describe("certificates", () => {
     expect(new X509Certificate(client.certificatePem).keyUsage).toEqual(["1.3.6.1.5.5.7.3.2"]);
   });
 
-  test("are valid from yesterday for ten years, all of them: a clock may be a time zone off", async () => {
+  test("are valid from yesterday, to allow for clock errors, for ten years", async () => {
     const authority = value(await createAuthority({ clusterId: "blue", now }));
     const node = value(await issueNodeCertificate(authority, { nodeId: n1, addresses: [], now }));
     const days = (pem: string) => {
@@ -73,7 +73,7 @@ describe("certificates", () => {
     expect(days(node.certificatePem)).toBe(3650);
   });
 
-  test("are refused names that would need escaping in a URI, a path or a DNS label", async () => {
+  test("reject names that would need escaping in a URI, a path or a DNS label", async () => {
     const authority = value(await createAuthority({ clusterId: "blue", now }));
 
     for (const name of ["", "a/b", "n1,URI:x", "N1", "..", "é", "a".repeat(64)]) {
@@ -87,7 +87,7 @@ describe("certificates", () => {
 });
 
 describe("certificate files", () => {
-  test("come back as they were written, readable by their owner only", async () => {
+  test("are read back as written, and readable only by their owner", async () => {
     await inDirectory(async (directory) => {
       const authority = value(await createAuthority({ clusterId: "blue", now }));
       const node = value(await issueNodeCertificate(authority, { nodeId: n1, addresses: [], now }));
@@ -106,7 +106,7 @@ describe("certificate files", () => {
     });
   });
 
-  test("that are missing, mixed up, expired or broken are refused by name", async () => {
+  test("that are missing, mismatched, expired or corrupt are rejected by name", async () => {
     await inDirectory(async (directory) => {
       const authority = value(await createAuthority({ clusterId: "blue", now }));
       const other = value(await createAuthority({ clusterId: "blue", now }));
@@ -147,7 +147,7 @@ describe("a flipped bit of a certificate file", () => {
   const FLIPS = 200;
 
   for (const name of ["ca.pem", "node.pem", "node-key.pem"]) {
-    test(`in ${name} is refused by name, or changes nothing (${FLIPS} places)`, async () => {
+    test(`in ${name} is rejected by name, or changes nothing (${FLIPS} positions)`, async () => {
       await inDirectory(async (directory) => {
         const authority = value(await createAuthority({ clusterId: "blue", now }));
         const issued = await issueNodeCertificate(authority, { nodeId: n1, addresses: [], now });
@@ -179,7 +179,7 @@ describe("a flipped bit of a certificate file", () => {
 });
 
 describe("principals", () => {
-  test("survive the trip through text, and other texts are refused", () => {
+  test("survive a round trip through text, and invalid text is rejected", () => {
     const node = { kind: "node", nodeId: n1 } as const;
     const user = { kind: "user", name: "alice", role: "operator" } as const;
 

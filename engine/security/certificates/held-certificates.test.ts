@@ -17,7 +17,7 @@ async function inDirectory(work: (directory: string) => Promise<void>): Promise<
   await work(directory).finally(() => rm(directory, { recursive: true }));
 }
 
-test("a node says when its certificates are about to end, until they are renewed", async () => {
+test("a node warns that its certificates expire soon, until they are renewed", async () => {
   await inDirectory(async (directory) => {
     let now = founded;
     const authority = value(await createAuthority({ clusterId: "blue", now }));
@@ -43,7 +43,7 @@ test("a node says when its certificates are about to end, until they are renewed
   });
 });
 
-test("a node without an authority's key shows what was made of its request, and nothing else", async () => {
+test("a node without a CA key accepts only the certificate for its own request", async () => {
   await inDirectory(async (directory) => {
     const now = founded;
     const [old, next] = [
@@ -78,7 +78,7 @@ test("a node without an authority's key shows what was made of its request, and 
   });
 });
 
-test("a process that ended between a new key and its certificate has left a pair", async () => {
+test("a process that died between a new key and its certificate leaves a valid pair", async () => {
   await inDirectory(async (directory) => {
     const now = founded;
     const authority = value(await createAuthority({ clusterId: "blue", now }));

@@ -17,7 +17,7 @@ const pem = newKey();
 const value = Buffer.from("hunter2\n");
 
 describe("a sealed secret", () => {
-  test("opens on every server that holds the CA's key, and says nothing itself", () => {
+  test("decrypts on every server with the CA key, and reveals nothing itself", () => {
     const sealed = seal(keyOf(pem), "db", value);
 
     const opened = unseal(keyOf(pem), "db", sealed);
@@ -27,7 +27,7 @@ describe("a sealed secret", () => {
     expect(seal(keyOf(pem), "db", value).sealed).not.toBe(sealed.sealed);
   });
 
-  test("does not open under another name, in another cluster, or when a bit has changed", () => {
+  test("does not decrypt under another name, in another cluster, or after a bit flip", () => {
     const sealed = seal(keyOf(pem), "db", value);
     const bytes = Buffer.from(sealed.sealed, "base64");
     bytes[13] = (bytes[13] ?? 0) ^ 1;
@@ -47,7 +47,7 @@ describe("a sealed secret", () => {
     expect(opened.ok ? "" : opened.error).toContain("another CA");
   });
 
-  test("what is no private key derives none", () => {
+  test("no key is derived from text that is not a private key", () => {
     expect(deriveSealingKey("hello", "c1")).toBeNull();
     expect(deriveSealingKey(newKey("sec1"), "c1")).not.toBeNull();
   });

@@ -46,7 +46,7 @@ async function tokenOf(ca: Authority, use: "api" | "session" = "api"): Promise<s
 }
 
 describe("a token", () => {
-  test("is known to every server of its cluster until it expires", async () => {
+  test("is accepted by every server of its cluster until it expires", async () => {
     const token = await tokenOf(blue);
     const other = serverOf(blue);
 
@@ -58,7 +58,7 @@ describe("a token", () => {
     expect(late).toMatchObject({ ok: false, error: { message: "the token has expired" } });
   });
 
-  test("opens nothing elsewhere, nor what another kind of it opens", async () => {
+  test("is rejected by other clusters, and for another kind of use", async () => {
     const server = serverOf(blue);
     const [head, , signature] = (await tokenOf(blue)).split(".");
     const claims = {
@@ -86,8 +86,8 @@ describe("a token", () => {
   });
 });
 
-describe("a code for a browser", () => {
-  test("opens once, within two minutes, at the node that made it", () => {
+describe("a browser login code", () => {
+  test("works once, within two minutes, on the node that created it", () => {
     const server = serverOf(blue);
     const codes = [server.createCode(GUEST), server.createCode(GUEST)];
     const [code = "", old = ""] = codes.map((made) => (made.ok ? made.value.code : ""));

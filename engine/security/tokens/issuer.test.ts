@@ -39,7 +39,7 @@ test.each([
   expect(verified.ok ? isAdmitted && "admitted" : verified.error.code).toBe(expected);
 });
 
-test("an issuer's token names a user, who only looks until the cluster says more", async () => {
+test("an issuer's token identifies a user, who is a viewer by default", async () => {
   const exp = Math.floor(clock.now() / 1_000) + 60;
 
   const verified = await access.verify(await tokenOf({ role: "admin", exp }), "api");
@@ -53,7 +53,7 @@ test("an issuer's token names a user, who only looks until the cluster says more
   });
 });
 
-test("what the issuer has not signed for this cluster opens nothing", async () => {
+test("a token that the issuer did not sign for this cluster is rejected", async () => {
   const stranger = await generateKeyPair("RS256");
   const secret = new TextEncoder().encode(JSON.stringify(issuer.publicKey));
   const [, claims] = (await tokenOf()).split(".");
@@ -82,7 +82,7 @@ test("what the issuer has not signed for this cluster opens nothing", async () =
   expect(await access.verify(await tokenOf(), "session")).toMatchObject({ ok: false });
 });
 
-test("an issuer that is away is said, and is asked again", async () => {
+test("an unavailable issuer is reported and retried", async () => {
   const token = await tokenOf();
   issuer.state.isAway = true;
 

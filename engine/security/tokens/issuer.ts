@@ -23,7 +23,7 @@ const ALGORITHMS = [
 ];
 type JoseErrors = typeof import("jose")["errors"];
 /** jose's errors for a failure to fetch the keys. Any other error means an invalid token. */
-const KEYS_AWAY = ["ERR_JOSE_GENERIC", "ERR_JWKS_TIMEOUT", "ERR_JWKS_INVALID"];
+const KEY_FETCH_ERRORS = ["ERR_JOSE_GENERIC", "ERR_JWKS_TIMEOUT", "ERR_JWKS_INVALID"];
 
 const TIMEOUT_MILLIS = 5_000;
 const DOCUMENT_BYTES_MAX = 256 * 1024;
@@ -114,7 +114,7 @@ export class Issuer {
         `the token's "${error.claim}" claim does not have the value that this cluster expects`,
       );
     }
-    const isToken = error instanceof of.JOSEError && !KEYS_AWAY.includes(error.code);
+    const isToken = error instanceof of.JOSEError && !KEY_FETCH_ERRORS.includes(error.code);
     if (isToken) return refused("the token is not signed by its issuer");
     return this.#silent(error instanceof Error ? error.message : String(error));
   }

@@ -21,7 +21,7 @@ async function authorityOf(clusterId: string) {
 }
 
 describe("a join token", () => {
-  test("comes back as it was written, and names this CA and no other", async () => {
+  test("survives a round trip, and identifies only this CA", async () => {
     const [one, other] = [await authorityOf("blue"), await authorityOf("blue")];
 
     const token = mintJoinToken(random, one.certificatePem);
@@ -30,7 +30,7 @@ describe("a join token", () => {
     expect(mintJoinToken(random, other.certificatePem).caFingerprint).not.toBe(token.caFingerprint);
   });
 
-  test("that was cut or changed is none", async () => {
+  test("that was truncated or changed is invalid", async () => {
     const text = formatJoinToken(mintJoinToken(random, (await authorityOf("blue")).certificatePem));
 
     for (const bad of [text.slice(0, -1), text.slice(1), text.replace(".", ""), `${text}x`, ""]) {
@@ -48,7 +48,7 @@ describe("a join token", () => {
 describe("a certificate request", () => {
   const names = { nodeId: "n4" as NodeId, addresses: ["10.0.0.4"], now };
 
-  test("gives its key the name that the cluster chose, whatever it asks for", async () => {
+  test("gets the name that the cluster chose, whatever it requests", async () => {
     const authority = await authorityOf("blue");
     const { requestPem, keyPem } = await createKeyRequest();
 
@@ -65,7 +65,7 @@ describe("a certificate request", () => {
     expect(certificate.verify(new X509Certificate(authority.certificatePem).publicKey)).toBe(true);
   });
 
-  test("that its sender did not sign is refused, and so is rubbish", async () => {
+  test("that is malformed or not signed by its sender is rejected", async () => {
     const authority = await authorityOf("blue");
     const { requestPem } = await createKeyRequest();
     const der = Buffer.from(requestPem.replaceAll(/-----[A-Z ]+-----|\s/g, ""), "base64");

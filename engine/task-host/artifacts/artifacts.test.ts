@@ -48,7 +48,7 @@ async function kept(path = ""): Promise<Record<string, string>> {
 const collect = (spec: JobSpec): Promise<string> =>
   collectArtifacts(spec, { directory, target: join(directory, "output") });
 
-test("keeps what matches by the names that the job gave, directories whole, and says what matched nothing", async () => {
+test("collects matching files and whole directories, and reports unmatched patterns", async () => {
   const spec = specOf({ artifacts: ["*.csv", "out", "/tmp/r-*/x", "none/*"] });
   const wanted = ["/work/a b.csv", "/work/out/deep/é", "/tmp/r-1/x"];
   leave(spec, [...wanted, "/work/deep/b.csv", "/tmp/other"]);
@@ -88,7 +88,7 @@ test("follows no link, to a file or to a directory", async () => {
   expect(await kept()).toEqual({ real: "/work/real" });
 });
 
-test("what is over the limit is left out, and said", async () => {
+test("skips and reports files over the limit", async () => {
   const spec = specOf({ artifacts: ["*"] });
   leave(spec, ["/work/small"]);
   const work = makeArtifactDirectories(spec, directory)[0]?.source ?? "";
@@ -102,7 +102,7 @@ test("what is over the limit is left out, and said", async () => {
   expect(Object.keys(await kept())).toEqual(["same", "small"]);
 });
 
-test("what lies in a volume stays there", async () => {
+test("leaves files in a volume in place", async () => {
   const volumes = [{ source: "/srv/data", target: "/work/", readOnly: false }];
   const spec = specOf({ volumes, artifacts: ["x"] });
 

@@ -11,7 +11,7 @@ import { ARTIFACTS_INDEX, type ArtifactFile } from "./artifact-index.ts";
 const BYTES_MAX = 1024 ** 3;
 const FILES_MAX = 10_000;
 /** Limit on the entries scanned, so that a task cannot keep its host busy. */
-const LOOKED_AT_MAX = 1_000_000;
+const SCANNED_MAX = 1_000_000;
 
 type Directories = {
   /** The task's directory. */
@@ -93,7 +93,7 @@ type Found = { readonly entry: FoundEntry; readonly path: string };
 async function* entriesIn(spec: JobSpec, folder: string): AsyncGenerator<Found> {
   for (const { source, target } of artifactDirectories(spec, folder)) {
     using directory = JobDirectory.open(source);
-    for await (const entry of directory.files(LOOKED_AT_MAX)) {
+    for await (const entry of directory.files(SCANNED_MAX)) {
       yield { entry, path: `${target}/${entry.path}` };
     }
   }

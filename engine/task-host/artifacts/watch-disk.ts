@@ -26,15 +26,15 @@ export function watchDisk({ spec, directory, hasRoom: hasCapacity, onFull }: Wat
   const own = new Set(artifactDirectories(spec, directory).map(({ source }) => source));
   if (spec.upload !== "") own.add(join(directory, UPLOAD_DIRECTORY));
   if (own.size === 0) return () => undefined;
-  let isLooking = false;
+  let isPolling = false;
   const look = async (): Promise<void> => {
-    if (isLooking || hasCapacity()) return;
-    isLooking = true;
+    if (isPolling || hasCapacity()) return;
+    isPolling = true;
     if (await holdsMuch([...own]).catch(() => false)) {
       clearInterval(timer);
       onFull();
     }
-    isLooking = false;
+    isPolling = false;
   };
   const timer = setInterval(() => void look(), POLL_MILLIS);
   return () => clearInterval(timer);

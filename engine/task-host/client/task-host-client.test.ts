@@ -29,10 +29,10 @@ let address: SocketAddress;
 let server: TaskHostServer;
 let client: TaskHostClient;
 let drivers: readonly DriverStatus[] = [];
-let onLook: () => void;
+let onPoll: () => void;
 
 beforeEach(async () => {
-  onLook = () => undefined;
+  onPoll = () => undefined;
   directory = mkdtempSync(join(tmpdir(), "nl-client-"));
   const journal = await Journal.open(join(directory, "tasks.journal"));
   if (!journal.ok) throw new Error(journal.error.detail);
@@ -44,10 +44,10 @@ beforeEach(async () => {
     nodeId: "n1",
     tasks: new Tasks({
       ...parts,
-      outputRoom: new OutputRetention({ directory, settings: { minFreeBytes: 0 } }),
+      outputRetention: new OutputRetention({ directory, settings: { minFreeBytes: 0 } }),
     }),
     drivers: async () => {
-      onLook();
+      onPoll();
       return drivers;
     },
     onAgents: () => undefined,
@@ -73,7 +73,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-test("a Docker daemon that comes after the agent is told, once", async () => {
+test("a Docker daemon that starts after the agent is reported once", async () => {
   drivers = [docker(false)];
   const events: TaskHostEvent[] = [];
   const told = Promise.withResolvers<void>();
@@ -93,11 +93,11 @@ test("a Docker daemon that comes after the agent is told, once", async () => {
   ]);
 });
 
-test("a Docker daemon that is only started anew has not gone", async () => {
+test("a Docker daemon that only restarts is not reported as gone", async () => {
   const events: TaskHostEvent[] = [];
   const looked = Promise.withResolvers<void>();
   let looks = 0;
-  onLook = () => {
+  onPoll = () => {
     looks += 1;
     drivers = [docker(looks !== 3)];
     if (looks === 6) looked.resolve();
@@ -109,13 +109,13 @@ test("a Docker daemon that is only started anew has not gone", async () => {
   expect(events.map(({ kind }) => kind)).toEqual(["connected", "listed"]);
 });
 
-test("a host that needs long until it listens is not started twice", async () => {
+test("a host that is slow to listen is not started twice", async () => {
   server.stop();
   const startedPids: number[] = [];
   const dialledOften = Promise.withResolvers<void>();
   let dials = 0;
   const now = performance.now.bind(performance);
-  // Between two dials pass ten seconds.
+  // Ten seconds pass between two dials.
   const clock = spyOn(performance, "now").mockImplementation(() => now() + dials * 10_000);
   const listener = createServer((socket) => {
     dials += 1;
@@ -143,7 +143,7 @@ test("a host that needs long until it listens is not started twice", async () =>
   expect(startedPids).toHaveLength(1);
 });
 
-test("a host of an older version, which knows no signals, is named as the reason", async () => {
+test("the error names an older host that does not support signals", async () => {
   server.stop();
   const { hello, watchTasks } = TaskHostService;
   const older = new Server();

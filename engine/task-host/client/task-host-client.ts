@@ -347,7 +347,7 @@ export class TaskHostClient
     const wire = this.#connection?.wire;
     if (wire === undefined) return Promise.resolve("stopped");
     this.#onEvent({ kind: "connected", drivers: drivers.map(decodeDriver) });
-    const endLooking = this.#watchDrivers(wire, drivers);
+    const stopPolling = this.#watchDrivers(wire, drivers);
     const call = wire.watchTasks({});
     // Closing a channel does not cancel its calls.
     this.#stopped.signal.addEventListener("abort", () => call.cancel(), { once: true });
@@ -359,7 +359,7 @@ export class TaskHostClient
       call.on("error", (error: ServiceError) => resolve(error.details || error.message));
       call.on("end", () => resolve("the task host exited"));
     });
-    return ended.finally(endLooking);
+    return ended.finally(stopPolling);
   }
 
   /**

@@ -11,15 +11,15 @@ const driver = (name: DriverStatus["name"], detail = "", usable = detail === "")
 
 const ALL = [driver("docker"), driver("bubblewrap"), driver("unshare"), driver("plain")];
 
-test("says nothing when the first driver works", () => {
+test("does not warn when the first driver works", () => {
   expect(driverFallback(ALL, "auto")).toBe("");
 });
 
-test("says nothing before the drivers are known", () => {
+test("does not warn before the drivers are known", () => {
   expect(driverFallback([], "auto")).toBe("");
 });
 
-test("names the driver that jobs run in instead, and why", () => {
+test("names the fallback driver and the reason", () => {
   const drivers = [driver("docker", "no daemon"), ...ALL.slice(1)];
 
   expect(driverFallback(drivers, "auto")).toBe(
@@ -27,7 +27,7 @@ test("names the driver that jobs run in instead, and why", () => {
   );
 });
 
-test("Docker without the default image is a step down, too", () => {
+test("Docker without the default image also causes a fallback", () => {
   const drivers = [driver("docker", "the image is missing", true), ...ALL.slice(1)];
 
   expect(driverFallback(drivers, "auto")).toBe(
@@ -35,13 +35,13 @@ test("Docker without the default image is a step down, too", () => {
   );
 });
 
-test("drivers that nobody asked for are no step down", () => {
+test("drivers that were not selected cause no fallback", () => {
   const drivers = [driver("docker", "process only", false), ...ALL.slice(1)];
 
   expect(driverFallback(drivers, "process")).toBe("");
 });
 
-test("plain processes are always said, with their reasons when nobody asked for them", () => {
+test("always warns about plain processes, with reasons if plain was not selected", () => {
   const none = (name: DriverStatus["name"]) => driver(name, "is not here");
   const drivers = [none("docker"), none("bubblewrap"), none("unshare"), driver("plain")];
 
@@ -51,7 +51,7 @@ test("plain processes are always said, with their reasons when nobody asked for 
   );
 });
 
-test("a driver that limits nothing here is said, also where it is the first one", () => {
+test("warns about a driver that enforces no limits, even if it is the first choice", () => {
   const [bubblewrap] = ALL.slice(1).map((one) => ({ ...one, limits: ["pids"] }));
   if (bubblewrap === undefined) throw new Error("there is one");
 
@@ -62,7 +62,7 @@ test("a driver that limits nothing here is said, also where it is the first one"
   );
 });
 
-test("says that nothing works, and why", () => {
+test("reports that no driver works, and why", () => {
   expect(driverFallback([driver("docker", "no daemon")], "docker")).toBe(
     "jobs without an image cannot run here (docker: no daemon)",
   );

@@ -69,7 +69,7 @@ test.each([
   expect(await chosen(ladder(works), job())).toBe(expected);
 });
 
-test("plain is never taken where it is not allowed", async () => {
+test("plain is never chosen where it is not allowed", async () => {
   const works = { docker: false, bubblewrap: false, unshare: false, plain: true };
   const steps = ladder(works, { choice: "auto", plainFor: "nobody" });
 
@@ -93,7 +93,7 @@ test("a named image needs no default image", async () => {
   expect(await chosen(steps, job({ driver: "docker" }))).toBe("no-image");
 });
 
-test("the node's own choice bounds the job's", async () => {
+test("the node's driver setting restricts the job's", async () => {
   const steps = ladder(ALL, { choice: "process", plainFor: "everyone" });
 
   expect(await chosen(steps, job())).toBe("bubblewrap");
@@ -101,7 +101,7 @@ test("the node's own choice bounds the job's", async () => {
   expect((await steps.statuses()).map(({ usable }) => usable)).toEqual([false, true, true, false]);
 });
 
-test("when nothing works the sentence says why for each step", async () => {
+test("if no driver works, the error gives the reason for each", async () => {
   const steps = ladder({ docker: false, bubblewrap: false, unshare: false, plain: false });
 
   const rejection = await steps.choose(byAlice(job()), signal);
@@ -111,8 +111,8 @@ test("when nothing works the sentence says why for each step", async () => {
   );
 });
 
-describe("a Docker daemon that is being started anew", () => {
-  /** As many looks find it as `looks` says; from then on it stays as it was last. */
+describe("a Docker daemon that is restarting", () => {
+  /** Successive probes return the values in `looks`, then keep returning the last one. */
   function restarting(looks: readonly boolean[], policy = ALLOWED): DriverLadder {
     const left = [...looks];
     const probe = () =>
@@ -123,14 +123,14 @@ describe("a Docker daemon that is being started anew", () => {
     );
   }
 
-  test("is waited for by a job that needs it", async () => {
+  test("is awaited by a job that needs it", async () => {
     const steps = restarting([true, false, true]);
     await steps.statuses();
 
     expect(await chosen(steps, job({ image: "python:3" }))).toBe("docker");
   });
 
-  test("is not waited for by a job that is not wanted any more", async () => {
+  test("is not awaited by a cancelled job", async () => {
     const steps = restarting([true, false]);
     await steps.statuses();
 
@@ -139,14 +139,14 @@ describe("a Docker daemon that is being started anew", () => {
     expect(choice).toMatchObject({ ok: false, error: { kind: "no-docker" } });
   });
 
-  test("does not keep others from the next step", async () => {
+  test("does not keep other jobs from falling back", async () => {
     const steps = restarting([true, false]);
     await steps.statuses();
 
     expect(await chosen(steps, job())).toBe("bubblewrap");
   });
 
-  test("is waited for where the node may run jobs in nothing else", async () => {
+  test("is awaited if the node allows no other driver", async () => {
     const steps = restarting([true, false, true], { choice: "docker", plainFor: "everyone" });
     await steps.statuses();
 
@@ -154,7 +154,7 @@ describe("a Docker daemon that is being started anew", () => {
   });
 });
 
-test("a Docker daemon that hangs is not asked for each job that can go without it", async () => {
+test("a hung Docker daemon is not probed for each job that can run without it", async () => {
   let looks = 0;
   const probe = () => {
     looks += 1;

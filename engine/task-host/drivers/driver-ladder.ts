@@ -89,7 +89,7 @@ export class DriverLadder {
     for (;;) {
       const tried = await this.#firstOf(steps, job);
       if (tried.ok) return tried;
-      const isWorthWaiting = this.#isDockerAway(tried.error) && performance.now() < until;
+      const isWorthWaiting = this.#isDockerUnavailable(tried.error) && performance.now() < until;
       if (!isWorthWaiting || signal.aborted) return err(summaryOf(tried.error));
       await Bun.sleep(DOCKER_POLL_MILLIS);
       this.#known.delete("docker");
@@ -144,7 +144,7 @@ export class DriverLadder {
   }
 
   /** Whether Docker is allowed and used to work, but was unavailable for the last job. */
-  #isDockerAway(failures: readonly StartFailure[]): boolean {
+  #isDockerUnavailable(failures: readonly StartFailure[]): boolean {
     const isMissed = failures.some(({ kind }) => kind === "no-docker");
     return isMissed && this.#hasDockerWorked && this.#rejection("docker") === null;
   }

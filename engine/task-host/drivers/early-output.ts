@@ -1,5 +1,5 @@
 /** Maximum length of the error output kept from a sandbox that failed to start. */
-const COMPLAINT_BYTES_MAX = 2000;
+const ERROR_BYTES_MAX = 2000;
 
 /**
  * The sandbox and the command write to the same pipe, and output may be read before the command is
@@ -27,7 +27,7 @@ export class EarlyOutput {
   text(): string {
     return Buffer.concat(this.#held ?? [])
       .toString()
-      .slice(0, COMPLAINT_BYTES_MAX)
+      .slice(0, ERROR_BYTES_MAX)
       .trim();
   }
 }

@@ -41,7 +41,7 @@ function start(part: Partial<ExecCall> = {}, silenceMillis = 60_000) {
 const textOf = (output: readonly { readonly data: Uint8Array }[]): string =>
   Buffer.concat(output.map(({ data }) => data)).toString();
 
-test("what was written comes again until it has arrived, and the code after it", async () => {
+test("output is resent until it is acknowledged, followed by the exit code", async () => {
   const { program, write, exit } = start();
   void write("one ");
   void write("two", "stderr");
@@ -59,7 +59,7 @@ test("what was written comes again until it has arrived, and the code after it",
   expect(last).toMatchObject({ output: [], exitCode: 3 });
 });
 
-test("a call that waits is answered by the next byte", async () => {
+test("a waiting call returns with the next byte", async () => {
   const { program, write } = start();
 
   const waiting = program.exchange(call({ waitMillis: 2_000 }));
@@ -68,7 +68,7 @@ test("a call that waits is answered by the next byte", async () => {
   expect(textOf((await waiting).output)).toBe("x");
 });
 
-test("a program waits for a caller that reads slowly", async () => {
+test("a command blocks on a slow client", async () => {
   const { program, write } = start();
   let hasCapacity = false;
   const room = Promise.resolve(write("x".repeat(MIB))).then(() => {
@@ -83,7 +83,7 @@ test("a program waits for a caller that reads slowly", async () => {
   expect(hasCapacity).toBe(true);
 });
 
-test("a terminal waits for nobody, and says what it left out", async () => {
+test("a terminal never blocks, and reports dropped output", async () => {
   const { program, write } = start({ columns: 80, rows: 24 });
   for (let i = 0; i < 9; i++) void write("x".repeat(MIB));
 
@@ -98,21 +98,21 @@ test("a terminal waits for nobody, and says what it left out", async () => {
   expect(outputOffset).toBeLessThan(8 * MIB + 100);
 });
 
-test("a program whose caller has gone is ended", async () => {
+test("a command is killed when its client disconnects", async () => {
   const { killed, forgotten } = start({}, 10);
 
   await killed;
   await forgotten.promise;
 });
 
-test("what a forgotten program still writes keeps nobody waiting for room", async () => {
+test("output of an abandoned command blocks no writer", async () => {
   const { program, write } = start();
   program.close();
 
   expect([write("x".repeat(MIB)), write("x".repeat(MIB))]).toEqual([undefined, undefined]);
 });
 
-test("all that waits for room waits for the same", () => {
+test("all blocked writers share one promise", () => {
   const { write } = start({ columns: 80, rows: 24 });
 
   const [first, second] = [write("x".repeat(MIB)), write("x")];
@@ -121,7 +121,7 @@ test("all that waits for room waits for the same", () => {
   expect(second).toBe(first);
 });
 
-test("a forgotten program that cannot be killed is nobody's failure", async () => {
+test("a failure to kill an abandoned command is ignored", async () => {
   const { program } = start();
   const kill = async () => {
     throw new Error("too many open files");

@@ -124,7 +124,7 @@ export class ExecSession {
     }
     this.#hold({ stream, data: Uint8Array.from(bytes) });
     if (this.#heldBytes < HELD_BYTES_MAX) return;
-    this.#room ??= this.#untilRoom();
+    this.#room ??= this.#untilSpace();
     return this.#room;
   }
 
@@ -134,7 +134,7 @@ export class ExecSession {
     this.#changes.tell();
   }
 
-  async #untilRoom(): Promise<void> {
+  async #untilSpace(): Promise<void> {
     while (this.#heldBytes >= HELD_BYTES_MAX) await this.#changes.next();
     this.#room = null;
   }
@@ -152,12 +152,12 @@ export class ExecSession {
       }
       arrived -= Math.min(arrived, chunk.data.length);
     }
-    this.#tellLeftOut();
+    this.#reportDropped();
     this.#changes.tell();
   }
 
   /** Marks where output was dropped, once the buffer has space again. */
-  #tellLeftOut(): void {
+  #reportDropped(): void {
     if (this.#leftOut === 0 || this.#heldBytes > 0) return;
     const note = `\r\n[nl: output too fast, ${this.#leftOut} bytes dropped]\r\n`;
     this.#leftOut = 0;

@@ -21,7 +21,7 @@ const call = (programId: string, command: readonly string[] = []) => ({
 const running = (exited: Promise<number>) => async () =>
   ok<RunningExec>({ exited, resize: async () => {}, kill: async () => {} });
 
-test("programs that are over take no room from the next ones", async () => {
+test("finished sessions do not count towards the limit", async () => {
   const programs = new ExecSessions();
 
   for (let i = 0; i < 200; i++) {
@@ -30,7 +30,7 @@ test("programs that are over take no room from the next ones", async () => {
   }
 });
 
-test("one that the machine cannot begin is refused, and is not there afterwards", async () => {
+test("a session that cannot start is rejected and not kept", async () => {
   const programs = new ExecSessions();
   const open = async () => {
     throw new Error("no space left on device");

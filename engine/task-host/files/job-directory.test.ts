@@ -18,11 +18,11 @@ import { JobDirectory } from "./job-directory.ts";
 const place = mkdtempSync(join(tmpdir(), "nl-remove-"));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
-/** Root may remove anything; without its capabilities it is an owner like others. */
+/** Root can remove anything. Without its capabilities it is an ordinary owner. */
 const asOwner =
   process.getuid?.() === 0 ? ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] : [];
 
-test("a directory that a build has made read-only goes, also where nl is not root", async () => {
+test("removes a directory that a build made read-only, even without root", async () => {
   const directory = join(place, "work");
   mkdirSync(join(directory, "module/deep"), { recursive: true });
   writeFileSync(join(directory, "module/deep/file"), "x");
@@ -52,7 +52,7 @@ function twins() {
   return { root, job, outside };
 }
 
-test("a directory that is replaced by a link during a walk leads nowhere", async () => {
+test("a directory that is replaced by a link during a walk is not followed", async () => {
   const { root, job, outside } = twins();
   using directory = JobDirectory.open(job);
   const taken: string[] = [];
@@ -71,7 +71,7 @@ test("a directory that is replaced by a link during a walk leads nowhere", async
   expect(readdirSync(outside).sort()).toEqual(["one", "two"]);
 });
 
-test("a file that is replaced by a link after it was found is not taken", async () => {
+test("a file that is replaced by a link after it was found is not moved", async () => {
   const { root, job, outside } = twins();
   using directory = JobDirectory.open(job);
   const moved: boolean[] = [];

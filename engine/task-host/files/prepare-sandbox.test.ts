@@ -19,7 +19,7 @@ import { prepareSandbox } from "./prepare-sandbox.ts";
 import { sealedPaths } from "./sealed.ts";
 import { SecretFiles } from "./secret-files.ts";
 
-/** A machine: alice's data, nl's own data beside it, and the directory of one task. */
+/** A machine with alice's data, nl's own data, and the directory of one task. */
 let machine = "";
 const at = (...parts: readonly string[]): string => join(machine, ...parts);
 beforeEach(() => {
@@ -72,8 +72,8 @@ async function rejection(
 
 const volume = (source: string, target = "/x", readOnly = false) => ({ source, target, readOnly });
 
-describe("the place of a task", () => {
-  test("is that of nl's own user where it is to write and nl may give it to nobody else", async () => {
+describe("the sandbox of a task", () => {
+  test("belongs to nl's own user if the job must write and nl cannot chown", async () => {
     const getuid = spyOn(process, "getuid").mockReturnValue(1234);
     const getgid = spyOn(process, "getgid").mockReturnValue(5678);
 
@@ -87,7 +87,7 @@ describe("the place of a task", () => {
     expect(named).toMatchObject({ uid: 7, gid: 8 });
   });
 
-  test("is not made when something that it needs cannot be had", async () => {
+  test("is not created if a requirement is not met", async () => {
     const place = await prepare({}, ALICE, "after: what build left is gone");
 
     expect(place).toEqual({
@@ -96,7 +96,7 @@ describe("the place of a task", () => {
     });
   });
 
-  test("has the files of the spec, for the task's user, after the directories that they lie in", async () => {
+  test("has the spec's files, owned by the task's user, after their mounts", async () => {
     const content = Buffer.from("#!/bin/sh\n").toString("base64");
     const files = [
       { path: "/x/bin/run", content, executable: true },
@@ -124,7 +124,7 @@ describe("the place of a task", () => {
     expect(statSync(directory).mode & 0o777).toBe(0o777);
   });
 
-  test("begins where its artifacts are expected, unless an image may say it", async () => {
+  test("starts in the artifact directory, unless an image may set the workdir", async () => {
     const startOf = async (wanted: Partial<JobSpec>) => (await prepared(wanted)).spec.workdir;
 
     expect(await startOf({ artifacts: ["/work/out/*"] })).toBe("/work");
@@ -133,14 +133,14 @@ describe("the place of a task", () => {
     expect(await startOf({ artifacts: ["/tmp/x"] })).toBe("");
   });
 
-  test("gives the text of the spec as input, bytes as they are", async () => {
+  test("passes the spec's input byte for byte", async () => {
     const { stdin } = await prepared({ stdin: Buffer.from([0, 255, 10]).toString("base64") });
 
     expect(await Array.fromAsync(stdin ?? [])).toEqual([Buffer.from([0, 255, 10])]);
     expect((await prepared({})).stdin).toBeNull();
   });
 
-  test("of the owner's directories is entered as the owner, by nobody else", async () => {
+  test("mounts the owner's directories only for the owner, and runs as the owner", async () => {
     const volumes = [volume(at("data"), "/x", true)];
 
     const { mounts, uid, gid, spec } = await prepared({ volumes });
@@ -162,7 +162,7 @@ describe("the place of a task", () => {
     expect(await rejection({ labels, network: "host" })).toContain("does not offer");
   });
 
-  test("never holds nl's own data: not by name, link, parent, or from within", async () => {
+  test("never exposes nl's data by name, link, parent or subdirectory", async () => {
     symlinkSync(at("nl/n1"), at("data/link"));
     mkdirSync(at("run"));
     writeFileSync(at("run/docker.sock"), "");
@@ -176,7 +176,7 @@ describe("the place of a task", () => {
     expect(await rejection({ volumes: [volume(at("data"))] })).toBe("");
   });
 
-  test("on a node without an owner has just what the node declares", async () => {
+  test("on a node without an owner gets only what the node allows", async () => {
     const declared: Partial<Permissions> = {
       folders: [{ path: at("data"), readOnly: true }],
       volumes: { cache: at("data/below") },
@@ -200,13 +200,13 @@ describe("the place of a task", () => {
     );
   });
 
-  test("is not made with an id that is out of range", async () => {
+  test("is not created with an ID that is out of range", async () => {
     for (const user of ["4294967295", "2147483648", "1:4294967295", "4294967296", "9".repeat(30)]) {
       expect(await rejection({ user })).toContain("is out of range");
     }
   });
 
-  test("has no offered directory that a job has replaced by a link", async () => {
+  test("does not mount an allowed directory that a job has replaced with a link", async () => {
     symlinkSync(at("task"), at("data/inner"));
     const directories = [at("data"), at("data/inner")].map((path) => ({ path, readOnly: false }));
 
@@ -215,7 +215,7 @@ describe("the place of a task", () => {
     ).toContain("symbolic link");
   });
 
-  test("is root's, on the machine's network or with its GPUs only by permission", async () => {
+  test("gets root, the host network or GPUs only with permission", async () => {
     for (const user of ["0", "root", "1000:0", "00"]) {
       expect(await rejection({ user })).toContain("user: this node does not offer the root user");
       expect((await prepared({ user }, { rootUser: true })).gid).toBe(0);

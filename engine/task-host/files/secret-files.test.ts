@@ -47,7 +47,7 @@ const asFile = { name: "db", variable: "" };
 const asVariable = { name: "db", variable: "PGPASSWORD" };
 
 describe("the secrets of a task", () => {
-  test("are files in memory, to the last byte, in directories that nobody else enters", () => {
+  test("are exact files in memory, in private directories", () => {
     const { mounts, variables } = given([asFile], [open("db", "hunter2\n")]);
 
     const [mount] = mounts;
@@ -61,7 +61,7 @@ describe("the secrets of a task", () => {
     expect(variables).toEqual({});
   });
 
-  test("are variables when asked, as a shell would take them from a file", () => {
+  test("are variables on request, with the value that a shell would read from a file", () => {
     const { mounts, variables } = given([asVariable], [open("db", "hunter2\n")]);
 
     expect(mounts).toEqual([]);
@@ -77,7 +77,7 @@ describe("the secrets of a task", () => {
     expect(rejection([asFile], [])).toContain("was not received");
   });
 
-  test("go with the task, and with a host that has left them behind", () => {
+  test("are removed with the task, or swept if a host left them behind", () => {
     given([asFile], [open("db", "hunter2")]);
     files.remove(ATTEMPT);
     expect(existsSync(files.directory)).toBe(false);

@@ -49,7 +49,7 @@ test.each(["--format=gnu", "--format=pax", "--format=ustar", "--gzip"])(
   },
 );
 
-test("entries behind the padding of an archive are unpacked, too", async () => {
+test("entries after the padding of an archive are also unpacked", async () => {
   expect(await unpack(sh("touch a b; tar -c a; tar -c b"))).toBe("");
 
   expect(readdirSync(unpacked()).sort()).toEqual(["a", "b"]);
@@ -63,11 +63,11 @@ test.each([
   ["must not contain ..", "touch a; tar -cP ../source/a"],
   ["link is a symbolic link", "touch a; ln -s . link; tar -c link link/a"],
   ["too long", "touch a; tar -c --transform s/a/$(printf %0300d 0)/ a"],
-])("a fault of the archive is reported, not retried: %s", async (why, script) => {
+])("an invalid archive is reported, not retried: %s", async (why, script) => {
   expect(await unpack(sh(script))).toContain(why);
 });
 
-test("an archive that expands while the disk is low is the node's fault", async () => {
+test("an archive that expands while the disk is low is a node failure", async () => {
   const archive = sh("truncate -s 66M a; tar -c a | gzip -1");
 
   await expect(unpack(archive, false)).rejects.toThrow("too full");

@@ -26,7 +26,7 @@ export const UPLOAD_DIRECTORY = "upload";
 const UNPACKED_BYTES_MAX = 4 * 1024 ** 3;
 const MEMBERS_MAX = 1_000_000;
 /** The node's disk is checked whenever this much more has been unpacked. */
-const ROOM_CHECK_BYTES = 64 * 1024 ** 2;
+const DISK_CHECK_BYTES = 64 * 1024 ** 2;
 const CHUNK_BYTES = 128 * 1024;
 const NAME_SHOWN_MAX = 200;
 
@@ -81,7 +81,7 @@ async function* chunksOf(
     signal.throwIfAborted();
     bytes += chunk.length;
     if (bytes > UNPACKED_BYTES_MAX) throw new JobPathError("it expands to more than 4 GiB");
-    if (bytes - checkedAt > ROOM_CHECK_BYTES) {
+    if (bytes - checkedAt > DISK_CHECK_BYTES) {
       checkedAt = bytes;
       if (!hasCapacity()) throw new Error("the disk of this node is too full to unpack the upload");
     }

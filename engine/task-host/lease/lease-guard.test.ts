@@ -14,7 +14,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-test("a lease that ended while the machine slept has ended, also when a new one comes first", () => {
+test("a lease that expired during suspend is enforced even if a new one arrives first", () => {
   const stops: string[] = [];
   const spec = { ...SPEC_DEFAULTS, killGraceMillis: 300_000, onLost: "rerun" };
   const stop = (reason: string, graceMillis: number) => stops.push(`${reason} ${graceMillis}`);
@@ -26,14 +26,14 @@ test("a lease that ended while the machine slept has ended, also when a new one 
   guard.renew({ sentAtBootMillis: bootMillis(), ...times });
   running.push(task);
 
-  // No timer runs meanwhile, and the clock since boot goes on: as in a suspend.
+  // Simulates a suspend: no timer runs, while the boot clock advances.
   Bun.sleepSync(400);
   guard.renew({ sentAtBootMillis: bootMillis(), ...times });
 
   expect(stops).toEqual(["lease 0"]);
 });
 
-test("a lease from before a pause of the machine lets nothing start", () => {
+test("a lease from before a machine pause allows no starts", () => {
   let isPaused = false;
   const pauses = { look: () => isPaused };
   const file = new LeaseFile(join(directory, "lease.json"));
@@ -53,7 +53,7 @@ test("a lease from before a pause of the machine lets nothing start", () => {
   expect([before, guard.holds()]).toEqual([true, false]);
 });
 
-test("S5: with its lease a task ends in its own grace, but never after the lease", () => {
+test("S5: a fenced task gets its grace period, but never beyond the lease", () => {
   const stops: [string, number][] = [];
   const taskWith = (killGraceMillis: number) => {
     const stop = (reason: string, graceMillis: number) => stops.push([reason, graceMillis]);

@@ -24,7 +24,7 @@ export class LeaseGuard {
   readonly #options: Options;
   readonly #watch: LeaseWatch;
   readonly #pauses: Pick<PauseWatch, "look">;
-  #cancelLook: () => void = () => undefined;
+  #cancelPoll: () => void = () => undefined;
 
   constructor(options: Options) {
     this.#options = options;
@@ -48,7 +48,7 @@ export class LeaseGuard {
 
   /** Takes the actions that are due and schedules the next check. */
   enforce(): void {
-    this.#cancelLook();
+    this.#cancelPoll();
     const now = this.#look();
     const fenced = this.#options.fenced();
     if (fenced.length === 0) return;
@@ -63,7 +63,7 @@ export class LeaseGuard {
         task.stop("lease", Math.min(left, task.request.spec.killGraceMillis));
       }
     }
-    this.#cancelLook = afterMillis(Math.min(left, POLL_MILLIS_MAX), () => this.enforce());
+    this.#cancelPoll = afterMillis(Math.min(left, POLL_MILLIS_MAX), () => this.enforce());
   }
 
   #look(): number {

@@ -22,7 +22,7 @@ const NO_ORDERS: HostOrders = {
   settled: [],
 };
 
-/** Time that passes when it is told to, and a leader that answers after `answerMillis`. */
+/** A manual clock, and a leader that responds after `answerMillis`. */
 class World {
   now = 0;
   hasAgent = false;
@@ -98,7 +98,7 @@ test("is silent while the agent renews the lease", () => {
   expect(world.beats).toEqual([]);
 });
 
-test("without an agent the lease is renewed from the time at which the call left", () => {
+test("without an agent the lease is renewed from the send time of the call", () => {
   standIn.onLease(LEASE);
   world.answerMillis = 300;
 
@@ -107,7 +107,7 @@ test("without an agent the lease is renewed from the time at which the call left
   expect(world.did).toEqual([{ ...LEASE, sentAtBootMillis: 1_000 }]);
 });
 
-test("an agent that is connected and says nothing is stood in for before its lease ends", () => {
+test("takes over from a connected but silent agent before its lease expires", () => {
   world.hasAgent = true;
   standIn.onLease(LEASE);
 
@@ -118,7 +118,7 @@ test("an agent that is connected and says nothing is stood in for before its lea
   expect(world.beats).toHaveLength(1);
 });
 
-test("a lease that is not granted runs out, and is asked for again soon", () => {
+test("a lease that is not granted expires, and the renewal is retried soon", () => {
   standIn.onLease(LEASE);
   world.answer = null;
 
@@ -130,7 +130,7 @@ test("a lease that is not granted runs out, and is asked for again soon", () => 
   expect(world.did).toEqual([]);
 });
 
-test("does what the agent would do, and tells an end until the cluster knows it", () => {
+test("carries out the leader's orders, and reports a finished task until it is recorded", () => {
   const attemptId = "aaaaaaaaaaaa.1" as AttemptId;
   const ended = { attemptId, fence: 1, phase: "exited", ...NOTHING_RAN, end: "exited" } as const;
   const running = { ...ended, attemptId: "bbbbbbbbbbbb.1" as AttemptId, phase: "running" } as const;
@@ -146,7 +146,7 @@ test("does what the agent would do, and tells an end until the cluster knows it"
   expect(world.did.slice(0, 3)).toEqual([expect.objectContaining(LEASE_TIMES), stop, declined]);
 });
 
-test("keeps quiet beside a host that could not keep its own tasks", () => {
+test("does nothing next to a host that cannot proxy its own lease", () => {
   world.mayStandIn = false;
   standIn.onLease(LEASE);
 

@@ -10,7 +10,7 @@ const TIMEOUT = 2 / 3;
 /** The fraction of the heartbeat interval to wait after a failed renewal. */
 const FAILED = 1 / 5;
 /** Finished tasks reported per heartbeat, newest first. The rest follow in later ones. */
-const ENDS_TOLD_MAX = 200;
+const ENDS_REPORTED_MAX = 200;
 
 export type LeaseProxyOptions = {
   readonly nodeId: NodeId;
@@ -50,7 +50,7 @@ export class LeaseProxy {
     this.#options = options;
     this.#lease = options.lease;
     this.#renewedAtMillis = options.bootMillis();
-    if (this.#lease !== null) this.#lookIn(1);
+    if (this.#lease !== null) this.#scheduleIn(1);
   }
 
   /** The servers that the agent last reported. */
@@ -63,7 +63,7 @@ export class LeaseProxy {
     const isFirst = this.#lease === null;
     this.#lease = lease;
     this.#renewedAtMillis = this.#options.bootMillis();
-    if (isFirst) this.#lookIn(1);
+    if (isFirst) this.#scheduleIn(1);
   }
 
   stop(): void {
@@ -71,7 +71,7 @@ export class LeaseProxy {
     this.#cancel();
   }
 
-  #lookIn(beats: number): void {
+  #scheduleIn(beats: number): void {
     if (this.#isStopped) return;
     this.#cancel = this.#options.after(this.#beatMillis() * beats, () => this.#look());
   }
@@ -80,7 +80,7 @@ export class LeaseProxy {
     const lease = this.#lease;
     const isWanted = lease !== null && lease.servers.length > 0 && this.#isAgentAway(lease);
     if (isWanted && this.#options.mayStandIn()) this.#beat(lease);
-    else this.#lookIn(1);
+    else this.#scheduleIn(1);
   }
 
   #isAgentAway({ termAfterMillis }: Lease): boolean {
@@ -97,7 +97,7 @@ export class LeaseProxy {
       if (this.#isStopped) return;
       const isGranted = answer.ok && answer.value.granted;
       if (isGranted) this.#obey(answer.value, { ...lease, sentAtBootMillis });
-      this.#lookIn(isGranted ? 1 : FAILED);
+      this.#scheduleIn(isGranted ? 1 : FAILED);
     });
   }
 
@@ -114,7 +114,10 @@ export class LeaseProxy {
     const unsettled = all
       .filter(({ phase, attemptId }) => phase === "exited" && !this.#settled.has(attemptId))
       .sort((left, right) => (right.finishedAt ?? 0) - (left.finishedAt ?? 0));
-    return [...all.filter(({ phase }) => phase !== "exited"), ...unsettled.slice(0, ENDS_TOLD_MAX)];
+    return [
+      ...all.filter(({ phase }) => phase !== "exited"),
+      ...unsettled.slice(0, ENDS_REPORTED_MAX),
+    ];
   }
 
   #beatMillis(): number {

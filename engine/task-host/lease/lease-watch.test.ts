@@ -8,7 +8,7 @@ const lease = (sentAtBootMillis: number) => ({
   servers: [],
 });
 
-test("does not hold before the first answer", () => {
+test("is invalid before the first response", () => {
   expect(new LeaseWatch().stateAt(0)).toEqual({ kind: "kill" });
 });
 
@@ -18,7 +18,7 @@ test.each([
   [2500, "term"],
   [3499, "term"],
   [3500, "kill"],
-])("sent at 1000: at %d it says %s", (now, kind) => {
+])("sent at 1000: at %d the state is %s", (now, kind) => {
   const watch = new LeaseWatch();
 
   watch.renew(lease(1000));
@@ -26,7 +26,7 @@ test.each([
   expect<string>(watch.stateAt(now).kind).toBe(kind);
 });
 
-test("an older answer that arrives late changes nothing", () => {
+test("an older response that arrives late changes nothing", () => {
   const watch = new LeaseWatch();
   watch.renew(lease(5000));
 
@@ -35,7 +35,7 @@ test("an older answer that arrives late changes nothing", () => {
   expect(watch.holdsAt(6000)).toBe(true);
 });
 
-test("after a pause of unknown length nothing starts, and what runs ends, unless the leader answers", () => {
+test("after a pause, tasks neither start nor survive unless the leader responds", () => {
   const watch = new LeaseWatch();
   watch.renew(lease(1000));
 

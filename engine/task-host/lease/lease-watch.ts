@@ -10,7 +10,7 @@ export type LeaseState =
   | { readonly kind: "kill" };
 
 /** The fraction of a lease within which the leader is contacted several times. */
-const ASKING_SHARE = 3;
+const RECHECK_SHARE = 3;
 
 /**
  * This machine's right to run tasks that the cluster could otherwise run elsewhere. It counts from
@@ -45,7 +45,7 @@ export class LeaseWatch {
     if (this.#lease === null) return { kind: "kill" };
     const { sentAtBootMillis, termAfterMillis, killAfterMillis } = this.#lease;
     const askedUntil = this.#isDoubted(this.#lease)
-      ? this.#doubtedAt + termAfterMillis / ASKING_SHARE
+      ? this.#doubtedAt + termAfterMillis / RECHECK_SHARE
       : Number.POSITIVE_INFINITY;
     const termAt = Math.min(sentAtBootMillis + termAfterMillis, askedUntil);
     if (bootMillis < termAt) return { kind: "holds", untilBootMillis: termAt };

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { PauseWatch } from "./pause-watch.ts";
 
-test("a machine may have been paused when another clock went on without its own", () => {
+test("detects a possible pause when another clock advanced without the boot clock", () => {
   const shown = { hardware: 1_700_000_000_000, boot: 90_000 };
   const pauses = new PauseWatch([() => shown.hardware, () => null]);
   const after = (boot: number, hardware: number): boolean => {

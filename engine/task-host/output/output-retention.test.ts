@@ -15,7 +15,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 const KIB = 1024;
 const LINE = Buffer.from("0123456789abcde\n".repeat(256));
 
-/** Finished, with 1 MiB on stdout, or so many lines of 4 KiB. */
+/** A finished output with 1 MiB on stdout, or the given number of 4 KiB lines. */
 function outputOf(name: string, lines = 256): string {
   const path = join(directory, name);
   const output = new TaskOutput(path, { keepBytes: 2 * KIB * KIB });
@@ -36,7 +36,7 @@ async function read(path: string) {
   return { kept, causes, ends };
 }
 
-test("new output is kept while the disk has the room that was asked for, and only then (S17)", () => {
+test("new output is stored only while the disk has the configured free space (S17)", () => {
   const ample = new OutputRetention({ directory, settings: { minFreeBytes: 0 } });
   const low = new OutputRetention({
     directory,
@@ -46,7 +46,7 @@ test("new output is kept while the disk has the room that was asked for, and onl
   expect([ample.hasRoom(), low.hasRoom()]).toEqual([true, false]);
 });
 
-test("the oldest outputs give way to newer ones, but for their two ends", async () => {
+test("the oldest outputs are trimmed to their head and tail first", async () => {
   const settings = { minFreeBytes: 0 };
   const room = new OutputRetention({ directory, settings, quotaBytes: 2.5 * KIB * KIB });
   const outputs = ["a", "b", "c"].map((name) => outputOf(name));
@@ -60,7 +60,7 @@ test("the oldest outputs give way to newer ones, but for their two ends", async 
   expect(others.map(({ kept }) => kept)).toEqual([KIB * KIB, KIB * KIB]);
 });
 
-test("on a full disk finished outputs go wholly, and say why", async () => {
+test("on a full disk, finished outputs are deleted and report the cause", async () => {
   const room = new OutputRetention({
     directory,
     settings: { minFreeBytes: Number.MAX_SAFE_INTEGER },
@@ -72,7 +72,7 @@ test("on a full disk finished outputs go wholly, and say why", async () => {
   expect(await read(output)).toEqual({ kept: 0, causes: ["quota"], ends: [KIB * KIB, KIB * KIB] });
 });
 
-test("what is little stays on a full disk, and goes by the quota", () => {
+test("small outputs survive a full disk, but not the quota", () => {
   const full = new OutputRetention({
     directory,
     settings: { minFreeBytes: Number.MAX_SAFE_INTEGER },
@@ -92,9 +92,9 @@ test("what is little stays on a full disk, and goes by the quota", () => {
   expect([one, other].map(isTrimmed)).toEqual([true, false]);
 });
 
-test("what the disk refuses to remove ends no host", () => {
+test("a failed removal does not crash the host", () => {
   const room = new OutputRetention({ directory, settings: { minFreeBytes: 0 }, quotaBytes: -1 });
 
-  // No file system knows such a name.
+  // No file system accepts this name.
   expect(() => room.add("no\0folder")).not.toThrow();
 });

@@ -3,15 +3,15 @@ import { afterMillis } from "../after-millis.ts";
 /** How far the reader can lag before the task is blocked. */
 const UNREAD_BYTES_MAX = 64 * 1024 * 1024;
 /** A blocked task resumes only at this lower level, because pausing a container takes a while. */
-const GOES_ON_AT = 3 / 4;
+const RESUME_AT = 3 / 4;
 /** Output in transit to the reader, in connection buffers. It is lost if a connection breaks. */
-const ON_THE_WAY_BYTES = 8 * 1024 * 1024;
+const IN_FLIGHT_BYTES = 8 * 1024 * 1024;
 /** How long the task waits for a reader that has not connected yet or has disconnected. */
 const TIMEOUT_MILLIS = 30_000;
 
 const LIMITS = {
   unreadBytes: UNREAD_BYTES_MAX,
-  onTheWayBytes: ON_THE_WAY_BYTES,
+  onTheWayBytes: IN_FLIGHT_BYTES,
   patienceMillis: TIMEOUT_MILLIS,
 };
 
@@ -84,7 +84,7 @@ export class ReaderHold {
 
   #moveTo(position: number): void {
     this.#readTo = position;
-    if (this.#writtenTo - position <= this.#limits.unreadBytes * GOES_ON_AT) this.#wake();
+    if (this.#writtenTo - position <= this.#limits.unreadBytes * RESUME_AT) this.#wake();
   }
 
   /** Writers for which there is still no space block again on their next write. */

@@ -60,7 +60,7 @@ test("keeps both streams in the order they were written", async () => {
   expect(output.totals).toEqual({ stdout: 14, stderr: 4 });
 });
 
-test("says when each piece was written, also when its ends are all that is left", async () => {
+test("reports when each chunk was written, even after trimming", async () => {
   let time = 1_000;
   const now = () => time;
   const output = new TaskOutput(directory, { keepBytes: 64, now });
@@ -80,7 +80,7 @@ test("says when each piece was written, also when its ends are all that is left"
     { offset: 3, at: 3_000 },
   ];
   expect((await collect(output.read(all)))[0]?.written).toEqual(times);
-  // From the middle on, the time is that of what lies before it in the file.
+  // A read from the middle gets the time of the preceding mark in the file.
   expect((await collect(output.read({ ...all, offset: 1 })))[0]?.written?.[0]?.at).toBe(1_000);
 
   trimOutput(directory, 64);
@@ -90,7 +90,7 @@ test("says when each piece was written, also when its ends are all that is left"
   expect((await collect(found.read(all)))[0]?.written).toEqual(times);
 });
 
-test("output of a host that kept no times opens, and goes on with them", async () => {
+test("opens output without timestamps from an older host, and appends with them", async () => {
   const before = new TaskOutput(directory, { keepBytes: 64, now: () => 0 });
   void before.write("stdout", bytes("old "));
   // A frame and no mark: as that version wrote it.
@@ -106,7 +106,7 @@ test("output of a host that kept no times opens, and goes on with them", async (
   expect(chunk?.written).toEqual([{ offset: 4, at: 5_000 }]);
 });
 
-test("keeps the first and the last bytes of each stream and says how many are missing", async () => {
+test("keeps the head and tail of each stream and reports how many bytes are missing", async () => {
   const output = new TaskOutput(directory, { keepBytes: 10 });
   for (let i = 0; i < 100; i++) void output.write("stdout", bytes(`${i}`.padStart(3, "0")));
   void output.write("stderr", bytes("end"));
@@ -122,7 +122,7 @@ test("keeps the first and the last bytes of each stream and says how many are mi
   expect(output.totals).toEqual({ stdout: 300, stderr: 3 });
 });
 
-test("a flood on one stream does not push out the other's end", async () => {
+test("a flood on one stream does not evict the other's tail", async () => {
   const output = new TaskOutput(directory, { keepBytes: 1000 });
   void output.write("stderr", bytes("the reason"));
   for (let i = 0; i < 1000; i++) void output.write("stdout", bytes("y".repeat(1000)));
@@ -134,7 +134,7 @@ test("a flood on one stream does not push out the other's end", async () => {
   expect(sizeOnDisk()).toBeLessThan(5000);
 });
 
-test("reads only the tail, from inside a piece", async () => {
+test("reads only the tail, starting inside a chunk", async () => {
   const output = new TaskOutput(directory, { keepBytes: 1024 });
   void output.write("stdout", bytes("0123456789"));
 
@@ -160,7 +160,7 @@ test("a follower sees what is written later, and the end", async () => {
   expect((await last).value).toMatchObject({ offset: 2, complete: true });
 });
 
-test("a follower that is overtaken goes on with the oldest that is left", async () => {
+test("a follower that falls behind continues with the oldest remaining output", async () => {
   const output = new TaskOutput(directory, { keepBytes: 10 });
   void output.write("stdout", bytes("0123456789abcde"));
   const following = output.read({ ...all, follow: true });
@@ -175,7 +175,7 @@ test("a follower that is overtaken goes on with the oldest that is left", async 
   expect(rest.some(({ skippedBytes }) => skippedBytes > 0)).toBe(true);
 });
 
-test("counts what a disk without room does not keep, and says so", async () => {
+test("counts and reports output that a full disk could not store", async () => {
   let hasCapacity = true;
   const output = new TaskOutput(directory, { keepBytes: 100, hasRoom: () => hasCapacity });
   void output.write("stdout", bytes("kept "));
@@ -193,7 +193,7 @@ test("counts what a disk without room does not keep, and says so", async () => {
   expect(output.totals.stdout).toBe(20);
 });
 
-test("a disk that was full until the end is the cause of what is missing there", async () => {
+test("a disk that stayed full is reported as the cause of a missing tail", async () => {
   let hasCapacity = true;
   const output = new TaskOutput(directory, { keepBytes: 100, hasRoom: () => hasCapacity });
   void output.write("stdout", bytes("kept "));
@@ -220,7 +220,7 @@ describe("a task that is held for its reader", () => {
     });
   const wholeReader = { ...all, follow: true, holds: true };
 
-  /** How many chunks are taken before the task has to wait, at most `count`. */
+  /** How many chunks are accepted before the task blocks, at most `count`. */
   function writeUntilHeld(output: TaskOutput, count: number): number {
     for (let written = 1; written <= count; written++) {
       if (output.write("stdout", chunk) !== undefined) return written;
@@ -228,7 +228,7 @@ describe("a task that is held for its reader", () => {
     return count;
   }
 
-  test("waits when that is too far behind, and loses nothing of far more than is kept", async () => {
+  test("blocks when the reader lags, and loses nothing even far beyond the limit", async () => {
     const output = held({});
     const reading = Array.fromAsync(output.read(wholeReader), ({ data, skippedBytes }) => {
       return skippedBytes === 0 ? data.length : Number.NaN;
@@ -241,7 +241,7 @@ describe("a task that is held for its reader", () => {
     expect(sizeOnDisk()).toBeLessThan(2_000);
   });
 
-  test("is not held by anybody else who reads", async () => {
+  test("is not held by other readers", async () => {
     const output = held({ patienceMillis: 1 });
     const other = output.read({ ...wholeReader, holds: false });
     const written = writeUntilHeld(output, 100);
@@ -256,7 +256,7 @@ describe("a task that is held for its reader", () => {
     await other.return(undefined);
   });
 
-  test("goes on without a reader that has left and does not come back", async () => {
+  test("resumes if its reader disconnects and does not return", async () => {
     const output = held({ patienceMillis: 1 });
     const reader = output.read(wholeReader);
     void output.write("stdout", chunk);
@@ -270,7 +270,7 @@ describe("a task that is held for its reader", () => {
   });
 });
 
-test("what the disk refuses to read counts as not kept, and ends no host", async () => {
+test("unreadable output counts as missing and does not crash the host", async () => {
   const output = new TaskOutput(directory, { keepBytes: 1024 });
   void output.write("stdout", bytes("one "));
   void output.write("stderr", bytes("two"));
@@ -285,7 +285,7 @@ test("what the disk refuses to read counts as not kept, and ends no host", async
   expect(chunks.at(-1)).toMatchObject({ skippedBytes: 3, skippedCause: "damaged" });
 });
 
-test("ends silently when the reader gives up", async () => {
+test("ends silently when the reader aborts", async () => {
   const output = new TaskOutput(directory, { keepBytes: 10 });
   const abort = new AbortController();
   const following = collect(output.read({ ...all, follow: true, signal: abort.signal }));
@@ -295,7 +295,7 @@ test("ends silently when the reader gives up", async () => {
   expect(await following).toEqual([]);
 });
 
-test("a host that follows finds the output and goes on counting", async () => {
+test("the next host finds the output and continues counting", async () => {
   const before = new TaskOutput(directory, { keepBytes: 10 });
   for (let i = 0; i < 10; i++) void before.write("stdout", bytes("0123456789"));
   void before.write("stderr", bytes("x"));
@@ -311,7 +311,7 @@ test("a host that follows finds the output and goes on counting", async () => {
   expect(chunks.at(-1)?.offset).toBe(106);
 });
 
-test("bytes stay bytes", async () => {
+test("preserves binary output", async () => {
   const output = new TaskOutput(directory, { keepBytes: 1024 });
   const raw = new Uint8Array([0xff, 0x00, 0xc3, 0x28]);
 
@@ -321,7 +321,7 @@ test("bytes stay bytes", async () => {
   expect([...(chunk?.data ?? [])]).toEqual([0xff, 0x00, 0xc3, 0x28]);
 });
 
-test("keeps nothing when asked to, and still counts", async () => {
+test("stores nothing with a limit of zero, but still counts", async () => {
   const output = new TaskOutput(directory, { keepBytes: 0 });
   void output.write("stdout", bytes("gone"));
   output.complete();
@@ -333,7 +333,7 @@ test("keeps nothing when asked to, and still counts", async () => {
 
 const FLIPS = 200;
 
-test(`passes nothing else for what was written over ${FLIPS} flipped bits, and says what is missing`, async () => {
+test(`${FLIPS} flipped bits never give wrong output, and gaps are reported`, async () => {
   const written = outputInFiles();
   const whole = await recovered(written.length);
   const files = readdirSync(directory).map((name) => join(directory, name));
@@ -379,7 +379,7 @@ async function recovered(writtenBytes: number): Promise<readonly OutputChunk[]> 
 const bytesOf = (chunks: readonly OutputChunk[]): number =>
   chunks.reduce((sum, { data }) => sum + data.length, 0);
 
-/** Empty: every byte is in its place and of its stream, or is counted as not kept. */
+/** Empty if every byte has the right offset and stream, or is counted as missing. */
 function findWrong(written: string, chunks: readonly OutputChunk[]): string {
   let position = 0;
   for (const { offset, skippedBytes, data, stream } of chunks) {

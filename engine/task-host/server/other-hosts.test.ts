@@ -17,7 +17,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(node, { recursive: true, force: true }));
 
-test("a host of the first versions that runs is noticed, and one that has ended is not", () => {
+test("detects a running host of an early version, but not one that has exited", () => {
   const lock = lockDirectory(directoryOf(1));
   if (!lock.ok) throw new Error("held by nobody");
 
@@ -27,7 +27,7 @@ test("a host of the first versions that runs is noticed, and one that has ended 
   expect([whileItLives, olderHostLives(directoryOf())]).toEqual([true, false]);
 });
 
-test("an attempt may have begun in another host, or begin in a newer one", () => {
+test("an attempt may have started in another host, or start in a newer one", () => {
   expect(beginsOnlyHere(directoryOf(), ATTEMPT)).toBe(true);
   expect(beginsOnlyHere(directoryOf(1), ATTEMPT)).toBe(false);
 

@@ -91,8 +91,8 @@ async function serve({ options, directory, lock, journal }: Serving): Promise<nu
   const settings = currentSettings(directory, { ...options, choice: options.driver });
   const ladder = ladderOf(settings, { directory, hostKey, cgroups });
   const leaseFile = new LeaseFile(join(directory, "lease.json"));
-  const outputRoom = new OutputRetention({ directory, settings });
-  const tasks = new Tasks({ directory, journal, ladder, leaseFile, outputRoom });
+  const outputRetention = new OutputRetention({ directory, settings });
+  const tasks = new Tasks({ directory, journal, ladder, leaseFile, outputRetention });
   tasks.recover();
   collectWhenIdle(tasks);
   const { ended, end } = ending();
@@ -161,7 +161,7 @@ function ladderOf(
   return new DriverLadder([docker, ...processDrivers], settings);
 }
 
-type StandingIn = {
+type LeaseProxyOptions = {
   readonly directory: string;
   readonly tasks: Tasks;
   readonly leaseFile: LeaseFile;
@@ -170,7 +170,7 @@ type StandingIn = {
 
 function leaseProxyOf(
   { nodeId, link }: TaskHostOptions,
-  { directory, tasks, leaseFile, hasAgent }: StandingIn,
+  { directory, tasks, leaseFile, hasAgent }: LeaseProxyOptions,
 ): LeaseProxy {
   const standIn: LeaseProxy = new LeaseProxy({
     nodeId: nodeId as NodeId,

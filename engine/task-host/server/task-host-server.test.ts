@@ -39,7 +39,7 @@ beforeEach(async () => {
   const parts = { directory, journal, ladder, leaseFile };
   tasks = new UnreadableTasks({
     ...parts,
-    outputRoom: new OutputRetention({ directory, settings: { minFreeBytes: 0 } }),
+    outputRetention: new OutputRetention({ directory, settings: { minFreeBytes: 0 } }),
   });
   server = new TaskHostServer({
     version: "test",
@@ -62,7 +62,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-test("output that cannot be read costs its reader an error, and the tasks nothing", async () => {
+test("unreadable output fails the read and does not affect the tasks", async () => {
   const job = { jobId: "0123456789ab", attempt: 1, offset: 0, tailBytes: 0 };
 
   const call = client.readOutput({ ...job, follow: false, holds: false, untilJobOver: false });
@@ -74,7 +74,7 @@ test("output that cannot be read costs its reader an error, and the tasks nothin
   expect(failure.details).toContain("too many open files");
 });
 
-test("an agent that comes while a start is written down is not told that there is none", async () => {
+test("an agent that connects while a start is being journaled still sees the task", async () => {
   const append = journal.append.bind(journal);
   const disk = Promise.withResolvers<void>();
   journal.append = (record) => disk.promise.then(() => append(record));

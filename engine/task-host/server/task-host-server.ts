@@ -41,7 +41,7 @@ const UNREAD_STATUSES_MAX = 10_000;
 const RECEIVE_BYTES_MAX = 5 * 1024 * 1024;
 
 /** Delay before exiting, so that the response to the shutdown call is delivered. */
-const GOODBYE_MILLIS = 50;
+const EXIT_DELAY_MILLIS = 50;
 
 type Options = {
   readonly version: string;
@@ -148,7 +148,7 @@ export class TaskHostServer {
     if (!killTasks && tasks.liveCount > 0)
       return err(refused(`${tasks.liveCount} tasks are running`));
     await tasks.stopAll(graceMillis);
-    setTimeout(onShutdown, GOODBYE_MILLIS);
+    setTimeout(onShutdown, EXIT_DELAY_MILLIS);
     return ok({});
   }
 

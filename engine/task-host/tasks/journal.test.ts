@@ -78,7 +78,7 @@ test("remembers what was accepted and started", async () => {
   });
 });
 
-test("a task that an older build started has its whole time before it", async () => {
+test("a task that an older build started gets its full timeout", async () => {
   const records = [
     { kind: "intent", request: request("a.1"), at },
     { kind: "started", attemptId: "a.1", driver: "docker", at },
@@ -97,7 +97,7 @@ test("a task that an older build started has its whole time before it", async ()
   );
 });
 
-test("remembers how a task ended, and no longer what it was", async () => {
+test("remembers a task's outcome and drops its spec", async () => {
   const journal = await opened();
   await journal.append({ kind: "intent", request: request("a.1"), at });
   await journal.append({ kind: "exit", status: exited("a.1") });
@@ -117,7 +117,7 @@ test("forgets what was removed", async () => {
 
 const FLIPS = 200;
 
-test(`forgets no attempt over ${FLIPS} flipped bits: it is whole, or damaged`, async () => {
+test(`loses no attempt over ${FLIPS} flipped bits: it is intact or damaged`, async () => {
   const journal = await opened();
   for (const name of ["a", "b", "c"]) {
     await journal.append({ kind: "intent", request: request(name), at });
@@ -129,7 +129,7 @@ test(`forgets no attempt over ${FLIPS} flipped bits: it is whole, or damaged`, a
   let damaged = 0;
 
   for (let one = 0; one < FLIPS; one++) {
-    // Every tenth in the last record, where a crash would look alike.
+    // Every tenth flip is in the last record, where it could be mistaken for a crash.
     const start = one % 10 === 0 ? original.lastIndexOf(0x0a, original.length - 2) + 1 : 0;
     const { bytes } = flipped(original.subarray(start), draw);
     writeFileSync(path, Buffer.concat([original.subarray(0, start), bytes ?? new Uint8Array()]));
@@ -152,7 +152,7 @@ test("drops a torn last line", async () => {
   expect([...(await opened()).tasks.keys()] as string[]).toEqual(["a.1", "a.2"]);
 });
 
-test("a power cut may take any page of the last write, and nothing that was acknowledged", async () => {
+test("a power failure may lose any page of the last write, but nothing acknowledged", async () => {
   const journal = await opened();
   await journal.append({ kind: "intent", request: request("a.1"), at });
   const acknowledged = statSync(path).size;
@@ -174,7 +174,7 @@ test("a power cut may take any page of the last write, and nothing that was ackn
   }
 });
 
-test("refuses a file with a flipped byte in the middle", async () => {
+test("rejects a file with a flipped byte in the middle", async () => {
   const journal = await opened();
   await journal.append({ kind: "intent", request: request("a.1"), at });
   await journal.append({ kind: "intent", request: request("a.2"), at });
@@ -207,7 +207,7 @@ test("stays small however many tasks come and go", async () => {
   expect(statSync(path).size).toBeLessThan(5 * 1024 * 1024);
 });
 
-test("is not written anew for each record, however much the tasks that run need", async () => {
+test("is not rewritten for each record, however large the running tasks are", async () => {
   const journal = await opened();
   const padding = "x".repeat(1024 * 1024);
   for (let i = 0; i < 9; i++) {
@@ -221,7 +221,7 @@ test("is not written anew for each record, however much the tasks that run need"
   expect(statSync(path).ino).toBe(file);
 });
 
-test("says so when the disk refuses, and is complete once it works again", async () => {
+test("reports a disk error, and is complete once the disk works again", async () => {
   const journal = await opened();
   await journal.append({ kind: "intent", request: request("a.1"), at });
   await journal.close();
@@ -232,7 +232,7 @@ test("says so when the disk refuses, and is complete once it works again", async
   expect(refused).toBe(false);
 });
 
-test("what an older host was told to run has the defaults of every later field", async () => {
+test("a request from an older host gets the defaults of all later fields", async () => {
   const whole = request("olderolder00.1");
   const { command, onLost } = whole.spec;
   const older = { attemptId: whole.attemptId, fence: 1, clusterId: "c", spec: { command, onLost } };

@@ -16,7 +16,7 @@ function recorder() {
   return { removed, emptied, driver: { remove } };
 }
 
-test("what a task left is removed by itself, but not while its end is being told", async () => {
+test("a task's leftovers are removed automatically, after its end is reported", async () => {
   const { removed, emptied, driver } = recorder();
   const leftovers = new Leftovers();
 
@@ -28,7 +28,7 @@ test("what a task left is removed by itself, but not while its end is being told
   expect(removed).toEqual([FIRST, SECOND]);
 });
 
-test("a host that ends leaves nothing for later, and removes nothing twice", async () => {
+test("a host that exits removes all leftovers, each only once", async () => {
   const { removed, driver } = recorder();
   const leftovers = new Leftovers();
   leftovers.removeSoon(driver, FIRST);
@@ -39,7 +39,7 @@ test("a host that ends leaves nothing for later, and removes nothing twice", asy
   expect(removed).toEqual([FIRST]);
 });
 
-test("a daemon that hangs does not keep the host from ending", async () => {
+test("a hung daemon does not keep the host from exiting", async () => {
   const leftovers = new Leftovers();
   leftovers.removeSoon({ remove: () => new Promise(() => {}) }, FIRST);
   const from = performance.now();

@@ -5,7 +5,7 @@ import type { TaskDriver } from "../drivers/task-driver.ts";
 /** Long enough to report the task's end first, because removing a container loads the machine. */
 const TIMEOUT_MILLIS = 200;
 /** Timeout for a hung daemon. The next host sweeps what remains. */
-const HURRY_MILLIS_MAX = 1_000;
+const REMOVE_MILLIS_MAX = 1_000;
 
 type Remover = Pick<TaskDriver, "remove">;
 
@@ -27,6 +27,6 @@ export class Leftovers {
   /** Called when the host is about to exit. */
   async removeNow(): Promise<void> {
     const removals = [...this.#waiting.values()].map((remove) => remove());
-    await Promise.race([Promise.all(removals), Bun.sleep(HURRY_MILLIS_MAX)]);
+    await Promise.race([Promise.all(removals), Bun.sleep(REMOVE_MILLIS_MAX)]);
   }
 }

@@ -12,24 +12,24 @@ test.each([
   ["its own signal", killed, "signalled"],
   ["the kernel's mark", { ...killed, oomKilled: true }, "oom-killed"],
   ["nobody's word", { ...exit, exitCode: null, lostDetail: "gone" }, "agent-fault"],
-])("a task that ended by %s is told as such", (_what, how, end) => {
+])("a task that ended by %s is reported as such", (_what, how, end) => {
   expect<string>(outcomeOf(how, null, spec).end).toBe(end);
 });
 
-test("a task that nl ended is told by nl's reason, with the code it left", () => {
+test("a task that nl stopped is reported with nl's reason and its exit code", () => {
   const outcome = outcomeOf({ ...exit, exitCode: 3 }, endingOf("cancelled"), spec);
 
   expect(outcome).toMatchObject({ end: "cancelled", exitCode: 3 });
 });
 
-test("a task that survives a process that was killed for its memory ends well, with a note", () => {
+test("a task that survives the OOM kill of a child succeeds, with a note", () => {
   const { end, detail } = outcomeOf({ ...exit, oomKilled: true }, null, spec);
 
   expect(end).toBe("exited");
   expect(detail).toStartWith("a child process was killed: it exceeded the memory limit of 256 MiB");
 });
 
-test("a task that was killed for its memory is told its limit and its peak", () => {
+test("an OOM-killed task reports its limit and its peak", () => {
   const peakMemoryBytes = 300 * 1024 * 1024;
 
   const { detail } = outcomeOf({ ...killed, oomKilled: true, peakMemoryBytes }, null, spec);

@@ -9,7 +9,7 @@ async function readAll(input: TaskInput): Promise<string> {
 }
 
 describe("the input of a task", () => {
-  test("has each byte once, whatever is sent again", async () => {
+  test("has each byte once, even if chunks are resent", async () => {
     const input = new TaskInput();
 
     await input.write({ offset: 0, data: bytes("one "), end: false });
@@ -21,7 +21,7 @@ describe("the input of a task", () => {
     expect(await readAll(input)).toBe("one two");
   });
 
-  test("is in order, whichever piece comes first", async () => {
+  test("is in order, whichever chunk arrives first", async () => {
     const input = new TaskInput();
 
     const second = input.write({ offset: 4, data: bytes("two"), end: true });
@@ -32,7 +32,7 @@ describe("the input of a task", () => {
     expect(await second).toMatchObject({ offset: 7 });
   });
 
-  test("is taken as fast as the task reads, and no faster", async () => {
+  test("is accepted as fast as the task reads, and no faster", async () => {
     const input = new TaskInput();
     await input.write({ offset: 0, data: Buffer.alloc(MIB), end: false });
     let isTaken = false;
@@ -50,7 +50,7 @@ describe("the input of a task", () => {
     expect((await next).value).toHaveLength(MIB);
   });
 
-  test("has its end also where there is no room for more: a task that begins late reads to it", async () => {
+  test("accepts the end of input with a full buffer, so a late task still reaches it", async () => {
     const input = new TaskInput();
     await input.write({ offset: 0, data: Buffer.alloc(MIB), end: false });
     await input.write({ offset: MIB, data: bytes(""), end: true });
@@ -58,7 +58,7 @@ describe("the input of a task", () => {
     expect(await readAll(input)).toHaveLength(MIB);
   });
 
-  test("tells its sender when the task reads no more, also one that waits", async () => {
+  test("notifies its sender, even a blocked one, when the task stops reading", async () => {
     const input = new TaskInput();
     await input.write({ offset: 0, data: Buffer.alloc(MIB), end: false });
     const waiting = input.write({ offset: MIB, data: bytes("x"), end: false });
@@ -68,7 +68,7 @@ describe("the input of a task", () => {
     expect(await waiting).toEqual({ offset: MIB, closed: true });
   });
 
-  test("notices that its sender is gone, unless it had all", async () => {
+  test("notices that its sender disconnected before the end", async () => {
     const cut = new TaskInput(20);
     const whole = new TaskInput(20);
     const gone: string[] = [];

@@ -5,7 +5,7 @@ import { Changes } from "./changes.ts";
 /** Input buffered for a slow task, in addition to the latest chunk. */
 const HELD_BYTES_MAX = 1024 * 1024;
 /** A blocked writer gets a response after this, or it would consider the node dead. */
-const ROOM_MILLIS = 2_000;
+const BLOCKED_MILLIS_MAX = 2_000;
 /** A live client sends something every few seconds. */
 const SILENCE_MILLIS = 30_000;
 
@@ -33,9 +33,9 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
 
   async write(chunk: Omit<InputChunk, "attemptId">): Promise<InputTaken> {
     this.#heard();
-    const until = performance.now() + ROOM_MILLIS;
+    const until = performance.now() + BLOCKED_MILLIS_MAX;
     // Several chunks are in flight at once and may arrive out of order.
-    while (!this.#isClosed && (chunk.offset > this.#takenBytes || this.#hasNoRoom(chunk))) {
+    while (!this.#isClosed && (chunk.offset > this.#takenBytes || this.#isBufferFull(chunk))) {
       const left = until - performance.now();
       if (left <= 0) return this.#taken;
       await this.#changes.next(left);
@@ -83,7 +83,7 @@ export class TaskInput implements AsyncIterable<Uint8Array> {
   /**
    * An empty final chunk needs no space: its sender assumes it was accepted and never resends it.
    */
-  #hasNoRoom({ offset, data }: Omit<InputChunk, "attemptId">): boolean {
+  #isBufferFull({ offset, data }: Omit<InputChunk, "attemptId">): boolean {
     return this.#heldBytes >= HELD_BYTES_MAX && offset + data.length > this.#takenBytes;
   }
 

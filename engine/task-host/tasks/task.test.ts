@@ -18,7 +18,7 @@ import { TaskOutput } from "../output/task-output.ts";
 import { beganNow } from "./journal.ts";
 import { Task } from "./task.ts";
 
-/** The races of one task, with a driver that does what the test says. */
+/** Tests the races of one task, with a driver that the test controls. */
 
 const EXITED: TaskExit = {
   exitCode: 0,
@@ -67,7 +67,7 @@ class FakeRunning implements RunningTask {
   }
 }
 
-/** Starts when told to, unless the gate is shut by then. */
+/** Starts on demand, unless `mayStart` returns false by then. */
 class FakeDriver implements TaskDriver {
   readonly name = "plain";
   readonly outlivesHost = false;
@@ -150,7 +150,7 @@ async function started(spec: Partial<JobSpec> = {}) {
   return parts;
 }
 
-test("S5: a task is told its job, its attempt and its fence, whatever its spec says", () => {
+test("S5: a task gets its job, attempt and fence, regardless of its spec", () => {
   const { task } = prepared({ env: { NL_FENCE: "8", A: "1" } });
 
   expect(task.launch().env).toMatchObject({
@@ -172,7 +172,7 @@ test("an exit before the first signal is the task's own", async () => {
   expect(task.status).toMatchObject({ end: "exited", exitCode: 4, phase: "exited" });
 });
 
-test("the copy of an uploaded directory goes with the end, whatever the task has left in it", async () => {
+test("the unpacked upload is removed at the end, whatever the task left in it", async () => {
   mkdirSync(join(directory, "upload/target"), { recursive: true });
   writeFileSync(join(directory, "upload/target/large"), "built");
   const { running, run } = await started({ upload: "0".repeat(64) });
@@ -183,7 +183,7 @@ test("the copy of an uploaded directory goes with the end, whatever the task has
   expect(existsSync(join(directory, "upload"))).toBe(false);
 });
 
-test("a machine that goes down tells host and tasks at once: their exit is not their own", async () => {
+test("an exit during a machine shutdown is not the task's own", async () => {
   const { task, running, run } = await started();
 
   running.isAlive = false;
@@ -194,7 +194,7 @@ test("a machine that goes down tells host and tasks at once: their exit is not t
   expect(task.status).toMatchObject({ end: "drained", signal: "SIGTERM" });
 });
 
-test("an exit after the signal is nl's doing, whatever the code", async () => {
+test("an exit after the signal is attributed to nl, whatever the code", async () => {
   const { task, running, run } = await started();
 
   task.stop("cancelled", 1000);
@@ -205,7 +205,7 @@ test("an exit after the signal is nl's doing, whatever the code", async () => {
   expect(running.signals).toEqual(["TERM"]);
 });
 
-test("KILL follows TERM after the grace", async () => {
+test("KILL follows TERM after the grace period", async () => {
   const { task, running, run } = await started();
 
   task.stop("drain", 20);
@@ -235,7 +235,7 @@ test("a stop before the start means that nothing starts", async () => {
   expect(task.status).toMatchObject({ end: "cancelled", startedAt: null, exitCode: null });
 });
 
-test("what took too long to start is not started any more", async () => {
+test("a task does not start after its start timeout", async () => {
   const { task, run } = create({ driver: "plain", startTimeoutMillis: 20 });
 
   await run;
@@ -244,7 +244,7 @@ test("what took too long to start is not started any more", async () => {
   expect(task.status.detail).toContain("0.02 s");
 });
 
-test("a lease that is gone at the last moment keeps the gate shut", async () => {
+test("a lease that expires at the last moment prevents the start", async () => {
   const { task, driver, run } = create({ driver: "plain" }, { leaseHolds: () => false });
 
   driver.go();
@@ -253,7 +253,7 @@ test("a lease that is gone at the last moment keeps the gate shut", async () => 
   expect(task.status).toMatchObject({ end: "lease-lost", startedAt: null });
 });
 
-test("the time-out counts from the start", async () => {
+test("the timeout counts from the start", async () => {
   const { task, running, run } = await started({ timeoutMillis: 30, killGraceMillis: 10 });
 
   await run;
@@ -262,7 +262,7 @@ test("the time-out counts from the start", async () => {
   expect(running.signals).toEqual(["TERM", "KILL"]);
 });
 
-test("a task that was told to end keeps its grace when another host takes it over", async () => {
+test("a stopping task keeps its grace period when another host adopts it", async () => {
   const { task, running } = prepared();
   const ending = { end: "drained", detail: "" } as const;
 
@@ -276,7 +276,7 @@ test("a task that was told to end keeps its grace when another host takes it ove
   expect(task.status).toMatchObject({ end: "drained" });
 });
 
-test("a driver that is refused by configuration ends the attempt with a sentence", async () => {
+test("a driver that the configuration forbids ends the attempt with a message", async () => {
   const { task, run } = create({ driver: "docker" });
 
   await run;
@@ -285,7 +285,7 @@ test("a driver that is refused by configuration ends the attempt with a sentence
   expect(task.status.detail).toContain("configured");
 });
 
-describe("a job whose machine has no room for what a start writes", () => {
+describe("a job whose machine has no disk space to start it", () => {
   async function waiting(pause: Promise<void>) {
     const sleeping = spyOn(Bun, "sleep").mockReturnValue(pause);
     const { task, driver, run } = create({ driver: "plain" });
@@ -296,7 +296,7 @@ describe("a job whose machine has no room for what a start writes", () => {
     return { task, run };
   }
 
-  test("keeps its place for a while, and runs elsewhere then", async () => {
+  test("keeps its slot for a while, then runs elsewhere", async () => {
     const pause = Promise.withResolvers<void>();
     const { task, run } = await waiting(pause.promise);
     const { phase } = task.status;
@@ -308,7 +308,7 @@ describe("a job whose machine has no room for what a start writes", () => {
     expect(task.status.detail).toContain("ENOSPC");
   });
 
-  test("ends at once when it is cancelled", async () => {
+  test("ends immediately when it is cancelled", async () => {
     const { task, run } = await waiting(new Promise(() => undefined));
 
     task.stop("cancelled", 60_000);
@@ -318,7 +318,7 @@ describe("a job whose machine has no room for what a start writes", () => {
   });
 });
 
-test("a signal that cannot be sent is no reason to give up the task", async () => {
+test("a signal that cannot be sent does not abandon the task", async () => {
   const { task, running, run } = await started();
   running.terminate = () => Promise.reject(new Error("too many open files"));
 
@@ -328,7 +328,7 @@ test("a signal that cannot be sent is no reason to give up the task", async () =
   expect(task.status).toMatchObject({ end: "cancelled", signal: "SIGKILL" });
 });
 
-test("a task that fills the disk of its node ends, and one that holds little does not", async () => {
+test("a task that fills its node's disk is terminated, and a small one is not", async () => {
   const hasCapacity = (): boolean => false;
   const [small, large] = [
     create({ artifacts: ["*"] }, { hasRoom: hasCapacity }),

@@ -41,7 +41,7 @@ import { TaskInput } from "./task-input.ts";
  * Delay after a shortage of processes or disk space, which may be temporary. Without it, jobs
  * would use up their retries immediately, one after another through the whole queue.
  */
-const LACK_MILLIS = 5000;
+const SHORTAGE_MILLIS = 5000;
 
 /** A process that survives KILL is blocked in the kernel. The signal is repeated. */
 const KILL_AGAIN_MILLIS = 2000;
@@ -66,7 +66,7 @@ export type TaskWorld = {
 };
 
 /** A node failure, not a job failure, so the job runs elsewhere. */
-const FORGETFUL: StartFailure = {
+const JOURNAL_FAILURE: StartFailure = {
   kind: "aborted",
   detail: "cannot write the task journal of this node: is its disk full?",
 };
@@ -200,7 +200,7 @@ export class Task {
     if (this.#ending !== null) return err({ kind: "aborted", detail: "" });
     const driver = chosen.value;
     this.#change({ phase: "starting", driver: driver.name });
-    if (driver.outlivesHost && !(await this.#rememberDriver(driver))) return err(FORGETFUL);
+    if (driver.outlivesHost && !(await this.#rememberDriver(driver))) return err(JOURNAL_FAILURE);
     const gate: StartGate = {
       mayStart: () => this.#mayStart(),
       signal: this.#abort.signal,
@@ -228,7 +228,7 @@ export class Task {
     const stopped = new Promise<void>((resolve) => {
       signal.addEventListener("abort", () => resolve(), { once: true });
     });
-    await Promise.race([Bun.sleep(LACK_MILLIS), stopped]);
+    await Promise.race([Bun.sleep(SHORTAGE_MILLIS), stopped]);
   }
 
   #mayStart(): boolean {

@@ -59,7 +59,7 @@ async function opened(drivers: readonly TaskDriver[] = []) {
     journal: journal.value,
     ladder,
     leaseFile,
-    outputRoom: new OutputRetention({ directory, settings: { minFreeBytes: 0 } }),
+    outputRetention: new OutputRetention({ directory, settings: { minFreeBytes: 0 } }),
   };
   const tasks = new Tasks(parts);
   tasks.renew({
@@ -71,7 +71,7 @@ async function opened(drivers: readonly TaskDriver[] = []) {
   return { tasks, journal: journal.value };
 }
 
-test("an attempt that was declined is told as ended, and never begins, not even under another host", async () => {
+test("a declined attempt is reported and never starts, even on a new host", async () => {
   const { attemptId, fence } = request;
   const before = await opened();
   await before.tasks.decline({ attemptId, fence, end: "drained" });
@@ -95,7 +95,7 @@ test("a decline that the journal cannot record is rejected", async () => {
   expect(tasks.list()).toEqual([]);
 });
 
-test("an attempt that began is not declined", async () => {
+test("an attempt that has started is not declined", async () => {
   const { tasks, journal } = await opened([absentDocker]);
   await journal.append({ kind: "intent", request, at: 1 as UnixMillis });
   tasks.recover();
@@ -105,7 +105,7 @@ test("an attempt that began is not declined", async () => {
   expect(tasks.list()).not.toMatchObject([{ end: "drained" }]);
 });
 
-test("a task whose directory cannot be made is refused, so that its attempt can be cancelled", async () => {
+test("a task is rejected if its directory cannot be created", async () => {
   const { tasks, journal } = await opened();
   writeFileSync(join(directory, "tasks"), "in the way");
 
@@ -116,7 +116,7 @@ test("a task whose directory cannot be made is refused, so that its attempt can 
   expect(journal.tasks.size).toBe(0);
 });
 
-test("an attempt that was about to start when its host died ends, also where Docker is absent", async () => {
+test("an attempt about to start when its host died ends, even without Docker", async () => {
   const { tasks, journal } = await opened([absentDocker]);
   await journal.append({ kind: "intent", request, at: 1 as UnixMillis });
   const ended = new Promise<TaskStatus>((resolve) => {
@@ -166,7 +166,7 @@ test("S16: a wall clock that was set does not time out a task that a new host ta
   expect(await ended).toMatchObject({ end: "exited", exitCode: 0 });
 });
 
-test("a container that went on while this machine was started anew is still ended when nobody wants it", async () => {
+test("a container that survived a reboot is still stopped if unwanted", async () => {
   const exited = Promise.withResolvers<TaskExit>();
   const exit = { exitCode: 137, signal: "SIGKILL", oomKilled: false, peakMemoryBytes: 0 };
   const running: RunningTask = {
@@ -197,7 +197,7 @@ test("a container that went on while this machine was started anew is still ende
   expect(await ended).toMatchObject({ end: "cancelled", signal: "SIGKILL" });
 });
 
-test("a host that follows knows why a container was told to end", async () => {
+test("the next host knows why a container was being stopped", async () => {
   const never = new Promise<TaskExit>(() => undefined);
   const told = Promise.withResolvers<void>();
   const running: RunningTask = {
@@ -241,7 +241,7 @@ test("a host that follows knows why a container was told to end", async () => {
   expect(await end).toMatchObject({ end: "drained", signal: "SIGTERM" });
 });
 
-test("a disk that refuses to remember a container's driver costs the job nothing: it runs elsewhere", async () => {
+test("a failure to journal a container's driver is not charged to the job", async () => {
   const sleeping = spyOn(Bun, "sleep").mockResolvedValue();
   const works = { name: "docker", usable: true, detail: "", limits: [] } as const;
   const probe = async () => ({ status: works, runsUnnamed: true });
@@ -262,7 +262,7 @@ test("a disk that refuses to remember a container's driver costs the job nothing
   });
 });
 
-test("after a boot a job waits for the Docker that has run others here before", async () => {
+test("after a reboot, a job waits for a Docker daemon that worked before", async () => {
   let looks = 0;
   const docker: TaskDriver = {
     ...absentDocker,
@@ -286,7 +286,7 @@ test("after a boot a job waits for the Docker that has run others here before", 
   expect(await ended).toMatchObject({ detail: "the daemon was asked" });
 });
 
-test("output that a crash left behind when its task was removed goes with the next host", async () => {
+test("the next host removes output that a crash left behind during a removal", async () => {
   const { tasks, journal } = await opened();
   const status = { attemptId: "keptkeptkept.1", stdoutBytes: 0, stderrBytes: 0 } as TaskStatus;
   await journal.append({ kind: "exit", status });
@@ -302,14 +302,14 @@ test("output that a crash left behind when its task was removed goes with the ne
   expect(left()).toEqual(["keptkeptkept.1"]);
 });
 
-test("a host that is about to end starts nothing more", async () => {
+test("a host that is shutting down starts nothing more", async () => {
   const { tasks } = await opened();
   await tasks.stopAll(0);
 
   expect(await tasks.start(request)).toMatchObject({ ok: false, error: { kind: "refused" } });
 });
 
-test("an agent is not told of an attempt before the journal has it: it may be refused", async () => {
+test("an attempt is not reported before it is journaled, because it may be rejected", async () => {
   const { tasks, journal } = await opened();
   const told: string[] = [];
   tasks.listen(({ phase }) => told.push(phase));
@@ -323,7 +323,7 @@ test("an agent is not told of an attempt before the journal has it: it may be re
   expect([listed, told, journal.tasks.size]).toEqual([[], [], 0]);
 });
 
-test("a host that is told to end while its journal refuses a start does end", async () => {
+test("a host still shuts down while its journal rejects a start", async () => {
   const { tasks } = await opened();
   mkdirSync(join(directory, "tasks.journal.new"));
   const started = tasks.start(request);

@@ -51,7 +51,7 @@ type Options = {
   readonly journal: Journal;
   readonly ladder: DriverLadder;
   readonly leaseFile: LeaseFile;
-  readonly outputRoom: OutputRetention;
+  readonly outputRetention: OutputRetention;
 };
 
 /** Every task of this machine, live or finished and not yet removed. */
@@ -182,7 +182,7 @@ export class Tasks {
       return err(refused("cannot write the task journal of this node: is its disk full?"));
     }
     this.#entries.delete(attemptId);
-    this.#options.outputRoom.forget(this.#outputOf(attemptId));
+    this.#options.outputRetention.forget(this.#outputOf(attemptId));
     await JobDirectory.remove(this.#directoryOf(attemptId));
     return ok(undefined);
   }
@@ -211,7 +211,7 @@ export class Tasks {
    * Takes over from the previous host: reports the tasks that died with it and resumes the rest.
    */
   recover(): void {
-    const { journal, ladder, outputRoom } = this.#options;
+    const { journal, ladder, outputRetention } = this.#options;
     const finished: string[] = [];
     for (const [attemptId, known] of journal.tasks) {
       if (driverOf(known) === "docker") ladder.expectDocker();
@@ -220,7 +220,7 @@ export class Tasks {
         finished.push(this.#outputOf(attemptId));
       } else this.#adopt(known);
     }
-    void outputRoom.recover(finished);
+    void outputRetention.recover(finished);
     for (const driver of ladder.allowed()) void this.#sweep(driver);
     this.#removeOrphans();
     this.#secrets.sweep((attemptId) => this.#entries.get(attemptId)?.kind === "live");
@@ -271,7 +271,7 @@ export class Tasks {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     const { outputKeepBytes: keepBytes, held } = request.spec;
     const hold = held ? new ReaderHold() : null;
-    const { hasRoom: hasCapacity } = this.#options.outputRoom;
+    const { hasRoom: hasCapacity } = this.#options.outputRetention;
     const output = new TaskOutput(this.#outputOf(request.attemptId), {
       keepBytes,
       hasRoom: hasCapacity,
@@ -288,7 +288,7 @@ export class Tasks {
       ladder,
       now: () => Date.now() as UnixMillis,
       leaseHolds: () => this.#lease.holds(),
-      hasRoom: this.#options.outputRoom.hasRoom,
+      hasRoom: this.#options.outputRetention.hasRoom,
       prepare: (...asked) => this.#prepare(...asked),
       onStarted: (attemptId, driver, began) =>
         journal.append({ kind: "started", attemptId, driver, ...began }),
@@ -304,7 +304,7 @@ export class Tasks {
     const secrets = this.#secrets;
     const own = [...permissions.sealed, hostDirectory, secrets.directory];
     const sealed = sealedPaths(own, process.env);
-    const { hasRoom: hasCapacity } = this.#options.outputRoom;
+    const { hasRoom: hasCapacity } = this.#options.outputRetention;
     return prepareSandbox({
       request,
       directory,
@@ -323,7 +323,7 @@ export class Tasks {
       await Bun.sleep(RETRY_MILLIS);
     }
     this.#entries.set(status.attemptId, { kind: "finished", status });
-    this.#options.outputRoom.add(this.#outputOf(status.attemptId));
+    this.#options.outputRetention.add(this.#outputOf(status.attemptId));
     const driver = this.#options.ladder.driver(status.driver);
     if (driver !== null) this.#leftovers.removeSoon(driver, status.attemptId);
   }

@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-test("takes a socket from DOCKER_HOST when it is there", () => {
+test("uses the socket in DOCKER_HOST if it exists", () => {
   const socketPath = join(directory, "d.sock");
   writeFileSync(socketPath, "");
 
@@ -41,7 +41,7 @@ test("follows the context that `docker context use` has chosen, as docker does",
   expect(other.ok ? "" : other.error).toContain("cannot read the Docker context gone");
 });
 
-test("says which stale variable leads to no daemon", () => {
+test("reports which stale variable points to a missing daemon", () => {
   const stale = { DOCKER_HOST: `unix://${directory}/none.sock` };
   const withoutFiles = {
     DOCKER_HOST: "tcp://h",
@@ -64,7 +64,7 @@ test.each([
   expect(dockerAddress({ DOCKER_HOST: text })).toEqual({ ok: true, value });
 });
 
-test("takes certificates along when TLS is asked for", () => {
+test("loads the certificates when TLS is requested", () => {
   for (const name of ["ca.pem", "cert.pem", "key.pem"]) writeFileSync(join(directory, name), name);
   const env = { DOCKER_HOST: "tcp://h", DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: directory };
 
@@ -73,6 +73,6 @@ test("takes certificates along when TLS is asked for", () => {
   expect(address).toMatchObject({ ok: true, value: { protocol: "https", host: "h", port: 2376 } });
 });
 
-test("refuses what it does not understand", () => {
+test("rejects an invalid address", () => {
   expect(dockerAddress({ DOCKER_HOST: "ssh://somewhere" }).ok).toBe(false);
 });

@@ -12,12 +12,12 @@ type Adoption = {
   readonly launch: TaskLaunch;
   readonly before: BeforeAdoption;
   /** The daemon has been unavailable since the previous host ran. */
-  readonly wasAway: boolean;
+  readonly wasDaemonDown: boolean;
 };
 
 /** Takes over a container that a previous host started. Output totals are then a lower bound. */
 export async function adoptContainer(adoption: Adoption): Promise<RunningTask | null> {
-  const { container, life, launch, before, wasAway } = adoption;
+  const { container, life, launch, before, wasDaemonDown } = adoption;
   const state = await stateOf(container, launch);
   if (state === null) return null;
   if (state === "created") {
@@ -26,7 +26,7 @@ export async function adoptContainer(adoption: Adoption): Promise<RunningTask | 
   }
   const output = new ContainerOutput(container, launch.onOutput, before);
   await output.resume();
-  const task = containerTask({ container, life, output, outputAtLeast: true, wasAway });
+  const task = containerTask({ container, life, output, outputAtLeast: true, wasDaemonDown });
   return wasInputCut(launch) ? endedByCut(task) : task;
 }
 

@@ -29,7 +29,7 @@ const CPU_MINIMUM_MILLIS = 10;
 /** Docker's init process does not count against the job's limit. */
 const INIT_PIDS = 1;
 /** The size of /dev/shm, and of a /tmp that counts against the task's memory. */
-const ROOM_BYTES = 64 * 1024 * 1024;
+const TMPFS_BYTES = 64 * 1024 * 1024;
 const BYTES_PER_INODE = 4096;
 
 /** The daemon rejects a duplicate container name, so an attempt starts at most once. */
@@ -75,7 +75,7 @@ export function containerOptions(plan: ContainerPlan): ContainerCreateOptions {
 function hostConfig({ launch, capabilities }: ContainerPlan): ContainerCreateOptions["HostConfig"] {
   const { spec } = launch;
   const targets = new Set(launch.mounts.map(({ target }) => target));
-  const size = spec.tmpBytes || ROOM_BYTES;
+  const size = spec.tmpBytes || TMPFS_BYTES;
   const files = capabilities.limitsFiles ? `,nr_inodes=${Math.ceil(size / BYTES_PER_INODE)}` : "";
   const tmp = `rw,exec,nosuid,nodev,mode=1777,size=${size}${files}`;
   return {
@@ -85,7 +85,7 @@ function hostConfig({ launch, capabilities }: ContainerPlan): ContainerCreateOpt
     CapDrop: ["ALL"],
     SecurityOpt: ["no-new-privileges", `seccomp=${capabilities.seccomp}`],
     IpcMode: "private",
-    ShmSize: ROOM_BYTES,
+    ShmSize: TMPFS_BYTES,
     Ulimits: [
       { Name: "nofile", Soft: 1024, Hard: 1024 },
       { Name: "core", Soft: 0, Hard: 0 },

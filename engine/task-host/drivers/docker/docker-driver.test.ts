@@ -14,11 +14,11 @@ import { DockerDriver } from "./docker-driver.ts";
 let directory = "";
 let daemon: Server;
 type Answer = object | ((response: ServerResponse) => void);
-/** What the daemon still answers, by path; it hangs at everything else. */
+/** The paths that the daemon responds to. It hangs on all others. */
 let answers: Readonly<Record<string, Answer>> = {};
-/** The request lines: a daemon, or a proxy before it, may log them. */
+/** The request lines, which a daemon or a proxy may log. */
 let asked: string[] = [];
-/** What the next container is to be. */
+/** The state of the next container. */
 let wanted = Promise.withResolvers<unknown>();
 const { DOCKER_HOST: hostBefore } = process.env;
 
@@ -57,7 +57,7 @@ const launch: TaskLaunch = {
   onOutput: () => undefined,
   ...EMPTY_SANDBOX,
 };
-/** The image, in which nobody has a name. */
+/** An image without any named user. */
 const found: Readonly<Record<string, Answer>> = {
   "/images/alpine:latest/json": { Id: "sha256:1", Config: {} },
   "/containers/one/archive": (response) => response.writeHead(404).end("{}"),
@@ -77,7 +77,7 @@ test.each([
   ["is to make the container", {}],
   ["is to describe it", created],
   ["is to attach to it", { ...created, ...inspected }],
-])("a start that is given up ends, though the daemon hangs when it %s", async (_when, known) => {
+])("an aborted start returns although the daemon hangs when it %s", async (_when, known) => {
   answers = known;
   const stop = new AbortController();
 
@@ -90,7 +90,7 @@ test.each([
   expect(await starting).toMatchObject({ ok: false, error: { kind: "aborted" } });
 });
 
-test("a start that waits for its turn is given up at once", async () => {
+test("a queued start is aborted immediately", async () => {
   answers = {};
   const driver = new DockerDriver({ hostKey: "test", directory });
   const others = new AbortController();
@@ -106,7 +106,7 @@ test("a start that waits for its turn is given up at once", async () => {
   await Promise.all(before);
 });
 
-test("nothing of a job stands in a URL but its name", async () => {
+test("URLs contain nothing of a job except its name", async () => {
   answers = { ...created, ...inspected };
   const env = { PASSWORD: "swordfish" };
   const secretive = { ...launch, env, spec: { ...spec, command: ["login", "swordfish"] } };
@@ -122,7 +122,7 @@ test("nothing of a job stands in a URL but its name", async () => {
   expect(asked.join("\n")).not.toContain("swordfish");
 });
 
-test("a job that names no image runs in the one that its node is set to", async () => {
+test("a job without an image runs in the node's default image", async () => {
   const defaultImage = "registry.local/tools:7";
   answers = { ...created, [`/images/${defaultImage}/json`]: { Id: "sha256:7", Config: {} } };
   const driver = new DockerDriver({ hostKey: "test", directory, settings: { defaultImage } });
@@ -147,7 +147,7 @@ function entry(fields: { readonly type: string; readonly linkTo: string }): Buff
 test.each([
   ["is a link to itself", entry({ type: "2", linkTo: "passwd" })],
   ["has no end", Buffer.alloc(3_000_000)],
-])("an image is refused when its /etc/passwd %s", async (_what, archive) => {
+])("an image is rejected when its /etc/passwd %s", async (_what, archive) => {
   const answer = (response: ServerResponse) => response.end(archive);
   answers = { ...created, ...inspected, "/containers/one/archive": answer };
 
@@ -166,7 +166,7 @@ function chunk(text: string): Buffer {
   return Buffer.concat([header, Buffer.from(text)]);
 }
 
-test("output goes on, nothing twice, after the connection to the daemon was cut", async () => {
+test("output resumes without duplicates after the connection to the daemon breaks", async () => {
   const exit = Promise.withResolvers<void>();
   const State = { Running: false, ExitCode: 0, OOMKilled: false };
   answers = {
@@ -200,7 +200,7 @@ test("output goes on, nothing twice, after the connection to the daemon was cut"
   expect(written.join("")).toBe("one\ntwo\n");
 });
 
-test("much output comes once, though a busy daemon tells of the end long after the last of it", async () => {
+test("large output is not duplicated when a busy daemon reports the exit late", async () => {
   const exit = Promise.withResolvers<void>();
   const State = { Running: false, ExitCode: 0, OOMKilled: false };
   const last = chunk(`${"x".repeat(199)}\n`);
@@ -210,7 +210,7 @@ test("much output comes once, though a busy daemon tells of the end long after t
     "/containers/one/attach": (response) => response.end(Buffer.concat(Array(100).fill(last))),
     "/containers/one/start": (response) => response.writeHead(204).end(),
     "/containers/one/wait": (response) => void exit.promise.then(() => response.end("{}")),
-    // What it has logged later than it was received here.
+    // The daemon's log timestamps are later than the time of receipt here.
     "/containers/one/logs": (response) => response.end(last),
   };
   let bytes = 0;
@@ -230,7 +230,7 @@ test("much output comes once, though a busy daemon tells of the end long after t
   expect(bytes).toBe(100 * 200);
 });
 
-test("a new host leaves out no output when the daemon's log has begun anew meanwhile", async () => {
+test("a new host skips no output when the daemon's log was truncated meanwhile", async () => {
   const exit = Promise.withResolvers<void>();
   const State = { Running: false, Status: "exited", ExitCode: 0, OOMKilled: false };
   const path = `/containers/${containerName(launch)}`;
@@ -258,7 +258,7 @@ test("a new host leaves out no output when the daemon's log has begun anew meanw
   expect(written.join("")).toBe("new\n");
 });
 
-describe("a container that ended while its daemon was away has no result of its own", () => {
+describe("a container that exited while its daemon was down has no result", () => {
   const state = { Running: false, ExitCode: 0, OOMKilled: false };
   const container = JSON.stringify({ Config: { User }, HostConfig, State: state });
 
@@ -275,7 +275,7 @@ describe("a container that ended while its daemon was away has no result of its 
     return started.value.exited;
   }
 
-  test("when the daemon was stopped: it still answers those who are connected", async () => {
+  test("when the daemon is stopping and still responds on open connections", async () => {
     let lastCaller: ServerResponse["socket"] = null;
 
     const exit = await exitOf({
@@ -295,7 +295,7 @@ describe("a container that ended while its daemon was away has no result of its 
     expect(exit.lostDetail).toContain("daemon");
   });
 
-  test("when the next daemon answers: systemd holds the socket, and callers wait for it", async () => {
+  test("when the next daemon responds through systemd socket activation", async () => {
     const watched = Promise.withResolvers<ServerResponse>();
     let hasStopped = false;
 
@@ -319,7 +319,7 @@ describe("a container that ended while its daemon was away has no result of its 
     expect(exit.lostDetail).toContain("daemon");
   });
 
-  test("when the daemon crashed: its answers end in their middle", async () => {
+  test("when the daemon crashed in the middle of its responses", async () => {
     let output: ServerResponse | null = null;
     let isAway = false;
 
@@ -370,7 +370,7 @@ describe("a container that ended while its daemon was away has no result of its 
     expect((await adopted?.exited)?.lostDetail).toContain("daemon");
   });
 
-  test("when its host died before it had all of its input", async () => {
+  test("when its host died before forwarding all of its input", async () => {
     const withInput = { ...launch, spec: { ...spec, stdin: btoa("half and half") } };
     const before = { ...nothing, isOfAnotherBoot: false };
     answers = { ...found, [`${path}/kill`]: (response) => response.writeHead(409).end("{}") };
@@ -380,7 +380,7 @@ describe("a container that ended while its daemon was away has no result of its 
     expect((await adopted?.exited)?.lostDetail).toContain("its input was interrupted");
   });
 
-  test("when the machine went down with both", async () => {
+  test("when the machine went down with the host and the daemon", async () => {
     answers = found;
 
     const before = { ...nothing, isOfAnotherBoot: true };

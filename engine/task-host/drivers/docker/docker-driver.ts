@@ -101,13 +101,13 @@ export class DockerDriver implements TaskDriver {
   async adopt(launch: TaskLaunch, before: BeforeAdoption): Promise<RunningTask | null> {
     const name = containerName(launch);
     this.#names.set(launch.attemptId, name);
-    const wasAway = before.isOfAnotherBoot || this.#missed.has(launch.attemptId);
+    const wasDaemonDown = before.isOfAnotherBoot || this.#missed.has(launch.attemptId);
     try {
       const connected = await this.#connect();
       if (!connected.ok) throw new Error(connected.error);
       const container = connected.value.getContainer(name);
       const life = () => this.#watch.life(connected.value);
-      return await adoptContainer({ container, life, launch, before, wasAway });
+      return await adoptContainer({ container, life, launch, before, wasDaemonDown });
     } catch (error) {
       if (statusOf(error) === null) this.#missed.add(launch.attemptId);
       throw error;
@@ -171,7 +171,12 @@ export class DockerDriver implements TaskDriver {
       const started = await startContainer(parts);
       if (!started.ok) return started;
       const life = () => this.#watch.life(docker);
-      const task = containerTask({ ...started.value, life, outputAtLeast: false, wasAway: false });
+      const task = containerTask({
+        ...started.value,
+        life,
+        outputAtLeast: false,
+        wasDaemonDown: false,
+      });
       void started.value.feed(task);
       return ok(task);
     } catch (error) {

@@ -3,7 +3,7 @@ import { PassThrough } from "node:stream";
 import type Dockerode from "dockerode";
 import { openInContainer } from "./exec.ts";
 
-test("a connection to a terminal may break as often as it likes", async () => {
+test("repeated errors on a terminal connection do not crash the host", async () => {
   const stream = new PassThrough();
   const exec = {
     start: async () => stream,

@@ -39,10 +39,10 @@ export const missingImage = (image: string): string =>
   `image ${image} not found: run \`docker pull ${image}\` on that node`;
 
 /** The prefix that dockerode adds to the daemon's message when the response is a stream. */
-const DOCKERODES_WORDS = /^\(HTTP code \d+\) [a-z ]+ - /;
+const DOCKERODE_PREFIX = /^\(HTTP code \d+\) [a-z ]+ - /;
 
 export function textOf(error: unknown): string {
   const { json, message, code } = error as DockerError;
   const said = typeof json === "object" && json !== null && "message" in json ? json.message : null;
-  return String(said ?? message?.replace(DOCKERODES_WORDS, "") ?? code ?? error);
+  return String(said ?? message?.replace(DOCKERODE_PREFIX, "") ?? code ?? error);
 }

@@ -42,7 +42,7 @@ const running: RunningTask = {
   open: async () => ({ ok: false, error: "" }),
 };
 
-/** The daemon's end, which may break while the last bytes are on their way. */
+/** The daemon's side of the stream, which may break while the last bytes are in flight. */
 const wire = (fault: Error | null = null): Duplex => {
   const stream = new Duplex({
     read: () => undefined,
@@ -52,7 +52,7 @@ const wire = (fault: Error | null = null): Duplex => {
   return stream.on("error", () => undefined);
 };
 
-test("input counts as whole once all of it has arrived, and not when its end was cut", async () => {
+test("input counts as complete only if all of it arrived", async () => {
   await feedInput(wire(new Error("the daemon has gone")), launch(), running);
   expect(wasInputCut(launch())).toBe(true);
 
@@ -60,7 +60,7 @@ test("input counts as whole once all of it has arrived, and not when its end was
   expect(wasInputCut(launch())).toBe(false);
 });
 
-test("a disk that refuses to remember that ends no host", async () => {
+test("a disk error while recording complete input does not crash the host", async () => {
   rmSync(directory, { recursive: true });
 
   await feedInput(wire(), launch(), running);

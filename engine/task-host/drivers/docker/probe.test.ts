@@ -8,7 +8,7 @@ import { DockerDriver } from "./docker-driver.ts";
 
 let directory = "";
 let daemon: Server;
-/** Why the daemon refuses such a container; empty = it does not. */
+/** Why the daemon rejects such a container; empty if it accepts it. */
 let rejection: (options: ContainerCreateOptions) => string = () => "";
 let engine = "Engine";
 const { DOCKER_HOST: hostBefore } = process.env;
@@ -54,13 +54,13 @@ afterEach(() => {
 
 const probed = async () => (await new DockerDriver({ hostKey: "test", directory }).probe()).status;
 
-test("a daemon that may not limit the cpu is used without that limit, and says so", async () => {
+test("a daemon that cannot limit CPU is used without that limit, and reports it", async () => {
   rejection = ({ HostConfig: host }) => (host?.NanoCpus ? "NanoCPUs can not be set" : "");
 
   expect(await probed()).toMatchObject({ usable: true, limits: ["memory", "pids"] });
 });
 
-test("a daemon that starts nothing is not usable, whatever it answers to a ping", async () => {
+test("a daemon that cannot start containers is unusable even if it answers a ping", async () => {
   rejection = () => "no space left on device";
 
   const { usable, detail } = await probed();
@@ -69,7 +69,7 @@ test("a daemon that starts nothing is not usable, whatever it answers to a ping"
   expect(detail).toContain("no space left on device");
 });
 
-test("Podman gets the filter of system calls as a file, and a log that it knows", async () => {
+test("Podman gets the seccomp profile as a file, and a log driver that it supports", async () => {
   engine = "Podman Engine";
   rejection = ({ HostConfig: host }) => {
     const filter = host?.SecurityOpt?.find((option: string) => option.startsWith("seccomp=/"));

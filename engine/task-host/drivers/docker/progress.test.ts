@@ -3,7 +3,7 @@ import { PullProgress } from "./progress.ts";
 
 const LONG_AGO = Number.NEGATIVE_INFINITY;
 
-/** What is told first of these items. */
+/** The first progress report for these items. */
 function firstWord(...items: readonly object[]): string | undefined {
   const told: string[] = [];
   const progress = new PullProgress((startProgress) => told.push(startProgress), LONG_AGO);
@@ -17,7 +17,7 @@ const layer = (current: number, total?: number, status = "Downloading") => ({
   progressDetail: total === undefined ? { current } : { current, total },
 });
 
-test("a pull is told in percent, or in bytes where the registry does not say how many come", () => {
+test("pull progress is in percent, or in bytes if the registry reports no total", () => {
   expect(firstWord({ status: "Pulling fs layer", id: "a", progressDetail: {} })).toBeUndefined();
   expect(firstWord(layer(4_900_000, 12_000_000))).toBe("40 %");
   expect(firstWord(layer(4_900_000))).toBe("4 MB");

@@ -1,5 +1,5 @@
 /** Users check only every few seconds, and each update is written to the Raft log. */
-const TELL_MILLIS = 5000;
+const REPORT_MILLIS = 5000;
 
 const MEGABYTE = 1_000_000;
 
@@ -15,14 +15,14 @@ export class PullProgress {
   readonly #onProgress: (startProgress: string) => void;
   readonly #layers = new Map<string, { readonly current: number; readonly total: number }>();
   #rest = "";
-  #toldAt: number;
+  #reportedAt: number;
   /** An error reported after the response began as a success, or null. */
   fault: string | null = null;
 
   /** `startProgress` gets "40 %", or "12 MB" if the registry does not report the total size. */
   constructor(onProgress: (startProgress: string) => void, startedAt = performance.now()) {
     this.#onProgress = onProgress;
-    this.#toldAt = startedAt;
+    this.#reportedAt = startedAt;
   }
 
   take(text: string): void {
@@ -37,8 +37,8 @@ export class PullProgress {
     // Extracted bytes were already counted when they were downloaded.
     if (current === 0 || status === "Extracting") return;
     this.#layers.set(id, { current, total });
-    if (performance.now() - this.#toldAt < TELL_MILLIS) return;
-    this.#toldAt = performance.now();
+    if (performance.now() - this.#reportedAt < REPORT_MILLIS) return;
+    this.#reportedAt = performance.now();
     const layers = [...this.#layers.values()];
     const sum = (numbers: readonly number[]) => numbers.reduce((all, one) => all + one, 0);
     const done = sum(layers.map((layer) => layer.current));

@@ -62,8 +62,8 @@ async function createChecked(
 ): Promise<Result<Dockerode.Container, StartFailure>> {
   const { docker, launch, gate, options, imageId, users } = starting;
   // The image's accounts are read once, from a container in which the job's mounts hide nothing.
-  const isStandIn = launch.mounts.length > 0 && !users.has(imageId);
-  const first = isStandIn
+  const isTemporary = launch.mounts.length > 0 && !users.has(imageId);
+  const first = isTemporary
     ? { ...options, HostConfig: { ...options.HostConfig, Mounts: [] } }
     : options;
   let container = await createContainer(docker, first, gate.signal);
@@ -74,7 +74,7 @@ async function createChecked(
     return user;
   }
   const wanted = { ...options, User: user.value };
-  if (isStandIn || wanted.User !== options.User) {
+  if (isTemporary || wanted.User !== options.User) {
     await unlessAborted(gate.signal, discard(container));
     container = await createContainer(docker, wanted, gate.signal);
   }

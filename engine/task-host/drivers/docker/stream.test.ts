@@ -11,21 +11,18 @@ function frame(stream: number, text: string): Buffer {
 
 const wire = Buffer.concat([frame(1, "one"), frame(2, ""), frame(2, "two"), frame(1, "three")]);
 
-test.each([1, 2, 3, 7, 8, 9, 1000])(
-  "puts frames together that arrive %d bytes at a time",
-  (size) => {
-    const seen = { stdout: "", stderr: "" };
-    const take = demultiplexer((stream, bytes) => {
-      seen[stream] += Buffer.from(bytes).toString();
-    });
+test.each([1, 2, 3, 7, 8, 9, 1000])("reassembles frames that arrive %d bytes at a time", (size) => {
+  const seen = { stdout: "", stderr: "" };
+  const take = demultiplexer((stream, bytes) => {
+    seen[stream] += Buffer.from(bytes).toString();
+  });
 
-    for (let at = 0; at < wire.length; at += size) take(wire.subarray(at, at + size));
+  for (let at = 0; at < wire.length; at += size) take(wire.subarray(at, at + size));
 
-    expect(seen).toEqual({ stdout: "onethree", stderr: "two" });
-  },
-);
+  expect(seen).toEqual({ stdout: "onethree", stderr: "two" });
+});
 
-test("reads no more of a container until there is room for what came", async () => {
+test("stops reading a container under backpressure", async () => {
   const stream = new PassThrough();
   const { promise, resolve } = Promise.withResolvers<void>();
   const seen: string[] = [];

@@ -19,7 +19,7 @@ type Parts = {
   readonly output: ContainerOutput;
   readonly outputAtLeast: boolean;
   /** The daemon was unavailable until now, so an exited container may have been stopped with it. */
-  readonly wasAway: boolean;
+  readonly wasDaemonDown: boolean;
 };
 
 /** Wraps a started container as a running task. */
@@ -66,26 +66,26 @@ async function readToEnd({ output }: Parts, exiting: Promise<TaskExit>): Promise
  * outage says nothing about the task.
  */
 async function exitOf(parts: Parts): Promise<TaskExit> {
-  let { wasAway } = parts;
+  let { wasDaemonDown } = parts;
   for (;;) {
     try {
-      const exit = await nextLook(parts, wasAway);
+      const exit = await pollExit(parts, wasDaemonDown);
       if (exit !== null) return exit;
-      wasAway = false;
+      wasDaemonDown = false;
     } catch (error) {
       if (isNotFound(error)) return VANISHED;
-      wasAway ||= statusOf(error) === null;
+      wasDaemonDown ||= statusOf(error) === null;
       await Bun.sleep(RETRY_MILLIS);
     }
   }
 }
 
 /** Returns null if the container is still running. */
-async function nextLook(parts: Parts, wasAway: boolean): Promise<TaskExit | null> {
+async function pollExit(parts: Parts, wasDaemonDown: boolean): Promise<TaskExit | null> {
   const life = parts.life();
-  if (!wasAway) await mayHaveEnded(parts, life);
+  if (!wasDaemonDown) await mayHaveEnded(parts, life);
   const exit = await exitNow(parts.container);
-  if (exit !== null) return wasAway || life.hasEnded ? TAKEN_ALONG : exit;
+  if (exit !== null) return wasDaemonDown || life.hasEnded ? TAKEN_ALONG : exit;
   if (life.hasEnded) await Bun.sleep(RETRY_MILLIS);
   return null;
 }

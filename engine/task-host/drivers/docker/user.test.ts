@@ -34,6 +34,6 @@ test.each([
   expect(chosen(user)).toContain(why);
 });
 
-test("group 0 stays where the node allows root", () => {
+test("group 0 is kept if the node allows root", () => {
   expect([chosen("ops", true), chosen("app:wheel", true)]).toEqual(["ops", "app:wheel"]);
 });

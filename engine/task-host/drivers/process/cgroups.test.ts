@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Cgroups } from "./cgroups.ts";
 
-/** Plain directories in the place of the kernel's: what is written where is all that can be seen. */
+/** Ordinary directories replace the kernel's, so only the written files can be checked. */
 
 let root = "";
 beforeEach(() => {
@@ -15,7 +15,7 @@ afterEach(() => rmSync(root, { recursive: true, force: true }));
 const resources = { cpuMillis: 500, memoryBytes: 64 * 1024 * 1024, pids: 10 };
 const read = (...path: readonly string[]) => readFileSync(join(root, ...path), "utf8");
 
-test("version 2: hands the controllers down and limits everything in one place", () => {
+test("version 2: delegates the controllers and sets all limits in one directory", () => {
   writeFileSync(join(root, "cgroup.controllers"), "cpu memory pids");
 
   const task = Cgroups.open("h1", root)?.create("j.1", resources);
@@ -31,7 +31,7 @@ test("version 2: hands the controllers down and limits everything in one place",
   expect(task?.joinFiles).toEqual([join(root, ...place, "cgroup.procs")]);
 });
 
-test("version 2: reads the kernel's marks", () => {
+test("version 2: reads the kernel's counters", () => {
   writeFileSync(join(root, "cgroup.controllers"), "cpu memory pids");
   const task = Cgroups.open("h1", root)?.create("j.1", resources);
   const place = join(root, "nl", "h1", "j.1");
@@ -57,11 +57,11 @@ test("version 1: limits each controller in its own hierarchy", () => {
   expect(task?.joinFiles).toHaveLength(3);
 });
 
-test("without controllers there are no limits, and it says so", () => {
+test("reports that no limits apply without controllers", () => {
   expect(Cgroups.open("h1", root)).toBeNull();
 });
 
-test("its own group is not a task's", async () => {
+test("the host's own cgroup is not mistaken for a task's", async () => {
   writeFileSync(join(root, "cgroup.controllers"), "cpu memory pids");
   const cgroups = Cgroups.open("h1", root);
   cgroups?.create("j.1", resources);

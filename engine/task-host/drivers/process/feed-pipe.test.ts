@@ -3,7 +3,7 @@ import { createPipe } from "../../libc.ts";
 import { feedPipe } from "./feed-pipe.ts";
 import { readPipe } from "./read-pipe.ts";
 
-test("keeps no piece that the task has read, however long the task goes on", async () => {
+test("retains no chunk that the task has read, however long the task runs", async () => {
   const { readFd, writeFd } = createPipe();
   const seen: WeakRef<Uint8Array>[] = [];
   async function* chunks(): AsyncGenerator<Uint8Array> {
@@ -24,7 +24,7 @@ test("keeps no piece that the task has read, however long the task goes on", asy
   Bun.gc(true);
 
   expect(readBytes).toBe(2_000_000);
-  // The collector may take the newest for in use.
+  // The garbage collector may consider the newest chunk still in use.
   expect(seen.filter((chunk) => chunk.deref() !== undefined).length).toBeLessThan(5);
   task.resolve();
 });

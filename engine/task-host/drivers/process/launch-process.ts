@@ -19,7 +19,7 @@ import { type PipeReader, readPipe } from "./read-pipe.ts";
 import { giveToTask, marksOf, type Sandbox, type SandboxEntry } from "./sandbox.ts";
 
 /** Maximum length of the error output kept from a sandbox that failed to start. */
-const COMPLAINT_BYTES_MAX = 2000;
+const ERROR_BYTES_MAX = 2000;
 
 /**
  * Timeouts for the last output of an exited task. Only a pipe that is held open elsewhere stays
@@ -290,7 +290,7 @@ function readStatus(fd: number): Promise<number | null> {
 /** The last line of a log, or an empty string if there is none. */
 function lastOf(logFile: string): string {
   if (logFile === "" || !existsSync(logFile)) return "";
-  return readFileSync(logFile, "utf8").trim().slice(-COMPLAINT_BYTES_MAX);
+  return readFileSync(logFile, "utf8").trim().slice(-ERROR_BYTES_MAX);
 }
 
 /** Time spent under backpressure does not count towards the timeout. */

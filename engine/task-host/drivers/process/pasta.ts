@@ -19,7 +19,17 @@ export function pastaNetwork({ directory }: TaskLaunch): NetworkEntry {
   const attach = isRoot() ? ATTACH_AS_ROOT : ATTACH_AS_USER;
   const inside = ["/bin/sh", "-c", INSIDE, "nl", ...(isRoot() ? [] : WITHOUT_CAPABILITIES)];
   return {
-    argv: ["/bin/sh", "-c", BESIDE, "nl", directory, attach, "unshare", ...ownNetwork(), ...inside],
+    argv: [
+      "/bin/sh",
+      "-c",
+      START_PASTA,
+      "nl",
+      directory,
+      attach,
+      "unshare",
+      ...ownNetwork(),
+      ...inside,
+    ],
     logFile: join(directory, "network.log"),
   };
 }
@@ -40,7 +50,7 @@ const WITHOUT_CAPABILITIES = ["setpriv", "--inh-caps=-all", "--ambient-caps=-all
  * pasta runs next to the sandbox in the host network, because it closes the file descriptors of a
  * command that it starts. It dies with the process that becomes the sandbox.
  */
-const BESIDE = `
+const START_PASTA = `
 cd "$1" && mkfifo made ready || exit 1
 setpriv --pdeathsig=KILL /bin/sh -c "$2" nl $$ 3>&- 4<&- 5<&- >network.log 2>&1 </dev/null &
 shift 2; exec "$@"

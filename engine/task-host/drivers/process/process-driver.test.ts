@@ -45,7 +45,7 @@ const launch = (): TaskLaunch => ({
   ...EMPTY_SANDBOX,
 });
 
-test("a disk that takes no file makes the driver unusable for now, with the reason", async () => {
+test("an unwritable disk makes the driver temporarily unusable, with the reason", async () => {
   const driver = driverOf(["/bin/true"], join(directory, "missing"));
 
   const { status } = await driver.probe();
@@ -54,7 +54,7 @@ test("a disk that takes no file makes the driver unusable for now, with the reas
   expect(status.detail).toContain("ENOENT");
 });
 
-test("a process that the machine cannot make is no failure of the job: it runs elsewhere", async () => {
+test("a failure to spawn a process is a node failure, so the job runs elsewhere", async () => {
   const rejection = new Error("EAGAIN: resource temporarily unavailable, posix_spawn '/bin/sh'");
   const spawning = spyOn(Bun, "spawn").mockImplementation(() => {
     throw rejection;
@@ -67,7 +67,7 @@ test("a process that the machine cannot make is no failure of the job: it runs e
   expect(started).toMatchObject({ ok: false, error: { kind: "aborted" } });
 });
 
-test("a sandbox that hangs while it is entered ends when the start is given up", async () => {
+test("a sandbox that hangs during setup is killed when the start is aborted", async () => {
   const driver = driverOf(["/bin/sh", "-c", "/bin/sleep 600 & wait"]);
   const stop = new AbortController();
   const starting = driver.start(launch(), { mayStart: () => true, signal: stop.signal });
@@ -77,7 +77,7 @@ test("a sandbox that hangs while it is entered ends when the start is given up",
   expect(await starting).toMatchObject({ ok: false, error: { kind: "aborted" } });
 });
 
-test("a sandbox that is being entered when the start is given up is ended as a whole, once it stands", async () => {
+test("a sandbox aborted during setup is killed completely once it is ready", async () => {
   const stands = join(directory, "stands");
   const enter = `sleep 0.2; : >${stands}; echo $$ >&3; exec 3>&-; exec /bin/sleep 600`;
   const stop = new AbortController();
@@ -90,7 +90,7 @@ test("a sandbox that is being entered when the start is given up is ended as a w
   expect(existsSync(stands)).toBe(true);
 });
 
-test("a kill ends what is in a sandbox also before that is bound to its parent", async () => {
+test("a kill reaches the processes in a sandbox before they are tied to their parent", async () => {
   const pidFile = join(directory, "pid");
   const main = `echo $$ >${pidFile}; echo $$ >&3; exec 3>&-; exec /bin/sleep 600`;
   const argv = ["/bin/sh", "-c", `(/bin/sh -c '${main}'; :) & wait`];
@@ -102,12 +102,12 @@ test("a kill ends what is in a sandbox also before that is bound to its parent",
 
   await started.value.exited;
   const left = () => readProcess(Number(readFileSync(pidFile, "utf8")));
-  // No kernel waits for it here, as it does for all of a real sandbox: KILL takes its moment.
+  // Unlike in a real sandbox, the kernel does not wait for it, so KILL takes a moment.
   while (left()?.isZombie === false) await Bun.sleep(1);
   expect(left()?.isZombie ?? true).toBe(true);
 });
 
-test("once its first process has ended, no signal goes to that number: it may be another's", async () => {
+test("no signal is sent to the pid of an exited process, which may have been reused", async () => {
   const holder = "setsid env -i /bin/sleep 0.5 & exit 3";
   const driver = driverOf(["/bin/sh", "-c", `echo $$ >&3; exec 3>&-; ${holder}`]);
   const gate = { mayStart: () => true, signal: new AbortController().signal };
@@ -126,7 +126,7 @@ test("once its first process has ended, no signal goes to that number: it may be
   expect(await exited).toMatchObject({ exitCode: 3 });
 });
 
-test("a shell on a terminal ends with its exit, and not with what it has left running", async () => {
+test("a shell on a terminal finishes when it exits, not when its background jobs do", async () => {
   const shell = "trap '' HUP; while sleep 0.2; do echo; done & echo $!; exit 3";
   const enter = `echo $$ >&3; exec 3>&-; test -t 1 || exec /bin/sleep 600; ${shell}`;
   const gate = { mayStart: () => true, signal: new AbortController().signal };
@@ -145,14 +145,14 @@ test("a shell on a terminal ends with its exit, and not with what it has left ru
 
   if (!opened.ok) throw new Error(opened.error);
   expect(await opened.value.exited).toBe(3);
-  // Its window may change until the caller knows.
+  // The window may be resized before the client learns of the exit.
   await opened.value.resize({ columns: 81, rows: 25 });
   expect(process.kill(Number(said), "SIGKILL")).toBe(true);
   await started.value.kill();
   await started.value.exited;
 });
 
-test("a terminal that nobody reads takes little of what is typed", async () => {
+test("a terminal that is not being read buffers little input", async () => {
   const enter = "echo $$ >&3; exec 3>&-; test -t 1 || exec /bin/sleep 600; exec /bin/sleep 0.3";
   const gate = { mayStart: () => true, signal: new AbortController().signal };
   const started = await driverOf(["/bin/sh", "-c", enter]).start(launch(), gate);

@@ -1,7 +1,7 @@
 import { expect, spyOn, test } from "bun:test";
 import { ProcessTree } from "./process-tree.ts";
 
-test("every process of a task is sent one TERM, though it is in the tree and in the group", async () => {
+test("every process gets one TERM, even if it is in both the tree and the group", async () => {
   const root = Bun.spawn(["sh", "-c", "sleep 60 & echo $!; wait"], {
     detached: true,
     stdout: "pipe",

@@ -21,7 +21,7 @@ const launch = (spec: Partial<JobSpec>, ...targets: readonly string[]): TaskLaun
   mounts: targets.map((target) => ({ source: "/srv", target, readOnly: true })),
 });
 
-test("a place without special wishes can be had", () => {
+test("a sandbox without special options is supported", () => {
   expect(
     unsupportedOption(launch({ user: "1000:1000" }, "/data", "/data2", "/etc/app/conf")),
   ).toBeNull();
@@ -33,12 +33,12 @@ test.each([
   ["the name alice", launch({ user: "alice" })],
   ["/usr/bin", launch({}, "/data", "//usr/./bin/")],
   ["/etc/ld.so.preload", launch({}, "/etc/ld.so.preload")],
-])("%s is refused by name, with the way out", (name, asked) => {
+])("%s is rejected by name, with a remedy", (name, asked) => {
   expect(unsupportedOption(asked)).toContain(name);
   expect(unsupportedOption(asked)).toContain("--");
 });
 
-test.skipIf(process.getuid?.() !== 0)("root mounts nothing in a directory of a job's", () => {
+test.skipIf(process.getuid?.() !== 0)("root mounts nothing in a job's directory", () => {
   expect(unsupportedOption(launch({}, "/data/in", "/data"))).toContain(
     "/data/in is inside another mounted directory",
   );
@@ -48,13 +48,13 @@ test.each([
   ["directories", launch({}, "/data")],
   ["network", launch({ network: "bridge" })],
   ["/tmp", launch({ tmpBytes: 1024 ** 2 })],
-])("without a sandbox %s cannot be had, and is refused", (name, asked) => {
+])("%s is rejected without a sandbox", (name, asked) => {
   const entry = plainSandbox().enter(asked);
 
   expect(entry).toMatchObject({ ok: false, error: expect.stringContaining(name) });
 });
 
-test("an ordinary user's sandbox mounts nothing through a link, or where another job could make one", () => {
+test("a non-root sandbox mounts nothing through a present or possible link", () => {
   const source = mkdtempSync(join(tmpdir(), "nl-nested-"));
   symlinkSync("/elsewhere", join(source, "link"));
   const getuid = spyOn(process, "getuid").mockReturnValue(1234);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { inUserScope, userScope } from "./user-scope.ts";
 
-/** A stand-in for systemd-run: it notes how it was called. */
+/** A fake systemd-run that records how it was called. */
 
 let directory = "";
 beforeEach(() => {
@@ -21,7 +21,7 @@ function run(systemdRun: string) {
   return { ...child, said: child.stdout.toString() };
 }
 
-test("runs a command in a delegated scope of the user's manager, once, under its own process id", () => {
+test("runs a command once, with the same pid, in a delegated scope of the user's manager", () => {
   const { exitCode, pid, said } = run('while [ "$1" != -- ]; do shift; done; shift; exec "$@"');
 
   expect([exitCode, said]).toEqual([3, `${pid} a  b\n`]);
@@ -30,13 +30,13 @@ test("runs a command in a delegated scope of the user's manager, once, under its
   expect(call).toContain(`--unit=nl-task-host-${pid} -- sh -c`);
 });
 
-test("runs it all the same where there is no such manager", () => {
+test("still runs the command if there is no user manager", () => {
   const { exitCode, pid, said, stderr } = run("echo 'Failed to connect to bus' >&2; exit 1");
 
   expect([exitCode, said, stderr.toString()]).toEqual([3, `${pid} a  b\n`, ""]);
 });
 
-test("takes no other group for its own", () => {
+test("does not mistake another cgroup for its own", () => {
   const manager = "/user.slice/user-1000.slice/user@1000.service/app.slice";
 
   expect(userScope(`0::${manager}/nl-task-host-7.scope\n`)).toBe(

@@ -67,7 +67,7 @@ test.each([
   ["vmsplice", 278, 75, "errno 1"],
   ["clone3", 435, 435, "errno 38"],
   ["a call newer than the list", 999, 999, "errno 38"],
-])("answers %s", (_name, x64, arm64, expected) => {
+])("filters %s", (_name, x64, arm64, expected) => {
   expect(verdict("x64", { number: x64 })).toBe(expected);
   expect(verdict("arm64", { number: arm64 })).toBe(expected);
 });
@@ -80,7 +80,7 @@ test.each([
   ["AF_PACKET", 17, "errno 97"],
   ["AF_ALG", 38, "errno 97"],
   ["AF_VSOCK", 40, "errno 97"],
-])("answers socket(%s)", (_name, family, expected) => {
+])("filters socket(%s)", (_name, family, expected) => {
   expect(verdict("x64", { number: 41, args: [family] })).toBe(expected);
   expect(verdict("arm64", { number: 198, args: [family] })).toBe(expected);
 });
@@ -89,18 +89,18 @@ test.each([
   ["a thread", 0x003d0f00, "allow"],
   ["a new user namespace", 0x10000000, "errno 1"],
   ["a new mount namespace", 0x00020000, "errno 1"],
-])("answers clone for %s", (_name, flags, expected) => {
+])("filters clone for %s", (_name, flags, expected) => {
   expect(verdict("x64", { number: 56, args: [flags] })).toBe(expected);
 });
 
-test("answers personality and terminal tricks by their argument", () => {
+test("filters personality and terminal ioctls by their argument", () => {
   expect(verdict("x64", { number: 135, args: [0xffffffff] })).toBe("allow");
   expect(verdict("x64", { number: 135, args: [0x40000] })).toBe("errno 1");
   expect(verdict("x64", { number: 16, args: [1, 0x5401] })).toBe("allow");
   expect(verdict("x64", { number: 16, args: [1, 0x5412] })).toBe("errno 1");
 });
 
-test("kills a call made in the way of another machine", () => {
+test("kills a task that uses another architecture's system call ABI", () => {
   expect(verdict("x64", { number: 0, arch: 0x40000003 })).toBe("kill");
   expect(verdict("x64", { number: 0x40000000 })).toBe("errno 38");
   expect(verdict("arm64", { number: 63, arch: 0xc000003e })).toBe("kill");
