@@ -144,7 +144,7 @@ describe("when the other nodes are permanently lost", () => {
     await until(`${victim} leads again`, async () => (await statusOf(victim))?.leaderId === victim);
 
     expect(waiting.leaderId).toBe("");
-    expect(waiting.warnings.join()).toMatch(/is damaged: it waits .* nl cluster recover --dir/);
+    expect(waiting.warnings.join()).toMatch(/is damaged: waiting .* nl cluster recover --dir/);
     expect([repaired.code, recovered.code]).toEqual([0, 0]);
     expect(await jobIds()).toEqual(known);
   });

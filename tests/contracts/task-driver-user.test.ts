@@ -45,7 +45,7 @@ if (!isMissing("root")) {
       const { status } = await asUser(name, []);
 
       expect(status.limits).not.toContain("memory");
-      expect(status.detail).toContain("not limited here: memory, cpu");
+      expect(status.detail).toContain("limits not enforced: memory, cpu");
     });
   });
 
