@@ -4,7 +4,7 @@ import { withClient } from "../connection/with-client.ts";
 
 const switching = (
   one: Pick<Parameters<typeof command>[0], "name" | "summary">,
-  { disabled, told }: { readonly disabled: boolean; readonly told: string },
+  { disabled, message }: { readonly disabled: boolean; readonly message: string },
 ): NlCommand =>
   command({
     ...one,
@@ -14,7 +14,7 @@ const switching = (
       withClient({ invocation, world }, async (client) => {
         const name = invocation.first();
         orFail(await client.setUser({ name, role: "", disabled }));
-        world.err(`${name} ${told}\n`);
+        world.err(`${name} ${message}\n`);
         return 0;
       }),
   });
@@ -24,10 +24,10 @@ export const userDisable = switching(
     name: "disable",
     summary: "Disable a user and reject all their credentials; their jobs keep running",
   },
-  { disabled: true, told: "is disabled; their jobs keep running (see nl ps)" },
+  { disabled: true, message: "is disabled; their jobs keep running (see nl ps)" },
 );
 
 export const userEnable = switching(
   { name: "enable", summary: "Enable a disabled user" },
-  { disabled: false, told: "is enabled" },
+  { disabled: false, message: "is enabled" },
 );

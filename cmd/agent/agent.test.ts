@@ -41,7 +41,7 @@ test("--dir is made absolute, because the task host has another working director
     interrupted,
   } as unknown as World);
 
-  await expect(starting).rejects.toThrow(`${resolve("none/n1")} holds no data`);
+  await expect(starting).rejects.toThrow(`${resolve("none/n1")} is not the data directory`);
 });
 
 test.each(["dir", "join", "listen"])(

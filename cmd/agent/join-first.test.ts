@@ -36,7 +36,7 @@ test("the address of a running node cannot be changed", async () => {
 
   const moving = joinOrMove(directory, invocation, {} as World);
 
-  await expect(moving).rejects.toThrow(`runs (process ${process.ppid})`);
+  await expect(moving).rejects.toThrow(`is running (pid ${process.ppid})`);
   expect(readNodeAddresses(directory)).toEqual({ ok: true, value: here });
 });
 

@@ -59,11 +59,11 @@ export const serviceInstall = command({
     const config = typed.text("config");
     const file = config === null ? [] : ["--config", resolve(config)];
     const words = selfCommand("agent", "--dir", node, ...file, ...settingsIn(typed));
-    const folder = resolve(invocation.text("unit-dir") ?? UNIT_DIRECTORY);
-    const path = join(folder, "nl.service");
+    const unitDirectory = resolve(invocation.text("unit-dir") ?? UNIT_DIRECTORY);
+    const path = join(unitDirectory, "nl.service");
     const user = typed.text("user");
     const drainMillis = settings.drainOnExitMillis;
-    write(folder, path, serviceUnit({ command: words, user, drainMillis }));
+    write(unitDirectory, path, serviceUnit({ command: words, user, drainMillis }));
     const owned = user === null ? "" : `chown -R ${user}: ${node} && `;
     const start = `${owned}systemctl daemon-reload && systemctl enable --now nl`;
     world.err(`wrote ${path}\nstart it: ${start}\n`);

@@ -9,7 +9,7 @@ import { ProgressLine } from "../print/progress-line.ts";
 const POLL_MILLIS = 250;
 
 /**
- * Polls the members until `look` returns null, showing its other results as progress. A failed
+ * Polls the members until `pendingChange` returns null, showing its other results as progress. A failed
  * poll is retried, because leadership may be moving to another node.
  */
 export async function awaitMembers(
@@ -22,16 +22,16 @@ export async function awaitMembers(
     readonly world: World;
     readonly limit: WaitLimit;
   },
-  look: (listed: ListMembersResponse) => string | null,
+  pendingChange: (listed: ListMembersResponse) => string | null,
 ): Promise<void> {
   const progress = new ProgressLine(world);
   let waiting = "the cluster is not responding";
   try {
     for (;;) {
       const listed = await limit.within(client.listMembers());
-      const said = listed?.ok ? look(listed.value) : waiting;
-      if (said === null) return;
-      waiting = said;
+      const pending = listed?.ok ? pendingChange(listed.value) : waiting;
+      if (pending === null) return;
+      waiting = pending;
       progress.show(null, waiting);
       if (world.interrupted.aborted)
         throw new Interrupted(

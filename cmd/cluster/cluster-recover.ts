@@ -109,10 +109,10 @@ function requireGone(directory: string, node: ExaminedNode, verdict: Verdict): v
 }
 
 function isWholeBeside(directory: string, nodeId: NodeId): boolean {
-  const beside = join(dirname(directory), nodeId);
-  const [own, other] = [ownerOf(directory), ownerOf(beside)];
+  const sibling = join(dirname(directory), nodeId);
+  const [own, other] = [ownerOf(directory), ownerOf(sibling)];
   if (!own.ok || !other.ok || own.value.clusterId !== other.value.clusterId) return false;
-  return other.value.nodeId === nodeId && examineNode(beside).verdict === "starts-whole";
+  return other.value.nodeId === nodeId && examineNode(sibling).verdict === "starts-whole";
 }
 
 const rejection = (what: string, hint: string): NlFailure =>

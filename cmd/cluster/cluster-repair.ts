@@ -75,7 +75,7 @@ async function repair(directory: string, found: Examination, world: World): Prom
   if (node === null) return;
   const answers = await queryMembers(directory, node.others);
   if (hasHealthyMajority(answers)) {
-    const there = namesOf(answers.filter(({ said }) => said !== null));
+    const there = namesOf(answers.filter(({ reported }) => reported !== null));
     throw new NlFailure(
       nlError(
         "refused",

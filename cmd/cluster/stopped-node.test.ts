@@ -17,7 +17,7 @@ import { value } from "../../tests/contracts/loopback-lab.ts";
 import { isMissing } from "../../tests/support/requirements.ts";
 import { queryMembers, requireNodeData, requireNoLeaderAt } from "./stopped-node.ts";
 
-/** Certificates take their time on a machine with other things to do. */
+/** Generating certificates is slow on a busy machine. */
 setDefaultTimeout(60_000);
 
 const directory = mkdtempSync(join(tmpdir(), "nl-stopped-node-"));
@@ -28,12 +28,12 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-test("a directory that is no node's is said to be none, not a damaged one", () => {
-  expect(() => requireNodeData(directory)).toThrow("holds no data of an nl node");
+test("a directory without node data is not reported as damaged", () => {
+  expect(() => requireNodeData(directory)).toThrow("is not the data directory of an nl node");
   expect(() => requireNodeData(join(directory, "elsewhere"))).toThrow("ENOENT");
 });
 
-test("who was removed is told so, not to stop the members that go on without it", async () => {
+test("a removed node is reported as removed, without advice to stop the others", async () => {
   const removed = nlError("refused", "n3 was removed from this cluster", "join again");
   const { address } = await servers.start({ unary: () => removed });
   writeCertificates(await servers.credentials());
@@ -43,7 +43,7 @@ test("who was removed is told so, not to stop the members that go on without it"
   await expect(asked).rejects.toThrow("n3 was removed from this cluster");
 });
 
-test("a majority that has moved is found where it is said to be now", async () => {
+test("a majority that moved is found at the given addresses", async () => {
   const status = ClusterStatus.fromPartial({ nodeId: "n1", leaderId: "n1", ready: true });
   const { address } = await servers.start({ unary: () => ({ value: status }) });
   writeCertificates(await servers.credentials());
@@ -52,7 +52,7 @@ test("a majority that has moved is found where it is said to be now", async () =
   await requireNoLeaderAt(directory, []);
 });
 
-test.skipIf(isMissing("root"))("what another user owns is not said to be missing", () => {
+test.skipIf(isMissing("root"))("another user's files are not reported as missing", () => {
   const own = mkdtempSync(join(tmpdir(), "nl-private-"));
   process.seteuid?.(1234);
   try {
@@ -63,7 +63,7 @@ test.skipIf(isMissing("root"))("what another user owns is not said to be missing
   }
 });
 
-test("nobody counts as gone on a machine whose clock is wrong", async () => {
+test("no member counts as lost if this machine's clock is wrong", async () => {
   const now = (Date.now() + 7 * 24 * 3_600_000) as UnixMillis;
   const authority = value(await createAuthority({ clusterId: "blue", now }));
   const made = { nodeId: N1.nodeId, addresses: [], now };

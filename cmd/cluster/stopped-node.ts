@@ -10,30 +10,30 @@ import { nodeServerName } from "../../engine/security/certificates/server-name.t
 import { NlFailure } from "../cli/nl-failure.ts";
 import { livingProcess } from "../dev-cluster/processes/process-file.ts";
 
-/** What the commands do that work on the directory of a node which does not run. */
+/** Shared checks of the commands that work on the directory of a stopped node. */
 
-/** How long all members together are given to answer. */
+/** The time limit for all members to respond. */
 const ASK_MILLIS = 3_000;
 
 export type MemberAnswer = OtherMember & {
-  /** Null: it did not answer. */
-  readonly said: { readonly leaderId: string; readonly ready: boolean } | null;
-  /** Its process is there, whether it answers or not. */
+  /** The member's status; null if it did not respond. */
+  readonly reported: { readonly leaderId: string; readonly ready: boolean } | null;
+  /** Its process exists, whether or not it responds. */
   readonly isRunning: boolean;
 };
 
-/** Any of them is left of a node, whatever happened to the others. */
+/** Any one of these files marks a node's directory, even if the others are lost. */
 const NODE_FILES = ["node.json", "log.sqlite", "mark"];
 
 export function requireNodeData(directory: string): void {
-  // Throws where this user may not look: every file would seem to be missing.
+  // Throws if this user cannot read the directory; otherwise every file would seem to be missing.
   const names = readdirSync(directory);
   if (NODE_FILES.some((name) => names.includes(name))) return;
   throw new NlFailure(
     nlError(
       "refused",
-      `${directory} holds no data of an nl node`,
-      "name the directory of one node: node.json and log.sqlite are in it",
+      `${directory} is not the data directory of an nl node`,
+      "specify a node's directory, which contains node.json and log.sqlite",
     ),
   );
 }
@@ -44,15 +44,15 @@ export function requireStopped(directory: string): void {
   throw new NlFailure(
     nlError(
       "refused",
-      `the node of ${directory} runs (process ${pid})`,
-      "stop it first; while it runs, nl status says how it is",
+      `the node in ${directory} is running (pid ${pid})`,
+      "stop it first; to inspect a running node, use nl status",
     ),
   );
 }
 
 /**
- * Asks every other member at the same time, with the node's own certificate. Fails when one of them
- * says that this node was removed, or cannot be asked because of the time.
+ * Queries all other members concurrently with the node's own certificate. Fails if one reports
+ * that this node was removed, or if a wrong clock invalidates the certificates.
  */
 export async function queryMembers(
   directory: string,
@@ -61,18 +61,18 @@ export async function queryMembers(
   const credentials = ownCredentials(directory);
   return Promise.all(
     others.map(async (member) => {
-      const [said, isRunning] = await Promise.all([
+      const [reported, isRunning] = await Promise.all([
         statusOf(member, credentials),
         listens(member, credentials),
       ]);
-      return { ...member, said, isRunning: isRunning || said !== null };
+      return { ...member, reported, isRunning: isRunning || reported !== null };
     }),
   );
 }
 
 /**
- * The members may have moved meanwhile, so it also asks where they are said to be now.
- * Fails when a leader that a quorum follows answers there.
+ * Also checks the given addresses, since the members may have moved. Fails if a leader with a
+ * quorum responds there.
  */
 export async function requireNoLeaderAt(
   directory: string,
@@ -88,9 +88,9 @@ export async function requireNoLeaderAt(
   throw new NlFailure(
     nlError(
       "refused",
-      `a healthy majority answers at ${addresses.join(", ")}: ${status.value.leaderId} leads; ` +
-        "nothing was changed",
-      "start this node, and tell it where the others are: nl agent --dir DIR --addr LIST",
+      `a healthy majority is responding at ${addresses.join(", ")} with leader ` +
+        `${status.value.leaderId}; nothing was changed`,
+      "start this node with the addresses of the others: nl agent --dir DIR --addr LIST",
     ),
   );
 }
@@ -104,7 +104,7 @@ function ownCredentials(directory: string): Credentials {
 async function statusOf(
   { nodeId, address }: OtherMember,
   credentials: Credentials,
-): Promise<MemberAnswer["said"]> {
+): Promise<MemberAnswer["reported"]> {
   const client = connect({
     addresses: [address],
     credentials,
@@ -112,18 +112,18 @@ async function statusOf(
   });
   const status = await client.getStatus();
   client.close();
-  // The cluster goes on without this node, so nobody may go on with its data. Or a clock is wrong:
-  // then no certificate tells who is there.
+  // Either the cluster removed this node, so its data must not be used, or a clock is wrong and
+  // certificates cannot identify any member.
   if (!status.ok && status.error.code === "refused") throw new NlFailure(status.error);
-  // Through one member the client finds others: only its own word counts.
+  // The client may have been redirected to another member; only this member's response counts.
   if (!status.ok || status.value.nodeId !== nodeId) return null;
   const { leaderId, ready } = status.value;
   return { leaderId, ready };
 }
 
 /**
- * A frozen process still accepts connections, and is silent: it goes on later with all it knew. Who
- * shows another certificate, or none, is somebody else at that address.
+ * Whether the member's process exists. A frozen one accepts connections without responding, and
+ * may resume later. A peer with another certificate, or none, is not this member.
  */
 async function listens(
   { nodeId, address }: OtherMember,
@@ -150,11 +150,12 @@ async function listens(
   return isThere;
 }
 
-/** Without this node: a leader that a quorum follows, or enough voters to elect one. */
+/** Whether the other nodes have a leader with a quorum, or enough voters to elect one. */
 export function hasHealthyMajority(answers: readonly MemberAnswer[]): boolean {
-  if (answers.some(({ said }) => said?.ready === true && said.leaderId !== "")) return true;
+  if (answers.some(({ reported }) => reported?.ready === true && reported.leaderId !== ""))
+    return true;
   const voters = answers.filter(({ isVoter }) => isVoter);
-  const answering = voters.filter(({ said }) => said !== null);
+  const answering = voters.filter(({ reported }) => reported !== null);
   return answering.length > (voters.length + 1) / 2;
 }
 

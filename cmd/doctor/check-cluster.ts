@@ -53,6 +53,6 @@ export function findCluster(
     ...down.map((peer) =>
       warning("cluster", `${peer.nodeId} is down`, restartHint(peer.nodeId, here)),
     ),
-    ...warnings.map((said) => warning("cluster", `${nodeId}: ${said}`)),
+    ...warnings.map((text) => warning("cluster", `${nodeId}: ${text}`)),
   ];
 }

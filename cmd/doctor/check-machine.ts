@@ -51,13 +51,13 @@ function diskFinding(root: string): Finding {
   const { bavail, bsize } = statfsSync(nearestExisting(root));
   const freeBytes = bavail * bsize;
   const { minFreeBytes } = defaultNodeConfig({ cores: 1, profile: "development" });
-  const room = `${formatBytes(freeBytes)} free`;
+  const space = `${formatBytes(freeBytes)} free`;
   const needed = `a node accepts no jobs below ${formatBytes(minFreeBytes)}`;
   if (freeBytes < minFreeBytes)
-    return failure("disk", `${room}: ${needed}`, `du -xh ${root} | sort -h | tail`);
+    return failure("disk", `${space}: ${needed}`, `du -xh ${root} | sort -h | tail`);
   return freeBytes < SCARCE * minFreeBytes
-    ? warning("disk", `${room}: ${needed}`)
-    : fine("disk", room);
+    ? warning("disk", `${space}: ${needed}`)
+    : fine("disk", space);
 }
 
 /**
@@ -66,12 +66,13 @@ function diskFinding(root: string): Finding {
 function clockFinding(): Finding {
   const time = new Date().toISOString().slice(0, 19).replace("T", " ");
   const ask = ["timedatectl", "show", "--property=NTPSynchronized", "--value"];
-  const said = Bun.which("timedatectl") === null ? "" : Bun.spawnSync(ask).stdout.toString().trim();
-  if (said === "no") {
+  const output =
+    Bun.which("timedatectl") === null ? "" : Bun.spawnSync(ask).stdout.toString().trim();
+  if (output === "no") {
     const detail = `${time} UTC, not synchronised`;
     return warning("clock", detail, asRoot("timedatectl set-ntp true"));
   }
-  return fine("clock", `${time} UTC${said === "yes" ? ", synchronised" : ""}`);
+  return fine("clock", `${time} UTC${output === "yes" ? ", synchronised" : ""}`);
 }
 
 const PORTS = { first: 7171, count: 3, step: 100 };

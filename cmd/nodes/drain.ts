@@ -67,13 +67,13 @@ export async function watchDrain(
   watching: Watching,
 ): Promise<number> {
   const { nodeId, world } = watching;
-  let told = "number of remaining jobs unknown";
+  let reported = "number of remaining jobs unknown";
   const onLeft = (left: string): void => {
     world.err(`draining ${nodeId}: ${left}\n`);
-    told = left;
+    reported = left;
   };
   if (!(await becomesDrained(client, { ...watching, onLeft })))
-    return leaveDraining(told, watching);
+    return leaveDraining(reported, watching);
   world.err(`${nodeId} is drained; ${undoing(nodeId, world)}\n`);
   return 0;
 }
@@ -88,15 +88,15 @@ export async function becomesDrained(
   client: Pick<Client, "listNodes">,
   { nodeId, limit, onLeft }: Emptying,
 ): Promise<boolean> {
-  let told = "";
+  let reported = "";
   for (;;) {
     const listed = await limit.within(client.listNodes());
     if (listed !== null) {
       const node = findNode(orFail(listed).nodes, nodeId);
       if (isDrained(node)) return true;
       const left = `${node.running + node.assigned} left`;
-      if (left !== told) onLeft(left);
-      told = left;
+      if (left !== reported) onLeft(left);
+      reported = left;
     }
     if (limit.signal.aborted) return false;
     await limit.within(Bun.sleep(POLL_MILLIS));

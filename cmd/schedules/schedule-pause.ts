@@ -4,7 +4,7 @@ import { withClient } from "../connection/with-client.ts";
 
 const switching = (
   one: Pick<Parameters<typeof command>[0], "name" | "summary">,
-  { paused, told }: { readonly paused: boolean; readonly told: string },
+  { paused, message }: { readonly paused: boolean; readonly message: string },
 ): NlCommand =>
   command({
     ...one,
@@ -15,7 +15,7 @@ const switching = (
         const name = invocation.first();
         const { existed } = orFail(await client.pauseSchedule(name, paused));
         world.err(
-          `schedule ${name} ${existed ? `is already ${paused ? "paused" : "active"}` : told}\n`,
+          `schedule ${name} ${existed ? `is already ${paused ? "paused" : "active"}` : message}\n`,
         );
         return 0;
       }),
@@ -23,7 +23,7 @@ const switching = (
 
 export const schedulePause = switching(
   { name: "pause", summary: "Pause a schedule until it is resumed" },
-  { paused: true, told: "paused; running jobs continue" },
+  { paused: true, message: "paused; running jobs continue" },
 );
 
 export const scheduleResume = switching(
@@ -31,5 +31,5 @@ export const scheduleResume = switching(
     name: "resume",
     summary: "Resume a schedule; missed runs follow its catch_up setting",
   },
-  { paused: false, told: "resumed" },
+  { paused: false, message: "resumed" },
 );

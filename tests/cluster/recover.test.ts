@@ -34,7 +34,7 @@ afterAll(async () => {
 describe("while a healthy majority runs", () => {
   test("neither command touches a running node", async () => {
     for (const name of ["repair", "recover"]) {
-      expectRejection(await tool(name, "-y"), /the node of .* runs \(process \d+\)/);
+      expectRejection(await tool(name, "-y"), /the node in .* is running \(pid \d+\)/);
     }
   });
 

@@ -6,12 +6,12 @@ import type { World } from "../../cli/world.ts";
 const REASONS_MAX = 1_000;
 const LINES_NAMED = 3;
 
-type Refused = { readonly reason: string; readonly first: number[]; count: number };
+type Rejection = { readonly reason: string; readonly first: number[]; count: number };
 
 /** Groups rejected lines by reason, and prints each reason once, as worded for its first line. */
 export class RejectedLines {
   readonly #world: World;
-  readonly #lines = new Map<string, Refused>();
+  readonly #lines = new Map<string, Rejection>();
 
   constructor(world: World) {
     this.#world = world;

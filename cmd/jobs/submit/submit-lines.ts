@@ -61,7 +61,7 @@ class Submitting {
   /** Results are printed in batch order, whichever response arrives first. */
   #reported: Promise<void> = Promise.resolve();
   #submitted = 0;
-  #refused = 0;
+  #rejected = 0;
   #lost: { readonly error: NlError; readonly fromLine: number } | null = null;
 
   constructor(client: Submitter, options: Options) {
@@ -118,9 +118,9 @@ class Submitting {
 
   #exitCode(): number {
     if (this.#submitted > 0) {
-      return this.#refused === 0 && this.#lost === null ? 0 : EXIT_PARTLY_FAILED;
+      return this.#rejected === 0 && this.#lost === null ? 0 : EXIT_PARTLY_FAILED;
     }
-    if (this.#refused > 0) return EXIT_FAILED;
+    if (this.#rejected > 0) return EXIT_FAILED;
     // Only the cluster failed: its exit code tells whether to retry the same lines.
     return this.#lost === null ? 0 : ERROR_CODES[this.#lost.error.code].exit;
   }
@@ -151,7 +151,7 @@ class Submitting {
   }
 
   #reject(line: number, code: string, message: string): void {
-    this.#refused += 1;
+    this.#rejected += 1;
     const { world, format } = this.#options;
     if (isJson(format)) {
       this.#progress.clear();
@@ -160,7 +160,7 @@ class Submitting {
   }
 
   #counts(): string {
-    return `${formatCount(this.#submitted)} submitted, ${formatCount(this.#refused)} refused`;
+    return `${formatCount(this.#submitted)} submitted, ${formatCount(this.#rejected)} refused`;
   }
 
   #rate(): string {
