@@ -33,7 +33,7 @@ test("single sign-on admits a user with the role that the cluster assigns", asyn
   const login = await nl("login", address, "--fingerprint", fingerprint);
 
   expect([stranger.code, stranger.stderr.includes(fingerprint)]).toEqual([6, true]);
-  expect(login.stderr).toContain("type WDJB-MJHT");
+  expect(login.stderr).toContain("enter WDJB-MJHT");
   expect(login.stderr).toContain("alice (viewer)");
   expect((await nl("run", "--", "echo", "hello")).stderr).toContain("alice (viewer) may not");
   await cluster.nl(["user", "set", "alice", "--role", "submitter"]);

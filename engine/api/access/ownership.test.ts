@@ -273,7 +273,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
   });
 
   describe("an open call", () => {
-    test("stops following another user's output on demotion, but keeps following its own", async () => {
+    test("stops following another user's output on demotion, but not its own", async () => {
       const [alice, olga] = [await newUser(), await newUser("operator")];
       const jobs = [await running(alice.client), await running(olga.client)];
       const streams = jobs.map(({ jobId }) =>
