@@ -16,8 +16,11 @@ export const FLOWS_LEVEL = 3;
 /** From this level on `apply` also enforces ownership and per-user limits. */
 export const ACCESS_LEVEL = 4;
 
+/** From this level on flows have skipped and `finally` steps, and schedules backfills and alerts. */
+export const PIPELINES_LEVEL = 5;
+
 /** The highest level whose commands this nl understands. */
-export const FEATURE_LEVEL = 4;
+export const FEATURE_LEVEL = 5;
 
 /**
  * What a node says that it understands: no more than it was told to hold the cluster at, and no
