@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { specToMessage } from "../model/wire/spec-message.ts";
 import { definitionOf } from "../records/definition.ts";
 import { parseFlow } from "./flows/flow-document.ts";
-import { parseJobSpec } from "./jobs/job-spec-schema.ts";
+import { parseJobSpec } from "./jobs/parse-job-spec.ts";
 import { parseSchedule } from "./schedules/schedule-document.ts";
 import { parseTemplate } from "./templates/template.ts";
 

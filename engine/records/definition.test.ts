@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { JobSpec as SpecMessage } from "../../proto/gen/nl/v1/spec.ts";
-import { parseJobSpec } from "../documents/jobs/job-spec-schema.ts";
+import { parseJobSpec } from "../documents/jobs/parse-job-spec.ts";
 import { specToMessage } from "../model/wire/spec-message.ts";
 import { definitionOf } from "./definition.ts";
 

@@ -68,7 +68,7 @@ test.each([
   // In YAML, one line of a multi-line spec would parse as a job of its own.
   ['  "run": "true"', "is not a JSON job spec; write one spec per line"],
   ["  {", "is an incomplete job spec"],
-  ["{bad", "has a { without its }"],
+  ["{bad", "has an unclosed {"],
   ['{"runn":"x"}', "runn: is not a field of a job spec (did you mean run?)"],
   ['{"run":"x","id":"zzz"}', "id: must be 12 characters"],
   [`{"run":"${"x".repeat(140_000)}"}`, "longer than 131072 bytes"],

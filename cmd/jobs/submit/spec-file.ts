@@ -107,7 +107,7 @@ export async function parseSpec(
   written: Written,
   faultOf: SpecFields["faultOf"] = rejection,
 ): Promise<JobSpec> {
-  const { parseJobSpec } = await import("../../../engine/documents/jobs/job-spec-schema.ts");
+  const { parseJobSpec } = await import("../../../engine/documents/jobs/parse-job-spec.ts");
   const spec = parseJobSpec(fields, written);
   if (spec.ok) return spec.value;
   throw faultOf(spec.error);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { parseJobSpec } from "../../../engine/documents/jobs/job-spec-schema.ts";
+import { parseJobSpec } from "../../../engine/documents/jobs/parse-job-spec.ts";
 import { plainSpec } from "../../../engine/documents/jobs/plain-spec.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { Invocation } from "../../cli/invocation.ts";

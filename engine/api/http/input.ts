@@ -6,7 +6,7 @@ import {
   type SpecDocument,
 } from "../../documents/document-error.ts";
 import { parseDuration } from "../../documents/durations.ts";
-import { firstIssue } from "../../documents/jobs/job-spec-schema.ts";
+import { firstIssue } from "../../documents/jobs/parse-job-spec.ts";
 import { parseSpecDocument } from "../../documents/jobs/spec-document.ts";
 import type { SpecError } from "../../documents/jobs/spec-error.ts";
 import { parseSince } from "../../documents/since.ts";

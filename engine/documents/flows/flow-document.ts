@@ -2,7 +2,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { resultVariable } from "../../model/variable-name.ts";
 import type { Written } from "../document-error.ts";
-import { parseJobSpec } from "../jobs/job-spec-schema.ts";
+import { parseJobSpec } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 
 /** Jobs by their names, which `after` uses; each is a job spec. */

@@ -7,7 +7,7 @@ import { levelOfSpec } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { specFromMessage, specToMessage } from "../../model/wire/spec-message.ts";
 import { definitionOf } from "../../records/definition.ts";
-import { parseJobSpec } from "./job-spec-schema.ts";
+import { parseJobSpec } from "./parse-job-spec.ts";
 import { plainSpec } from "./plain-spec.ts";
 import { validateSpec } from "./spec-rules.ts";
 

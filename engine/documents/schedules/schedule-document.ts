@@ -13,7 +13,7 @@ import type { Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";
 import { parseJobs } from "../flows/flow-document.ts";
 import { FIELD_DESCRIPTIONS } from "../jobs/field-descriptions.ts";
-import { parseJobSpec } from "../jobs/job-spec-schema.ts";
+import { parseJobSpec } from "../jobs/parse-job-spec.ts";
 import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
 import { SCHEDULE_DESCRIPTIONS } from "./field-descriptions.ts";
 import { rejectSchedule } from "./schedule-rules.ts";

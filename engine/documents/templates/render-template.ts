@@ -1,7 +1,7 @@
 import { parseExactJson } from "../../lib/exact-json.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { parseJobSpec, pathsOfNumbers } from "../jobs/job-spec-schema.ts";
+import { parseJobSpec, pathsOfNumbers } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { validateSpec } from "../jobs/spec-rules.ts";
 import { BadPlaceholder, fillPlaceholders } from "./fill-placeholders.ts";

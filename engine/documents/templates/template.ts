@@ -1,11 +1,11 @@
 import { z } from "zod";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Written } from "../document-error.ts";
-import { firstIssue } from "../jobs/job-spec-schema.ts";
+import { firstIssue } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { valueError } from "./parameter-values.ts";
 
-/** Imports zod, as `job-spec-schema.ts` does: load it lazily. */
+/** Imports zod, as `parse-job-spec.ts` does: load it lazily. */
 
 const TYPES = ["string", "integer", "number", "boolean", "choice", "json"] as const;
 

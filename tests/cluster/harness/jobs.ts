@@ -1,5 +1,5 @@
 import type { Submission } from "../../../engine/client/client.ts";
-import { parseJobSpec } from "../../../engine/documents/jobs/job-spec-schema.ts";
+import { parseJobSpec } from "../../../engine/documents/jobs/parse-job-spec.ts";
 import { mintJobId } from "../../../engine/model/ids.ts";
 import { bunRandom } from "../../../engine/node/bun-platform.ts";
 

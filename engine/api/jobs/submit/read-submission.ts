@@ -5,7 +5,7 @@ import {
   type SubmitOutcome,
 } from "../../../../proto/gen/nl/v1/jobs.ts";
 import { isMapping } from "../../../documents/flows/each-job.ts";
-import { parseJobSpec } from "../../../documents/jobs/job-spec-schema.ts";
+import { parseJobSpec } from "../../../documents/jobs/parse-job-spec.ts";
 import { parseSpecDocument } from "../../../documents/jobs/spec-document.ts";
 import type { FindTemplate } from "../../../documents/templates/typed-jobs.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";

@@ -59,6 +59,7 @@ export interface JobSpec {
   prefer: string[];
   /** Empty = the cluster's default. */
   placement: string;
+  /** Add new fields above, in numerical order: 50 and higher mean a relation to other jobs. */
   result: string;
   notify: Notify[];
   /** Relations to other jobs; since feature level 3. `relatesToOthers` reads these tags. */

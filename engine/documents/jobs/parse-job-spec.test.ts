@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
-import { parseJobSpec } from "./job-spec-schema.ts";
+import { parseJobSpec } from "./parse-job-spec.ts";
 import { parseSpecDocument } from "./spec-document.ts";
 import type { SpecError } from "./spec-error.ts";
 import { validateSpec } from "./spec-rules.ts";
