@@ -47,9 +47,9 @@ describe("reading spec bytes without decoding them", () => {
     expect(relating.map(([key]) => key)).toEqual(["after", "array", "concurrency"]);
   });
 
-  test("a job that only asks to run as root needs a node that allows it", () => {
+  test("a job that only asks to run as root prefers a node that allows it, but never waits", () => {
     const { asks } = readDemand(encodeSpec(specWith({ user: "0" })), "user/alice");
 
-    expect(asks.needs).toMatchObject([{ field: "user" }]);
+    expect(asks).toMatchObject({ needs: [], prefers: ["nl.user/root"] });
   });
 });

@@ -1,5 +1,5 @@
 import { type Need, needsOf } from "../../model/constraints.ts";
-import type { DriverChoice, Placement } from "../../model/job-spec.ts";
+import type { DriverChoice, JobSpec, Placement } from "../../model/job-spec.ts";
 import { PLAIN_FOR_EVERYONE } from "../../model/node/plain-access.ts";
 import { isRestrictedSpec } from "../access/restricted-spec.ts";
 import { placementOf } from "../jobs/placement.ts";
@@ -100,8 +100,14 @@ function readAsks(
   const { require: requires, prefer, placement } = decoded.value;
   const isRestricted = isRestrictedSpec(bytes);
   const base = (isRestricted ? ASKS_IF_RESTRICTED : ASKS_FOR_DRIVER)[driver];
-  const prefers = [...base.prefers, ...prefer];
-  const needs = needsOf(decoded.value);
+  const wanted = needsOf(decoded.value);
+  const onlyRoot = asksOnlyForRoot(decoded.value, wanted);
+  const needs = onlyRoot ? [] : wanted;
+  const prefers = [
+    ...base.prefers,
+    ...prefer,
+    ...(onlyRoot ? wanted.map(({ label }) => label) : []),
+  ];
   const mayBeOwner = !isRestricted && needs.some(({ isFreeToOwner }) => isFreeToOwner);
   const principal = mayBeOwner ? submitter : "";
   const labels = needs.map(({ label, writes }) => [label, writes]);
@@ -120,3 +126,10 @@ function readAsks(
   recentAsks.set(key, asks);
   return { asks, key };
 }
+
+/**
+ * Such a job prefers a node that allows root, and any other node rejects it. It must not wait like
+ * a job with other requirements, because released scripts rely on `nl run --user 0` failing at once.
+ */
+const asksOnlyForRoot = (spec: JobSpec, needs: readonly Need[]): boolean =>
+  needs.every(({ field }) => field === "user") && spec.require.length === 0 && spec.workdir === "";
