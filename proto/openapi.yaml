@@ -433,7 +433,7 @@ paths:
                 type: string
                 description: "one result per line, in the order of the specs; read them while sending"
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -554,7 +554,7 @@ paths:
                   - total
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -596,7 +596,7 @@ paths:
                   - ageMillis
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -623,7 +623,7 @@ paths:
                   - id
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -657,7 +657,7 @@ paths:
                   - ageMillis
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -695,7 +695,7 @@ paths:
                   - state
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -737,7 +737,7 @@ paths:
                   - signal
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -778,7 +778,7 @@ paths:
                   - reason
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -819,7 +819,7 @@ paths:
                   - reason
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -871,7 +871,7 @@ paths:
                   - existed
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -899,7 +899,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -970,7 +970,7 @@ paths:
                 type: string
                 description: "events: output {attempt, stream, offset, skippedBytes, data} with data in base64; end; or broken with a Problem"
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1009,7 +1009,7 @@ paths:
                   - closed
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1066,7 +1066,7 @@ paths:
                   - cut
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1104,7 +1104,7 @@ paths:
                   - complete
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1154,7 +1154,7 @@ paths:
                   - artifacts
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1189,7 +1189,7 @@ paths:
                 type: string
                 description: "the file's contents"
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1250,7 +1250,7 @@ paths:
                   - jobs
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1281,7 +1281,7 @@ paths:
                   - flows
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1335,7 +1335,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1378,7 +1378,7 @@ paths:
                 additionalProperties: {}
                 description: the jobs that were still unfinished
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1441,7 +1441,7 @@ paths:
                   - jobs
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1563,7 +1563,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1620,7 +1620,7 @@ paths:
                   - nextCursor
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1654,7 +1654,7 @@ paths:
                   - waitingFor
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1697,7 +1697,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1725,7 +1725,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -1931,7 +1931,7 @@ paths:
                   - webAddress
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2001,7 +2001,7 @@ paths:
                   - tolerates
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2029,7 +2029,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2069,7 +2069,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2121,7 +2121,7 @@ paths:
                   - expiresAt
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2149,7 +2149,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2186,7 +2186,7 @@ paths:
                   - term
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2250,7 +2250,7 @@ paths:
                   - commitIndex
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2278,7 +2278,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2435,7 +2435,7 @@ paths:
                   - next
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2898,7 +2898,7 @@ paths:
                   - nextAt
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2925,7 +2925,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2953,7 +2953,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -2981,7 +2981,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3020,7 +3020,7 @@ paths:
                   - jobIds
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3066,7 +3066,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3110,7 +3110,7 @@ paths:
                   - existed
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3137,7 +3137,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3198,7 +3198,7 @@ paths:
                   - days
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3246,7 +3246,7 @@ paths:
                   - quotas
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3296,7 +3296,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3378,7 +3378,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3459,7 +3459,7 @@ paths:
                   - definition
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3529,7 +3529,7 @@ paths:
                   - unchanged
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3556,7 +3556,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3599,7 +3599,7 @@ paths:
                   - existed
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3642,7 +3642,7 @@ paths:
                   - users
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3689,7 +3689,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3716,7 +3716,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3777,7 +3777,7 @@ paths:
                   - addresses
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3823,7 +3823,7 @@ paths:
                   - credentials
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3858,7 +3858,7 @@ paths:
                   - index
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3892,7 +3892,7 @@ paths:
                   - expiresAt
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3927,7 +3927,7 @@ paths:
                   - waiting
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3979,7 +3979,7 @@ paths:
                   - ending
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -3997,7 +3997,7 @@ paths:
                 type: string
                 description: verify it with nl snapshot inspect
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -4089,7 +4089,7 @@ paths:
                 type: string
                 description: "events: snapshot (the last has done set) and delta {jobs, nodes, removedJobs, removedNodes}, whose records replace those with the same id; status; resync (discard all state, a new snapshot follows); end with a Problem"
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -4151,7 +4151,7 @@ paths:
                   - expiresAt
                 additionalProperties: {}
         default:
-          description: refused or failed
+          description: error
           content:
             application/problem+json:
               schema:
@@ -4174,7 +4174,7 @@ components:
           type: number
         detail:
           type: string
-          description: what happened
+          description: the cause of the error
         code:
           type: string
           enum:
@@ -4206,7 +4206,7 @@ components:
             - internal
         hint:
           type: string
-          description: what to do next
+          description: how to resolve it
         retryAfterMillis:
           type: number
       required:

@@ -46,7 +46,7 @@ export type JoinPlan = {
 };
 
 /** What must be identical when a join is retried, because the response may have been lost. */
-type JoinRequest = {
+type PendingJoin = {
   readonly caFingerprint: string;
   readonly storeId: string;
   readonly requestPem: string;
@@ -59,21 +59,21 @@ export async function joinNode(plan: JoinPlan): Promise<Result<Joined, NlError>>
   if (token === null) return err(NO_TOKEN);
   const place = checkNewDirectory(plan.directory);
   if (!place.ok) return err(joinRejection(place.error.detail));
-  const known = readJoinRequest(plan, token);
-  const wish = known ?? (await newJoinRequest(plan, token));
+  const known = readPendingJoin(plan, token);
+  const wish = known ?? (await newPendingJoin(plan, token));
   const joined = await ask(plan, token, wish);
   if (!joined.ok) {
     // If the response to an earlier try was lost, only this request can still be granted, whatever
     // is wrong with the current token. So keep it until a node has been created from it.
     const { code } = joined.error;
     const isFinished = known === null ? DEFINITE_REJECTIONS.has(code) : code === "wrong_state";
-    if (isFinished) rmSync(joinRequestFile(plan.directory), { force: true });
+    if (isFinished) rmSync(pendingJoinFile(plan.directory), { force: true });
     return joined;
   }
   const other = otherRole(plan, joined.value);
   const made = other === null ? await makeDirectory(plan, joined.value, wish) : err(other);
   // A grant from a token for the other role is useless with any other token.
-  if (made.ok || other !== null) rmSync(joinRequestFile(plan.directory), { force: true });
+  if (made.ok || other !== null) rmSync(pendingJoinFile(plan.directory), { force: true });
   return made.ok ? joined : made;
 }
 
@@ -130,7 +130,7 @@ const addressNotAnnounced = (nodeId: NodeId): NlError =>
 async function ask(
   plan: JoinPlan,
   token: JoinTokenParts,
-  { storeId, requestPem }: Pick<JoinRequest, "storeId" | "requestPem">,
+  { storeId, requestPem }: Pick<PendingJoin, "storeId" | "requestPem">,
 ): Promise<Result<Joined, NlError>> {
   const wish = {
     storeId,
@@ -176,23 +176,23 @@ const DEFINITE_REJECTIONS: ReadonlySet<NlError["code"]> = new Set([
   "invalid_argument",
 ]);
 
-const joinRequestFile = (directory: string): string =>
+const pendingJoinFile = (directory: string): string =>
   join(dirname(resolve(directory)), `.${basename(resolve(directory))}.joining.json`);
 
 /** Reused even with another token of the same cluster: a new request would add a second node. */
-function readJoinRequest(plan: JoinPlan, token: JoinTokenParts): JoinRequest | null {
-  const path = joinRequestFile(plan.directory);
+function readPendingJoin(plan: JoinPlan, token: JoinTokenParts): PendingJoin | null {
+  const path = pendingJoinFile(plan.directory);
   if (!existsSync(path)) return null;
   try {
-    const known = JSON.parse(readFileSync(path, "utf8")) as JoinRequest;
+    const known = JSON.parse(readFileSync(path, "utf8")) as PendingJoin;
     return known.caFingerprint === token.caFingerprint ? known : null;
   } catch {
     return null; // The request was not durable yet, so it was never sent.
   }
 }
 
-async function newJoinRequest(plan: JoinPlan, token: JoinTokenParts): Promise<JoinRequest> {
-  const path = joinRequestFile(plan.directory);
+async function newPendingJoin(plan: JoinPlan, token: JoinTokenParts): Promise<PendingJoin> {
+  const path = pendingJoinFile(plan.directory);
   const request = await createKeyRequest();
   const { caFingerprint } = token;
   const wish = { caFingerprint, storeId: randomText(plan.random, 24), ...request };
@@ -207,7 +207,7 @@ async function newJoinRequest(plan: JoinPlan, token: JoinTokenParts): Promise<Jo
 async function makeDirectory(
   plan: JoinPlan,
   joined: Joined,
-  wish: JoinRequest,
+  wish: PendingJoin,
 ): Promise<Result<void, NlError>> {
   const directory = resolve(plan.directory);
   const staging = stagingOf(directory);

@@ -206,7 +206,7 @@ function decode<T>(codec: Codec<T>, bytes: Buffer, limitBytes: number): Result<T
   try {
     return ok(codec.decode(bytes));
   } catch (error) {
-    return err(nlError("invalid_argument", `the request cannot be decoded: ${String(error)}`));
+    return err(nlError("invalid_argument", `cannot decode the request: ${String(error)}`));
   }
 }
 

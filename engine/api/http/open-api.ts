@@ -3,7 +3,7 @@ import { ERROR_CODES } from "../../model/error-code.ts";
 import type { Contents, Route } from "./route.ts";
 import { ROUTES } from "./routes.ts";
 
-/** The description of everything under `/v1`, out of the same table that serves it (OpenAPI 3.1). */
+/** Generates the OpenAPI 3.1 document for `/v1` from the table that serves it. */
 export function openApi() {
   const paths: Record<string, Record<string, object>> = {};
   const named: Schemas = {};
@@ -27,9 +27,9 @@ const problem = z
     type: z.string(),
     title: z.string(),
     status: z.number(),
-    detail: z.string().describe("what happened"),
+    detail: z.string().describe("the cause of the error"),
     code: z.enum(Object.keys(ERROR_CODES)),
-    hint: z.string().describe("what to do next"),
+    hint: z.string().describe("how to resolve it"),
     retryAfterMillis: z.number().optional(),
   })
   .describe("RFC 9457");
@@ -64,7 +64,7 @@ function operationOf(
     responses: {
       "2XX": { description: "done", content: contentOf(answer, "output", named) },
       default: {
-        description: "refused or failed",
+        description: "error",
         content: {
           "application/problem+json": { schema: { $ref: "#/components/schemas/Problem" } },
         },

@@ -58,8 +58,8 @@ function decode<Req, Res>(rpc: Rpc<Req, Res>, bytes: Buffer): Result<Req, NlErro
     return err(
       nlError(
         "invalid_argument",
-        `the request of ${rpc.path} cannot be decoded: ${String(error)}`,
-        "use a client of this version",
+        `cannot decode the request of ${rpc.path}: ${String(error)}`,
+        "use a client of the same version",
       ),
     );
   }

@@ -7,7 +7,7 @@ import type { SimRandom } from "../world/sim-random.ts";
 const VOTERS_MAX = 5;
 export const MEMBERS_MAX = 7;
 
-export type Wishing = {
+export type ChangeContext = {
   readonly conf: ConfState;
   readonly random: SimRandom;
   readonly leader: PeerId;
@@ -15,36 +15,32 @@ export type Wishing = {
   readonly spare: () => PeerId | null;
 };
 
-type DesiredResource = (wishing: Wishing) => readonly ConfOp[];
+type Change = (context: ChangeContext) => readonly ConfOp[];
 
 /** Adds a node that cannot vote yet. */
-const addLearner: DesiredResource = ({ conf, spare }) => {
+const addLearner: Change = ({ conf, spare }) => {
   const id = allMembers(conf).length < MEMBERS_MAX ? spare() : null;
   return id === null ? [] : [{ op: "learner", id }];
 };
 
 /** Adds a voter with an empty log. */
-const addVoter: DesiredResource = ({ conf, spare }) => {
+const addVoter: Change = ({ conf, spare }) => {
   const id = hasRaftRole(conf) ? spare() : null;
   return id === null ? [] : [{ op: "voter", id }];
 };
 
-const promote: DesiredResource = ({ conf, random }) =>
+const promote: Change = ({ conf, random }) =>
   hasRaftRole(conf) && conf.learners.length > 0
     ? [{ op: "voter", id: random.pick(conf.learners) }]
     : [];
 
-const demote: DesiredResource = ({ conf, random }) => [
-  { op: "learner", id: random.pick(conf.voters) },
-];
+const demote: Change = ({ conf, random }) => [{ op: "learner", id: random.pick(conf.voters) }];
 
-const remove: DesiredResource = ({ conf, random }) => [
-  { op: "remove", id: random.pick(allMembers(conf)) },
-];
+const remove: Change = ({ conf, random }) => [{ op: "remove", id: random.pick(allMembers(conf)) }];
 
-const removeLeader: DesiredResource = ({ leader }) => [{ op: "remove", id: leader }];
+const removeLeader: Change = ({ leader }) => [{ op: "remove", id: leader }];
 
-const replace: DesiredResource = ({ conf, random, spare }) => {
+const replace: Change = ({ conf, random, spare }) => {
   const voter = random.pick(conf.voters);
   const id = conf.learners.length > 0 ? random.pick(conf.learners) : spare();
   return id === null
@@ -56,7 +52,7 @@ const replace: DesiredResource = ({ conf, random, spare }) => {
 };
 
 /** 1 → 3 → 5 → 3, in one joint step. */
-const resize: DesiredResource = ({ conf: { voters, learners }, random, spare }) => {
+const resize: Change = ({ conf: { voters, learners }, random, spare }) => {
   const wanted = random.pick(SIZES[voters.length] ?? [3]);
   if (wanted < voters.length) {
     const first = random.below(voters.length);
@@ -76,10 +72,10 @@ const SIZES: Readonly<Record<number, readonly number[]>> = { 1: [3], 3: [5, 1], 
 
 const hasRaftRole = ({ voters }: ConfState): boolean => voters.length < VOTERS_MAX;
 
-const WISHES: readonly DesiredResource[] = [
+const WISHES: readonly Change[] = [
   ...[addLearner, addLearner, addVoter, promote, promote, promote, demote],
   ...[remove, removeLeader, replace, resize, resize],
 ];
 
 /** Some change of membership; empty where the one that came to mind is not possible now. */
-export const someWish: DesiredResource = (wishing) => wishing.random.pick(WISHES)(wishing);
+export const randomChange: Change = (context) => context.random.pick(WISHES)(context);

@@ -8,7 +8,7 @@ import { keepsQuorum, type Quorums } from "../quorums.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import { decodeStores, encodeStores, filler } from "./commands.ts";
 import type { CoreDriver } from "./core-driver.ts";
-import { MEMBERS_MAX, someWish } from "./core-membership-changes.ts";
+import { MEMBERS_MAX, randomChange } from "./core-membership-changes.ts";
 
 const IN_CALM_MILLIS = 150;
 
@@ -182,7 +182,7 @@ export class CoreOperator {
   #wishFor(conf: ConfState, leader: PeerId): ConfChange | null {
     if (isJoint(conf)) return null;
     const spare = (): PeerId | null => this.#spare(conf);
-    return this.#legal(conf, someWish({ conf, random: this.#random, leader, spare }));
+    return this.#legal(conf, randomChange({ conf, random: this.#random, leader, spare }));
   }
 
   /** Null unless every half keeps a quorum of those who are well. */
