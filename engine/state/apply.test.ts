@@ -35,7 +35,7 @@ describe("apply", () => {
     expect(() => apply(state, { index: 1 as Index, kind: "noop", data: NO_DATA })).toThrow();
   });
 
-  test("a command above this nl's level stops apply with a sentence, before any change", () => {
+  test("a command above the supported level stops apply with a message, before any change", () => {
     const state = createState(bootstrap);
     const hash = state.stateHash();
     const body = { kind: "undrain-node", nodeId: node(1) } as const;
@@ -48,7 +48,7 @@ describe("apply", () => {
       error: {
         kind: "unknown-command",
         index: 2 as Index,
-        sentence: `entry 2 needs feature level ${FEATURE_LEVEL + 1}, this nl supports ${FEATURE_LEVEL}: upgrade this node`,
+        sentence: `entry 2 needs feature level ${FEATURE_LEVEL + 1}, but this version supports ${FEATURE_LEVEL}: upgrade this node`,
       },
     });
     expect(state.appliedIndex).toBe(1 as Index);
@@ -77,7 +77,7 @@ describe("apply", () => {
     expect(state.appliedIndex).toBe(1 as Index);
   });
 
-  test("facts are numbered within their entry and say what changed", () => {
+  test("facts are numbered within their entry and identify what changed", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);
 
@@ -111,7 +111,7 @@ describe("apply", () => {
     expect(replica.appliedIndex).toBe(cluster.state.appliedIndex);
   });
 
-  test("S14: another history gives another hash", () => {
+  test("S14: a different history gives a different hash", () => {
     const [one, other] = [new TestCluster(), new TestCluster()];
     one.submit(1);
     other.submit(2);

@@ -9,7 +9,7 @@ import type { Fact } from "./fact.ts";
 import { FEATURE_LEVEL } from "./feature-level.ts";
 import { followJobs } from "./flows/follow-jobs.ts";
 
-/** A committed log entry; Raft's own shape fits. */
+/** A committed log entry. Raft's entry type is assignable to it. */
 export type CommittedEntry = {
   readonly index: Index;
   readonly kind: "normal" | "noop" | "conf";
@@ -24,11 +24,11 @@ export type Change = {
   readonly command: Command | null;
 };
 
-/** This nl cannot know what the entry means: apply ends here, and the node serves nothing stale. */
+/** This version cannot interpret the entry. Apply stops, and the node serves no stale data. */
 export type ApplyStop = {
   readonly kind: "unknown-command";
   readonly index: Index;
-  /** For people: what happened and what to do. */
+  /** A message for the operator: what happened and what to do. */
   readonly sentence: string;
 };
 
@@ -73,7 +73,7 @@ const outcomeCount = (body: CommandBody): number =>
 function stopAt(index: Index, error: CommandDecodeError): ApplyStop {
   const sentence =
     error.kind === "level"
-      ? `entry ${index} needs feature level ${error.level}, this nl supports ${FEATURE_LEVEL}: upgrade this node`
-      : `entry ${index} is not a command this nl knows (${error.detail}): upgrade this node`;
+      ? `entry ${index} needs feature level ${error.level}, but this version supports ${FEATURE_LEVEL}: upgrade this node`
+      : `entry ${index} is not a command that this version supports (${error.detail}): upgrade this node`;
   return { kind: "unknown-command", index, sentence };
 }

@@ -15,8 +15,8 @@ import type { RecordKind, SmallRecord } from "./store/record-kind.ts";
 import type { NewJob, StoredJob } from "./store/state-store.ts";
 
 /**
- * One entry being applied: the state it may write, the values it was given, and the facts so far.
- * Every write through it leaves a fact, so that nothing changes unseen.
+ * The context of one entry being applied: the writable state, the entry's inputs and the facts so
+ * far. Every write through it records a fact, so that observers see every change.
  */
 export class Applying {
   readonly state: ClusterState;
@@ -25,7 +25,7 @@ export class Applying {
   readonly at: UnixMillis;
   readonly principal: string;
   readonly facts: Fact[];
-  /** Changed jobs that may mean something for others: see `flows/follow-jobs.ts`. */
+  /** Changed jobs that may affect other jobs: see `flows/follow-jobs.ts`. */
   readonly toFollow: StoredJob[];
 
   constructor(
@@ -45,7 +45,7 @@ export class Applying {
     this.principal = entry.principal;
   }
 
-  /** The same entry, where it does what somebody else has ordered before. */
+  /** The same entry, acting on behalf of another principal, such as the owner of a schedule. */
   inNameOf(principal: string): Applying {
     const { state, index, at } = this;
     return new Applying({ state, index, at, principal }, this);
@@ -53,17 +53,17 @@ export class Applying {
 
   addJob(job: NewJob): StoredJob {
     const stored = this.state.addJob(job);
-    this.#tellJob(stored);
+    this.#emitJob(stored);
     return stored;
   }
 
   putJob(job: StoredJob): void {
     this.state.putJob(job);
-    this.#tellJob(job);
+    this.#emitJob(job);
     if (job.spec.relates || isJobFinished(job)) this.toFollow.push(job);
   }
 
-  /** A job that is over. What is needed never to run it again is remembered. */
+  /** Removes a finished job, and keeps a tombstone so that it never runs again. */
   removeJob(job: StoredJob, rule: ExpiryRule): void {
     const { id, state, reason, run } = job;
     const { exitCode = null, signal = "", attempt = 0 } = run ?? {};
@@ -81,13 +81,13 @@ export class Applying {
       specHash: job.spec.low,
       ordinal: ordinalOf(job.queueKey),
     });
-    this.facts.push({ ...this.#place(), kind: "job-removed", jobId: id, attempts: attempt });
+    this.facts.push({ ...this.#position(), kind: "job-removed", jobId: id, attempts: attempt });
   }
 
   putAttempt(attempt: Attempt): void {
     this.state.putAttempt(attempt);
     this.facts.push({
-      ...this.#place(),
+      ...this.#position(),
       kind: "attempt-changed",
       attemptId: attempt.id,
       nodeId: attempt.nodeId,
@@ -97,66 +97,66 @@ export class Applying {
 
   putNode(node: NodeRecord): void {
     this.state.table(NODE).put(node);
-    this.facts.push({ ...this.#place(), kind: "node-changed", nodeId: node.id });
+    this.facts.push({ ...this.#position(), kind: "node-changed", nodeId: node.id });
   }
 
-  /** The record goes; neither its name nor its peer id come back. */
+  /** Removes the node. Its name and peer id are never reused. */
   removeNode(node: NodeRecord): void {
     const { id, peerId } = node;
     this.state.removeNode(id);
     const { at: removedAt, principal } = this;
     this.state.table(FORMER_NODE).put({ id, peerId, removedAt, principal });
-    this.facts.push({ ...this.#place(), kind: "node-removed", nodeId: id });
+    this.facts.push({ ...this.#position(), kind: "node-removed", nodeId: id });
   }
 
   putJoinToken(token: JoinToken): void {
     const tokens = this.state.table(JOIN_TOKEN);
-    // The token that changed last is the last one of a snapshot, as it has always been.
+    // The snapshot format orders tokens by their last change.
     tokens.remove(token.id);
     tokens.put(token);
-    this.facts.push({ ...this.#place(), kind: "join-token-changed", tokenId: token.id });
+    this.facts.push({ ...this.#position(), kind: "join-token-changed", tokenId: token.id });
   }
 
-  /** A record of any kind that has no method of its own here. */
+  /** Writes a record of any kind that has no dedicated method. */
   put<R extends SmallRecord>(kind: RecordKind<R>, record: R): void {
     this.state.table(kind).put(record);
-    this.#tellRecord(kind, record.id);
+    this.#emitRecord(kind, record.id);
   }
 
   remove<R extends SmallRecord>(kind: RecordKind<R>, id: R["id"]): void {
-    if (this.state.table(kind).remove(id)) this.#tellRecord(kind, id);
+    if (this.state.table(kind).remove(id)) this.#emitRecord(kind, id);
   }
 
   noteMembers(voters: readonly PeerId[], learners: readonly PeerId[]): void {
-    this.facts.push({ ...this.#place(), kind: "members-changed", voters, learners });
+    this.facts.push({ ...this.#position(), kind: "members-changed", voters, learners });
   }
 
   raiseFeatureLevel(featureLevel: number): void {
     this.state.raiseFeatureLevel(featureLevel);
-    this.facts.push({ ...this.#place(), kind: "feature-level-raised", featureLevel });
+    this.facts.push({ ...this.#position(), kind: "feature-level-raised", featureLevel });
   }
 
-  /** A report or assignment that no longer holds: harmless, counted. */
+  /** Records a stale report or assignment, which is harmless and only counted. */
   ignore(attemptId: AttemptId): void {
-    this.facts.push({ ...this.#place(), kind: "stale-ignored", attemptId });
+    this.facts.push({ ...this.#position(), kind: "stale-ignored", attemptId });
   }
 
   done(existed = false): Outcome {
     return { kind: "ok", index: this.index, existed };
   }
 
-  #tellJob(job: StoredJob): void {
-    // The one fact that there may be thousands of in an entry: spreading costs as much as a lookup.
+  #emitJob(job: StoredJob): void {
+    // An entry can produce thousands of these facts, so avoid the cost of an object spread.
     const { index, facts } = this;
     const ordinal = facts.length;
     facts.push({ index, ordinal, kind: "job-changed", jobId: job.id, state: job.state });
   }
 
-  #tellRecord({ name }: Pick<RecordKind, "name">, id: string): void {
-    this.facts.push({ ...this.#place(), kind: "record-changed", recordKind: name, id });
+  #emitRecord({ name }: Pick<RecordKind, "name">, id: string): void {
+    this.facts.push({ ...this.#position(), kind: "record-changed", recordKind: name, id });
   }
 
-  #place(): { readonly index: Index; readonly ordinal: number } {
+  #position(): { readonly index: Index; readonly ordinal: number } {
     return { index: this.index, ordinal: this.facts.length };
   }
 }

@@ -11,12 +11,12 @@ import type { RecordKind, SmallRecord } from "./store/record-kind.ts";
 
 export type JobState = "pending" | "assigned" | "running" | "completed" | "failed" | "cancelled";
 
-/** Why a job is in its state; empty = nothing to add. Lower case on every surface. */
+/** Why a job is in its state; empty if there is nothing to add. Lower case in all output. */
 export type JobReason =
   | ""
   | "queued"
   | "backoff"
-  /** Somebody keeps it from starting. */
+  /** A user put it on hold. */
   | "held"
   /** It waits for other jobs. */
   | "blocked"
@@ -34,14 +34,14 @@ export type JobReason =
   | "node-lost"
   | "agent-fault"
   | "lost-too-often"
-  /** What it waited for ended in another way than it needs. */
+  /** A dependency finished with a result other than the required one. */
   | "dependency"
   /** Some elements of the array did not complete. */
   | "elements";
 
 /**
- * One job. Flat and replaced, never mutated, so that a snapshot can walk the state while it
- * changes. Absent times and codes are null; absent words are empty.
+ * One job. Records are replaced, never mutated, so that a snapshot can walk the state while it
+ * changes. Absent times and codes are null; absent strings are empty.
  */
 export type Job = {
   readonly id: JobId;
@@ -54,11 +54,11 @@ export type Job = {
   readonly principal: string;
   /** Null until the first assignment: most pending jobs never need more. */
   readonly run: JobRun | null;
-  /** Null: it stands alone. */
+  /** Null if the job has no flow, array or rerun link. */
   readonly links: JobLinks | null;
 };
 
-/** What a job has once it was assigned for the first time, or ended. */
+/** The fields that a job has after its first assignment, or once it has finished. */
 export type JobRun = {
   /** Number of the newest attempt; 0 = none yet (a job cancelled while pending). */
   readonly attempt: number;
@@ -101,21 +101,21 @@ export type SpecRecord = {
   readonly bytes: Uint8Array;
   /** `project=NAME`, or empty. */
   readonly project: string;
-  /** What a job of this user with this spec asks of its node. */
+  /** The resources and node requirements of a job with this spec and owner. */
   demandOf(principal: string): Demand;
 };
 
 export type NodeRole = "server" | "worker";
 
 /**
- * What a node shall be in the Raft group, which the leader brings about; `none` for a worker. Who
- * leaves drains first, then loses its seat, then is forgotten.
+ * The desired role of a node in the Raft group, which the leader reconciles; `none` for a worker. A
+ * leaving node is drained, then removed from the group, then forgotten.
  */
 export type RaftRole = "voter" | "learner" | "leaving" | "none";
 
 export type NodeRecord = {
   readonly id: NodeId;
-  /** NOBODY for a node that is only a worker. */
+  /** `NOBODY` for a worker node. */
   readonly peerId: PeerId;
   readonly seat: RaftRole;
   readonly storeId: string;
@@ -132,7 +132,7 @@ export type NodeRecord = {
   readonly labels: Readonly<Record<string, string>>;
   readonly featureLevel: number;
   readonly version: string;
-  /** False until the node has registered itself: founding members are known before they live. */
+  /** False until the node has registered itself: initial members are recorded before they start. */
   readonly registered: boolean;
 };
 
@@ -143,7 +143,7 @@ export type DrainIntent = {
   readonly principal: string;
 };
 
-/** A permission to join. The secret itself is known to whoever carries the token, to nobody else. */
+/** A permission to join. Only the holder of the token knows its secret. */
 export type JoinToken = {
   readonly id: string;
   /** SHA-256 of the secret, lower-case hex. */
@@ -156,7 +156,7 @@ export type JoinToken = {
   readonly principal: string;
 };
 
-/** Who was a member and is not any more: remembered so that the name does not come back. */
+/** A removed member, recorded so that its name is not reused. */
 export type FormerNode = {
   readonly id: NodeId;
   readonly peerId: PeerId;
@@ -164,80 +164,82 @@ export type FormerNode = {
   readonly principal: string;
 };
 
-/** With its place in the queue of this node. */
+/** A job with its sort key in the queue. */
 export type QueuedJob = Job & { readonly queueKey: number };
 
-/** Names a job in the order of submission, on every node, also when it is gone. */
+/** Identifies a position in submission order on every node, even after the job is deleted. */
 export type Submission = Pick<Job, "id" | "submittedIndex">;
 
 export type JobCounts = Readonly<Record<JobState, number>>;
 
-/** What the rest of nl may see of the replicated state; only `apply` holds the writable one. */
+/** The read-only view of the replicated state. Only `apply` has write access. */
 export interface ClusterView {
   readonly clusterId: string;
   readonly clusterName: string;
   readonly featureLevel: number;
   readonly appliedIndex: Index;
-  /** The newest `at` of an applied command: replicated time, never going back. */
+  /** The latest `at` of an applied command: replicated time, which never decreases. */
   readonly appliedAt: UnixMillis;
   readonly counts: JobCounts;
-  /** Those of `counts` that are elements of arrays. */
+  /** The subset of `counts` that are array elements. */
   readonly elementCounts: JobCounts;
   /** Hex of the incremental state hash. */
   stateHash(): string;
-  /** What the leader compares, and the hash at an earlier one, unless that is too long ago. */
+  /**
+   * The latest hash checkpoint, which the leader compares. Recent ones can be looked up by index.
+   */
   readonly newestMark: StateMark;
   hashAt(index: Index): string | undefined;
 
   readonly jobs: ReadonlyMap<JobId, Job>;
   readonly nodes: ReadonlyMap<NodeId, NodeRecord>;
-  /** Peer ids below it that no node has were removed, and never come back. */
+  /** A lower peer id that no node has was removed, and is never reused. */
   readonly nextPeerId: PeerId;
   readonly joinTokens: ReadonlyMap<string, JoinToken>;
-  /** The newest of those who left, oldest first. */
+  /** The most recently removed nodes, oldest first. */
   readonly formerNodes: ReadonlyMap<NodeId, FormerNode>;
-  /** What is remembered of a job whose record has gone. */
+  /** The tombstone of a deleted job. */
   expired(id: JobId): ExpiredJob | undefined;
-  /** Jobs that are over, mostly the first to end first: those of a snapshot come as submitted. */
+  /** Finished jobs in order of completion; those loaded from a snapshot are in submission order. */
   finished(): IterableIterator<Job>;
-  /** How many jobs each user has just now. */
+  /** Current job counts per user. */
   readonly owners: Pick<JobOwners, "of" | "all">;
-  /** All specs of the jobs that are there, each different one once. */
+  /** The total size of the distinct specs of all stored jobs. */
   readonly specBytes: number;
   attempt(id: AttemptId): Attempt | undefined;
   /** In order of their numbers; empty for a job never assigned. */
   attemptsOf(jobId: JobId): readonly Attempt[];
-  /** Attempts of this node that are not over. */
+  /** The unfinished attempts on this node. */
   liveAttempts(nodeId: NodeId): readonly Attempt[];
   heldOn(nodeId: NodeId): Held;
-  /** Of the kinds that have no name of their own here. */
+  /** The records of any kind that has no dedicated accessor. */
   records<R extends SmallRecord>(kind: RecordKind<R>): ReadonlyMap<R["id"], R>;
-  /** Pending jobs by priority, then submit order; long waiting counts like priority. */
+  /** Pending jobs by priority, then submission order. Waiting time adds to the priority. */
   pending(): IterableIterator<QueuedJob>;
   /** Pending jobs that may start at `now`, in the same order. */
   ready(now: UnixMillis): IterableIterator<Job>;
-  /** The same by what they ask for: what placement reads. */
+  /** The ready jobs grouped by demand, for placement. */
   readyKinds(now: UnixMillis): ReadyKinds<QueuedJob>;
-  /** How many of them come before this job. */
+  /** The number of ready jobs ahead of this job. */
   countAhead(id: JobId, now: UnixMillis): number;
-  /** When the next job's backoff ends after `now`; null when none waits for a time. */
+  /** When the next backoff ends after `now`; null if no job is in backoff. */
   nextDueAt(now: UnixMillis): UnixMillis | null;
   /**
-   * Newest first by submission; with `olderThan` from the job before that one on, also when that
-   * one has gone. Only when it is not even remembered, others of its entry may come once more.
+   * Jobs in reverse submission order. With `olderThan`, starts at the job before that one, even if
+   * it was deleted. If its tombstone has expired too, jobs of the same entry may be repeated.
    */
   newestFirst(olderThan?: Submission): IterableIterator<Job>;
-  /** Its place in the order of submission: the same on every node, and for as long as it is there. */
+  /** The job's position in submission order: stable, and the same on every node. */
   orderOf(id: JobId): number;
-  /** The one job that may run with this key of `concurrency` just now. */
+  /** The job that currently holds this concurrency key. */
   keyHolder(key: string): JobId | null;
-  /** A job that is not over and gets the files of this one, which so stays while there is room. */
+  /** An unfinished job that needs this job's files. A needed job is kept while capacity allows. */
   neededBy(job: Job): JobId | null;
   /** The element of an array with this index, while its record exists. */
   element(array: JobId, index: number): Job | undefined;
-  /** Jobs that are another try of this one, oldest first. */
+  /** The reruns of this job, oldest first. */
   rerunsOf(id: JobId): readonly Job[];
-  /** Jobs that have such another try; they may have gone. */
+  /** Jobs that have a rerun, including deleted ones. */
   reranJobs(): Iterable<JobId>;
   /** Jobs whose id starts with `prefix`, at most `limit`. */
   findByPrefix(prefix: string, limit: number): readonly Job[];

@@ -77,7 +77,7 @@ const spec = fc.record({
 });
 
 describe("spec-codec", () => {
-  test("every spec comes back as it went, and its priority can be read alone", () => {
+  test("every spec round-trips, and its priority can be read without decoding", () => {
     fc.assert(
       fc.property(spec.map(specWith), (one) => {
         const bytes = encodeSpec(one);
@@ -88,14 +88,14 @@ describe("spec-codec", () => {
     );
   });
 
-  test("S2: the order in which a map was written does not show in the bytes", () => {
+  test("S2: the bytes do not depend on the order of map keys", () => {
     const one = encodeSpec(specWith({ env: { A: "1", B: "2" }, labels: { x: "1", "9": "2" } }));
     const other = encodeSpec(specWith({ env: { B: "2", A: "1" }, labels: { "9": "2", x: "1" } }));
 
     expect(one).toEqual(other);
   });
 
-  test("bytes that are no spec are an error, never an exception", () => {
+  test("invalid bytes give an error, never an exception", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         expect(typeof decodeSpec(bytes).ok).toBe("boolean");
@@ -194,7 +194,7 @@ const EXAMPLES: readonly (readonly [CommandBody, string])[] = [
     "join a node at 10.0.0.4:7171 by token t1",
   ],
   [{ kind: "set-seat", nodeId: node(1), seat: "voter" }, "make n1 a voter"],
-  [{ kind: "leave-node", nodeId: node(1), deadlineMillis: 60_000 }, "let n1 leave"],
+  [{ kind: "leave-node", nodeId: node(1), deadlineMillis: 60_000 }, "decommission n1"],
   [{ kind: "forget-node", nodeId: node(1) }, "forget n1"],
   [
     { kind: "note-members", voters: [1, 2] as PeerId[], learners: [4] as PeerId[] },
@@ -216,7 +216,7 @@ const EXAMPLES: readonly (readonly [CommandBody, string])[] = [
   [{ kind: "remove-template", name: "x" }, "remove template x"],
   [
     { kind: "reseal-secret", name: "db", sealed: "bmV3", sealedBy: "new", was: "b2xk" },
-    "seal anew secret db",
+    "re-encrypt secret db",
   ],
   [{ kind: "set-user", name: "bob", role: "viewer", disabled: null }, "set user bob viewer"],
   [{ kind: "set-user", name: "bob", role: "", disabled: true }, "set user bob disabled"],
@@ -230,7 +230,7 @@ const EXAMPLES: readonly (readonly [CommandBody, string])[] = [
       note: "ci",
       expiresAt: START,
     },
-    "give bob (viewer) token/t1",
+    "issue token/t1 to bob (viewer)",
   ],
   [{ kind: "revoke-credential", credentialId: "token/t1", expiresAt: START }, "revoke token/t1"],
   [putWith({ kind: "cron", cron: "@daily" }), "set schedule nightly"],
@@ -272,15 +272,15 @@ function putWith(when: When): CommandBody {
 }
 
 describe("command-codec", () => {
-  test.each(EXAMPLES)("%j comes back as it went, and reads: %s", (body, line) => {
+  test.each(EXAMPLES)("%j round-trips and is described as: %s", (body, line) => {
     const command = { level: 1, at: START, principal: "user/alice", body };
 
     const decoded = decodeCommand(encodeCommand(command));
 
-    const shown = decoded.ok ? describeCommand(decoded.value) : null;
-    // The generated code reads bytes as a Buffer: the same bytes of another class.
+    const described = decoded.ok ? describeCommand(decoded.value) : null;
+    // The generated code decodes bytes as a Buffer, so compare contents and ignore the class.
     expect(plain(decoded)).toEqual(plain({ ok: true, value: command }));
-    expect(shown).toEqual({ kind: body.kind, line });
+    expect(described).toEqual({ kind: body.kind, line });
   });
 
   test("any bytes are a command or an error, never an exception", () => {

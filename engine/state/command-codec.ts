@@ -16,7 +16,7 @@ export function encodeCommand(command: Command): Uint8Array {
   return toBytes(wire.Command, { level, at, principal, kind: toWire(body) });
 }
 
-/** Refuses what it does not know, word by word: a command half understood is not understood. */
+/** Rejects unknown commands and enum values: applying a partly understood command would diverge. */
 export function decodeCommand(bytes: Uint8Array): Result<Command, CommandDecodeError> {
   try {
     const message = wire.Command.decode(bytes);
@@ -38,7 +38,7 @@ function toWire(body: CommandBody): wire.Command["kind"] {
 }
 
 function fromWire(kind: wire.Command["kind"]): CommandBody {
-  if (kind === undefined) throw new Error("it names no command");
+  if (kind === undefined) throw new Error("unknown command type");
   // The table's type guarantees that the row of a case accepts the message of that case.
   const { decode } = COMMANDS[kind.$case] as LogCommand<CommandBody, WireCase>;
   return decode(kind.value);

@@ -12,11 +12,11 @@ import type { SecretRejection } from "./secrets/rejection.ts";
 import type { TemplateRejection } from "./templates/rejection.ts";
 
 /**
- * One log entry. Every value that is not a function of the state is chosen before the log and
- * travels here: ids, times, who asked.
+ * One log entry. Every value that is not a function of the state (ids, times, the caller) is chosen
+ * before the entry is proposed and is carried here.
  */
 export type Command = {
-  /** The feature level that introduced this command or changed its meaning. */
+  /** The cluster's feature level when the command was proposed. */
   readonly level: number;
   readonly at: UnixMillis;
   readonly principal: string;
@@ -25,19 +25,19 @@ export type Command = {
 
 export type CommandBody = ReturnType<(typeof COMMANDS)[keyof typeof COMMANDS]["decode"]>;
 
-/** A seat that people give; the other two come with joining and leaving. */
+/** The roles that an operator can assign. The others result from joining and leaving. */
 export type AssignableRaftRole = Extract<RaftRole, "voter" | "learner">;
 
 export type SubmittedJob = {
   readonly jobId: JobId;
   readonly spec: Uint8Array;
-  /** Names of those in the spec; absent: it has none, as nearly all. */
+  /** The names of the secrets in the spec; absent if it has none. */
   readonly secrets?: readonly string[];
-  /** The job that it is another try of. */
+  /** The job that this one reruns. */
   readonly rerunOf?: JobId;
 };
 
-/** Jobs that come in together or not at all. Each stands behind those that it waits for. */
+/** Jobs that are submitted atomically, each listed after its dependencies. */
 export type SubmittedFlow = {
   readonly flowId: string;
   readonly name: string;
@@ -74,7 +74,7 @@ export type RegisterNode = {
   readonly version: string;
 };
 
-/** A node that asks to come in. Its ids are chosen at apply; `storeId` makes asking again safe. */
+/** A node that requests to join. Its ids are chosen at apply; `storeId` makes a retry safe. */
 export type JoiningNode = {
   /** Empty = the cluster chooses. */
   readonly name: NodeId | "";
@@ -86,7 +86,7 @@ export type JoiningNode = {
   readonly version: string;
 };
 
-/** What apply answers the proposer; one outcome per submitted job, one for every other command. */
+/** The result for the proposer: one outcome per submitted job, one for any other command. */
 export type Outcome =
   | { readonly kind: "ok"; readonly index: Index; readonly existed: boolean }
   | { readonly kind: "refused"; readonly rejection: Rejection };
@@ -101,12 +101,12 @@ export type Rejection =
   | TemplateRejection
   | ScheduleRejection;
 
-/** The founding state of a cluster: what the snapshot at index 1 holds. */
+/** The initial state of a cluster: the contents of the snapshot at index 1. */
 export type Bootstrap = {
   readonly clusterId: string;
   readonly clusterName: string;
   readonly at: UnixMillis;
-  /** What all founders understand; absent: the first level. */
+  /** The level that all initial members support. Defaults to the first level. */
   readonly featureLevel?: number;
   readonly members: readonly {
     readonly nodeId: NodeId;

@@ -4,13 +4,13 @@ import { FEATURE_LEVEL_FIRST } from "./feature-level.ts";
 import { NODE } from "./nodes/node.ts";
 import { STATE_LIMITS, StateStore } from "./store/state-store.ts";
 
-/** The writable state: `createState` makes it, `apply` changes it, everyone else sees a view. */
+/** The writable state: `createState` creates it and `apply` changes it. Other code gets a view. */
 export type ClusterState = StateStore;
 
-/** Founding is entry 1: the snapshot that every first voter starts from. */
+/** The bootstrap snapshot, from which every initial voter starts, has index 1. */
 const BOOTSTRAP_INDEX = 1 as Index;
 
-/** The state of a cluster that has just been founded. `limits` must be the same on every node. */
+/** The state of a new cluster. `limits` must be the same on every node. */
 export function createState(bootstrap: Bootstrap, limits = STATE_LIMITS): ClusterState {
   const state = new StateStore({
     clusterId: bootstrap.clusterId,
@@ -24,7 +24,7 @@ export function createState(bootstrap: Bootstrap, limits = STATE_LIMITS): Cluste
   return state;
 }
 
-/** The first voters, known before they live. */
+/** The initial voters are recorded before they start. */
 export function addInitialVoters(state: ClusterState, members: Bootstrap["members"]): void {
   state.setNextPeerId(nextAfter(members.map(({ peerId }) => peerId)));
   for (const member of members) {
@@ -50,7 +50,7 @@ export function addInitialVoters(state: ClusterState, members: Bootstrap["member
   }
 }
 
-/** What a node knows that has joined, until its first snapshot arrives: nothing but where it is. */
+/** The state of a node that has joined but has not yet received its first snapshot. */
 export const createEmptyState = (clusterId: string): ClusterState =>
   new StateStore({
     clusterId,

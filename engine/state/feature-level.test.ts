@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { FEATURE_LEVEL, supportedLevel } from "./feature-level.ts";
 
-test("a node that holds the level back says less than it could, but never less than the cluster's", () => {
+test("a node with a hold level advertises that level, but never less than the cluster's", () => {
   const said = [
     supportedLevel(null, 1),
     supportedLevel(1, 1),

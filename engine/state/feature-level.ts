@@ -1,16 +1,18 @@
-/** The level of the first nl. */
+/** The feature level of the first version. */
 export const FEATURE_LEVEL_FIRST = 1;
 
-/** From this level on jobs that are over can go, and a drain costs a job nothing. */
+/** From this level on, finished jobs can be deleted, and a drain is not charged to a job. */
 export const RETENTION_LEVEL = 2;
 
-/** From this level on an attempt that its node never began costs a job nothing, not even `once`. */
+/**
+ * From this level on, an attempt that never started is not charged to its job, even with `once`.
+ */
 export const UNBEGUN_LEVEL = 3;
 
-/** From this level on an attempt says how far its start is. */
+/** From this level on, a starting attempt reports its progress. */
 export const PROGRESS_LEVEL = 3;
 
-/** From this level on jobs have to do with one another, and with time. */
+/** From this level on, there are flows, arrays, dependencies and schedules. */
 export const FLOWS_LEVEL = 3;
 
 /** From this level on `apply` also enforces ownership and per-user limits. */
@@ -19,12 +21,12 @@ export const ACCESS_LEVEL = 4;
 /** From this level on flows have skipped and `finally` steps, and schedules backfills and alerts. */
 export const PIPELINES_LEVEL = 5;
 
-/** The highest level whose commands this nl understands. */
+/** The highest feature level that this version supports. */
 export const FEATURE_LEVEL = 5;
 
 /**
- * What a node says that it understands: no more than it was told to hold the cluster at, and no
- * less than the cluster has reached, from which there is no way back.
+ * The level that a node advertises: at most the configured hold level, but at least the cluster's
+ * level, which can never be lowered.
  */
 export const supportedLevel = (holdLevel: number | null, clusterLevel: number): number =>
   Math.min(FEATURE_LEVEL, Math.max(holdLevel ?? FEATURE_LEVEL, clusterLevel));

@@ -5,7 +5,7 @@ import { encodeState } from "./snapshot/state-walk.ts";
 import { liveAtFirstLevel } from "./testing/first-level-history.ts";
 import { TestCluster } from "./testing/test-cluster.ts";
 
-test("at feature level 1 the state has the hashes and the snapshot of the first nl", () => {
+test("at feature level 1 the hashes and snapshot match those of the first version", () => {
   const cluster = new TestCluster({ nodes: 3 });
 
   const hashes = liveAtFirstLevel(cluster);
@@ -14,7 +14,7 @@ test("at feature level 1 the state has the hashes and the snapshot of the first 
   expect(Buffer.from(encodeState(cluster.state)).toString("base64")).toBe(golden.snapshot);
 });
 
-test("a snapshot of the first nl opens, and is written again as it was", () => {
+test("a snapshot of the first version loads and is written back unchanged", () => {
   const loaded = decodeState(Buffer.from(golden.snapshot, "base64"));
 
   expect(loaded.ok && loaded.value.stateHash()).toBe(golden.hashes.at(-1) ?? "");

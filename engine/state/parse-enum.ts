@@ -1,6 +1,8 @@
-/** Throws: whoever decodes (`decodeCommand`, the API) makes a value of it. */
+/**
+ * Throws on an unknown value. Callers (`decodeCommand`, the API) convert that to an error result.
+ */
 export function parseEnum<Word extends string>(words: readonly Word[], word: string): Word {
   const found = words.find((candidate) => candidate === word);
-  if (found === undefined) throw new Error(`it says ${JSON.stringify(word)}`);
+  if (found === undefined) throw new Error(`unknown value ${JSON.stringify(word)}`);
   return found;
 }

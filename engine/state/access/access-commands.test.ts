@@ -10,7 +10,7 @@ const HOUR = 3_600_000;
 
 type SetUser = Extract<CommandBody, { kind: "set-user" }>;
 
-/** Users and what they show came with the second level. */
+/** Users and credentials require feature level 2. */
 class AccessCluster extends TestCluster {
   constructor() {
     super();
@@ -57,7 +57,7 @@ class AccessCluster extends TestCluster {
 const refused = (kind: string) => ({ kind: "refused", rejection: { kind } });
 
 describe("users", () => {
-  test("keep what is not said of them, and go without a trace", () => {
+  test("keep unspecified fields on update, and leave no record when removed", () => {
     const cluster = new AccessCluster();
 
     cluster.set("alice", "bob", { role: "operator" });
@@ -77,7 +77,7 @@ describe("users", () => {
     );
   });
 
-  test("the last administrator stays one, until there is another", () => {
+  test("the last administrator cannot be demoted until there is another", () => {
     const cluster = new AccessCluster();
     const demote = () => cluster.set("alice", "alice", { role: "viewer" });
 
@@ -122,7 +122,7 @@ describe("tokens and certificates", () => {
     expect(cluster.revoke("lost")).toMatchObject({ existed: true });
   });
 
-  test("a user who makes very many fills the list for nobody else, and no revocation is lost", () => {
+  test("one user cannot fill the table for others, and no revocation is lost", () => {
     const cluster = new AccessCluster();
     cluster.give("bad", "bob");
     cluster.revoke("bad");
@@ -143,7 +143,7 @@ describe("tokens and certificates", () => {
     expect(cluster.credentials).toHaveLength(4_001);
   });
 
-  test("what was given out leaves room for what must be refused", () => {
+  test("issued credentials leave capacity for revocations", () => {
     const cluster = new AccessCluster();
     for (let i = 0; i < 4_000; i++) cluster.give(`${i}`, `user-${i % 100}`);
 

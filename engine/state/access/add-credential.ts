@@ -2,10 +2,10 @@ import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { ACCESS_LEVEL } from "../feature-level.ts";
-import { forgetExpired } from "../forget-expired.ts";
 import type { LogCommand } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { CREDENTIAL, type CredentialRecord } from "./credential.ts";
+import { forgetExpired } from "./forget-expired.ts";
 import { USER_ROLES, type UserRole } from "./user.ts";
 
 type AddCredential = {
@@ -28,7 +28,7 @@ export const ADD_CREDENTIAL: LogCommand<AddCredential, "addCredential"> = {
     role: parseEnum(USER_ROLES, message.role),
     expiresAt: message.expiresAt as UnixMillis,
   }),
-  describe: ({ user, role, credentialId }) => `give ${user} (${role}) ${credentialId}`,
+  describe: ({ user, role, credentialId }) => `issue ${credentialId} to ${user} (${role})`,
   apply: applyAddCredential,
 };
 
@@ -39,7 +39,7 @@ export const EVICTED_FROM = 500;
 export const credentialsMax = (featureLevel: number): number =>
   featureLevel < ACCESS_LEVEL ? 4_000 : 15_000;
 
-/** Lists a token or a certificate that was made. */
+/** Records a token or certificate that was issued. */
 function applyAddCredential(applying: Applying, command: AddCredential): Outcome {
   const { state, at: createdAt, principal } = applying;
   const { credentialId: id, user, role, note, expiresAt } = command;
@@ -56,7 +56,7 @@ function applyAddCredential(applying: Applying, command: AddCredential): Outcome
   return applying.done();
 }
 
-/** It still opens what it did, and can still be revoked: it is listed no more. */
+/** The evicted credential stays valid and can still be revoked; it is only no longer listed. */
 function forgetOldest(applying: Applying, user: string): void {
   const isOfUser = (one: CredentialRecord): boolean => one.user === user;
   const listed = [...applying.state.records(CREDENTIAL).values()].filter(isOfUser);

@@ -3,19 +3,19 @@ import { choice, flag, number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 import type { UserRole } from "./user.ts";
 
-/** A token or a certificate that was given out, or that is worth nothing any more. Never itself. */
+/** Metadata of an issued or revoked token or certificate. Never contains the credential itself. */
 export type CredentialRecord = {
   /** `token/ID`, `certificate/SERIAL`, or `session/ID` after a logout. */
   readonly id: string;
-  /** Empty, as its role: it was revoked, and nobody knows here whom it names. */
+  /** Empty, like `role`, if the credential was revoked without ever being recorded. */
   readonly user: string;
   readonly role: UserRole | "";
   readonly note: string;
   readonly createdAt: UnixMillis;
-  /** The record goes then. */
+  /** The record can be deleted after this time. */
   readonly expiresAt: UnixMillis;
   readonly revoked: boolean;
-  /** Who made it, or has revoked it. */
+  /** The principal that issued or revoked it. */
   readonly principal: string;
 };
 
@@ -23,7 +23,7 @@ export const CREDENTIAL = recordKind<CredentialRecord>({
   name: "credential",
   number: 21,
   level: 2,
-  goes: "by-command",
+  deletion: "by-command",
   isRestored: false,
   fields: {
     id: text(),

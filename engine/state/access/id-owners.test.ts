@@ -19,7 +19,7 @@ function start() {
 }
 
 describe("the state machine", () => {
-  test("answers an id only to its owner, also after the job was removed", () => {
+  test("lets only the owner reuse an id, also after the job was removed", () => {
     const { as } = start();
     as("bob", submit);
     expect(as("alice", submit)).toMatchObject(TAKEN);

@@ -5,9 +5,9 @@ import type { Rejection, SubmittedFlow } from "../command.ts";
 import { FLOW } from "../flows/flow.ts";
 
 /**
- * An id is also an idempotency key, and anyone can compute the id of another user's key. It answers
- * only its owner, whatever the caller's role. The API checks this at every feature level; the state
- * machine checks it again from `ACCESS_LEVEL` on.
+ * An id is also an idempotency key, and anyone can compute the id of another user's key. So only
+ * the owner may reuse an id, whatever the caller's role. The API checks this at every feature
+ * level; the state machine checks it again from `ACCESS_LEVEL` on.
  */
 export function rejectJobIds(
   view: ClusterView,

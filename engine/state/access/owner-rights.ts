@@ -19,7 +19,7 @@ export function ownerRights(view: Users, principal: string): OwnerRights {
   return rightsOf([user?.role || "admin"]);
 }
 
-/** What the listed credentials of a user allow: all that is known once their record is removed. */
+/** The rights that a user's recorded credentials grant. Used once the user record is removed. */
 export function credentialRights(view: Users, name: string, now: number): OwnerRights {
   const valid = [...view.records(CREDENTIAL).values()].filter(
     ({ user, revoked, expiresAt }) => user === name && !revoked && expiresAt > now,

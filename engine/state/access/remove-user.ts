@@ -20,11 +20,11 @@ export const REMOVE_USER: LogCommand<RemoveUser, "removeUser"> = {
   apply: applyRemoveUser,
 };
 
-/** The role in somebody's certificates holds again. */
+/** Removes the user record, so the role in the user's certificates applies again. */
 function applyRemoveUser(applying: Applying, { name }: RemoveUser): Outcome {
   const before = applying.state.records(USER).get(name);
   if (before === undefined) return { kind: "refused", rejection: { kind: "unknown-user", name } };
-  // Nobody knows here what their certificate says.
+  // The state does not know the role in the user's certificate.
   const after = before.role === "" ? { ...before, disabled: false } : null;
   const rejection = requireAdmin(applying, name, after);
   if (rejection !== null) return { kind: "refused", rejection };

@@ -3,8 +3,8 @@ import type { Rejection } from "../command.ts";
 import { USER, type UserRecord } from "./user.ts";
 
 /**
- * Who changes others stays an administrator, so only a change of oneself can leave none. Two who
- * take it from each other at the same time do so one after the other: the second may not any more.
+ * Rejects a change that would leave no administrator. Only a change to the caller's own record can
+ * do that. If two administrators demote each other concurrently, the second command is rejected.
  */
 export function requireAdmin(
   { state, principal }: Applying,

@@ -10,7 +10,9 @@ const marked = new WeakMap<Uint8Array, Uint8Array>();
 export const isRestrictedSpec = (bytes: Uint8Array): boolean =>
   labelOf(bytes, KEY) === RESTRICTED_VALUE;
 
-/** Canonical bytes with the restricted mark. Bytes that are no spec never run, and stay as they are. */
+/**
+ * Canonical bytes with the restricted mark. An invalid spec never runs and is returned unchanged.
+ */
 export function restrictSpec(bytes: Uint8Array): Uint8Array {
   if (isRestrictedSpec(bytes)) return bytes;
   const known = marked.get(bytes);

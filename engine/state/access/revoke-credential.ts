@@ -1,10 +1,10 @@
 import type { UnixMillis } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
-import { forgetExpired } from "../forget-expired.ts";
 import type { LogCommand } from "../log-command.ts";
 import { credentialsMax } from "./add-credential.ts";
 import { CREDENTIAL } from "./credential.ts";
+import { forgetExpired } from "./forget-expired.ts";
 
 type RevokeCredential = {
   readonly kind: "revoke-credential";
@@ -27,10 +27,12 @@ export const REVOKE_CREDENTIAL: LogCommand<RevokeCredential, "revokeCredential">
   apply: applyRevokeCredential,
 };
 
-/** Above what may be listed: what was given out never takes the room of what must be refused. */
+/**
+ * Capacity reserved for revocations, so that a table full of issued credentials cannot block one.
+ */
 const REVOKED_EXTRA = 1_000;
 
-/** It is remembered as worthless until it would have expired, also when it was never listed. */
+/** Keeps the revocation until the credential expires, even if the credential was never recorded. */
 function applyRevokeCredential(applying: Applying, command: RevokeCredential): Outcome {
   const { state, at: createdAt, principal } = applying;
   const { credentialId: id, expiresAt } = command;

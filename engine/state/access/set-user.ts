@@ -31,7 +31,7 @@ export const SET_USER: LogCommand<SetUser, "setUser"> = {
 
 const USERS_MAX = 1_000;
 
-/** Says what somebody may do, or that they may do nothing. What is not said stays as it was. */
+/** Sets a user's role, or disables the user. Unspecified fields keep their values. */
 function applySetUser(applying: Applying, { name, role, disabled }: SetUser): Outcome {
   const { at: updatedAt, principal, state } = applying;
   const before = state.records(USER).get(name);

@@ -5,23 +5,23 @@ import { recordKind } from "../store/record-kind.ts";
 export const USER_ROLES = ["admin", "operator", "submitter", "viewer"] as const;
 export type UserRole = (typeof USER_ROLES)[number];
 
-/** What the cluster itself says of somebody, whatever their certificates say. */
+/** The cluster's record of a user. It overrides the role in the user's credentials. */
 export type UserRecord = {
   /** The name. */
   readonly id: string;
-  /** Empty: the role of what they show holds. */
+  /** Empty: the role in the presented credential applies. */
   readonly role: UserRole | "";
   readonly disabled: boolean;
   readonly updatedAt: UnixMillis;
   readonly principal: string;
 };
 
-/** A restored snapshot founds another cluster, with a CA and people of its own. */
+/** Not restored: a restored snapshot starts a new cluster with its own CA and users. */
 export const USER = recordKind<UserRecord>({
   name: "user",
   number: 20,
   level: 2,
-  goes: "by-command",
+  deletion: "by-command",
   isRestored: false,
   fields: {
     id: word(),

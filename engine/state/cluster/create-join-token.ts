@@ -30,12 +30,12 @@ export const CREATE_JOIN_TOKEN: LogCommand<CreateJoinToken, "createJoinToken"> =
   apply: applyCreateJoinToken,
 };
 
-/** Tokens that are remembered, usable or not. */
+/** Limit on stored tokens, usable or not. */
 const TOKENS_MAX = 1_000;
-/** So long a token that ran out can still say so. */
+/** An expired token is kept this long, so that the error can say that it expired. */
 const EXPIRED_KEPT_MILLIS = 7 * 24 * 3_600_000;
 
-/** Remembers a permission to join; only the hash of its secret is known here. */
+/** Records a join token. Only the hash of its secret is stored. */
 function applyCreateJoinToken(applying: Applying, command: CreateJoinToken): Outcome {
   const { state, at, principal } = applying;
   const { tokenId, secretHash, role, lifetimeMillis, uses } = command;

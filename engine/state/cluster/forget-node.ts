@@ -18,8 +18,8 @@ export const FORGET_NODE: LogCommand<ForgetNode, "forgetNode"> = {
 };
 
 /**
- * The last step of leaving: the record goes. Only a node that is lost may still have attempts here,
- * those that wait for it; as it never comes back, they end.
+ * The last step of leaving: deletes the node's record. Only a lost node can still have attempts
+ * (`on_lost: wait`). They end here, because the node never returns.
  */
 function applyForgetNode(applying: Applying, command: ForgetNode): Outcome {
   const { state } = applying;

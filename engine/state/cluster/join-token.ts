@@ -7,7 +7,7 @@ export const JOIN_TOKEN = recordKind<JoinToken>({
   name: "join-token",
   number: 1,
   level: 1,
-  goes: "by-command",
+  deletion: "by-command",
   isRestored: false,
   fields: {
     id: text(),

@@ -15,13 +15,13 @@ export const LEAVE_NODE: LogCommand<LeaveNode, "leaveNode"> = {
   level: 1,
   encode: (body) => body,
   decode: (message) => ({ kind: "leave-node", ...message, nodeId: message.nodeId as NodeId }),
-  describe: ({ nodeId }) => `let ${nodeId} leave`,
+  describe: ({ nodeId }) => `decommission ${nodeId}`,
   apply: applyLeaveNode,
 };
 
 /**
- * Records that a node leaves for good. It drains like any other, keeps its vote until nothing runs
- * on it any more, and there is no way back: asking again only moves the deadline.
+ * Marks a node as leaving permanently. It drains and keeps its vote until nothing runs on it. This
+ * cannot be undone; repeating the command only moves the deadline.
  */
 function applyLeaveNode(applying: Applying, command: LeaveNode): Outcome {
   const { nodeId } = command;

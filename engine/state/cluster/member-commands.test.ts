@@ -42,7 +42,7 @@ const forget = (number: number): CommandBody => ({ kind: "forget-node", nodeId: 
 const refused = (why: string) => ({ kind: "refused", rejection: { kind: "bad-token", why } });
 
 describe("join tokens", () => {
-  test("a redeemed token gives a node a name and a peer id of its own", () => {
+  test("a redeemed token gives a node a unique name and peer id", () => {
     const cluster = new TestCluster({ nodes: 3 });
     cluster.run(newToken());
 
@@ -54,7 +54,7 @@ describe("join tokens", () => {
     expect(facts.map(({ kind }) => kind)).toEqual(["join-token-changed", "node-changed"]);
   });
 
-  test("asking again with the same store finds the node and costs no use", () => {
+  test("a retry with the same store finds the node and consumes no use", () => {
     const cluster = new TestCluster({ nodes: 3 });
     cluster.run(newToken());
     cluster.run(redeem());
@@ -63,7 +63,7 @@ describe("join tokens", () => {
     expect(cluster.state.nodes.size).toBe(4);
   });
 
-  test("until it has registered, asking again says where the node listens now", () => {
+  test("a retry before registration updates the node's addresses", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.run(newToken());
     cluster.run(redeem());
@@ -77,7 +77,7 @@ describe("join tokens", () => {
     expect(cluster.node(2).rpcAddress).toBe(nodeInfo(2).rpcAddress);
   });
 
-  test("a token opens as often as it says, and no more", () => {
+  test("a token can be redeemed only as often as its limit allows", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.run(newToken({ uses: 2 }));
 
@@ -88,7 +88,7 @@ describe("join tokens", () => {
     expect([...cluster.state.nodes.keys()]).toEqual([node(1), node(2), node(3)]);
   });
 
-  test("it expires in replicated time", () => {
+  test("a token expires in replicated time", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.run(newToken());
     cluster.wait(HOUR - 1);
@@ -98,7 +98,7 @@ describe("join tokens", () => {
     expect(cluster.run(redeem())).toEqual(refused("expired") as never);
   });
 
-  test("revoked, unknown, or with another secret it opens nothing", () => {
+  test("a revoked or unknown token, or a wrong secret, is rejected", () => {
     const cluster = new TestCluster({ nodes: 1 });
     expect(cluster.run(redeem())).toEqual(refused("unknown") as never);
     cluster.run(newToken());
@@ -120,7 +120,7 @@ describe("join tokens", () => {
     expect(cluster.state.nextPeerId).toBe(2 as PeerId);
   });
 
-  test("a node below the cluster's feature level stays outside and uses nothing up", () => {
+  test("a node below the cluster's feature level is rejected and consumes no use", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.run(newToken());
 
@@ -130,7 +130,7 @@ describe("join tokens", () => {
     expect(cluster.run(redeem())).toMatchObject({ kind: "ok" });
   });
 
-  test("tokens are forgotten a week after they expired", () => {
+  test("tokens are deleted a week after they expire", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.run(newToken());
     cluster.wait(HOUR + 7 * 24 * HOUR);
@@ -141,8 +141,8 @@ describe("join tokens", () => {
   });
 });
 
-describe("seats", () => {
-  test("a learner may be told to vote", () => {
+describe("Raft roles", () => {
+  test("a learner can be promoted to voter", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.run(newToken());
     cluster.run(redeem({ seat: "learner" }));
@@ -153,7 +153,7 @@ describe("seats", () => {
     expect(cluster.node(2).seat).toBe("voter");
   });
 
-  test("registering keeps the seat, and may bring another address (a node moves)", () => {
+  test("registering keeps the Raft role and can change the address", () => {
     const cluster = new TestCluster({ nodes: 1 });
     const moved = nodeInfo(1, { rpcAddress: "10.0.0.1:7271", httpAddress: "10.0.0.1:7281" });
 
@@ -162,7 +162,7 @@ describe("seats", () => {
     expect(cluster.node(1)).toMatchObject({ seat: "voter", rpcAddress: "10.0.0.1:7271" });
   });
 
-  test("what leaves drains, and nothing of it is taken back", () => {
+  test("a leaving node drains, and leaving cannot be undone", () => {
     const cluster = new TestCluster({ nodes: 2 });
 
     cluster.run(leave(2));
@@ -179,7 +179,7 @@ describe("seats", () => {
 });
 
 describe("forget-node", () => {
-  test("takes the record; name and peer id never come back (S15)", () => {
+  test("deletes the record; the name and peer id are never reused (S15)", () => {
     const cluster = new TestCluster({ nodes: 3 });
     cluster.run(leave(3));
 
@@ -199,7 +199,7 @@ describe("forget-node", () => {
     expect(cluster.node(4).peerId).toBe(4 as PeerId);
   });
 
-  test("is refused while work may run there (S5)", () => {
+  test("is rejected while tasks may still run on the node (S5)", () => {
     const cluster = new TestCluster({ nodes: 2 });
     cluster.start(1, {}, 2);
     expect(cluster.run(forget(2))).toMatchObject({ rejection: { kind: "not-leaving" } });
@@ -210,7 +210,7 @@ describe("forget-node", () => {
     expect(cluster.run(forget(2))).toMatchObject({ kind: "ok" });
   });
 
-  test("ends what waited for the lost node, and never runs it a second time (S5)", () => {
+  test("ends attempts that waited for the lost node, and never reruns them (S5)", () => {
     const cluster = new TestCluster({ nodes: 2 });
     cluster.start(1, { onLost: "wait" }, 2);
     cluster.start(2, { onLost: "rerun" }, 2);
@@ -225,7 +225,7 @@ describe("forget-node", () => {
     expect(cluster.job(2).state).toBe("pending");
   });
 
-  test("the same history gives the same hash, another one another", () => {
+  test("the same history gives the same hash, and a different one does not", () => {
     const histories = [["a"], ["a"], ["b"]].map(([storeId = ""]) => {
       const cluster = new TestCluster({ nodes: 2 });
       cluster.run(newToken());

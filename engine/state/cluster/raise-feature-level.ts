@@ -14,7 +14,7 @@ export const RAISE_FEATURE_LEVEL: LogCommand<RaiseFeatureLevel, "raiseFeatureLev
   apply: applyRaiseFeatureLevel,
 };
 
-/** Holds only when every member has recorded that it understands the new level. */
+/** Succeeds only if every member has registered support for the new level. */
 function applyRaiseFeatureLevel(applying: Applying, command: RaiseFeatureLevel): Outcome {
   const { state } = applying;
   const { featureLevel } = command;

@@ -34,9 +34,9 @@ export const REDEEM_JOIN_TOKEN: LogCommand<RedeemJoinToken, "redeemJoinToken"> =
 };
 
 /**
- * A node joins: it gets a name and a number that nobody ever had. Asking again with the same store
- * finds the node that is there already, so that a lost answer costs nothing; until it has registered,
- * that is how it says that it listens elsewhere now. Expiry is judged in replicated time.
+ * Adds a node with a name and peer id that were never used. A retry with the same store id finds
+ * the existing node, so a lost response is harmless; until the node registers, a retry also updates
+ * its addresses. Expiry is checked against replicated time.
  */
 function applyRedeemJoinToken(applying: Applying, command: RedeemJoinToken): Outcome {
   const { state } = applying;
@@ -113,7 +113,7 @@ function addNode(applying: Applying, token: JoinToken, node: RedeemJoinToken["no
   });
 }
 
-/** `n4` for peer 4, as long as nobody has that name or had it. */
+/** `n4` for peer 4, unless that name is or was in use. */
 function freeName(state: ClusterState, letter: string, peerId: PeerId): NodeId {
   for (let number = Math.max(peerId, 1); ; number++) {
     const name = `${letter}${number}` as NodeId;

@@ -14,7 +14,7 @@ export const REVOKE_JOIN_TOKEN: LogCommand<RevokeJoinToken, "revokeJoinToken"> =
   apply: applyRevokeJoinToken,
 };
 
-/** Nobody joins with it any more; who has joined stays. */
+/** Prevents further joins with the token. Nodes that already joined are not affected. */
 function applyRevokeJoinToken(applying: Applying, command: RevokeJoinToken): Outcome {
   const token = applying.state.joinTokens.get(command.tokenId);
   if (token === undefined) {

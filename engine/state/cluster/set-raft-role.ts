@@ -24,7 +24,7 @@ export const SET_RAFT_ROLE: LogCommand<SetRaftRole, "setSeat"> = {
   apply: applySetRaftRole,
 };
 
-/** Records that a server shall vote, or shall not; the leader brings it about. */
+/** Records whether a server should vote. The leader reconciles the Raft membership. */
 function applySetRaftRole(applying: Applying, command: SetRaftRole): Outcome {
   const { nodeId, seat } = command;
   const node = applying.state.nodes.get(nodeId);

@@ -11,16 +11,18 @@ import type { StoredJob } from "../store/state-store.ts";
 import { elementId } from "./element-id.ts";
 
 /**
- * An array is a job that runs no command of its own: it is `running` while its elements are made,
- * a few ahead of those that have a node, and over with the last of them. So a hundred thousand cost
- * one spec, and the records of those that are under way or kept.
+ * An array is a job without a command of its own. It is `running` while its elements are created,
+ * slightly ahead of their assignment, and finishes with the last one. So even a large array stores
+ * one spec, and records only for active or retained elements.
  */
 
-/** Elements that wait for their first node: enough for a plan, few enough for one entry. */
+/** Limit on unassigned elements: enough for one plan, few enough for one entry. */
 const WAITING_MAX = 256;
-/** Of all arrays together: a thousand that begin with one entry would hold each node for seconds. */
+/**
+ * Limit across all arrays: a thousand that start in one entry would block every node for seconds.
+ */
 const WAITING_IN_ALL = 16_384;
-/** The part of what is left of it that one array may take. */
+/** The fraction of the remaining overall limit that one array may use. */
 const PART = 1 / 32;
 export const NO_LINKS: JobLinks = { flow: "", rerunOf: "", array: "", index: 0, elements: null };
 const NOTHING_MADE: Elements = { created: 0, completed: 0, failed: 0, cancelled: 0 };
@@ -35,22 +37,23 @@ export function beginArray(applying: Applying, job: StoredJob, array: ArraySpec)
     run: { ...NEVER_RUN, startedAt: at },
     links: { ...(job.links ?? NO_LINKS), elements: NOTHING_MADE },
   };
-  goOn(applying, begun, array);
+  advanceArray(applying, begun, array);
 }
 
-/** One of its elements has got its first node: the next may wait for one. */
+/** Called on an element's first assignment, which allows another element to be created. */
 export function noteElementBegin(applying: Applying, element: StoredJob): void {
   const job = arrayOf(applying, element);
-  if (job !== null && mayMakeOne(applying, job, arrayIn(job))) goOn(applying, job, arrayIn(job));
+  if (job !== null && mayMakeOne(applying, job, arrayIn(job)))
+    advanceArray(applying, job, arrayIn(job));
 }
 
 export function noteElementEnd(applying: Applying, element: StoredJob): void {
   const job = arrayOf(applying, element);
   if (job === null) return;
-  goOn(applying, withElements(job, counted(elementsOf(job), element.state)), arrayIn(job));
+  advanceArray(applying, withElements(job, counted(elementsOf(job), element.state)), arrayIn(job));
 }
 
-/** Nobody gets another one; those that are there end as every job that is cancelled. */
+/** Stops creating elements. Existing elements are cancelled like any other job. */
 export function cancelArray(applying: Applying, job: StoredJob): readonly StoredJob[] {
   const { at, index, state } = applying;
   const run = { ...(job.run ?? NEVER_RUN), cancelRequestedAt: at };
@@ -63,11 +66,11 @@ export function cancelArray(applying: Applying, job: StoredJob): readonly Stored
   return live.sort((a, b) => a.queueKey - b.queueKey);
 }
 
-/** Makes what may be made, and ends the array after its last element. */
-function goOn(applying: Applying, job: StoredJob, array: ArraySpec): void {
+/** Creates as many elements as the limits allow, and finishes the array after its last element. */
+function advanceArray(applying: Applying, job: StoredJob, array: ArraySpec): void {
   let next: StoredJob = { ...job, updatedIndex: applying.index };
   while (mayMakeOne(applying, next, array)) next = makeNext(applying, next, array);
-  // Where nothing is under way any more there was nothing left to make.
+  // If no element is active now, none was left to create.
   applying.putJob(liveOf(elementsOf(next)) === 0 ? ended(applying, next) : next);
 }
 
@@ -85,7 +88,7 @@ function makeNext(applying: Applying, job: StoredJob, array: ArraySpec): StoredJ
     state: "pending",
     reason: "queued",
     submittedAt: applying.at,
-    // What the users of that time were let in for holds for all elements (`mayStillUse`).
+    // The secret access granted at submission applies to all elements (`mayStillUse`).
     submittedIndex: job.submittedIndex,
     updatedIndex: index,
     principal: job.principal,
@@ -118,7 +121,7 @@ function mayMakeOne({ state }: Applying, job: StoredJob, array: ArraySpec): bool
   );
 }
 
-/** Always one, so that each array goes on. */
+/** At least one, so that every array makes progress. */
 function waitingMax({ elementCounts }: Applying["state"]): number {
   const left = WAITING_IN_ALL - elementCounts.pending;
   return Math.min(WAITING_MAX, Math.max(1, Math.floor(left * PART)));
@@ -131,7 +134,7 @@ const withElements = (job: StoredJob, elements: Elements): StoredJob => ({
   links: { ...(job.links ?? NO_LINKS), elements },
 });
 
-/** How many elements there will be. */
+/** The total number of elements. */
 export const sizeOf = (array: Pick<ArraySpec, "only" | "count">): number =>
   array.only.length || array.count;
 
@@ -158,7 +161,10 @@ function ended(applying: Applying, job: StoredJob): StoredJob {
 }
 
 function counted(elements: Elements, state: JobState): Elements {
-  assert(state === "completed" || state === "failed" || state === "cancelled", "it is over");
+  assert(
+    state === "completed" || state === "failed" || state === "cancelled",
+    "the element has finished",
+  );
   return { ...elements, [state]: elements[state] + 1 };
 }
 
@@ -170,6 +176,6 @@ function arrayOf({ state }: Applying, element: StoredJob): StoredJob | null {
 
 function arrayIn(job: StoredJob): ArraySpec {
   const { array } = specOf(job.spec);
-  assert(array !== null, "what has elements is an array");
+  assert(array !== null, "a job with elements is an array");
   return array;
 }

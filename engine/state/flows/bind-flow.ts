@@ -8,7 +8,7 @@ import { elementId } from "./element-id.ts";
 export type NamedSpec = {
   readonly name: string;
   readonly spec: JobSpec;
-  /** The job that it is another try of. */
+  /** The job that this one reruns. */
   readonly rerunOf?: JobId;
 };
 
@@ -21,13 +21,12 @@ export type UnboundFlow = {
 export type FlowError =
   | { readonly kind: "twice"; readonly name: string }
   | { readonly kind: "unknown"; readonly name: string; readonly after: string }
-  /** Each waits for the next one, and the last for the first. */
+  /** Each job depends on the next, and the last on the first. */
   | { readonly kind: "cycle"; readonly path: readonly string[] };
 
 /**
- * Gives each job of a flow its id, which follows from the flow's, and brings them into an order in
- * which each stands behind those that it waits for. Names in `after` become ids; what is no name here
- * must be the id of a job outside.
+ * Derives each job's id from the flow's id and sorts the jobs topologically. Names in `after`
+ * become ids; any other value must be the id of a job outside the flow.
  */
 export function bindFlow({ flowId, name, jobs }: UnboundFlow): Result<SubmittedFlow, FlowError> {
   const ids = new Map(jobs.map((job, i) => [job.name, elementId(flowId, i)]));
@@ -51,7 +50,7 @@ export function bindFlow({ flowId, name, jobs }: UnboundFlow): Result<SubmittedF
   return ok({ flowId, name, jobs: bound });
 }
 
-/** As they were given, but for those that wait for later ones. */
+/** Keeps the given order, except that a job moves after its dependencies. */
 function inOrder(jobs: readonly NamedSpec[]): Result<readonly NamedSpec[], FlowError> {
   const byName = new Map(jobs.map((job) => [job.name, job]));
   const done = new Set<string>();

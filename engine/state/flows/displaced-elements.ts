@@ -32,7 +32,7 @@ export class DisplacedElements {
   }
 }
 
-/** What is remembered of an element whose record has gone. */
+/** The tombstone of a deleted element. */
 export function expiredElement(
   view: ClusterView,
   array: Job,

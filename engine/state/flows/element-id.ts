@@ -3,10 +3,10 @@ import type { ArraySpec } from "../../model/job-spec.ts";
 import { RecordHasher } from "../snapshot/record-hasher.ts";
 
 const hasher = new RecordHasher();
-/** Of 32 bits so many letters of five: two lanes make an id. */
+/** Each 32-bit hash lane gives this many 5-bit characters; two lanes make an id. */
 const LETTERS_PER_LANE = JOB_ID_LENGTH / 2;
 
-/** Jobs of an array, or of a flow, have ids like every job, which follow from its id and their place. */
+/** Derives the id of an array element or flow step from the parent's id and the index. */
 export function elementId(array: string, index: number): JobId {
   hasher.begin(0);
   hasher.text(array);
@@ -15,7 +15,7 @@ export function elementId(array: string, index: number): JobId {
   return (lettersOf(hasher.low) + lettersOf(hasher.high)) as JobId;
 }
 
-/** Which elements of an array there are, or will be. */
+/** The indexes of all elements of an array, created or not. */
 export const indexesOf = ({ only, count }: Pick<ArraySpec, "only" | "count">): readonly number[] =>
   only.length > 0 ? only : Array.from({ length: count }, (_, index) => index);
 

@@ -2,13 +2,13 @@ import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { type Field, list, number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-/** Jobs that were submitted together, in an order that they have among themselves. */
+/** Jobs that were submitted together, with dependencies among them. */
 export type Flow = {
   readonly id: string;
   readonly name: string;
   readonly submittedAt: UnixMillis;
   readonly principal: string;
-  /** The schedule that made it; empty = somebody did. */
+  /** The schedule that submitted it; empty if a user did. */
   readonly schedule: string;
   readonly jobs: readonly FlowMember[];
 };
@@ -28,12 +28,12 @@ const member: Field<FlowMember> = {
   since: null,
 };
 
-/** The oldest go; their jobs are there as long as every other. */
+/** The oldest flows are evicted. Their jobs follow the normal retention rules. */
 export const FLOW = recordKind<Flow>({
   name: "flow",
   number: 24,
   level: 3,
-  goes: { newestKept: 2_000 },
+  deletion: { newestKept: 2_000 },
   isRestored: true,
   fields: {
     id: text(),

@@ -17,7 +17,7 @@ const after = (number: number, when: When = "success") => ({ job: job(number), w
 
 const wait = ({ state, reason }: { state: string; reason: string }) => `${state}/${reason}`;
 
-describe("jobs that wait for others", () => {
+describe("job dependencies", () => {
   test.each<[When, number, string]>([
     ["success", 0, "pending/queued"],
     ["success", 1, "failed/dependency"],
@@ -41,7 +41,7 @@ describe("jobs that wait for others", () => {
     return { state: one.job(2) };
   }
 
-  test("a job begins with the last of those that it waits for, and a chain fails to its end", () => {
+  test("a job is unblocked by its last dependency, and a failure propagates along a chain", () => {
     const one = cluster();
     one.start(1);
     one.start(2);
@@ -61,7 +61,7 @@ describe("jobs that wait for others", () => {
     expect(one.job(4).run?.detail).toBe(`needs success of ${job(3)} (test), which is failed`);
   });
 
-  test("one that has ended before, or has gone since, counts; an unknown one is refused", () => {
+  test("a finished or deleted dependency counts; an unknown one is rejected", () => {
     const one = cluster();
     one.start(1);
     one.finish(1, 0);
@@ -77,7 +77,7 @@ describe("jobs that wait for others", () => {
   });
 });
 
-test("a job whose files are for another one stays until that one is over", () => {
+test("a job is retained until the jobs that need its files have finished", () => {
   const one = cluster();
   one.start(1, { artifacts: ["*"] });
   one.finish(1, 0);
@@ -92,7 +92,7 @@ test("a job whose files are for another one stays until that one is over", () =>
   expect(remove().kind).toBe("ok");
 });
 
-test("a job stays for none of another user, who gets none of its files", () => {
+test("a job is not retained for another user's job, which gets none of its files", () => {
   const one = cluster();
   one.start(1, { artifacts: ["*"] });
   one.finish(1, 0);
@@ -102,7 +102,7 @@ test("a job stays for none of another user, who gets none of its files", () => {
   expect(one.run({ kind: "remove-job", jobId: job(1) }).kind).toBe("ok");
 });
 
-test("elements that ran again stay for whoever comes after their first run", () => {
+test("rerun elements are retained for dependents of the original run", () => {
   const one = cluster();
   const array = { count: 2, maxParallel: 0, items: [], only: [] };
   one.submit(1, { artifacts: ["*"], array });
@@ -124,7 +124,7 @@ describe("hold and release", () => {
   const release = (one: TestCluster, number: number) =>
     one.run({ kind: "release-job", jobId: job(number) });
 
-  test("keep a job from starting, and give it its old place back", () => {
+  test("keep a job from starting, then restore its queue position", () => {
     const one = cluster();
     one.submit(1);
     one.submit(2);
@@ -136,7 +136,7 @@ describe("hold and release", () => {
     expect([...one.state.ready(one.now)].map(({ id }) => id)).toEqual([job(1), job(2)]);
   });
 
-  test("a job that waits for others goes on waiting when it is released", () => {
+  test("a released job still waits for its dependencies", () => {
     const one = cluster();
     one.start(1);
     one.submit(2, { after: [after(1)] });
@@ -149,7 +149,7 @@ describe("hold and release", () => {
     expect(one.job(2).reason).toBe("queued");
   });
 
-  test("what runs is not held", () => {
+  test("a running job cannot be held", () => {
     const one = cluster();
     one.start(1);
 
@@ -165,7 +165,7 @@ describe("concurrency keys", () => {
     concurrency: { key: "deploy", overlap },
   });
 
-  test("queue: one after the other, in their order", () => {
+  test("queue: jobs run one at a time, in order", () => {
     const one = cluster();
     for (const number of [1, 2, 3]) one.submit(number, keyed("queue"));
     const reasons = () => [1, 2, 3].map((number) => wait(one.job(number)));
@@ -178,7 +178,7 @@ describe("concurrency keys", () => {
     expect(reasons()).toEqual(["cancelled/", "failed/exit-code", "pending/queued"]);
   });
 
-  test("long waiting counts like priority here, too: nobody is overtaken for ever", () => {
+  test("waiting time adds to priority, so no job starves", () => {
     const one = cluster();
     one.submit(1, keyed("queue"));
     one.submit(2, { ...keyed("queue"), priority: 0 });
@@ -190,7 +190,7 @@ describe("concurrency keys", () => {
     expect([2, 3].map((number) => one.job(number).reason)).toEqual(["queued", "blocked"]);
   });
 
-  test("who gives up waiting has none of the others looked at, who may be thousands", () => {
+  test("cancelling a waiting job does not scan the other waiting jobs", () => {
     const one = cluster();
     one.start(1);
     for (const number of [2, 3]) one.submit(number, { ...keyed("queue"), after: [after(1)] });
@@ -203,7 +203,7 @@ describe("concurrency keys", () => {
     expect(one.job(3).reason).toBe("queued");
   });
 
-  test("replace: cancels one's own, and waits until what runs has gone", () => {
+  test("replace: cancels the owner's jobs and waits until they have stopped", () => {
     const one = cluster();
     one.start(1, keyed("queue"));
     one.submit(2, keyed("queue"));
@@ -219,7 +219,7 @@ describe("concurrency keys", () => {
     expect(one.job(3).reason).toBe("queued");
   });
 
-  test("replace: waits for the job of somebody else", () => {
+  test("replace: waits for another user's job", () => {
     const one = cluster();
     one.start(1, keyed("queue"));
     const spec = encodeSpec(specWith(keyed("replace")));
@@ -230,7 +230,7 @@ describe("concurrency keys", () => {
     expect(wait(one.job(2))).toBe("pending/blocked");
   });
 
-  test("refuse: names the job that has the key", () => {
+  test("refuse: names the job that holds the key", () => {
     const one = cluster();
     one.start(1, keyed("queue"));
 
@@ -240,7 +240,7 @@ describe("concurrency keys", () => {
     });
   });
 
-  test("who is held gives the key on", () => {
+  test("a held job releases the key", () => {
     const one = cluster();
     one.submit(1, keyed("queue"));
     one.submit(2, keyed("queue"));
@@ -259,7 +259,7 @@ describe("arrays", () => {
   });
   const element = (index: number): JobId => elementId(job(1), index);
 
-  /** All elements that wait get a node and exit. */
+  /** Assigns all waiting elements and reports their exit. */
   function runWaiting(one: TestCluster, exitCode: (index: number) => number = () => 0): number {
     const ready = [...one.state.ready(one.now)];
     for (const { id, links } of ready) {
@@ -272,7 +272,7 @@ describe("arrays", () => {
     return ready.length;
   }
 
-  test("are over when all elements are, each with its index and an id that follows from it", () => {
+  test("finish with their last element; each element has an index and a derived id", () => {
     const one = cluster();
     one.submit(1, arrayOf({}));
 
@@ -286,7 +286,7 @@ describe("arrays", () => {
     expect(one.state.counts.completed).toBe(5);
   });
 
-  test("have no more elements under way than they may, and fail with the ones that failed", () => {
+  test("respect the parallelism limit, and fail if an element fails", () => {
     const one = cluster();
     one.submit(1, arrayOf({ count: 10, maxParallel: 3 }));
     one.submit(2, { after: [after(1)] });
@@ -304,7 +304,7 @@ describe("arrays", () => {
     expect(wait(one.job(2))).toBe("failed/dependency");
   });
 
-  test("make only the elements that were named", () => {
+  test("create only the selected elements", () => {
     const one = cluster();
     one.submit(1, arrayOf({ count: 100, only: [7, 42] }));
 
@@ -313,7 +313,7 @@ describe("arrays", () => {
     expect(wait(one.job(1))).toBe("completed/");
   });
 
-  test("are cancelled with their elements, and make no more", () => {
+  test("are cancelled with their elements, and create no more", () => {
     const one = cluster();
     one.submit(1, arrayOf({ count: 1_000, maxParallel: 2 }));
     const assignment = { jobId: element(0), number: 1, nodeId: node(1), cause: "first" } as const;
@@ -329,7 +329,7 @@ describe("arrays", () => {
     expect(one.state.counts).toMatchObject({ cancelled: 3, pending: 0 });
   });
 
-  test("that begin together make few elements at a time, and each of them goes on", () => {
+  test("that start together create few elements at a time, and all make progress", () => {
     const one = cluster();
     const spec = encodeSpec(specWith(arrayOf({ count: 300 })));
     const jobs = Array.from({ length: 200 }, (_, i) => ({ jobId: job(i), spec }));
@@ -345,7 +345,7 @@ describe("arrays", () => {
     expect(one.state.heldOn(node(1)).slots).toBe(3);
   });
 
-  test("of a hundred thousand cost one spec and the records of those under way", () => {
+  test("of 100,000 elements store one spec and only the active records", () => {
     const one = cluster();
     one.submit(1, arrayOf({ count: 100_000 }));
 
@@ -366,7 +366,7 @@ describe("flows", () => {
       })),
     }) satisfies SubmittedFlow;
 
-  test("come in whole, once, and their jobs know them", () => {
+  test("are submitted atomically and once, and their jobs link to them", () => {
     const one = cluster();
     const nightly = flow(["build", "test"], (i) => (i === 0 ? {} : { after: [after(i)] }));
 
@@ -380,7 +380,7 @@ describe("flows", () => {
     expect(one.state.jobs.size).toBe(2);
   });
 
-  test("whose jobs share a key that nobody else may have come in whole, one after the other", () => {
+  test("whose jobs share an exclusive key are accepted and run one at a time", () => {
     const one = cluster();
     const concurrency = { key: "deploy", overlap: "refuse" } as const;
     const deploy = flow(["build", "push", "tell"], (i) => ({
@@ -398,7 +398,7 @@ describe("flows", () => {
     expect(one.submit(4, { concurrency }).kind).toBe("refused");
   });
 
-  test("with one job that is refused leave nothing behind", () => {
+  test("with one rejected job leave no records", () => {
     const one = cluster();
     const broken = flow(["build", "test"], (i) => (i === 0 ? {} : { after: [after(77)] }));
 
@@ -409,7 +409,7 @@ describe("flows", () => {
 });
 
 describe("dead letters", () => {
-  test("are there from the last failure until the job is run again, or let be", () => {
+  test("exist from the final failure until the job is rerun or dismissed", () => {
     const one = cluster();
     for (const number of [1, 2, 3]) {
       one.start(number);
@@ -429,7 +429,7 @@ describe("dead letters", () => {
     expect(DEAD_LETTERS_MAX).toBeGreaterThan(1_000);
   });
 
-  test("are not written by a cluster that has members of an older level", () => {
+  test("are not recorded below their feature level", () => {
     const one = new TestCluster({ nodes: 1, featureLevel: 2 });
     one.start(1);
     one.finish(1, 1);
@@ -438,7 +438,7 @@ describe("dead letters", () => {
   });
 });
 
-test("a state that was loaded goes on as the one that it was saved from", () => {
+test("a loaded state behaves like the state that it was saved from", () => {
   const one = cluster();
   one.start(1, { concurrency: { key: "k", overlap: "queue" } });
   one.submit(2, { concurrency: { key: "k", overlap: "queue" } });

@@ -13,12 +13,11 @@ import { beginArray, noteElementBegin, noteElementEnd } from "./arrays.ts";
 import { isElement } from "./job-relations.ts";
 
 /**
- * What the end of a job, or a change of what keeps it, means for others: jobs that waited for it
- * begin or never will, its key goes to the next one, its array makes another element. Called once
- * after each entry, until nothing follows any more.
+ * Propagates job changes: dependents start or fail, a concurrency key passes to the next job, an
+ * array creates another element. Called once after each entry, and runs until nothing changes.
  */
 export function followJobs(applying: Applying): void {
-  // What follows is added while this goes on, and comes too.
+  // Jobs appended during the loop are visited too.
   for (const job of applying.toFollow) {
     if (isElement(job)) {
       followElement(applying, job);
@@ -49,7 +48,7 @@ function followDependents(applying: Applying, { id }: StoredJob): void {
   for (const dependent of relations.dependentsOf(id, jobs)) reconsider(applying, dependent);
 }
 
-/** A blocked job begins when nothing is in its way, and ends when something always will be. */
+/** Unblocks a job when nothing blocks it, and ends it when a dependency can never be satisfied. */
 export function reconsider(applying: Applying, job: StoredJob): void {
   const spec = specOf(job.spec);
   const { state, index, at } = applying;
@@ -70,7 +69,7 @@ export function reconsider(applying: Applying, job: StoredJob): void {
   else applying.putJob({ ...job, reason: reasonToWait(job, at), updatedIndex: index });
 }
 
-/** Nobody keeps it from starting, but maybe the pause after its last attempt. */
+/** The pending reason of a job that is neither held nor blocked. */
 export const reasonToWait = ({ run }: StoredJob, at: UnixMillis): "queued" | "backoff" =>
   (run?.notBefore ?? 0) <= at ? "queued" : "backoff";
 
@@ -85,7 +84,7 @@ function passKeyOn(applying: Applying, job: StoredJob): void {
   }
 }
 
-/** Null: all that it waits for has ended as it needs. */
+/** Null if all dependencies are satisfied. */
 function obstacleIn(
   state: ClusterState,
   after: readonly Dependency[],
@@ -99,7 +98,7 @@ function obstacleIn(
   return isPassing ? "passing" : null;
 }
 
-/** Null: it is not over. One that nobody remembers was over long ago, and nobody knows how. */
+/** Null if the job is unfinished. A job without a tombstone finished long ago, result unknown. */
 function endOf(state: ClusterState, id: JobId): JobState | null {
   const job = state.jobs.get(id);
   if (job !== undefined) return isJobFinished(job) ? job.state : null;

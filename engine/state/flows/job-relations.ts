@@ -9,34 +9,34 @@ import { DisplacedElements } from "./displaced-elements.ts";
 
 type QueuePosition = Parameters<typeof byQueuePosition>[0];
 
-/** Who has a key, and which jobs wait for it, in the order of the queue. */
+/** The holder of a concurrency key, and the jobs that wait for it in queue order. */
 type KeyHolders = {
   holder: JobId | null;
   readonly blocked: SortedChunks<StoredJob, QueuePosition>;
 };
 
-/** The elements of an array that are not over, and how many of them were never assigned. */
+/** The unfinished elements of an array, and how many of them were never assigned. */
 type LiveElements = { readonly ids: Set<JobId>; waiting: number };
 
 const NONE: ReadonlySet<JobId> = new Set();
 
 /**
- * What jobs have to do with one another, found from the jobs themselves: told of every change of a
- * job that relates to others, written nowhere. Mutable; owned by the state store.
+ * Indexes of dependencies, concurrency keys, arrays and reruns. Derived from job changes, and not
+ * stored. Mutable; owned by the state store.
  */
 export class JobRelations {
   readonly displaced = new DisplacedElements();
   readonly #dependents = new Map<JobId, Set<JobId>>();
-  /** Jobs that are not over, by their user and by those that they come after. */
+  /** Unfinished jobs, by owner and dependency. */
   readonly #followers = new Map<string, Set<JobId>>();
   readonly #keys = new Map<string, KeyHolders>();
-  /** Keys that somebody has given back in this entry. */
+  /** Keys released in the current entry. */
   readonly #freed = new Set<string>();
   readonly #elements = new Map<JobId, LiveElements>();
-  /** By the job that was run again; those that have gone are left out. */
+  /** Reruns by original job. Deleted reruns are removed. */
   readonly #reruns = new Map<JobId, Set<JobId>>();
 
-  /** A job as it was, null when it is new, and as it is. */
+  /** Updates the indexes. `before` is null for a new job. */
   note(before: StoredJob | null, job: StoredJob): void {
     if (isElement(job)) {
       this.#noteElement(before, job);
@@ -46,7 +46,7 @@ export class JobRelations {
     }
   }
 
-  /** Jobs that wait for this one, and maybe for others, in the order of their submission. */
+  /** The jobs that wait for this one, in submission order. */
   dependentsOf(id: JobId, jobs: ReadonlyMap<JobId, StoredJob>): readonly StoredJob[] {
     const dependents: StoredJob[] = [];
     for (const dependent of this.#dependents.get(id) ?? NONE) {
@@ -56,23 +56,23 @@ export class JobRelations {
     return dependents.sort((a, b) => ordinalOf(a.queueKey) - ordinalOf(b.queueKey));
   }
 
-  /** A job of this user that comes after that one and is not over. */
+  /** An unfinished job of this user that depends on the given job. */
   followerOf(id: JobId, principal: string): JobId | undefined {
     const [first] = this.#followers.get(`${id} ${principal}`) ?? NONE;
     return first;
   }
 
-  /** The one job that may run with this key just now. */
+  /** The job that currently holds this key. */
   holderOf(key: string): JobId | null {
     return this.#keys.get(key)?.holder ?? null;
   }
 
-  /** True once after the holder of the key has given it back. */
+  /** Returns true once after the key was released. */
   takeFreed(key: string): boolean {
     return this.#freed.delete(key);
   }
 
-  /** Those that wait for the key, or for something else before they can ask for it. */
+  /** Blocked jobs with this key, whether they wait for the key or for a dependency. */
   blockedWith(key: string): readonly StoredJob[] {
     return [...(this.#keys.get(key)?.blocked ?? [])];
   }
@@ -81,7 +81,7 @@ export class JobRelations {
     return this.#elements.get(array)?.ids ?? NONE;
   }
 
-  /** Of the live elements those that no node has had yet. */
+  /** The number of unfinished elements that were never assigned. */
   waitingElements(array: JobId): number {
     return this.#elements.get(array)?.waiting ?? 0;
   }
@@ -103,7 +103,7 @@ export class JobRelations {
     if (reruns?.delete(id) && reruns.size === 0) this.#reruns.delete(links.rerunOf);
   }
 
-  /** In the order of their submission. */
+  /** In submission order. */
   rerunsOf(id: JobId): ReadonlySet<JobId> {
     return this.#reruns.get(id) ?? NONE;
   }
@@ -171,6 +171,6 @@ const isNew = (job: StoredJob): boolean => job.state === "pending" && job.run ==
 
 const isBlocked = (job: StoredJob): boolean => job.state === "pending" && job.reason === "blocked";
 
-/** It runs, or nothing but room keeps it from running. */
+/** The job is running, or waits only for capacity. */
 const holdsKey = (job: StoredJob): boolean =>
   !isJobFinished(job) && job.reason !== "blocked" && job.reason !== "held";

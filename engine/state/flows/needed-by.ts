@@ -4,15 +4,15 @@ import { specOf } from "../jobs/spec-of.ts";
 import type { StateStore } from "../store/state-store.ts";
 
 /**
- * A job that is not over and gets the files of this one, which are found by its record: without that
- * it would start as if there had never been any. Null: nobody needs them. What belongs to somebody
- * else is brought to no job, and stays for none.
+ * An unfinished job that receives this job's files, or null. The files are found through the
+ * record, so without it the dependent would start with no inputs. Files are never staged for
+ * another user's job, so such a job does not count.
  */
 export function neededBy(
   { jobs, relations }: Pick<StateStore, "jobs" | "relations">,
   job: Job,
 ): JobId | null {
-  // Those of an element are its array's, and what ran again stands for the first run.
+  // An element's files belong to its array, and a rerun replaces the original run.
   const array = job.links?.array ? jobs.get(job.links.array) : undefined;
   for (const run of [job.id, array?.id, (array ?? job).links?.rerunOf]) {
     const follower = run ? relations.followerOf(run, job.principal) : undefined;

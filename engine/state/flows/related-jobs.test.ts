@@ -32,8 +32,8 @@ function endElement(one: TestCluster, jobId: JobId): void {
   one.reportAttempt(attempt, { end: "exited", exitCode: 0 });
 }
 
-describe("a plan that was made before", () => {
-  test("a hold starts nothing", () => {
+describe("a stale plan", () => {
+  test("starts nothing after a hold", () => {
     const one = cluster();
     one.submit(1);
     hold(one, 1);
@@ -43,7 +43,7 @@ describe("a plan that was made before", () => {
     expect(waits(one, 1)).toEqual(["pending/held"]);
   });
 
-  test("the key went to another job starts nothing", () => {
+  test("starts nothing after the key passed to another job", () => {
     const one = cluster();
     one.submit(1, keyed("queue"));
     one.submit(2, keyed("queue"));
@@ -56,7 +56,7 @@ describe("a plan that was made before", () => {
   });
 });
 
-describe("a late failure of a job that will be tried again", () => {
+describe("a late failure of a job that will be retried", () => {
   const again = { retries: { ...specWith().retries, count: 3 } };
 
   test("does not release it", () => {
@@ -71,7 +71,7 @@ describe("a late failure of a job that will be tried again", () => {
     expect(one.job(1).run?.failures).toBe(1);
   });
 
-  test("does not give it the key of another one", () => {
+  test("does not give it a key that another job holds", () => {
     const one = cluster();
     one.start(1, { ...again, ...keyed("queue") });
     one.submit(2, keyed("queue"));
@@ -85,7 +85,7 @@ describe("a late failure of a job that will be tried again", () => {
   });
 });
 
-test("a released job with a key goes on with the pause after its last attempt", () => {
+test("a released job with a key continues its backoff", () => {
   const one = cluster();
   one.start(1, { ...keyed("queue"), retries: { ...specWith().retries, count: 3 } });
   one.finish(1, 1);
@@ -108,7 +108,7 @@ test("a job may wait for one element of an array", () => {
   expect(waits(one, 1, 2)).toEqual(["running/", "pending/queued"]);
 });
 
-test("an array goes on past elements whose ids belong to others", () => {
+test("an array continues past element ids that other users have taken", () => {
   const one = cluster();
   const spec = encodeSpec(specWith());
   const taken = [0, 1].map((index) => ({ jobId: elementId(job(1), index), spec }));
@@ -136,7 +136,7 @@ test("jobs of a flow do not replace one another", () => {
   expect(waits(one, 1, 2)).toEqual(["pending/queued", "pending/blocked"]);
 });
 
-test("elements have the same place on a node that was loaded after newer jobs had gone", () => {
+test("elements have the same ordinals on a node loaded after newer jobs were deleted", () => {
   const one = cluster();
   one.submit(1, arrayOf({ count: 2, maxParallel: 1 }));
   one.submit(2);
@@ -155,7 +155,7 @@ test("elements have the same place on a node that was loaded after newer jobs ha
   expect(other.state.orderOf(second)).toBe(one.state.orderOf(second));
 });
 
-describe("an array comes to its end", () => {
+describe("an array finishes", () => {
   const element = (index: number): JobId => elementId(job(1), index);
   const run = (one: TestCluster, index: number): void => {
     assignElement(one, element(index));
@@ -173,7 +173,7 @@ describe("an array comes to its end", () => {
     expect(one.job(1).run?.detail).toBe("0 failed and 2 cancelled of 3");
   });
 
-  test("while the records of its first elements go", () => {
+  test("while its first elements are deleted", () => {
     const one = cluster();
     one.submit(1, arrayOf({ count: 3, maxParallel: 1 }));
 
@@ -185,7 +185,7 @@ describe("an array comes to its end", () => {
     expect(waits(one, 1)).toEqual(["completed/"]);
   });
 
-  test("in a restored cluster, where those that ran begin again", () => {
+  test("in a restored cluster, where running elements start again", () => {
     const one = cluster();
     one.submit(1, arrayOf({ count: 3, maxParallel: 1 }));
     run(one, 0);
@@ -207,7 +207,7 @@ describe("an array comes to its end", () => {
   });
 });
 
-test("a key that comes free while the next one is held goes to the one after it, then back", () => {
+test("a freed key skips a held job, which gets it later", () => {
   const one = cluster();
   one.start(1, keyed("queue"));
   for (const number of [2, 3]) one.submit(number, keyed("queue"));

@@ -43,8 +43,8 @@ function applySubmitFlow(applying: Applying, command: SubmitFlow): Outcome {
 }
 
 /**
- * All of its jobs or none. Its id is the idempotency key. `schedule` names the one that made it;
- * else somebody did.
+ * Submits all jobs or none. The flow id is the idempotency key. `schedule` is set if a schedule
+ * submitted the flow.
  */
 export function submitFlow(
   applying: Applying,
@@ -73,18 +73,18 @@ export function submitFlow(
     schedule,
     jobs: jobs.map((job) => ({ name: job.name, jobId: job.jobId })),
   });
-  // Not asked again: by now one has the key of all, or an array has taken the last of the room.
+  // Not checked again: an earlier job may now hold a shared key, or an array the last capacity.
   for (const job of jobs) if (!isKnown(applying, job)) admitJob(applying, job, submitting);
   return applying.done();
 }
 
-/** Of a flow whose own record has gone since. */
+/** A job can outlive the record of its flow. */
 const isKnown = ({ state }: Applying, { jobId }: SubmittedFlow["jobs"][number]): boolean =>
   state.jobs.has(jobId) || state.expired(jobId) !== undefined;
 
 type WireStep = WireMessage<"submitFlow">["jobs"][number];
 
 function stepFromWire({ name, job }: WireStep): SubmittedFlow["jobs"][number] {
-  if (job === undefined) throw new Error("it has a flow with an empty place");
+  if (job === undefined) throw new Error("a flow step has no job");
   return { name, ...submittedFromWire(job) };
 }

@@ -104,7 +104,7 @@ describe("cancel-job", () => {
     expect(cluster.cancel(1)).toMatchObject({ kind: "ok", existed: true });
   });
 
-  test("S8: a job that was over first says how it ended", () => {
+  test("S8: cancelling a finished job returns its result", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.start(1);
     cluster.finish(1, 4);
@@ -116,7 +116,7 @@ describe("cancel-job", () => {
     expect(cluster.job(1).state).toBe("failed");
   });
 
-  test("an unknown job is refused", () => {
+  test("an unknown job is rejected", () => {
     const cluster = new TestCluster();
 
     expect(cluster.cancel(1)).toEqual({

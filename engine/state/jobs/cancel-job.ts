@@ -20,8 +20,8 @@ export const CANCEL_JOB: LogCommand<CancelJob, "cancelJob"> = {
 };
 
 /**
- * A job that nobody runs is cancelled at once. One that has a live attempt is only marked: it ends
- * when its executor reports, so that "cancelled" means gone.
+ * A pending job is cancelled immediately. A job with a live attempt is only marked, and ends when
+ * its executor reports, so that "cancelled" means that the task has stopped.
  */
 export function applyCancelJob(applying: Applying, command: CancelJob): Outcome {
   const { jobId } = command;

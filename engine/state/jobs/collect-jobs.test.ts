@@ -14,8 +14,8 @@ const withJobs = (...numbers: readonly number[]): TestCluster => {
   return cluster;
 };
 
-describe("a job that the leader lets go", () => {
-  test("is remembered with its end, and told of", () => {
+describe("a job that the leader collects", () => {
+  test("leaves a tombstone with its result, and a fact", () => {
     const cluster = withJobs(1, 2);
     cluster.wait(5_000);
 
@@ -34,7 +34,7 @@ describe("a job that the leader lets go", () => {
     expect(cluster.state.expired(job(2))).toBeUndefined();
   });
 
-  test("never runs again: the same submission existed, another spec is a conflict", () => {
+  test("never runs again: the same submission is a duplicate, another spec a conflict", () => {
     const cluster = withJobs(1);
     cluster.collect(1);
 
@@ -45,7 +45,7 @@ describe("a job that the leader lets go", () => {
     expect(cluster.state.jobs.size).toBe(0);
   });
 
-  test("is over: what waits, runs or is not known stays as it is", () => {
+  test("must be finished: pending, running and unknown jobs are skipped", () => {
     const cluster = withJobs();
     cluster.submit(1);
     cluster.start(2);
@@ -56,7 +56,7 @@ describe("a job that the leader lets go", () => {
     expect(cluster.state.jobs.size).toBe(2);
   });
 
-  test("is in snapshots, until others have taken its place", () => {
+  test("has its tombstone in snapshots until it is evicted", () => {
     const cluster = withJobs(1, 2);
     cluster.collect(1, 2);
     const loaded = decodeState(encodeState(cluster.state), { jobsMax: 4 });
@@ -75,7 +75,7 @@ describe("a job that the leader lets go", () => {
     ]);
   });
 
-  test("is still a place to go on from, among others of its entry, also on a loaded node", () => {
+  test("is still a valid list cursor within its entry, also on a loaded node", () => {
     const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
     const spec = encodeSpec(specWith());
     const jobs = [1, 2, 3, 4, 5, 6].map((number) => ({ jobId: job(number), spec }));
@@ -96,11 +96,11 @@ describe("a job that the leader lets go", () => {
   });
 });
 
-describe("a job that somebody removes", () => {
+describe("a job that a user removes", () => {
   const remove = (cluster: TestCluster, number: number) =>
     cluster.run({ kind: "remove-job", jobId: job(number) });
 
-  test("goes once it is over; to ask again is no error", () => {
+  test("is deleted once finished, and a retry is not an error", () => {
     const cluster = withJobs(1);
     cluster.submit(2);
 
@@ -112,7 +112,7 @@ describe("a job that somebody removes", () => {
   });
 });
 
-test("finished jobs are known in the order of their end", () => {
+test("finished jobs are listed in order of completion", () => {
   const cluster = withJobs();
   for (const number of [1, 2, 3]) cluster.start(number);
   for (const number of [2, 3, 1]) cluster.finish(number, 0);
@@ -122,7 +122,7 @@ test("finished jobs are known in the order of their end", () => {
   expect([...cluster.state.finished()].map(({ id }) => id)).toEqual([job(2), job(1)]);
 });
 
-test("specs take room as long as a job has them", () => {
+test("a spec counts towards the total size while a job has it", () => {
   const cluster = withJobs(1, 2);
   const one = encodeSpec(specWith()).length;
   expect(cluster.state.specBytes).toBe(one);
@@ -133,7 +133,7 @@ test("specs take room as long as a job has them", () => {
   expect(cluster.state.specBytes).toBe(0);
 });
 
-/** Short jobs that come, run and go, as the leader would have it; and the heap after each quarter. */
+/** Submits, runs and collects short jobs, and measures the heap after each quarter. */
 function passThrough(jobCount: number, kept: number) {
   const cluster = new TestCluster({ nodes: 1, featureLevel: 2, limits: { jobsMax: 2 * kept } });
   const spec = encodeSpec(specWith());
@@ -158,7 +158,7 @@ function passThrough(jobCount: number, kept: number) {
 
 const BATCH = 100;
 
-test("memory stays as it is while many times the limit goes through", () => {
+test("memory stays constant while many times the job limit passes through", () => {
   const kept = 5_000;
 
   const { cluster, heapBytes } = passThrough(100_000, kept);

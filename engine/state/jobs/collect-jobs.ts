@@ -25,19 +25,20 @@ export const COLLECT_JOBS: LogCommand<CollectJobs, "collectJobs"> = {
     jobIds: jobIds as JobId[],
     rule: parseEnum(RULES, rule),
   }),
-  describe: ({ jobIds, rule }) => `let go for ${rule}: ${summarize(jobIds, String)}`,
+  describe: ({ jobIds, rule }) =>
+    `delete finished jobs (${rule === "room" ? "capacity" : rule}): ${summarize(jobIds, String)}`,
   apply: applyCollectJobs,
 };
 
 /**
- * Lets go of what the leader has chosen. It names the jobs, so that every node lets go of the same
- * ones; any that somebody has removed meanwhile are none of its business.
+ * Deletes the finished jobs that the leader selected. The command lists them so that every node
+ * deletes the same ones. Jobs that were already removed are skipped.
  */
 function applyCollectJobs(applying: Applying, command: CollectJobs): Outcome {
   for (const jobId of command.jobIds) {
     const job = applying.state.jobs.get(jobId);
     if (job === undefined || !isJobFinished(job)) continue;
-    // Where there is no room, new jobs count more.
+    // When the cluster is full, new jobs take precedence over needed files.
     const stays = command.rule === "age" && applying.state.neededBy(job) !== null;
     if (!stays) applying.removeJob(job, command.rule);
   }

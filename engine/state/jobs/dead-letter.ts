@@ -2,7 +2,7 @@ import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { number, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-/** A job that has failed for good, until somebody runs it again or lets it be. */
+/** A job that failed permanently. The record stays until the job is rerun or dismissed. */
 export type DeadLetter = {
   readonly id: JobId;
   readonly failedAt: UnixMillis;
@@ -12,7 +12,7 @@ export const DEAD_LETTER = recordKind<DeadLetter>({
   name: "dead-letter",
   number: 25,
   level: 3,
-  goes: "by-command",
+  deletion: "by-command",
   isRestored: true,
   fields: { id: text(), failedAt: number() },
 });

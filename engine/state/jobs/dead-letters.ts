@@ -14,11 +14,11 @@ export const DROP_DEAD_LETTERS: LogCommand<DropDeadLetters, "dropDeadLetters"> =
   level: 3,
   encode: ({ jobIds }) => ({ jobIds: [...jobIds] }),
   decode: ({ jobIds }) => ({ kind: "drop-dead-letters", jobIds: jobIds as JobId[] }),
-  describe: ({ jobIds }) => `let be ${summarize(jobIds, String)}`,
+  describe: ({ jobIds }) => `drop dead letters ${summarize(jobIds, String)}`,
   apply: applyDropDeadLetters,
 };
 
-/** A job whose dead letter is dropped to make room stays as long as every other job. */
+/** Evicting a dead letter does not affect the retention of its job. */
 export const DEAD_LETTERS_MAX = 10_000;
 
 export function addDeadLetter(applying: Applying, job: StoredJob): void {
@@ -29,7 +29,7 @@ export function addDeadLetter(applying: Applying, job: StoredJob): void {
   applying.put(DEAD_LETTER, { id: job.id, failedAt: at });
 }
 
-/** Somebody has seen to it. */
+/** Called when the job is rerun or dismissed. */
 export const dropDeadLetter = (applying: Applying, id: JobId): void =>
   applying.remove(DEAD_LETTER, id);
 

@@ -29,7 +29,7 @@ export const RELEASE_JOB: LogCommand<ReleaseJob, "releaseJob"> = {
   apply: applyReleaseJob,
 };
 
-/** A job that waits goes on waiting, until somebody releases it. */
+/** Keeps a pending job from starting until it is released. */
 function applyHoldJob(applying: Applying, { jobId }: HoldJob): Outcome {
   const job = applying.state.jobs.get(jobId);
   if (job === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
@@ -41,7 +41,7 @@ function applyHoldJob(applying: Applying, { jobId }: HoldJob): Outcome {
   return applying.done();
 }
 
-/** It takes its old place in the queue, or among those that wait for other jobs. */
+/** Returns the job to its original queue position, or to waiting for its dependencies. */
 function applyReleaseJob(applying: Applying, { jobId }: ReleaseJob): Outcome {
   const job = applying.state.jobs.get(jobId);
   if (job === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };

@@ -2,20 +2,20 @@ import type { JobId } from "../../model/ids.ts";
 import { LaterFields } from "../store/later-fields.ts";
 import type { Field } from "../store/record-fields.ts";
 
-/** What ties a job to others, and is not in its spec. */
+/** Links to other jobs that are not part of the spec. */
 export type JobLinks = {
-  /** The flow that it was submitted with; empty = alone. */
+  /** The flow that the job belongs to, or empty. */
   readonly flow: string;
-  /** The job that it is another try of; empty = none. */
+  /** The job that this one reruns, or empty. */
   readonly rerunOf: JobId | "";
-  /** The array that it is an element of, and its index there; empty = none. */
+  /** The array that the job is an element of, or empty. */
   readonly array: JobId | "";
   readonly index: number;
-  /** Of an array that has begun. */
+  /** Set for an array that has started. */
   readonly elements: Elements | null;
 };
 
-/** How far an array has come: elements that were made, and how so many of them ended. */
+/** The progress of an array: how many elements were created, and their results. */
 export type Elements = {
   readonly created: number;
   readonly completed: number;
@@ -61,9 +61,9 @@ const countsOf = (elements: Elements | null): readonly number[] =>
     : [elements.created, elements.completed, elements.failed, elements.cancelled];
 
 /**
- * What jobs and attempts got after the first feature level. There are a million of them, so the
- * fields that they began with are written, read and hashed by hand (`snapshot-records.ts`,
- * `record-hash.ts`); a new one is a line here.
+ * Fields added to jobs and attempts after feature level 1; a new field is one line here. For speed,
+ * the original fields are written, read and hashed by hand (`snapshot-records.ts`,
+ * `record-hash.ts`).
  */
 type JobFields = { readonly links: JobLinks | null };
 

@@ -11,7 +11,7 @@ import { job, TestCluster } from "../testing/test-cluster.ts";
 const ids = (jobs: Iterable<{ readonly id: JobId }>): readonly JobId[] =>
   [...jobs].map(({ id }) => id);
 
-/** Submitted, run by a node and over, each with an attempt. */
+/** Submits the jobs and runs each to completion in one attempt. */
 function over(cluster: TestCluster, ...numbers: readonly number[]): void {
   for (const number of numbers) {
     cluster.start(number);
@@ -19,7 +19,7 @@ function over(cluster: TestCluster, ...numbers: readonly number[]): void {
   }
 }
 
-/** Gives the state of a snapshot back as the bytes that it would have been written with at once. */
+/** Loads a snapshot and writes it again in one pass. */
 function rewritten(bytes: Uint8Array): Uint8Array {
   const loaded = decodeState(bytes);
   if (!loaded.ok) throw new Error(loaded.error);
@@ -29,13 +29,13 @@ function rewritten(bytes: Uint8Array): Uint8Array {
 const step = fc.record({
   what: fc.constantFrom("submit", "run", "cancel", "remove", "remove", "remove"),
   number: fc.integer({ min: 1, max: 12 }),
-  /** Records that the walk reads before it. */
+  /** The number of records that the walk reads before this step. */
   walked: fc.nat({ max: 3 }),
 });
 
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
-/** `model` has the jobs that there should be, in the order of their submission. */
+/** `model` holds the expected jobs in submission order. */
 function take(cluster: TestCluster, model: Map<JobId, JobState>, { what, number }: Step): void {
   const id = job(number);
   const state = model.get(id);
@@ -52,7 +52,7 @@ function take(cluster: TestCluster, model: Map<JobId, JobState>, { what, number 
   }
 }
 
-/** The snapshot of a state to which these steps happen between the chunks. */
+/** Takes a snapshot while these steps are applied between its chunks. */
 function walkDuring(
   { state }: TestCluster,
   during: readonly Step[],
@@ -72,7 +72,7 @@ function walkDuring(
 }
 
 describe("a job that is removed", () => {
-  test("leaves the state as if it had not been, and a walk under way what it began with", () => {
+  test("leaves no trace in the state, and does not affect an active walk", () => {
     let kept = 0;
     const before = fc.array(step, { minLength: 10, maxLength: 40 });
     const during = fc.array(step, { minLength: 10, maxLength: 60, size: "max" });
@@ -103,7 +103,7 @@ describe("a job that is removed", () => {
     expect(kept).toBeGreaterThan(500);
   }, 60_000);
 
-  test("takes its attempts along, and its id is free again", () => {
+  test("is deleted with its attempts, and frees its id", () => {
     const cluster = new TestCluster({ nodes: 1 });
     const empty = decodeState(encodeState(cluster.state));
     over(cluster, 1);
@@ -118,7 +118,7 @@ describe("a job that is removed", () => {
     expect(cluster.state.attemptsOf(job(1))).toEqual([]);
   });
 
-  test("makes room under the limit", () => {
+  test("frees capacity under the limit", () => {
     const cluster = new TestCluster({ nodes: 1, limits: { jobsMax: 1 } });
     over(cluster, 1);
     expect(cluster.submit(2)).toMatchObject({ kind: "refused" });
@@ -128,17 +128,17 @@ describe("a job that is removed", () => {
     expect(cluster.submit(2)).toMatchObject({ kind: "ok" });
   });
 
-  test("is over: one that waits or runs cannot go", () => {
+  test("must be finished: a pending or running job cannot be removed", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);
     cluster.start(2);
 
     for (const number of [1, 2]) {
-      expect(() => cluster.state.removeJob(job(number))).toThrow("only a job that is over goes");
+      expect(() => cluster.state.removeJob(job(number))).toThrow("only a finished job is removed");
     }
   });
 
-  test("is still a place to go on from in the list", () => {
+  test("is still a valid list cursor", () => {
     const cluster = new TestCluster({ nodes: 1 });
     for (let number = 1; number <= 6; number++) cluster.submit(number);
     const { state } = cluster;
@@ -154,7 +154,7 @@ describe("a job that is removed", () => {
     }
   });
 
-  test("leaves the others their numbers, on every node: pages are found by them", () => {
+  test("does not change other jobs' ordinals, which pagination relies on", () => {
     const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
     over(cluster, 1, 2, 3, 4, 5);
     for (const number of [1, 2, 4]) cluster.state.removeJob(job(number));
@@ -168,7 +168,7 @@ describe("a job that is removed", () => {
   });
 });
 
-/** How much the heap grows while as many jobs as this come and go, each with its attempt. */
+/** Heap growth while this many jobs are submitted, run and removed. */
 function growth(jobCount: number): number {
   const kept = 5_000;
   const cluster = new TestCluster({ nodes: 1 });
@@ -180,7 +180,7 @@ function growth(jobCount: number): number {
     const jobId = job(number);
     cluster.state.addJob({ ...model, id: jobId });
     cluster.state.putAttempt({ ...attempt, jobId, id: attemptId(jobId, 1) });
-    // One in a thousand stays for good.
+    // One in a thousand is never removed.
     if (number > kept && number % 1_000 !== 0) cluster.state.removeJob(job(number - kept));
     if (number === 4 * kept) before = heapBytes();
   }
@@ -193,6 +193,6 @@ function heapBytes(): number {
   return heapStats().heapSize;
 }
 
-test("memory stays as it is while 300,000 jobs come and go", () => {
+test("memory stays constant while 300,000 jobs are submitted and removed", () => {
   expect(growth(300_000)).toBeLessThan(1024 * 1024);
 }, 60_000);

@@ -16,12 +16,12 @@ export const REMOVE_JOB: LogCommand<RemoveJob, "removeJob"> = {
   apply: applyRemoveJob,
 };
 
-/** Somebody does not need this job any more. What has not ended must be cancelled first. */
+/** Deletes a finished job at a user's request. An unfinished job must be cancelled first. */
 function applyRemoveJob(applying: Applying, { jobId }: RemoveJob): Outcome {
   const { state } = applying;
   const job = state.jobs.get(jobId);
   if (job === undefined) {
-    // The first of two tries has worked.
+    // A retry of a removal that succeeded.
     if (state.expired(jobId)?.rule === "request") return applying.done(true);
     return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
   }

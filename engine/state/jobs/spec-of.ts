@@ -5,14 +5,14 @@ import { decodeSpec } from "./spec-codec.ts";
 
 const DECODED_MAX = 2048;
 
-/** A memo of a pure function: first in, first out. A decoded spec costs ten times its bytes. */
+/** A FIFO cache. It is bounded because a decoded spec is ten times the size of its bytes. */
 const decoded = new Map<SpecRecord, JobSpec>();
 
-/** The decoded spec of a record; cheap when it was asked for recently. */
+/** The decoded spec of a record, cached. */
 export function specOf(record: SpecRecord): JobSpec {
   const known = decoded.get(record);
   if (known !== undefined) return known;
-  // A copy, because reading hangs an ArrayBuffer on the bytes, which outlives the decoded spec.
+  // Copied, because decoding attaches an ArrayBuffer to the bytes that would outlive the result.
   const result = decodeSpec(new Uint8Array(record.bytes));
   if (!result.ok) throw new InvariantError(`spec ${record.hash} in the state: ${result.error}`);
   if (decoded.size >= DECODED_MAX) {

@@ -34,7 +34,7 @@ describe("submit-jobs", () => {
     expect(cluster.state.stateHash()).toBe(hash);
   });
 
-  test("S2: the same id stays the same job after it is over", () => {
+  test("S2: the same id is still the same job after it has finished", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.start(1);
     cluster.finish(1, 0);
@@ -55,7 +55,7 @@ describe("submit-jobs", () => {
     });
   });
 
-  test("answers every job of a batch on its own", () => {
+  test("returns a separate outcome for every job of a batch", () => {
     const cluster = new TestCluster();
     cluster.submit(1);
     const same = encodeSpec(specWith());
@@ -79,7 +79,7 @@ describe("submit-jobs", () => {
     ]);
   });
 
-  test("S12: refuses what is new when the records are full, and still knows what it has", () => {
+  test("S12: rejects new jobs when full, and still recognizes duplicates", () => {
     const cluster = new TestCluster({ limits: { jobsMax: 1 } });
     cluster.submit(1);
 
@@ -90,7 +90,7 @@ describe("submit-jobs", () => {
     expect(cluster.submit(1)).toMatchObject({ kind: "ok", existed: true });
   });
 
-  test("S16: a clock that went back does not take the job's time back", () => {
+  test("S16: a clock that moved backwards does not give a job an earlier time", () => {
     const cluster = new TestCluster();
     cluster.wait(500);
     cluster.submit(1);

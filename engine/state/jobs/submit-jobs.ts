@@ -44,7 +44,7 @@ export const SUBMIT_JOBS: LogCommand<SubmitJobs, "submitJobs"> = {
   apply: applySubmitJobs,
 };
 
-/** Records jobs as wanted, one by one: one outcome each; placing them is the scheduler's concern. */
+/** Records the jobs as pending, with one outcome for each. The scheduler places them later. */
 function applySubmitJobs(applying: Applying, command: SubmitJobs): readonly Outcome[] {
   return command.jobs.map((job) =>
     submitJob(applying, job, { mayUseAll: command.mayUseAll === true }),
@@ -52,15 +52,15 @@ function applySubmitJobs(applying: Applying, command: SubmitJobs): readonly Outc
 }
 
 export type Submitting = {
-  /** An administrator's: they may have every secret. */
+  /** Set for an administrator, who may use every secret. */
   readonly mayUseAll: boolean;
-  /** What it is submitted with; absent = it comes alone. */
+  /** The flow that the job belongs to, if any. */
   readonly flow?: string;
 };
 
 /**
- * Repeating a submission is not an error: clients retry after a lost reply, and the id is the
- * idempotency key. A full cluster still knows the jobs it has.
+ * Repeating a submission is not an error: clients retry after a lost response, and the id is the
+ * idempotency key. This also holds when the cluster is full.
  */
 export function submitJob(
   applying: Applying,
@@ -86,7 +86,7 @@ export function submitJob(
   return applying.done();
 }
 
-/** Whom nothing refuses (`rejectionOf`). */
+/** Adds a job that has passed `rejectionOf`. */
 export function admitJob(
   applying: Applying,
   submitted: SubmittedJob,
@@ -97,7 +97,7 @@ export function admitJob(
   addJob(applying, submitted, flow + rerunOf === "" ? null : { ...NO_LINKS, flow, rerunOf });
 }
 
-/** Null: it may come in. `others` come in with it, before it. */
+/** Null if the job is admissible. `others` are the earlier jobs of the same flow. */
 export function rejectionOf(
   applying: Applying,
   submitted: SubmittedJob,
@@ -122,7 +122,7 @@ export function rejectionOf(
   return concurrency?.overlap === "refuse" ? rejectTaken(applying, concurrency.key) : null;
 }
 
-/** `more` come in with it. */
+/** Checks the job quotas. `more` is the number of other jobs submitted with this one. */
 export function rejectExcess(
   { state, principal }: { readonly state: ClusterView; readonly principal: string },
   spec: SpecRecord,
@@ -158,16 +158,16 @@ function addJob(applying: Applying, submitted: SubmittedJob, links: JobLinks | n
     run: null,
     links,
   });
-  if (spec.relates) takePlace(applying, job, specOf(spec));
+  if (spec.relates) enqueue(applying, job, specOf(spec));
 }
 
-/** Waits for others, or begins at once. */
-function takePlace(applying: Applying, job: StoredJob, { concurrency }: JobSpec): void {
+/** Applies the concurrency policy, then unblocks the job if nothing blocks it. */
+function enqueue(applying: Applying, job: StoredJob, { concurrency }: JobSpec): void {
   if (concurrency?.overlap === "replace") cancelOthers(applying, job, concurrency);
   reconsider(applying, job);
 }
 
-/** Of their own: for those of somebody else it waits, and for those of its flow. */
+/** Cancels only the owner's jobs outside this flow. The new job waits for the others. */
 function cancelOthers(applying: Applying, job: StoredJob, { key }: Concurrency): void {
   const { id } = job;
   const { jobs, relations } = applying.state;
@@ -181,13 +181,13 @@ function cancelOthers(applying: Applying, job: StoredJob, { key }: Concurrency):
 
 const flowOf = ({ links }: StoredJob): string => links?.flow ?? "";
 
-/** It has run, and its record has gone since: it never runs a second time. */
+/** The job already ran and was deleted. It must not run a second time. */
 function submitExpired(applying: Applying, expired: ExpiredJob, spec: Uint8Array): Outcome {
   if (hashBytes(spec).low === expired.specHash) return applying.done(true);
   return { kind: "refused", rejection: { kind: "job-conflict", jobId: expired.id } };
 }
 
-/** Here, and not before: so it is known of every job that it was let in by the users of its time. */
+/** Checked at apply, so that every job was authorized against the secret's users at its index. */
 export function rejectSecrets(
   {
     state,
@@ -206,7 +206,7 @@ export function rejectSecrets(
 
 type WireJob = WireMessage<"submitJobs">["jobs"][number];
 
-/** The generated type says Buffer; writing needs no more than bytes, so they are not copied. */
+/** The generated type requires a Buffer, but encoding accepts any bytes, so they are not copied. */
 export const submittedToWire = (job: SubmittedJob): WireJob => ({
   jobId: job.jobId,
   spec: job.spec as Buffer,

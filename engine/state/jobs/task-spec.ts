@@ -4,7 +4,7 @@ import { ownerRights } from "../access/owner-rights.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 
-/** What a task is started with: the job's spec, with the rights that its user has now. */
+/** The spec that a task starts with: the job's spec, limited to its owner's current rights. */
 export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   const keepsRights = isRestricted(spec) || hasAdminRights(view, job);
   return withLinks(job, fenced(keepsRights ? spec : restricted(spec)));
@@ -28,21 +28,21 @@ function hasAdminRights(view: ClusterView, { id, principal, links }: Job): boole
   return true;
 }
 
-/** Adds what tells the job from others that have the same spec. */
+/** Adds the values that distinguish the job from others with the same spec. */
 function withLinks(job: Job, spec: JobSpec): JobSpec {
   const { links } = job;
   const { result, artifacts } = spec;
-  // It is kept as every artifact is.
+  // The result file is stored like any other artifact.
   if (result !== "" && !artifacts.includes(result)) {
     return withLinks(job, { ...spec, artifacts: [...artifacts, result] });
   }
   if (links === null) return spec;
-  const told = {
+  const variables = {
     ...(links.flow === "" ? {} : { NL_FLOW_ID: links.flow }),
     ...elementOf(links, spec),
   };
-  // The items and indexes of a whole array would go to each of its tasks.
-  return { ...spec, env: { ...spec.env, ...told }, array: null };
+  // Otherwise every task would receive the items and indexes of the whole array.
+  return { ...spec, env: { ...spec.env, ...variables }, array: null };
 }
 
 function elementOf({ array, index }: NonNullable<Job["links"]>, spec: JobSpec): JobSpec["env"] {

@@ -22,8 +22,8 @@ export const DRAIN_NODE: LogCommand<DrainNode, "drainNode"> = {
 };
 
 /**
- * Records the intent: ineligible from here on, for every leader to come. Draining
- * again moves the deadline; "drained" is not a state but the absence of live attempts.
+ * Makes the node ineligible for new work, also across leader changes. Draining again moves the
+ * deadline. "Drained" is not a stored state: it means that the node has no live attempts.
  */
 function applyDrainNode(applying: Applying, command: DrainNode): Outcome {
   const { nodeId } = command;

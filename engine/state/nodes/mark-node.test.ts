@@ -32,7 +32,7 @@ describe("mark-node: lost", () => {
     expect(cluster.job(1)).toMatchObject({ state: "failed", reason: "node-lost" });
   });
 
-  test("once ends the job, also when nobody saw it start", () => {
+  test("once ends the job, even if it was never reported as started", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1, { once: true });
     cluster.assign(1);
@@ -77,7 +77,7 @@ describe("mark-node: lost", () => {
     expect(cluster.job(1)).toMatchObject({ state: "cancelled", run: { exitCode: 143 } });
   });
 
-  test("the fourth lost node is one too many", () => {
+  test("the fourth lost node fails the job", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);
 
@@ -110,7 +110,7 @@ describe("mark-node: lost", () => {
     expect(outcomes).toMatchObject([{ kind: "ok", existed: true }]);
   });
 
-  test("an unknown node is refused", () => {
+  test("an unknown node is rejected", () => {
     const { outcomes } = new TestCluster().mark(9, "lost");
 
     expect(outcomes).toEqual([
@@ -119,7 +119,7 @@ describe("mark-node: lost", () => {
   });
 });
 
-describe("mark-node: a node that comes back", () => {
+describe("mark-node: a node that returns", () => {
   test("is eligible again", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.mark(1, "lost");
@@ -131,7 +131,7 @@ describe("mark-node: a node that comes back", () => {
     expect(cluster.job(1).state).toBe("assigned");
   });
 
-  test("brings a finished result that counts while the job has no newer attempt", () => {
+  test("reports a result, which counts if the job has no newer attempt", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.start(1);
     const attempt = cluster.newest(1);
@@ -146,7 +146,7 @@ describe("mark-node: a node that comes back", () => {
   });
 
   test.each(["lease-lost", "agent-fault"] as const)(
-    "brings %s, which the loss has said already",
+    "reports %s, which adds nothing to the recorded loss",
     (end) => {
       const cluster = new TestCluster({ nodes: 1 });
       cluster.start(1);
@@ -160,7 +160,7 @@ describe("mark-node: a node that comes back", () => {
     },
   );
 
-  test("S4: brings a result too late for a job that has failed meanwhile", () => {
+  test("S4: cannot change a job that has failed in the meantime", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.start(1, { once: true });
     const attempt = cluster.newest(1);
@@ -171,7 +171,7 @@ describe("mark-node: a node that comes back", () => {
     expect(cluster.job(1).state).toBe("failed");
   });
 
-  test("S4: brings a result of an attempt that is not the newest, though the job waits", () => {
+  test("S4: cannot finish a pending job with the result of an older attempt", () => {
     const cluster = new TestCluster({ nodes: 2 });
     cluster.start(1);
     const attempt = cluster.newest(1);

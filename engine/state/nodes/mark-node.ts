@@ -29,8 +29,8 @@ export const MARK_NODE: LogCommand<MarkNode, "markNode"> = {
 };
 
 /**
- * The leader's verdict on a node. `lost` ends its live attempts, as fencing has ended their tasks;
- * `alive` makes it eligible again and gives nothing back.
+ * Records the leader's liveness decision. `lost` ends the node's live attempts, whose tasks fencing
+ * has already stopped. `alive` makes the node eligible again and restores no attempt.
  */
 function applyMarkNode(applying: Applying, command: MarkNode): Outcome {
   const { nodeId, liveness } = command;
@@ -57,8 +57,8 @@ function loseAttempts(applying: Applying, node: NodeRecord): void {
 }
 
 /**
- * `on_lost: wait` outlives the silence: attempt and job stay as they are, and only the node's own
- * report ends them, also when the job is being cancelled.
+ * With `on_lost: wait`, the attempt and job are unchanged. Only the node's own report ends them,
+ * even if the job is being cancelled.
  */
 function waitsForNode(applying: Applying, attempt: Attempt): boolean {
   const job = applying.state.jobs.get(attempt.jobId);

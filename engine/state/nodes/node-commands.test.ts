@@ -3,7 +3,7 @@ import type { PeerId, UnixMillis } from "../../model/ids.ts";
 import { node, nodeInfo, START, TestCluster } from "../testing/test-cluster.ts";
 
 describe("register-node", () => {
-  test("a founding member becomes a worker that is registered", () => {
+  test("an initial member becomes a registered worker", () => {
     const cluster = new TestCluster({ nodes: 1 });
 
     expect(cluster.node(1)).toMatchObject({
@@ -15,7 +15,7 @@ describe("register-node", () => {
     });
   });
 
-  test("registering again updates what the node says and keeps its drain", () => {
+  test("registering again updates the node's record and keeps its drain", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.run({ kind: "drain-node", nodeId: node(1), deadlineMillis: 60_000, message: "disk" });
 
@@ -25,7 +25,7 @@ describe("register-node", () => {
     expect(cluster.node(1)).toMatchObject({ slots: 9, drain: { message: "disk" } });
   });
 
-  test("S15: a wiped node is not the node it says it is", () => {
+  test("S15: a node with a wiped data directory is rejected", () => {
     const cluster = new TestCluster({ nodes: 1 });
 
     const outcome = cluster.run({ kind: "register-node", node: nodeInfo(1, { storeId: "new" }) });
@@ -54,7 +54,7 @@ describe("register-node", () => {
     expect(cluster.node(7).registered).toBe(true);
   });
 
-  test("a node below the cluster's feature level is refused", () => {
+  test("a node below the cluster's feature level is rejected", () => {
     const cluster = new TestCluster();
 
     const outcome = cluster.run({ kind: "register-node", node: nodeInfo(1, { featureLevel: 0 }) });
@@ -67,7 +67,7 @@ describe("register-node", () => {
 });
 
 describe("drain-node and undrain-node", () => {
-  test("S10: records the intent with its deadline and who asked", () => {
+  test("S10: records the drain with its deadline and principal", () => {
     const cluster = new TestCluster({ nodes: 1 });
 
     cluster.run({ kind: "drain-node", nodeId: node(1), deadlineMillis: 60_000, message: "disk" });
@@ -104,7 +104,7 @@ describe("drain-node and undrain-node", () => {
     expect(cluster.node(1).drain).toMatchObject({ startedAt: START, deadlineAt: START + 6_000 });
   });
 
-  test("S10: undrain takes it back, and work may come again", () => {
+  test("S10: undrain makes the node eligible again", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.run({ kind: "drain-node", nodeId: node(1), deadlineMillis: 60_000, message: "" });
 
@@ -116,7 +116,7 @@ describe("drain-node and undrain-node", () => {
     expect(cluster.job(1).state).toBe("assigned");
   });
 
-  test("undraining a node that does not drain is refused", () => {
+  test("undraining a node that is not draining is rejected", () => {
     const cluster = new TestCluster({ nodes: 1 });
 
     expect(cluster.run({ kind: "undrain-node", nodeId: node(1) })).toEqual({
@@ -128,13 +128,13 @@ describe("drain-node and undrain-node", () => {
   test.each([
     { kind: "drain-node", nodeId: node(9), deadlineMillis: 1, message: "" },
     { kind: "undrain-node", nodeId: node(9) },
-  ] as const)("$kind of an unknown node is refused", (body) => {
+  ] as const)("$kind of an unknown node is rejected", (body) => {
     expect(new TestCluster().run(body)).toMatchObject({ rejection: { kind: "unknown-node" } });
   });
 });
 
 describe("raise-feature-level", () => {
-  test("holds when every node has recorded the level", () => {
+  test("succeeds when every node has registered the level", () => {
     const cluster = new TestCluster({ nodes: 2 });
     for (const number of [1, 2]) {
       cluster.run({ kind: "register-node", node: nodeInfo(number, { featureLevel: 2 }) });
@@ -146,7 +146,7 @@ describe("raise-feature-level", () => {
     expect(facts).toMatchObject([{ kind: "feature-level-raised", featureLevel: 2 }]);
   });
 
-  test("is refused while one node has not", () => {
+  test("is rejected while one node has not", () => {
     const cluster = new TestCluster({ nodes: 2 });
     cluster.run({ kind: "register-node", node: nodeInfo(1, { featureLevel: 2 }) });
 
@@ -156,7 +156,7 @@ describe("raise-feature-level", () => {
     });
   });
 
-  test("a level that is there already is no error and no change", () => {
+  test("raising to the current level succeeds and changes nothing", () => {
     const cluster = new TestCluster({ nodes: 1 });
 
     expect(cluster.run({ kind: "raise-feature-level", featureLevel: 1 })).toMatchObject({

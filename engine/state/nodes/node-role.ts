@@ -5,12 +5,12 @@ export const NODE_ROLES = ["server", "worker"] as const satisfies readonly NodeR
 
 const anyWord = word();
 
-/** Written as a word, and refused when it is no role. */
+/** Stored as an interned string. An unknown role makes the snapshot invalid. */
 export const NODE_ROLE: Field<NodeRole> = {
   ...anyWord,
   read(reader) {
     const role = anyWord.read(reader);
-    if (role !== "server" && role !== "worker") reader.refuse();
+    if (role !== "server" && role !== "worker") reader.markBroken();
     return role === "server" ? "server" : "worker";
   },
   since: null,

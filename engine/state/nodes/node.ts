@@ -50,10 +50,10 @@ const labels: Field<NodeRecord["labels"]> = {
 
 export const NODE = recordKind<NodeRecord>({
   name: "node",
-  // A section of their own: no number stands before a node.
+  // Nodes have their own snapshot section, so no kind number precedes them.
   number: 0,
   level: 1,
-  goes: "by-command",
+  deletion: "by-command",
   isRestored: false,
   fields: {
     id: word(),

@@ -19,8 +19,8 @@ export const REGISTER_NODE: LogCommand<RegisterNodeBody, "registerNode"> = {
 };
 
 /**
- * A node says what it is and what it can run; a restarted one says it again. A known name with
- * another store is a wiped or copied data directory: it is not that node.
+ * Records a node's identity and capacity, at every start. A known name with a different store id
+ * indicates a wiped or copied data directory, and is rejected.
  */
 function applyRegisterNode(applying: Applying, command: RegisterNodeBody): Outcome {
   const { node } = command;
@@ -60,7 +60,7 @@ function rejectionFor(state: ClusterState, node: RegisterNode): Rejection | null
   return isSame ? null : { kind: "wrong-store", nodeId: node.nodeId };
 }
 
-/** Workers may come by registering alone; servers join, and get their peer id there. */
+/** A worker can be added by registering. A server must join first to get its peer id. */
 function rejectionForUnknown(
   state: ClusterState,
   { nodeId, peerId }: RegisterNode,

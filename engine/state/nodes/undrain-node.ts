@@ -15,7 +15,7 @@ export const UNDRAIN_NODE: LogCommand<UndrainNode, "undrainNode"> = {
   apply: applyUndrainNode,
 };
 
-/** Takes the intent back: what still runs there goes on, and new work may come. */
+/** Cancels a drain: running attempts continue, and the node accepts new work. */
 function applyUndrainNode(applying: Applying, command: UndrainNode): Outcome {
   const { nodeId } = command;
   const node = applying.state.nodes.get(nodeId);

@@ -4,10 +4,10 @@ import { evictOldest } from "../quotas/evict-oldest.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { NOTIFICATION } from "./notification.ts";
 
-/** While nobody can be reached the newest are kept. */
+/** While deliveries fail, only the newest notifications are kept. */
 export const NOTIFICATIONS_MAX = 10_000;
 
-/** Whoever is to be told of this end: the leader tells them, and drops the notice then. */
+/** Queues the notifications for a finished job. The leader delivers them and then drops them. */
 export function addNotifications(applying: Applying, { id: jobId, spec, state }: StoredJob): void {
   if (!spec.notifies) return;
   const notifications = applying.state.records(NOTIFICATION);

@@ -11,7 +11,7 @@ export const DROP_NOTIFICATIONS: LogCommand<DropNotifications, "dropNotices"> = 
   level: 3,
   encode: ({ ids }) => ({ ids: [...ids] }),
   decode: (message) => ({ kind: "drop-notices", ...message }),
-  describe: ({ ids }) => `told of ${summarize(ids, String)}`,
+  describe: ({ ids }) => `drop notifications ${summarize(ids, String)}`,
   apply: applyDropNotifications,
 };
 

@@ -2,9 +2,9 @@ import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { number, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-/** The end of a job that somebody is still to be told of. */
+/** A notification of a finished job that has not been delivered yet. */
 export type Notification = {
-  /** `JOB/N`: the job, and which of those whom it names. */
+  /** `JOB/N`: the job id and the index in its `notify` list. */
   readonly id: string;
   readonly jobId: JobId;
   readonly endedAt: UnixMillis;
@@ -14,7 +14,7 @@ export const NOTIFICATION = recordKind<Notification>({
   name: "notice",
   number: 34,
   level: 3,
-  goes: "by-command",
+  deletion: "by-command",
   isRestored: false,
   fields: { id: text(), jobId: text(), endedAt: number() },
 });

@@ -7,10 +7,10 @@ import { LABEL_USAGE, USAGE, type Usage } from "./usage.ts";
 
 const DAY_MILLIS = 86_400_000;
 const MEBIBYTE = 1024 * 1024;
-/** Of one job so many labels count, in the order of their names. */
+/** Usage is recorded for at most this many labels of a job, in name order. */
 const LABELS_MAX = 4;
 
-/** Books what an attempt had of the cluster on the day of its end. */
+/** Adds an attempt's resource usage to the day on which it ended. */
 export function addUsage(applying: Applying, job: StoredJob, attempt: Attempt): void {
   if (applying.state.featureLevel < USAGE.level || attempt.startedAt === null) return;
   const { resources, labels } = specOf(job.spec);

@@ -7,8 +7,8 @@ import type { RecordKind, SmallRecord } from "../store/record-kind.ts";
 const DROPPED_AT_ONCE = 100;
 
 /**
- * Makes room in a full table of records about jobs, at the cost of the user who has the most: their
- * oldest go. Below `ACCESS_LEVEL` the oldest record goes, whoever it belongs to.
+ * Evicts from a full table of records about jobs: the oldest records of the user who has the most.
+ * Below `ACCESS_LEVEL` it evicts the oldest record, whoever owns it.
  */
 export function evictOldest<R extends SmallRecord>(
   applying: Applying,
@@ -26,7 +26,7 @@ export function evictOldest<R extends SmallRecord>(
     (record) => state.jobs.get(jobOf(record))?.principal ?? "",
   );
   const most = [...byOwner.values()].reduce((a, b) => (b.length > a.length ? b : a), []);
-  // Never more than a tenth of what they have: with many users, even the largest has few.
+  // At most a tenth of that user's records: with many users, even the largest has few.
   const count = Math.min(DROPPED_AT_ONCE, Math.ceil(most.length / 10));
   for (const { id } of most.slice(0, count)) applying.remove(kind, id);
 }

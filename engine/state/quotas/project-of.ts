@@ -10,8 +10,8 @@ export function projectOf(spec: Uint8Array): string {
 }
 
 /**
- * The value of a label in canonical spec bytes, or null. Reads them where they are: a part that was cut
- * out would hang an ArrayBuffer on them, for as long as the spec is kept.
+ * The value of a label in canonical spec bytes, or null. Reads in place: a subarray would attach an
+ * ArrayBuffer to the bytes for as long as the spec is stored.
  */
 export function labelOf(spec: Uint8Array, key: Uint8Array): string | null {
   let position = 0;
@@ -29,7 +29,7 @@ export function labelOf(spec: Uint8Array, key: Uint8Array): string | null {
   return null;
 }
 
-/** A label is its name and its value, each behind a tag and its length. Null: it is another one. */
+/** A label is a name and a value, each after a tag and a length. Null if the name differs. */
 function valueIn(spec: Uint8Array, name: Uint8Array, start: number, end: number): string | null {
   const key = varintAt(spec, start + 1);
   if (key.value !== name.length || !name.every((byte, i) => spec[key.end + i] === byte))

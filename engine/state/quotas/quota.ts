@@ -2,15 +2,15 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { number, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-/** What the jobs of one user may take of the cluster. 0 = no limit. */
+/** The limits on one user's or project's jobs. 0 means no limit. */
 export type Quota = {
-  /** The name of a user, `*` for everybody without a quota of their own, or `project=NAME`. */
+  /** A user name, `*` as the default for users without a quota, or `project=NAME`. */
   readonly id: string;
-  /** Jobs that have a node. */
+  /** Limit on assigned or running jobs. */
   readonly running: number;
-  /** Jobs that are not over. */
+  /** Limit on unfinished jobs. */
   readonly jobs: number;
-  /** How much of a full cluster is theirs, beside the shares of the others; 0 = 1. */
+  /** The relative fair-share weight in a full cluster. 0 means 1. */
   readonly share: number;
   readonly updatedAt: UnixMillis;
   readonly principal: string;
@@ -20,7 +20,7 @@ export const QUOTA = recordKind<Quota>({
   name: "quota",
   number: 32,
   level: 3,
-  goes: "by-command",
+  deletion: "by-command",
   isRestored: true,
   fields: {
     id: word(),
@@ -34,17 +34,17 @@ export const QUOTA = recordKind<Quota>({
 
 export const EVERYBODY = "*";
 
-/** The label by which jobs of several users count together. */
+/** The label that groups jobs of several users under one quota. */
 export const PROJECT_LABEL = "project";
 
-/** For whom a job counts: its user, such as `user/alice`, and its project. */
+/** The subjects that a job counts against: its owner, such as `user/alice`, and its project. */
 export const quotaSubjectsOf = (job: {
   readonly principal: string;
   readonly spec: { readonly project: string };
 }): readonly string[] =>
   job.spec.project === "" ? [job.principal] : [job.principal, job.spec.project];
 
-/** Undefined: nothing is said of them. */
+/** Undefined if no quota applies to the subject. */
 export function quotaOf(quotas: ReadonlyMap<string, Quota>, subject: string): Quota | undefined {
   if (quotas.size === 0) return undefined;
   if (!subject.startsWith("user/")) return quotas.get(subject);

@@ -10,7 +10,7 @@ const quota = (one: TestCluster, user: string, limits: { jobs?: number; running?
   one.run({ kind: "set-quota", user, running: 0, jobs: 0, share: 0, ...limits });
 
 describe("usage", () => {
-  test("is what the attempts of a day had, by user and by label", () => {
+  test("sums a day's attempts by user and by label", () => {
     const one = cluster();
     const resources = { cpuMillis: 2_000, memoryBytes: 512 * 1024 ** 2, pids: 1 };
     for (const [number, exitCode] of [[1, 0] as const, [2, 1] as const]) {
@@ -33,7 +33,7 @@ describe("usage", () => {
     ]);
   });
 
-  test("of an attempt whose node was called lost is not counted again with its result", () => {
+  test("is not counted twice when a lost node reports a late result", () => {
     const one = cluster();
     one.start(1);
     const { startedAt } = one.newest(1);
@@ -47,14 +47,14 @@ describe("usage", () => {
 });
 
 describe("quotas", () => {
-  test("say whether there was one before", () => {
+  test("report whether a quota already existed", () => {
     const one = cluster();
 
     expect(quota(one, "alice", { jobs: 2 })).toMatchObject({ existed: false });
     expect(quota(one, "alice", { jobs: 3 })).toMatchObject({ existed: true });
   });
 
-  test("refuse one job more than may be there, and let in the next when one has ended", () => {
+  test("reject a job above the limit, and admit the next when one has finished", () => {
     const one = cluster();
     quota(one, "*", { jobs: 2 });
     one.submit(1);
@@ -69,7 +69,7 @@ describe("quotas", () => {
     expect(one.submit(3).kind).toBe("ok");
   });
 
-  test("of a user's own count more than those for everybody, and go by themselves", () => {
+  test("for a user override the default, and are removed separately", () => {
     const one = cluster();
     quota(one, "*", { jobs: 1 });
     quota(one, "alice", { jobs: 2 });
@@ -87,14 +87,14 @@ describe("quotas", () => {
     expect(one.submit(5).kind).toBe("refused");
   });
 
-  test("count an array as one job, and what runs of it as it is", () => {
+  test("count an array as one job, and its running elements individually", () => {
     const one = cluster();
     one.submit(1, { array: { count: 50, maxParallel: 0, items: [], only: [] } });
 
     expect(one.state.owners.of("user/alice")).toEqual({ live: 1, running: 0 });
   });
 
-  test("count what runs apart from what waits", () => {
+  test("count running and pending jobs separately", () => {
     const one = cluster();
     one.start(1);
     one.submit(2);

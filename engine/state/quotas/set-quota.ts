@@ -24,7 +24,7 @@ export const SET_QUOTA: LogCommand<SetQuota, "setQuota"> = {
 
 const QUOTAS_MAX = 1_000;
 
-/** What is there already stays, also above a new limit: only what comes later is measured by it. */
+/** A new limit applies only to later jobs. Existing jobs stay, even if they exceed it. */
 function applySetQuota(applying: Applying, command: SetQuota): Outcome {
   const { user: id, running, jobs, share } = command;
   const quotas = applying.state.records(QUOTA);

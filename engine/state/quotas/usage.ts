@@ -1,12 +1,12 @@
 import { number, text } from "../store/record-fields.ts";
 import { type RecordKind, recordKind } from "../store/record-kind.ts";
 
-/** What the jobs of one day had, by whom or by label. Reserved, not measured: nobody else had it. */
+/** One day's usage by user or by label. Counts reserved resources, not measured consumption. */
 export type Usage = {
   /** `DAY user/alice`, `DAY team=finance`: days since 1970, UTC. */
   readonly id: string;
   readonly attempts: number;
-  /** Of these attempts those that did not exit with 0. */
+  /** The attempts that did not exit with 0. */
   readonly failures: number;
   readonly millis: number;
   /** Milliseconds times cores. */
@@ -20,7 +20,7 @@ const kindOf = (name: string, kindNumber: number): RecordKind<Usage> =>
     name,
     number: kindNumber,
     level: 3,
-    goes: { newestKept: 10_000 },
+    deletion: { newestKept: 10_000 },
     isRestored: true,
     fields: {
       id: text(),
@@ -32,6 +32,6 @@ const kindOf = (name: string, kindNumber: number): RecordKind<Usage> =>
     },
   });
 
-/** Apart, so that labels with ever new values push out nobody's usage. */
+/** Separate kinds, so that high-cardinality labels cannot evict per-user usage. */
 export const USAGE = kindOf("usage", 33);
 export const LABEL_USAGE = kindOf("label-usage", 35);

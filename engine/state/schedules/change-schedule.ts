@@ -37,7 +37,7 @@ export const PAUSE_SCHEDULE: LogCommand<PauseSchedule, "pauseSchedule"> = {
   apply: applyPauseSchedule,
 };
 
-/** What it has submitted goes on. */
+/** Jobs that the schedule already submitted continue. */
 function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outcome {
   return change(applying, command, () => {
     applying.remove(SCHEDULE, command.name);
@@ -45,7 +45,7 @@ function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outco
   });
 }
 
-/** Nothing that was planned before holds any more: paused means that nothing starts. */
+/** The new revision invalidates firings already planned, so nothing starts after a pause. */
 function applyPauseSchedule(applying: Applying, command: PauseSchedule): Outcome {
   return change(applying, command, (schedule) => {
     const { paused } = command;

@@ -65,36 +65,36 @@ export const FIRE_SCHEDULE: LogCommand<FireSchedule, "fireSchedule"> = {
 
 const HISTORY_MAX = 20;
 const WAITING_MAX = 100;
-/** Of schedules that let their jobs overlap: the oldest are not asked for any more. */
+/** Limit on tracked jobs of a schedule that allows overlap. The oldest are no longer tracked. */
 const RUNNING_MAX = 100;
 
 /**
- * Decides one instant, once: whoever led proposed it, and may have done so twice. What runs of the
- * schedule is looked at here, where the answer is the same on every node.
+ * Decides each scheduled time once, even if it is proposed twice. Overlap is checked here, where
+ * every node gets the same result.
  */
 function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
   const { name, jobIds } = command;
   const known = applying.state.records(SCHEDULE).get(name);
-  if (known === undefined) return refused({ kind: "unknown-schedule", name });
+  if (known === undefined) return rejected({ kind: "unknown-schedule", name });
   if (command.cause === "asked") {
     const { state } = applying;
     const taken =
       state.featureLevel >= ACCESS_LEVEL ? rejectFlowIds(state, known.principal, command) : null;
-    if (taken !== null) return refused(taken);
+    if (taken !== null) return rejected(taken);
     if (isSubmitted(applying, jobIds)) return applying.done(true);
   }
   const running = known.running.filter((jobId) => isLive(applying, jobId));
   const rejection = reject(applying, known, { command, running });
-  if (rejection !== null) return refused(rejection);
-  const schedule = { ...moveOn(known, command), running };
+  if (rejection !== null) return rejected(rejection);
+  const schedule = { ...advance(known, command), running };
   if (jobIds.length === 0) applying.put(SCHEDULE, schedule);
   else applying.put(SCHEDULE, decide(applying, schedule, command));
   return applying.done();
 }
 
-const refused = (rejection: Rejection): Outcome => ({ kind: "refused", rejection });
+const rejected = (rejection: Rejection): Outcome => ({ kind: "refused", rejection });
 
-/** Whoever asked has asked again, for lack of an answer. */
+/** Detects a retry of a manual run. */
 const isSubmitted = ({ state }: Applying, [first]: readonly JobId[]): boolean =>
   first !== undefined && (state.jobs.has(first) || state.expired(first) !== undefined);
 
@@ -103,16 +103,16 @@ function isLive({ state }: Applying, jobId: JobId): boolean {
   return job !== undefined && !isJobFinished(job);
 }
 
-type Asked = { readonly command: FireSchedule; readonly running: readonly JobId[] };
+type FireRequest = { readonly command: FireSchedule; readonly running: readonly JobId[] };
 
-function reject(applying: Applying, schedule: Schedule, asked: Asked): Rejection | null {
-  const { name, cause, revision, instant } = asked.command;
+function reject(applying: Applying, schedule: Schedule, request: FireRequest): Rejection | null {
+  const { name, cause, revision, instant } = request.command;
   if (revision === schedule.revision) {
-    if (cause === "asked") return rejectRun(applying, schedule, asked);
+    if (cause === "asked") return rejectRun(applying, schedule, request);
     const isNext =
       cause === "due"
         ? instant > schedule.lastAt
-        : instant === schedule.waiting[0] && asked.running.length === 0;
+        : instant === schedule.waiting[0] && request.running.length === 0;
     if (isNext && !schedule.paused) return null;
   }
   return { kind: "firing-outdated", name };
@@ -121,29 +121,29 @@ function reject(applying: Applying, schedule: Schedule, asked: Asked): Rejection
 function rejectRun(
   { principal }: Applying,
   schedule: Schedule,
-  { command, running: [jobId] }: Asked,
+  { command, running: [jobId] }: FireRequest,
 ): Rejection | null {
   const { name } = command;
   const actor = { principal, anyOwner: command.mayChangeAny };
   if (!mayAccess(actor, schedule)) return { kind: "not-your-schedule", name };
-  // What waits for others to end waits for ever while the schedule is paused.
+  // A queued run would never start while the schedule is paused.
   const mayReplace = schedule.overlap === "replace" && !schedule.paused;
   const mayBegin = jobId === undefined || schedule.overlap === "allow" || mayReplace;
   return mayBegin ? null : { kind: "schedule-still-runs", name, jobId };
 }
 
-/** This instant will not come again. */
-function moveOn(schedule: Schedule, command: FireSchedule): Schedule {
+/** Advances the schedule, so that this time cannot fire again. */
+function advance(schedule: Schedule, command: FireSchedule): Schedule {
   const { cause, instant, nextAt, missedAt } = command;
   if (cause === "waiting") return { ...schedule, waiting: schedule.waiting.slice(1) };
   if (cause === "asked") return schedule;
   const next = { ...schedule, lastAt: instant, nextAt };
-  // A leader that did not know yet of the last firing calls that instant missed.
+  // A leader that had not yet applied the last firing reports that time as missed.
   if (missedAt === null || missedAt <= schedule.lastAt) return next;
-  return noted(next, { instant: missedAt, outcome: "missed", jobIds: [], detail: "" });
+  return recorded(next, { instant: missedAt, outcome: "missed", jobIds: [], detail: "" });
 }
 
-/** Starts its jobs, or says why not. */
+/** Applies the overlap policy: starts the jobs, or records why they did not start. */
 function decide(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
   const { overlap, running, waiting } = schedule;
   const { instant } = command;
@@ -152,16 +152,16 @@ function decide(applying: Applying, schedule: Schedule, command: FireSchedule): 
     return start(applying, schedule, command);
   }
   const skipped = { instant, outcome: "skipped", jobIds: [], detail: running[0] ?? "" } as const;
-  if (overlap === "skip") return noted(schedule, skipped);
+  if (overlap === "skip") return recorded(schedule, skipped);
   if (overlap === "replace") {
     for (const jobId of running) applyCancelJob(applying, { kind: "cancel-job", jobId });
     const left = running.filter((jobId) => isLive(applying, jobId));
     if (left.length === 0) return start(applying, { ...schedule, running: left }, command);
-    return noted({ ...schedule, waiting: [instant] }, { ...skipped, outcome: "waiting" });
+    return recorded({ ...schedule, waiting: [instant] }, { ...skipped, outcome: "waiting" });
   }
-  if (waiting.length >= WAITING_MAX) return noted(schedule, skipped);
+  if (waiting.length >= WAITING_MAX) return recorded(schedule, skipped);
   const queued = { ...schedule, waiting: [...waiting, instant] };
-  return noted(queued, { ...skipped, outcome: "waiting" });
+  return recorded(queued, { ...skipped, outcome: "waiting" });
 }
 
 function start(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
@@ -169,19 +169,19 @@ function start(applying: Applying, schedule: Schedule, command: FireSchedule): S
   const { maySubmit, mayBeAdmin } = ownerRights(applying.state, schedule.principal);
   if (!maySubmit) {
     const detail = `${schedule.principal} may not submit jobs any more`;
-    return noted(schedule, { instant, outcome: "refused", jobIds: [], detail });
+    return recorded(schedule, { instant, outcome: "refused", jobIds: [], detail });
   }
   const mayUseAll = schedule.mayUseAll && mayBeAdmin;
   const outcome = submit(applying.inNameOf(schedule.principal), schedule, { command, mayUseAll });
   if (outcome.kind === "refused") {
-    const detail = spoken(outcome.rejection);
-    return noted(schedule, { instant, outcome: "refused", jobIds: [], detail });
+    const detail = describeRejection(outcome.rejection);
+    return recorded(schedule, { instant, outcome: "refused", jobIds: [], detail });
   }
   const running = [...schedule.running, ...jobIds].slice(-RUNNING_MAX);
-  return noted({ ...schedule, running }, { instant, outcome: "started", jobIds, detail: "" });
+  return recorded({ ...schedule, running }, { instant, outcome: "started", jobIds, detail: "" });
 }
 
-/** Several jobs are a flow: all of them or none, in the order that they have among themselves. */
+/** Several jobs are submitted as a flow: atomically, with their dependencies. */
 function submit(
   applying: Applying,
   { id: name, jobs }: Schedule,
@@ -194,21 +194,21 @@ function submit(
   }
   const specs = jobs.map((one) => ({ name: one.name, spec: decoded(one) }));
   const flow = bindFlow({ flowId: command.flowId, name, jobs: specs });
-  assert(flow.ok, "the jobs of a schedule were bound before it was kept");
+  assert(flow.ok, "the jobs of a schedule were bound before it was stored");
   return submitFlow(applying, flow.value, { mayUseAll, schedule: name });
 }
 
 function decoded({ spec }: ScheduledJob): JobSpec {
   const read = decodeSpec(spec);
-  assert(read.ok, "the specs of a schedule were read before it was kept");
+  assert(read.ok, "the specs of a schedule were validated before it was stored");
   return read.value;
 }
 
-const spoken = (rejection: Rejection): string =>
+const describeRejection = (rejection: Rejection): string =>
   "name" in rejection ? `${rejection.kind} ${rejection.name}` : rejection.kind;
 
-/** What waited and has started since has one place in the history. */
-const noted = (schedule: Schedule, firing: Firing): Schedule => ({
+/** A firing that waited and then started has one entry in the history. */
+const recorded = (schedule: Schedule, firing: Firing): Schedule => ({
   ...schedule,
   history: [...schedule.history.filter(({ instant }) => instant !== firing.instant), firing].slice(
     -HISTORY_MAX,

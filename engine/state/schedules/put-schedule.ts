@@ -38,7 +38,9 @@ const NEVER_FIRED = {
   history: [],
 } as const;
 
-/** Who says what it does owns it from then on: its jobs never run with the rights of somebody else. */
+/**
+ * The caller becomes the owner, so the jobs that they define never run with another user's rights.
+ */
 function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   const { state, index, at, principal } = applying;
   const { name, order, nextAt, mayUseAll } = command;
@@ -54,7 +56,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     const rejection = rejectSecrets(applying, job, mayUseAll);
     if (rejection !== null) return { kind: "refused", rejection };
   }
-  const before = known ?? { ...NEVER_FIRED, lastAt: bornAt(at, order) };
+  const before = known ?? { ...NEVER_FIRED, lastAt: createdAt(at, order) };
   applying.put(SCHEDULE, {
     ...before,
     ...order,
@@ -69,15 +71,15 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   return applying.done(known !== undefined);
 }
 
-/** From the words of its owner to the log it takes a moment, in which its one time may come. */
-const LOST_MILLIS = 5_000;
+/** Grace period for a one-time schedule whose time passes while the request is in flight. */
+const GRACE_MILLIS = 5_000;
 
 /**
- * A schedule decides what comes after its birth. So one whose request was repeated, and comes in again
- * after it was removed, starts nothing a second time.
+ * A schedule fires only for times after its creation. So a retried request that recreates a removed
+ * schedule does not start anything twice.
  */
-const bornAt = (at: UnixMillis, { when }: PutSchedule["order"]): UnixMillis =>
-  (when.kind === "at" ? at - LOST_MILLIS : at) as UnixMillis;
+const createdAt = (at: UnixMillis, { when }: PutSchedule["order"]): UnixMillis =>
+  (when.kind === "at" ? at - GRACE_MILLIS : at) as UnixMillis;
 
 type PutMessage = WireMessage<"putSchedule">;
 
@@ -92,7 +94,7 @@ function putToWire({ name, order, paused, nextAt, mayUseAll }: PutSchedule): Put
     jitterMillis,
     mayUseAll,
     ...whenToWire(when),
-    // The generated type says Buffer; writing needs no more than bytes, so they are not copied.
+    // The generated type requires a Buffer, but encoding accepts any bytes, so they are not copied.
     jobs: order.jobs.map((job) => ({
       name: job.name,
       spec: job.spec as Buffer,

@@ -45,7 +45,7 @@ class Schedules {
     return schedule;
   }
 
-  /** Instant `number`, with a job of that number. */
+  /** Fires scheduled time `number`, with a job of the same number. */
   fire(number: number, change: Partial<FireSchedule> = {}) {
     const { revision } = this.nightly;
     return this.as("n1", {
@@ -78,8 +78,8 @@ class Schedules {
 
 const refused = (kind: string) => ({ kind: "refused", rejection: { kind } });
 
-describe("an instant of a schedule", () => {
-  test("S16: starts its jobs once, as its owner, however often a leader says so", () => {
+describe("a scheduled time", () => {
+  test("S16: starts its jobs once, as the owner, however often it is proposed", () => {
     const schedules = new Schedules();
     schedules.as("alice", newSchedule());
 
@@ -92,7 +92,7 @@ describe("an instant of a schedule", () => {
     expect(schedules.nightly).toMatchObject({ lastAt: minute(1), nextAt: minute(2) });
   });
 
-  test("that has started is not called missed by a leader that did not know", () => {
+  test("that has fired is not recorded as missed by a stale leader", () => {
     const schedules = new Schedules();
     schedules.as("alice", newSchedule("allow"));
 
@@ -123,7 +123,7 @@ describe("an instant of a schedule", () => {
     expect(schedules.inner.state.jobs.size).toBe(1);
   });
 
-  test("nobody could start in time is noted, and does not come back", () => {
+  test("that was missed is recorded and never fires", () => {
     const schedules = new Schedules();
     schedules.as("alice", newSchedule());
 
@@ -139,8 +139,8 @@ describe("an instant of a schedule", () => {
   });
 });
 
-describe("while jobs of the last instant are not over", () => {
-  test("the next one is skipped, also after many that were", () => {
+describe("while jobs of the previous firing are unfinished", () => {
+  test("skip: the next firing is skipped, also after many skips", () => {
     const schedules = new Schedules();
     schedules.as("alice", newSchedule("skip"));
 
@@ -155,7 +155,7 @@ describe("while jobs of the last instant are not over", () => {
     ]);
   });
 
-  test("it waits its turn", () => {
+  test("queue: the next firing waits", () => {
     const schedules = new Schedules();
     schedules.as("alice", newSchedule("queue"));
     for (const number of [1, 2, 3]) schedules.fire(number);
@@ -163,7 +163,7 @@ describe("while jobs of the last instant are not over", () => {
 
     expect(schedules.fire(2, next)).toMatchObject(refused("firing-outdated"));
     schedules.finish(1);
-    // The next instant does not overtake those that wait.
+    // The next scheduled time does not overtake the queued ones.
     schedules.fire(4);
     expect(schedules.fire(2, next)).toMatchObject({ kind: "ok" });
     expect(schedules.fire(2, next)).toMatchObject(refused("firing-outdated"));
@@ -172,7 +172,7 @@ describe("while jobs of the last instant are not over", () => {
     expect(schedules.nightly.waiting).toEqual([minute(3), minute(4)]);
   });
 
-  test("it replaces none while the schedule is paused: nothing would start after them", () => {
+  test("replace: cancels nothing while the schedule is paused", () => {
     const schedules = new Schedules();
     schedules.as("alice", newSchedule("replace"));
     schedules.fire(1);
@@ -189,7 +189,7 @@ describe("while jobs of the last instant are not over", () => {
     expect(schedules.inner.job(1)).toMatchObject({ state: "assigned", reason: "" });
   });
 
-  test("it replaces them, and starts when they are gone", () => {
+  test("replace: cancels the jobs, and starts when they have stopped", () => {
     const schedules = new Schedules();
     schedules.as("alice", newSchedule("replace"));
 
@@ -198,7 +198,7 @@ describe("while jobs of the last instant are not over", () => {
     schedules.inner.assign(2);
     schedules.fire(3);
 
-    // Nobody ran the first one.
+    // The first job was never assigned.
     expect(schedules.inner.job(1).state).toBe("cancelled");
     expect(schedules.inner.job(2).reason).toBe("cancelling");
     expect(schedules.nightly.waiting).toEqual([minute(3)]);
@@ -211,7 +211,7 @@ describe("while jobs of the last instant are not over", () => {
     ]);
   });
 
-  test("it starts beside them", () => {
+  test("allow: the next firing runs concurrently", () => {
     const schedules = new Schedules();
     schedules.as("alice", newSchedule("allow"));
 
@@ -221,10 +221,10 @@ describe("while jobs of the last instant are not over", () => {
   });
 });
 
-describe("a schedule that somebody asks to run", () => {
+describe("a manual run of a schedule", () => {
   const asked = { cause: "asked", nextAt: null, jobIds: [job(7)] } as const;
 
-  test("starts now, keeps its next instant, and does so once for one id", () => {
+  test("starts now, once per id, and keeps the next scheduled time", () => {
     const schedules = new Schedules();
     schedules.as("alice", newSchedule());
     const run = {
@@ -268,7 +268,7 @@ describe("the rights of a schedule", () => {
     expect(schedules.nightly.history).toMatchObject([{ outcome: "refused", instant: minute(1) }]);
   });
 
-  test("are who said what it does, and reach as far as their secrets", () => {
+  test("are those of its last author, including access to secrets", () => {
     const schedules = new Schedules();
     schedules.as("root", { kind: "set-secret", name: "db", ...secret });
 
@@ -287,7 +287,7 @@ describe("the rights of a schedule", () => {
   });
 });
 
-test("several jobs start as a flow, in the order that they have among themselves", () => {
+test("several jobs start as a flow, with their dependencies", () => {
   const schedules = new Schedules();
   const put = newSchedule();
   const after = [{ job: "build", when: "success" }] as const;
@@ -308,7 +308,7 @@ test("several jobs start as a flow, in the order that they have among themselves
   expect(schedules.nightly.running).toEqual([...jobIds]);
 });
 
-test("a schedule is written in snapshots as it is", async () => {
+test("a schedule round-trips through a snapshot", async () => {
   const { StateLoader } = await import("../snapshot/state-loader.ts");
   const { STATE_LIMITS } = await import("../store/state-store.ts");
   const schedules = new Schedules();

@@ -14,32 +14,32 @@ import {
 } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-/** What a schedule submits; the id is chosen each time. */
+/** A job that a schedule submits. Its id is chosen at each firing. */
 export type ScheduledJob = {
   readonly name: string;
   readonly spec: Uint8Array;
-  /** Names of those in the spec. */
+  /** The names of the secrets in the spec. */
   readonly secrets: readonly string[];
 };
 
-/** What became of one instant. */
+/** The result of one scheduled time. */
 export type Firing = {
-  /** Of `missed` ones: the first. */
+  /** For `missed`, the first missed time. */
   readonly instant: UnixMillis;
   readonly outcome: FiringOutcome;
   readonly jobIds: readonly JobId[];
-  /** Why not, in a word or by a job's id. */
+  /** Why it did not start: a short reason or a job id. */
   readonly detail: string;
 };
 
 export type FiringOutcome = "started" | "waiting" | "skipped" | "missed" | "refused";
 
-/** What its owner says of it. */
+/** The part of a schedule that its owner defines. */
 export type ScheduleSpec = Timing & {
   readonly overlap: Overlap;
-  /** Of the instants that nobody could start in time, so many of the newest start late. */
+  /** How many of the most recent missed times are started late. */
   readonly catchUpMax: number;
-  /** Each instant starts later by a part of this, the same whoever leads. */
+  /** The maximum start delay. The delay is deterministic, so every leader computes the same one. */
   readonly jitterMillis: number;
   readonly jobs: readonly ScheduledJob[];
 };
@@ -48,22 +48,22 @@ export type Schedule = ScheduleSpec & {
   /** Its name. */
   readonly id: string;
   readonly paused: boolean;
-  /** Whose it is: its jobs are theirs. */
+  /** The owner of the schedule and of its jobs. */
   readonly principal: string;
-  /** They were an administrator when they said so, who may have every secret. */
+  /** The owner was an administrator at the time, and so may use every secret. */
   readonly mayUseAll: boolean;
-  /** The entry that changed it last: what was planned before does not hold any more. */
+  /** The index of the last change. Firings planned for an older revision are rejected. */
   readonly revision: Index;
   readonly updatedAt: UnixMillis;
-  /** Null: never again. */
+  /** Null if it never fires again. */
   readonly nextAt: UnixMillis | null;
-  /** The newest instant that was decided: none before it comes again. */
+  /** The latest scheduled time that was decided. No earlier time fires again. */
   readonly lastAt: UnixMillis;
-  /** Instants that start when the jobs before them are over. */
+  /** Scheduled times that are queued until the running jobs finish. */
   readonly waiting: readonly UnixMillis[];
-  /** Jobs of it that were not over when last looked at. */
+  /** Its jobs that were unfinished at the last firing. */
   readonly running: readonly JobId[];
-  /** The newest instants, oldest first. */
+  /** The most recent firings, oldest first. */
   readonly history: readonly Firing[];
 };
 
@@ -103,7 +103,7 @@ export const SCHEDULE = recordKind<Schedule>({
   name: "schedule",
   number: 30,
   level: 3,
-  goes: "by-command",
+  deletion: "by-command",
   isRestored: true,
   fields: {
     id: text(),

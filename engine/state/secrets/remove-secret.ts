@@ -20,7 +20,7 @@ export const REMOVE_SECRET: LogCommand<RemoveSecret, "removeSecret"> = {
   apply: applyRemoveSecret,
 };
 
-/** What runs keeps it; what starts later does not get it. */
+/** Running tasks keep the value; tasks that start later do not get it. */
 function applyRemoveSecret(applying: Applying, command: RemoveSecret): Outcome {
   const { name } = command;
   const known = applying.state.records(SECRET).get(name);

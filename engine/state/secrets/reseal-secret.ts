@@ -18,11 +18,11 @@ export const RESEAL_SECRET: LogCommand<ResealSecret, "resealSecret"> = {
   level: 3,
   encode: (body) => body,
   decode: (message) => ({ kind: "reseal-secret", ...message }),
-  describe: ({ name }) => `seal anew secret ${name}`,
+  describe: ({ name }) => `re-encrypt secret ${name}`,
   apply: applyResealSecret,
 };
 
-/** Nothing but the seal changes: it stays the secret of who has set it. */
+/** Re-encrypts the value. The owner and users do not change. */
 function applyResealSecret(applying: Applying, command: ResealSecret): Outcome {
   const { name, sealed, sealedBy, was } = command;
   const known = applying.state.records(SECRET).get(name);

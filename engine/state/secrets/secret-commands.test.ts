@@ -18,7 +18,7 @@ const newSecret = (change: Partial<SetSecret> = {}): SetSecret => ({
   ...change,
 });
 
-/** Secrets came with the second level. */
+/** Secrets require feature level 2. */
 function cluster() {
   const inner = new TestCluster();
   inner.run({ kind: "raise-feature-level", featureLevel: 2 });
@@ -37,7 +37,7 @@ function cluster() {
 const refused = (kind: string) => ({ kind: "refused", rejection: { kind } });
 
 describe("secrets", () => {
-  test("are for who sets them, or for whom they name, and a new value keeps that", () => {
+  test("are usable by their owner or the listed users, and a new value keeps the list", () => {
     const { as, secret } = cluster();
 
     as("alice", newSecret());
@@ -49,7 +49,7 @@ describe("secrets", () => {
     expect(secret()).toEqual({ ...named, sealed: "two" });
   });
 
-  test("are changed and removed by who set them, and by administrators", () => {
+  test("can be changed and removed by their owner and by administrators", () => {
     const { as, secret, state } = cluster();
     as("alice", newSecret());
     const remove = { kind: "remove-secret", name: "db", mayChangeAny: false } as const;
@@ -63,7 +63,7 @@ describe("secrets", () => {
     expect(state.records(SECRET).size).toBe(0);
   });
 
-  test("are sealed anew without changing hands, unless another value was set meanwhile", () => {
+  test("are re-encrypted with the same owner, unless the value changed in the meantime", () => {
     const { as, secret } = cluster();
     as("alice", newSecret({ users: ["bob"] }));
     const before = secret();
@@ -77,7 +77,7 @@ describe("secrets", () => {
     expect(secret()).toMatchObject({ sealed: "two", sealedBy: "ca" });
   });
 
-  test("are a thousand at most; those that are there still change", () => {
+  test("are limited to 1,000; existing ones can still be changed", () => {
     const { as } = cluster();
     for (let i = 0; i < 1_000; i++) as("alice", newSecret({ name: `s${i}` }));
 
@@ -85,7 +85,7 @@ describe("secrets", () => {
     expect(as("alice", newSecret({ name: "s0" }))).toMatchObject({ kind: "ok" });
   });
 
-  test("let in jobs of their users and of administrators; a job that is there stays", () => {
+  test("admit jobs of their users and of administrators; existing jobs stay", () => {
     const { as } = cluster();
     as("alice", newSecret());
     const submit = (number: number, ...secrets: string[]) => ({
@@ -101,7 +101,7 @@ describe("secrets", () => {
     expect(as("alice", submit(1, "db"))).toMatchObject({ kind: "ok", existed: true });
   });
 
-  test("a job that was let in keeps them until others are named", () => {
+  test("an admitted job keeps access until the list of users changes", () => {
     const { as, secret, state } = cluster();
     as("alice", newSecret());
     const submittedIndex = following(state.appliedIndex);

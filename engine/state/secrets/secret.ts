@@ -2,20 +2,20 @@ import type { Index, UnixMillis } from "../../model/ids.ts";
 import { list, number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-/** A value that jobs are trusted with. Here it is sealed: nothing in this directory can read it. */
+/** An encrypted value for jobs. Nothing in `engine/state` can decrypt it. */
 export type Secret = {
   /** Its name. */
   readonly id: string;
   /** Base64. */
   readonly sealed: string;
-  /** The fingerprint of the CA's key that it was sealed with. */
+  /** The fingerprint of the CA key that it was encrypted with. */
   readonly sealedBy: string;
-  /** Whose jobs may have it. */
+  /** The users whose jobs may use it. */
   readonly users: readonly string[];
-  /** The entry that named these users. */
+  /** The index of the entry that set `users`. */
   readonly usersSince: Index;
   readonly updatedAt: UnixMillis;
-  /** Who set it last: it is theirs. */
+  /** The owner: the principal that set it last. */
   readonly principal: string;
 };
 
@@ -23,7 +23,7 @@ export const SECRET = recordKind<Secret>({
   name: "secret",
   number: 16,
   level: 2,
-  goes: "by-command",
+  deletion: "by-command",
   isRestored: true,
   fields: {
     id: text(),

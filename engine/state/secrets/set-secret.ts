@@ -27,7 +27,7 @@ export const SET_SECRET: LogCommand<SetSecret, "setSecret"> = {
 
 const SECRETS_MAX = 1_000;
 
-/** A new value keeps the users, unless others are named. */
+/** A new value keeps the current users, unless the command lists others. */
 function applySetSecret(applying: Applying, command: SetSecret): Outcome {
   const { state, at, index, principal } = applying;
   const { name, sealed, sealedBy } = command;

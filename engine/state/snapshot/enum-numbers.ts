@@ -1,7 +1,7 @@
 import { assert } from "../../lib/assert.ts";
 import type { ByteReader } from "./snapshot-bytes.ts";
 
-/** The words of a table by their numbers: a number never changes its meaning. */
+/** Maps stored numbers back to enum values. A number never changes its meaning. */
 export type EnumNames<Word extends string> = {
   readonly first: Word;
   readonly byNumber: readonly Word[];
@@ -12,7 +12,7 @@ export function enumNamesOf<Word extends string>(
 ): EnumNames<Word> {
   const words = Object.keys(numbers) as Word[];
   const [first] = words;
-  assert(first !== undefined, "a table has words");
+  assert(first !== undefined, "an enum has at least one value");
   const byNumber: Word[] = [];
   for (const word of words) byNumber[numbers[word]] = word;
   return { first, byNumber };
@@ -21,6 +21,6 @@ export function enumNamesOf<Word extends string>(
 export function readEnum<Word extends string>(words: EnumNames<Word>, reader: ByteReader): Word {
   const word = words.byNumber[reader.byte()];
   if (word !== undefined) return word;
-  reader.refuse();
+  reader.markBroken();
   return words.first;
 }

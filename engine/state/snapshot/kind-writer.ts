@@ -2,7 +2,9 @@ import { assert } from "../../lib/assert.ts";
 import type { KindRecords } from "../store/kind-table.ts";
 import type { ByteWriter } from "./snapshot-bytes.ts";
 
-/** Writes the records of some kinds, one after another. Each kind but nodes puts its number first. */
+/**
+ * Writes the records of several kinds in sequence. Each kind but nodes is prefixed by its number.
+ */
 export class KindWriter {
   readonly #kinds: readonly KindRecords[];
   readonly #level: number;

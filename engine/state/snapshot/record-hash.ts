@@ -15,8 +15,8 @@ import { type HashLanes, RecordHasher } from "./record-hasher.ts";
 const hasher = new RecordHasher();
 
 /**
- * Words that every record carries are hashed, and written in snapshots, as numbers: they are most
- * of its letters. A number never changes its meaning.
+ * Enum values are hashed and stored as numbers, because as text they would be most of a record. A
+ * number never changes its meaning.
  */
 export const STATE_NUMBERS: Readonly<Record<JobState | AttemptState, number>> = {
   pending: 1,
@@ -141,7 +141,7 @@ export function hashExpired(job: ExpiredJob): HashLanes {
   return hasher;
 }
 
-/** Of any other kind. The returned lanes are overwritten by the next call. */
+/** Hashes a record of any other kind. The returned lanes are overwritten by the next call. */
 export function hashRecord<R extends SmallRecord>(kind: RecordKind<R>, record: R): HashLanes {
   hasher.begin(kind.hashTag);
   kind.feed(hasher, record);
@@ -149,7 +149,7 @@ export function hashRecord<R extends SmallRecord>(kind: RecordKind<R>, record: R
   return hasher;
 }
 
-/** What belongs to no record: the level, the replicated time, the next peer id. */
+/** Hashes the values outside any record: feature level, replicated time and next peer id. */
 export function hashScalars(scalars: {
   readonly clusterId: string;
   readonly featureLevel: number;

@@ -5,49 +5,48 @@ import type { ExpiredJob } from "../store/expired-jobs.ts";
 import type { KindRecords } from "../store/kind-table.ts";
 import { ordinalOf } from "../store/pending-queue.ts";
 import type { RecordTable } from "../store/record-table.ts";
-import { NOWHERE } from "../store/slot-lists.ts";
+import { NO_SLOT } from "../store/slot-lists.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import type { SnapshotEnd, SnapshotHead } from "./snapshot-records.ts";
 
 type KeptJob = { readonly job: StoredJob; readonly attempts: readonly Attempt[] };
 
-/** What a walk reads, always as it is now. */
+/** The live state that a walk reads. */
 export type WalkSource = {
   readonly jobs: RecordTable<JobId, StoredJob>;
-  /** Of the jobs that are submitted from now on. */
+  /** The ordinal of the next submitted job. */
   readonly nextOrdinal: number;
   readonly attemptsOf: (job: StoredJob) => readonly Attempt[];
-  /** Nobody needs to be told about changes any more. */
+  /** Called when the walk no longer needs change notifications. */
   readonly onEnd: () => void;
 };
 
 /**
- * Every record as it was when the walk began, while the state goes on changing: records are
- * replaced and never mutated, so the first old one of each job that changes or goes before the walk
- * has passed it is kept. Jobs submitted later lie beyond its end. Records of all other kinds are few:
- * copied at once.
+ * A copy-on-write iterator over all records as they were when the walk began. If a job changes or
+ * is deleted before the walk reaches it, its old record is kept. Jobs submitted later are excluded.
+ * The other kinds have few records, which are copied at the start.
  */
 export class RecordWalk {
   readonly head: SnapshotHead;
   readonly end: SnapshotEnd;
-  /** Of each kind in the order of their declaration. */
+  /** The records of each kind, in declaration order. */
   readonly kinds: readonly KindRecords[];
   readonly expired: Iterator<ExpiredJob>;
-  /** Of the job that `next` gave last. */
+  /** The attempts of the job that `next` last returned. */
   attempts: readonly Attempt[] = [];
   readonly #source: WalkSource;
-  /** Old records of jobs that lie ahead. */
+  /** Old records of jobs that the walk has not reached. */
   readonly #kept = new Map<JobId, KeptJob>();
-  /** Those of them that are gone from the state. */
-  readonly #gone = new SortedChunks<StoredJob>((a, b) => ordinalIn(a) - ordinalIn(b));
-  /** How many jobs of those that there were at the beginning were not given yet. */
+  /** The kept jobs that were deleted from the state. */
+  readonly #deleted = new SortedChunks<StoredJob>((a, b) => ordinalIn(a) - ordinalIn(b));
+  /** The number of jobs not yet returned. */
   #left: number;
-  /** The job that `next` gave last, as it was then. */
+  /** The job that `next` last returned. */
   #last: StoredJob | null = null;
-  /** Of the next job that is still there. */
-  #place: number;
-  #isOver = false;
+  /** The slot of the next job that still exists. */
+  #slot: number;
+  #isFinished = false;
 
   constructor(
     start: {
@@ -63,40 +62,40 @@ export class RecordWalk {
     this.kinds = start.kinds;
     this.expired = start.expired;
     this.#source = source;
-    this.#place = source.jobs.oldest;
+    this.#slot = source.jobs.oldest;
     this.#left = source.jobs.size;
   }
 
-  /** Old records that are kept alive right now. */
+  /** The number of old records currently kept. */
   get keptCount(): number {
     return this.#kept.size;
   }
 
-  /** Of the first job that was submitted after the walk began. */
+  /** The ordinal of the first job submitted after the walk began. */
   get nextOrdinal(): number {
     return this.#source.nextOrdinal;
   }
 
-  /** Before a job or one of its attempts changes. */
+  /** Call before a job or one of its attempts changes. */
   beforeChange(job: StoredJob): void {
     if (!this.#isAhead(job) || this.#kept.has(job.id)) return;
     this.#kept.set(job.id, { job, attempts: this.#source.attemptsOf(job) });
   }
 
-  /** Before a job goes, and its attempts with it. */
+  /** Call before a job and its attempts are deleted. */
   beforeRemoval(job: StoredJob): void {
     const { jobs } = this.#source;
-    if (this.#place !== NOWHERE && jobs.at(this.#place).id === job.id) {
-      this.#place = jobs.newerThan(this.#place);
+    if (this.#slot !== NO_SLOT && jobs.at(this.#slot).id === job.id) {
+      this.#slot = jobs.newerThan(this.#slot);
     }
     if (!this.#isAhead(job)) return;
     this.beforeChange(job);
-    this.#gone.insert(job);
+    this.#deleted.insert(job);
   }
 
   /** The next job in the order of submission; null at the end. Allocates nothing for most jobs. */
   next(): StoredJob | null {
-    assert(!this.#isOver, "a walk that is over gives nothing");
+    assert(!this.#isFinished, "a finished walk is not read");
     const now = this.#takeNext();
     if (now === null) return null;
     this.#last = now;
@@ -108,10 +107,10 @@ export class RecordWalk {
     return kept.job;
   }
 
-  /** To be called once, read to the end or not. */
+  /** Must be called once, whether or not the walk reached its end. */
   stop(): void {
-    assert(!this.#isOver, "a walk ends once");
-    this.#isOver = true;
+    assert(!this.#isFinished, "a walk ends once");
+    this.#isFinished = true;
     this.#kept.clear();
     this.#source.onEnd();
   }
@@ -125,14 +124,14 @@ export class RecordWalk {
   #takeNext(): StoredJob | null {
     if (this.#left === 0) return null;
     const { jobs } = this.#source;
-    const there = this.#place === NOWHERE ? null : jobs.at(this.#place);
-    const gone = this.#gone.first();
-    if (gone !== undefined && (there === null || ordinalIn(gone) < ordinalIn(there))) {
-      this.#gone.remove(gone);
-      return gone;
+    const there = this.#slot === NO_SLOT ? null : jobs.at(this.#slot);
+    const deleted = this.#deleted.first();
+    if (deleted !== undefined && (there === null || ordinalIn(deleted) < ordinalIn(there))) {
+      this.#deleted.remove(deleted);
+      return deleted;
     }
-    assert(there !== null, "a job that is not there any more was kept");
-    this.#place = jobs.newerThan(this.#place);
+    assert(there !== null, "a deleted job was kept for the walk");
+    this.#slot = jobs.newerThan(this.#slot);
     return there;
   }
 }

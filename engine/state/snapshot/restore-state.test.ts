@@ -39,14 +39,14 @@ describe("a restored cluster", () => {
       appliedAt: LATER,
       nextPeerId: 3,
     });
-    // The old one went on for a while after it was saved.
+    // The old cluster kept running after the snapshot was saved.
     expect(state.appliedIndex).toBeGreaterThan(appliedIndex + 2 ** 29);
     expect(
       [...state.nodes.values()].map(({ id, seat, registered }) => [id, seat, registered]),
     ).toEqual([7, 8].map((number) => [node(number), "voter", false]));
   });
 
-  test("keeps every job, its spec and its place in the queue", () => {
+  test("keeps every job, its spec and its queue position", () => {
     const cluster = saved();
     const before = [...cluster.state.jobs.values()].map(({ id, spec }) => [id, spec.hash]);
     const queue = [...cluster.state.pending()].map(({ id }) => id);
@@ -57,7 +57,7 @@ describe("a restored cluster", () => {
     expect([...state.pending()].map(({ id }) => id)).toEqual(queue);
   });
 
-  test("runs again what was running, on nodes that it has", () => {
+  test("reruns the running jobs on its own nodes", () => {
     const cluster = saved();
     cluster.assign(1);
 
@@ -89,7 +89,7 @@ describe("a restored cluster", () => {
     expect(ends).toEqual(["failed", "failed", "cancelled"]);
   });
 
-  test("survives being written down and read", () => {
+  test("round-trips through a snapshot", () => {
     const cluster = saved();
     cluster.assign(1);
     const state = restoreState(cluster.state, bootstrap);

@@ -10,16 +10,16 @@ import { ordinalOf } from "../store/pending-queue.ts";
 import { StateStore } from "../store/state-store.ts";
 
 /**
- * More than the old cluster has written since this state was its own. `NL_FENCE` is an index:
- * whoever keeps the highest one must not refuse the new cluster's tasks, nor take those of the old
- * one.
+ * More entries than the old cluster can have written since the snapshot. `NL_FENCE` is a log index,
+ * so a system that tracks the highest fence must accept the new cluster's tasks and reject the old
+ * cluster's.
  */
 export const INDEXES_SKIPPED = 1_000_000_000;
 
 /**
- * The jobs of a saved state in a cluster of its own, with other members: much later in the log, and
- * nothing runs, for the old nodes are not members of it. Where the old cluster is alive, its tasks
- * go on there. `saved` is used up.
+ * Builds a new cluster with new members from a saved state. The log index jumps ahead and no
+ * attempt is live, because the old nodes are not members. If the old cluster is still up, its tasks
+ * keep running there. Consumes `saved`.
  */
 export function restoreState(saved: ClusterState, bootstrap: Bootstrap): ClusterState {
   endAttempts(saved, bootstrap);
@@ -50,7 +50,7 @@ export function restoreState(saved: ClusterState, bootstrap: Bootstrap): Cluster
   return state;
 }
 
-/** As the loss of every node would, and for good: nobody's report comes any more. */
+/** Ends all attempts as if every node were permanently lost: no report will arrive. */
 function endAttempts(saved: ClusterState, bootstrap: Bootstrap): void {
   const index = following(saved.appliedIndex);
   saved.advanceIndex(index);
@@ -68,7 +68,7 @@ function endAttempts(saved: ClusterState, bootstrap: Bootstrap): void {
   followJobs(applying);
 }
 
-/** `on_lost: wait`: it may still run where it was, so it may not run elsewhere. */
+/** `on_lost: wait`: the task may still run on its old node, so it must not run elsewhere. */
 function waits(state: ClusterState, attempt: Attempt): boolean {
   const job = state.jobs.get(attempt.jobId);
   return job !== undefined && specOf(job.spec).onLost === "wait";

@@ -1,31 +1,33 @@
 import { assert } from "../../lib/assert.ts";
 
-/** Distinct words that are written once and named by number afterwards, in the whole snapshot. */
+/** Limit on interned strings, which a snapshot writes once and then references by number. */
 const WORDS_MAX = 4_096;
 const CAPACITY_FIRST = 4 * 1024;
 const VARINT_BYTES_MAX = 8;
 const ASCII_MAX = 0x7f;
-/** Up to here numbers are shifted, which is much faster than dividing them. */
+/** Numbers up to this are encoded with shifts, which are much faster than division. */
 const INT32_MAX = 0x7fff_ffff;
-/** Ids and names: up to here the decoder costs more in garbage than in work. */
+/** Up to this length (ids and names), TextDecoder's allocations cost more than the decoding. */
 const SHORT_LETTERS_MAX = 32;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-/** For each length, the letters of the short text that is being read. */
+/** A reusable character buffer for each short length. */
 const SHORT_LETTERS = Array.from({ length: SHORT_LETTERS_MAX + 1 }, (_, length) =>
   Array.from({ length }, () => 0),
 );
 
-/** Bytes in a buffer of their own, which may be used again once nobody reads them. */
+/** Bytes with their own buffer, which can be reused after they are consumed. */
 export type Chunk = Uint8Array<ArrayBuffer>;
 
-/** Writes the fields of records, one after another. Grows, and is emptied by `take`. */
+/** Writes record fields to a growing buffer, which `take` empties. */
 export class ByteWriter {
   #bytes = new Uint8Array(CAPACITY_FIRST);
   #length = 0;
   readonly #words = new Map<string, number>();
-  /** Given back: a snapshot of a million jobs would else leave 120 MB to the collector. */
+  /**
+   * Buffers for reuse. Without them, a snapshot of a million jobs would produce 120 MB of garbage.
+   */
   readonly #spare: Chunk[] = [];
 
   get length(): number {
@@ -37,7 +39,7 @@ export class ByteWriter {
     this.#put(value);
   }
 
-  /** A safe integer that is not negative. */
+  /** Writes a non-negative safe integer. */
   number(value: number): void {
     assert(Number.isSafeInteger(value) && value >= 0, "a snapshot holds whole numbers");
     this.#reserve(VARINT_BYTES_MAX);
@@ -66,7 +68,7 @@ export class ByteWriter {
     this.#append(bytes);
   }
 
-  /** For text that comes again and again: names, principals. */
+  /** Writes an interned string, for frequently repeated text such as names and principals. */
   word(word: string): void {
     const known = this.#words.get(word);
     if (known !== undefined) {
@@ -83,7 +85,7 @@ export class ByteWriter {
     this.#append(bytes);
   }
 
-  /** What was written since the last `take`: the caller's, until it gives it back. */
+  /** The bytes written since the last `take`. The caller owns them until `giveBack`. */
   take(): Chunk {
     const taken = this.#bytes.subarray(0, this.#length);
     this.#bytes = this.#spare.pop() ?? new Uint8Array(this.#bytes.length);
@@ -91,7 +93,7 @@ export class ByteWriter {
     return taken;
   }
 
-  /** Nobody reads what was taken any more. */
+  /** Returns a consumed chunk for reuse. */
   giveBack(taken: Chunk): void {
     this.#spare.push(new Uint8Array(taken.buffer));
   }
@@ -102,18 +104,18 @@ export class ByteWriter {
     for (let i = 0; i < 4; i++) this.#bytes[at + i] = (value >>> (8 * i)) & 0xff;
   }
 
-  /** What was written since the last `take`, to look at. */
+  /** A read-only view of the bytes written since the last `take`. */
   written(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  /** There is room. */
+  /** The caller has reserved the space. */
   #put(byte: number): void {
     this.#bytes[this.#length] = byte;
     this.#length += 1;
   }
 
-  /** Most text is short and ASCII: then its length is known and no array is made. */
+  /** Fast path for short ASCII text, whose length is known without allocating an array. */
   #ascii(text: string): boolean {
     const start = this.#length;
     this.number(text.length);
@@ -148,8 +150,8 @@ export class ByteWriter {
 }
 
 /**
- * Reads what a `ByteWriter` wrote, frame after frame. What cannot be read makes it `broken`, and
- * then everything is zero or empty: to be looked at once after each record.
+ * Reads the output of a `ByteWriter`, frame by frame. Invalid input sets `broken`, after which
+ * every read returns zero or empty, so one check after each record is enough.
  */
 export class ByteReader {
   #bytes: Uint8Array = new Uint8Array(0);
@@ -157,7 +159,7 @@ export class ByteReader {
   #isBroken = false;
   readonly #words: string[] = [];
 
-  /** The next stretch of bytes; the words of those before stay known. */
+  /** Starts reading the next frame. Interned strings from earlier frames stay valid. */
   open(bytes: Uint8Array): void {
     this.#bytes = bytes;
     this.#at = 0;
@@ -171,8 +173,8 @@ export class ByteReader {
     return this.#isBroken;
   }
 
-  /** Something was read that cannot be there. */
-  refuse(): void {
+  /** Marks the input as invalid. */
+  markBroken(): void {
     this.#isBroken = true;
   }
 
@@ -230,7 +232,7 @@ export class ByteReader {
     return word;
   }
 
-  /** A view, good until the next `open`. */
+  /** A view that is valid until the next `open`. */
   bytes(): Uint8Array {
     const length = this.number();
     const end = this.#at + length;
@@ -243,7 +245,7 @@ export class ByteReader {
     return bytes;
   }
 
-  /** Null: it is longer, or not ASCII, or not there. */
+  /** Null if the text is too long, not ASCII, or truncated. */
   #shortText(length: number): string | null {
     const letters = SHORT_LETTERS[length];
     if (letters === undefined || this.#at + length > this.#bytes.length) return null;

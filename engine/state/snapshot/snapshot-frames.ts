@@ -3,12 +3,12 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { ByteWriter, Chunk } from "./snapshot-bytes.ts";
 
 /**
- * The outer format of a snapshot, the founding one included:
+ * The container format of all snapshots, including the bootstrap snapshot:
  *
  *     "nl-state" format:u32   then frames   length:u32 kind:u8 payload crc32c:u32
  *
- * Little-endian. `length` is that of the payload; the checksum covers everything before it.
- * What a kind means is a section: see `SECTIONS`.
+ * Little-endian. `length` is the payload's length; the checksum covers everything before it. `kind`
+ * identifies the section: see `SECTIONS`.
  */
 const MAGIC = "nl-state";
 const FORMAT = 1;
@@ -17,14 +17,14 @@ const PREFIX_BYTES = MAGIC.length + 4;
 const HEAD_BYTES = 5;
 const CRC_BYTES = 4;
 /**
- * A frame ends with the record that makes it this long; no record is longer than an entry. Its
- * checksum holds the loop: for 0.05 ms, but for 2 when it is the first one of a process and runs
- * before it is compiled. Each frame is a file operation of its own.
+ * A frame ends with the record that reaches this size; no record is larger than a log entry. Larger
+ * frames would block the event loop while their checksum is computed, and smaller ones would need
+ * more file operations.
  */
 export const FRAME_BYTES = 64 * 1024;
 const PAYLOAD_BYTES_MAX = 4 * 1024 * 1024;
 
-/** The sections, in the order in which they are written; several frames may make one. */
+/** The sections in the order in which they are written. A section can span several frames. */
 export const SECTIONS = { head: 1, nodes: 2, members: 4, jobs: 3, expired: 5, end: 255 } as const;
 
 export type SectionKind = (typeof SECTIONS)[keyof typeof SECTIONS];
@@ -51,15 +51,15 @@ export function closeFrame(writer: ByteWriter): Chunk {
   return writer.take();
 }
 
-/** Cuts the bytes of a snapshot, as they arrive, into checked frames. An error is one sentence. */
+/** Splits a snapshot stream into frames and verifies their checksums. Errors are messages. */
 export class FrameCutter {
-  /** Holds everything fed that no frame has taken yet, from `#at` to `#end`; used again and again. */
+  /** A reused buffer. The unconsumed bytes are those from `#at` to `#end`. */
   #bytes = new Uint8Array(0);
   #at = 0;
   #end = 0;
   #hasPrefix = false;
 
-  /** Of everything fed, what no frame has taken yet. */
+  /** The number of bytes fed but not yet consumed by a frame. */
   get restBytes(): number {
     return this.#end - this.#at;
   }
@@ -74,7 +74,7 @@ export class FrameCutter {
     this.#end = needed;
   }
 
-  /** Null: more bytes are needed. The payload is good until the next `feed`. */
+  /** Null if more bytes are needed. The payload is valid until the next `feed`. */
   next(): Result<Frame | null, string> {
     if (!this.#hasPrefix) {
       const rejection = this.#takePrefix();
@@ -87,7 +87,7 @@ export class FrameCutter {
     const end = this.#at + HEAD_BYTES + length;
     if (end + CRC_BYTES > this.#end) return ok(null);
     if (crc32c(0, this.#bytes.subarray(this.#at, end)) !== this.#fixed32(end)) {
-      return err(damaged("a frame whose checksum differs"));
+      return err(damaged("a frame with a checksum mismatch"));
     }
     const kind = this.#bytes[this.#at + HEAD_BYTES - 1] ?? 0;
     const payload = this.#bytes.subarray(this.#at + HEAD_BYTES, end);
@@ -101,7 +101,7 @@ export class FrameCutter {
     if (magic !== MAGIC) return "this is not a snapshot of an nl cluster";
     const format = this.#fixed32(MAGIC.length);
     if (format !== FORMAT) {
-      return `the snapshot has format ${format}, this nl reads ${FORMAT}: upgrade this node`;
+      return `the snapshot has format ${format}, but this version reads ${FORMAT}: upgrade this node`;
     }
     this.#at = PREFIX_BYTES;
     this.#hasPrefix = true;

@@ -25,12 +25,12 @@ import type { ByteReader, ByteWriter } from "./snapshot-bytes.ts";
 import type { NumberedSpecs } from "./spec-numbers.ts";
 
 /**
- * Jobs, attempts and the two ends of a snapshot, field by field: each `write` has its `read` right
- * below. Every other kind of record is declared in `kinds/`. The layout is that of the cluster's
- * feature level (`later-fields.ts`).
+ * The snapshot encoding of jobs, attempts, the header and the trailer. Each `write` is followed by
+ * its `read`. Other kinds are listed in `store/record-kinds.ts`. The layout depends on the
+ * cluster's feature level (`later-fields.ts`).
  */
 
-/** What belongs to no record: the first frame. */
+/** The first frame: the values outside any record. */
 export type SnapshotHead = {
   readonly featureLevel: number;
   readonly clusterId: string;
@@ -40,14 +40,14 @@ export type SnapshotHead = {
   readonly nextPeerId: PeerId;
 };
 
-/** The last frame: what must have been read before it. */
+/** The last frame: record counts and the hash, to verify what was read. */
 export type SnapshotEnd = {
-  /** Of each kind of the first feature level, in the order of their declaration. */
+  /** The count of each kind of feature level 1, in declaration order. */
   readonly firstKinds: readonly number[];
   readonly jobs: number;
   readonly attempts: number;
   readonly stateHash: string;
-  /** Of all other kinds together. */
+  /** The total count of all other kinds. */
   readonly others: number;
 };
 
@@ -56,8 +56,8 @@ const FIRST_KINDS = 3;
 const OTHERS_LEVEL = 2;
 
 /**
- * What a record of the section `jobs` is: a spec comes before its jobs, an attempt after its job. An
- * ordinal is that of the next job, where it does not follow from the one before.
+ * Record tags in the `jobs` section. A spec precedes its jobs, and an attempt follows its job. An
+ * ordinal is written only if the next job's ordinal is not consecutive.
  */
 export const JOB_TAGS = { spec: 1, job: 2, attempt: 3, ordinal: 4 } as const;
 
@@ -153,7 +153,7 @@ const readRun = (reader: ByteReader): JobRun => ({
   detail: reader.text(),
 });
 
-/** Of the job that was written last. */
+/** An attempt belongs to the job written before it. */
 export function writeAttempt(writer: ByteWriter, attempt: Attempt): void {
   writer.number(attempt.number);
   writer.word(attempt.nodeId);
@@ -226,7 +226,10 @@ export const readExpired = (reader: ByteReader, level: number): ExpiredJob => ({
   principal: level >= ACCESS_LEVEL ? reader.word() : "",
 });
 
-/** Exit codes may be negative, so the sign goes apart: 0 = none, 1 = not negative, 2 = negative. */
+/**
+ * Exit codes can be negative, so the sign is written separately: 0 none, 1 non-negative, 2
+ * negative.
+ */
 function writeExitCode(writer: ByteWriter, code: number | null): void {
   writer.byte(code === null ? 0 : code < 0 ? 2 : 1);
   if (code !== null) writer.number(Math.abs(code));
@@ -238,7 +241,7 @@ function readExitCode(reader: ByteReader): number | null {
   return sign === 1 ? reader.number() : -reader.number();
 }
 
-/** As for the other words; 0 = not over. */
+/** Stored as numbers, like the other enums. 0 means unfinished. */
 const END_NUMBERS: Readonly<Record<AttemptEnd, number>> = {
   exited: 1,
   signalled: 2,
@@ -273,6 +276,6 @@ const ENDS = enumNamesOf<AttemptEnd>(END_NUMBERS);
 function readEndWord(reader: ByteReader): AttemptEnd | null {
   const number = reader.byte();
   const word = ENDS.byNumber[number];
-  if (number !== 0 && word === undefined) reader.refuse();
+  if (number !== 0 && word === undefined) reader.markBroken();
   return word ?? null;
 }

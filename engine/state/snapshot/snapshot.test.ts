@@ -13,7 +13,7 @@ import { closeFrame, FRAME_BYTES, openFrame, type SECTIONS } from "./snapshot-fr
 import { decodeState, StateLoader } from "./state-loader.ts";
 import { encodeState, StateWalk } from "./state-walk.ts";
 
-/** Everything that the rest of nl can see of a state, in its order. */
+/** Everything that the view exposes, in iteration order. */
 function seen(state: ClusterView) {
   const times = [0, 1, 60_000, 10_000_000].map((later) => (state.appliedAt + later) as UnixMillis);
   const jobs = [...state.jobs.values()];
@@ -37,7 +37,7 @@ function seen(state: ClusterView) {
   });
 }
 
-/** Fed in chunks of `pieceBytes`, read `records` at a time. */
+/** Feeds chunks of `chunkBytes` and reads `records` at a time. */
 function load(bytes: Uint8Array, options: { chunkBytes: number; records: number }): ClusterState {
   const loader = new StateLoader();
   let fed = 0;
@@ -64,7 +64,7 @@ function rejectionOf(bytes: Uint8Array): string {
 }
 
 describe("a snapshot", () => {
-  test("of a state that changes meanwhile is the state at its beginning, and goes on alike", () => {
+  test("of a changing state equals the state at its start, and behaves the same", () => {
     const slices = fc.array(fc.nat({ max: 1 }), { minLength: 1, maxLength: 30 });
     const reading = fc.record({
       chunkBytes: fc.integer({ min: 1, max: 400 }),
@@ -102,7 +102,7 @@ describe("a snapshot", () => {
     expect(sawKept).toBeGreaterThan(500);
   }, 60_000);
 
-  test("of a founding is where a new cluster begins", () => {
+  test("of a bootstrap state starts a new cluster", () => {
     const members = [nodeInfo(1), nodeInfo(2)];
     const founded = createState({ clusterId: "c1", clusterName: "test", at: START, members });
 
@@ -111,7 +111,7 @@ describe("a snapshot", () => {
     expect(loaded.ok && seen(loaded.value)).toEqual(seen(founded));
   });
 
-  test("keeps who may join, who left, and which numbers were given", () => {
+  test("keeps join tokens, former nodes and the next peer id", () => {
     const cluster = new TestCluster({ nodes: 4 });
     for (const [tokenId, uses] of [
       ["t1", 1],
@@ -140,10 +140,10 @@ describe("a snapshot", () => {
     }
   });
 
-  test("makes the same facts of what follows, in the same order", () => {
+  test("produces the same facts for later entries, in the same order", () => {
     const cluster = new TestCluster({ nodes: NODES });
     for (let number = 1; number <= 6; number++) cluster.submit(number, { onLost: "rerun" });
-    // Against the order of submission: a restored node must not lose them in another one.
+    // Assigned out of submission order: a restored node must lose them in the same order.
     for (const number of [5, 2, 6, 1]) cluster.assign(number);
     const loaded = load(encodeState(cluster.state), { chunkBytes: 100, records: 1 });
 
@@ -154,7 +154,7 @@ describe("a snapshot", () => {
     expect(applied?.ok && applied.value.facts).toEqual(facts);
   });
 
-  test("writes equal specs once, and gives them back as one record", () => {
+  test("writes equal specs once, and loads them as one record", () => {
     const cluster = new TestCluster();
     for (let number = 1; number <= 100; number++) cluster.submit(number, { name: "x".repeat(64) });
 
@@ -179,7 +179,7 @@ describe("a snapshot", () => {
     expect(loaded.ok && loaded.value.stateHash()).toBe(cluster.state.stateHash());
   });
 
-  test("keeps every letter of every text", () => {
+  test("preserves every character of every string", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.start(1, { name: "Grüße 🎉 \u0000" });
     cluster.report(1, { end: "exited", exitCode: -1, detail: "\ufefféß漢字 🎉", signal: "ÜSR" });
@@ -189,7 +189,7 @@ describe("a snapshot", () => {
     expect(loaded.ok && seen(loaded.value)).toEqual(seen(cluster.state));
   });
 
-  test("is cut into frames of bounded size, however many records are asked for", () => {
+  test("has frames of bounded size, however many records are requested", () => {
     const cluster = new TestCluster();
     for (let number = 1; number <= 9_000; number++) {
       cluster.submit(number, { command: ["echo", `${number}`.repeat(20)] });
@@ -205,7 +205,7 @@ describe("a snapshot", () => {
     expect(Math.max(...lengths)).toBeLessThan(FRAME_BYTES + 1024);
   });
 
-  test("is written in a few buffers, when they are given back", () => {
+  test("reuses a few buffers if they are returned", () => {
     const cluster = new TestCluster();
     for (let number = 1; number <= 9_000; number++) cluster.submit(number, { name: `${number}` });
 
@@ -220,7 +220,7 @@ describe("a snapshot", () => {
     expect(new Set(buffers).size).toBeLessThan(5);
   });
 
-  test("that is given up costs nothing any more, and another one may begin", () => {
+  test("that is aborted frees its records, and another can start", () => {
     const cluster = clusterWith([]);
     cluster.submit(1);
     const walk = new StateWalk(cluster.state);
@@ -235,7 +235,7 @@ describe("a snapshot", () => {
   });
 });
 
-describe("a loader refuses, with a sentence,", () => {
+describe("a loader rejects with a message", () => {
   const cluster = new TestCluster({ nodes: 1 });
   cluster.start(1);
   const whole = encodeState(cluster.state);
@@ -246,9 +246,11 @@ describe("a loader refuses, with a sentence,", () => {
     return bytes;
   };
 
-  test("what is no snapshot, or one of a later format", () => {
+  test("data that is not a snapshot, or has a newer format", () => {
     expect(rejectionOf(changed(0, 0))).toBe("this is not a snapshot of an nl cluster");
-    expect(rejectionOf(changed(8, 9))).toContain("format 9, this nl reads 1: upgrade this node");
+    expect(rejectionOf(changed(8, 9))).toContain(
+      "format 9, but this version reads 1: upgrade this node",
+    );
   });
 
   test("a higher feature level", () => {
@@ -256,7 +258,7 @@ describe("a loader refuses, with a sentence,", () => {
     later.state.raiseFeatureLevel(7);
 
     expect(rejectionOf(encodeState(later.state))).toContain(
-      `feature level 7, this nl supports ${FEATURE_LEVEL}`,
+      `feature level 7, but this version supports ${FEATURE_LEVEL}`,
     );
   });
 
@@ -267,15 +269,15 @@ describe("a loader refuses, with a sentence,", () => {
     }
   });
 
-  test("every cut, and anything after the end", () => {
+  test("every truncation, and trailing bytes", () => {
     for (let length = 0; length < whole.length; length++) {
       expect(rejectionOf(whole.slice(0, length))).not.toBe("");
     }
-    expect(rejectionOf(joined([whole, whole.slice(12)]))).toContain("more after its end");
+    expect(rejectionOf(joined([whole, whole.slice(12)]))).toContain("trailing data");
     expect(rejectionOf(joined([whole, Uint8Array.of(1)]))).not.toBe("");
   });
 
-  test("records that are well written, but not those of the state hash", () => {
+  test("well-formed records that do not match the state hash", () => {
     const other = new TestCluster({ nodes: 1 });
     other.start(1);
     const walk = new StateWalk(other.state);
@@ -287,24 +289,22 @@ describe("a loader refuses, with a sentence,", () => {
     const forged = joined([...chunks.slice(0, -1), end ?? new Uint8Array()]);
 
     expect(rejectionOf(forged)).toBe(
-      "the snapshot is damaged: it has not what its end says it has",
+      "the snapshot is damaged: it has records that do not match its trailer",
     );
   });
 
-  test("a section that it does not know", () => {
+  test("an unknown section", () => {
     const writer = new ByteWriter();
     openFrame(writer, 77 as typeof SECTIONS.end);
     const unknown = closeFrame(writer);
     const head = whole.slice(0, 12 + (framesOf(whole)[0]?.length ?? 0));
 
-    expect(rejectionOf(joined([head, unknown]))).toContain(
-      "a section 77 unknown to this nl: upgrade",
-    );
+    expect(rejectionOf(joined([head, unknown]))).toContain("an unknown section 77: upgrade");
   });
 });
 
 describe("the fields of records", () => {
-  test("come back as they were written", () => {
+  test("round-trip", () => {
     fc.assert(
       fc.property(fc.array(fc.maxSafeNat()), fc.array(fc.string({ unit: "grapheme" })), (n, t) => {
         const writer = new ByteWriter();
@@ -322,7 +322,7 @@ describe("the fields of records", () => {
     );
   });
 
-  test("beyond the end are nothing, and the reader says so", () => {
+  test("are empty past the end, and the reader is marked broken", () => {
     const reader = new ByteReader();
     reader.open(Uint8Array.of(200));
 
@@ -331,7 +331,7 @@ describe("the fields of records", () => {
   });
 });
 
-/** Cuts whole frames apart. */
+/** Splits a snapshot into frames. */
 function framesOf(bytes: Uint8Array): readonly Uint8Array[] {
   const frames: Uint8Array[] = [];
   for (let at = 12; at < bytes.length; ) {

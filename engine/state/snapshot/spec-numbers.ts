@@ -1,25 +1,25 @@
 import type { InternedSpec } from "../store/spec-table.ts";
 
-/** No number that is older than this is used again. */
+/** Only this many recent specs can be referenced by number. */
 const WINDOW = 8_192;
 
 /**
- * The writer's side: each distinct spec is written once near the jobs that share it. A spec whose
- * slot another one has taken is written again: that costs its bytes, and nothing else.
+ * The writer's side: a spec is written once for nearby jobs that share it. If another spec has
+ * taken its slot, it is written again, which only costs space.
  */
 export class SpecNumbers {
   readonly #specs: (InternedSpec | null)[] = Array.from({ length: WINDOW }, () => null);
   readonly #numbers = new Float64Array(WINDOW);
   #next = 0;
 
-  /** Null: it must be written, and then be added. */
+  /** Null if the spec must be written and then added. */
   find(spec: InternedSpec): number | null {
     const slot = slotOf(spec);
     const number = this.#numbers[slot] ?? 0;
     return this.#specs[slot] === spec && number >= this.#next - WINDOW ? number : null;
   }
 
-  /** Its number. */
+  /** Returns the spec's number. */
   add(spec: InternedSpec): number {
     const slot = slotOf(spec);
     const number = this.#next;
@@ -32,7 +32,7 @@ export class SpecNumbers {
 
 const slotOf = (spec: InternedSpec): number => spec.low & (WINDOW - 1);
 
-/** The reader's side: holds what the writer may still name. */
+/** The reader's side: holds the specs that the writer can still reference. */
 export class NumberedSpecs {
   readonly #window: InternedSpec[] = [];
   #next = 0;

@@ -23,12 +23,12 @@ import { NumberedSpecs } from "./spec-numbers.ts";
 /** What the loader is waiting for. */
 export type LoadProgress = "more-bytes" | "more-work" | "whole";
 
-/** One for all: it is the answer after nearly every record. */
+/** A shared value, because it is returned after nearly every record. */
 const MORE_WORK: Result<LoadProgress, string> = ok("more-work");
 
 /**
- * Makes a state from the bytes of a snapshot: feed it chunks of any size, then let it work in small
- * portions. Whatever is not exactly what a walk wrote is refused with one sentence.
+ * Builds a state from a snapshot incrementally: `feed` chunks of any size, then call `work`
+ * repeatedly. Anything that a walk could not have written is rejected with a message.
  */
 export class StateLoader {
   readonly #limits: StateStore["limits"];
@@ -41,7 +41,7 @@ export class StateLoader {
   /** The frame whose records are being read. */
   #frame: Frame | null = null;
   #job: StoredJob | null = null;
-  /** No whole frame is left of what was fed. */
+  /** The bytes fed so far contain no further complete frame. */
   #needsBytes = false;
   #isWhole = false;
 
@@ -56,7 +56,7 @@ export class StateLoader {
     this.#cutter.feed(bytes);
   }
 
-  /** Reads at most `maxRecords` records. After a refusal the loader is of no use any more. */
+  /** Reads at most `maxRecords` records. The loader is unusable after an error. */
   work(maxRecords: number): Result<LoadProgress, string> {
     for (let left = maxRecords; left > 0; left--) {
       const rejection = this.#frame === null ? this.#openNext() : this.#readOne(this.#frame);
@@ -66,33 +66,33 @@ export class StateLoader {
     return MORE_WORK;
   }
 
-  /** To be called once everything was fed and `work` has said `whole`. */
+  /** Call after all bytes were fed and `work` has returned `whole`. */
   loaded(): Result<ClusterState, string> {
     const isComplete = this.#isWhole && this.#cutter.restBytes === 0;
     if (this.#state === null || !isComplete) return err(damaged("no end"));
     return ok(this.#state);
   }
 
-  /** The next frame, if all of it is there. Null: all is well. */
+  /** Opens the next frame if it is complete. Returns an error message or null. */
   #openNext(): string | null {
     const cut = this.#cutter.next();
     if (!cut.ok) return cut.error;
     this.#needsBytes = cut.value === null;
     if (cut.value === null) return null;
-    if (this.#isWhole) return damaged("more after its end");
+    if (this.#isWhole) return damaged("trailing data");
     this.#frame = cut.value;
     this.#reader.open(cut.value.payload);
     return null;
   }
 
-  /** One record of the frame, or its end. Null: all is well. */
+  /** Reads one record, or the end of the frame. Returns an error message or null. */
   #readOne(frame: Frame): string | null {
     if (frame.kind === SECTIONS.head) return this.#readHead();
     if (this.#state === null) return damaged("no beginning");
     if (frame.kind === SECTIONS.end) return this.#readEnd(this.#state);
     const { nodes, members, jobs, expired } = SECTIONS;
     if (![nodes, members, jobs, expired].some((kind) => kind === frame.kind)) {
-      return `the snapshot has a section ${frame.kind} unknown to this nl: upgrade this node`;
+      return `the snapshot has an unknown section ${frame.kind}: upgrade this node`;
     }
     if (!this.#reader.isAtEnd) {
       if (frame.kind === nodes) return this.#readRecord(this.#state, NODE);
@@ -106,13 +106,13 @@ export class StateLoader {
 
   #readHead(): string | null {
     const head = readHead(this.#reader);
-    if (this.#reader.isBroken || this.#state !== null) return damaged("a wrong head");
+    if (this.#reader.isBroken || this.#state !== null) return damaged("an invalid header");
     if (head.featureLevel > FEATURE_LEVEL) {
-      const levels = `feature level ${head.featureLevel}, this nl supports ${FEATURE_LEVEL}`;
+      const levels = `feature level ${head.featureLevel}, but this version supports ${FEATURE_LEVEL}`;
       return `the snapshot needs ${levels}: upgrade this node`;
     }
-    if (head.clusterId === "") return damaged("no cluster in it");
-    if (head.nextPeerId < 1) return damaged("a wrong head");
+    if (head.clusterId === "") return damaged("no header");
+    if (head.nextPeerId < 1) return damaged("an invalid header");
     this.#state = new StateStore({
       ...head,
       limits: this.#limits,
@@ -135,7 +135,7 @@ export class StateLoader {
     const record = kind.read(this.#reader, state.featureLevel);
     const table = state.table(kind);
     const isNew = table.get(record.id) === undefined;
-    if (this.#reader.isBroken || !isNew) return damaged(`a wrong ${kind.name}`);
+    if (this.#reader.isBroken || !isNew) return damaged(`an invalid ${kind.name} record`);
     table.put(record);
     return null;
   }
@@ -144,7 +144,7 @@ export class StateLoader {
     switch (this.#reader.byte()) {
       case JOB_TAGS.spec:
         this.#specs.add(state.internSpec(this.#reader.bytes()));
-        return this.#reader.isBroken ? damaged("a wrong spec") : null;
+        return this.#reader.isBroken ? damaged("an invalid spec") : null;
       case JOB_TAGS.job:
         return this.#readJob(state);
       case JOB_TAGS.attempt:
@@ -161,7 +161,7 @@ export class StateLoader {
     const first = readJob(this.#reader, this.#specs);
     const job = first && JOB_FIELDS.complete(first, this.#reader, state.featureLevel);
     if (job === null || this.#reader.isBroken || state.jobs.has(job.id)) {
-      return damaged("a wrong job");
+      return damaged("an invalid job");
     }
     this.#job = state.addJob(job);
     return null;
@@ -172,9 +172,9 @@ export class StateLoader {
     const first = job && readAttempt(this.#reader, job.id);
     const attempt = first && ATTEMPT_FIELDS.complete(first, this.#reader, state.featureLevel);
     if (job === null || attempt === null || this.#reader.isBroken)
-      return damaged("a wrong attempt");
+      return damaged("an invalid attempt");
     const isNew = state.attempt(attempt.id) === undefined;
-    if (!isNew || attempt.number > (job.run?.attempt ?? 0)) return damaged("a wrong attempt");
+    if (!isNew || attempt.number > (job.run?.attempt ?? 0)) return damaged("an invalid attempt");
     state.putAttempt(attempt);
     return null;
   }
@@ -182,7 +182,7 @@ export class StateLoader {
   #readExpired(state: StateStore): string | null {
     const job = readExpired(this.#reader, state.featureLevel);
     const isNew = isJobId(job.id) && state.expired(job.id) === undefined;
-    if (this.#reader.isBroken || !isNew) return damaged("a wrong expired job");
+    if (this.#reader.isBroken || !isNew) return damaged("an invalid expired job");
     state.rememberExpired(job);
     return null;
   }
@@ -191,7 +191,7 @@ export class StateLoader {
     const end = readEnd(this.#reader, state.featureLevel);
     const found = state.contents();
     if (this.#reader.isBroken || JSON.stringify(found) !== JSON.stringify(end)) {
-      return damaged("not what its end says it has");
+      return damaged("records that do not match its trailer");
     }
     this.#frame = null;
     this.#isWhole = true;
@@ -199,7 +199,7 @@ export class StateLoader {
   }
 }
 
-/** The state of a whole snapshot at once: for one that is known to be small. */
+/** Loads a whole snapshot in one call. Only for small snapshots. */
 export function decodeState(
   bytes: Uint8Array,
   limits = STATE_LIMITS,

@@ -1,15 +1,15 @@
 import type { Index } from "../../model/ids.ts";
 
-/** What the state of a node was at an index of the log. Index 0: none was noted yet. */
+/** A state hash at a log index. Index 0 means that none was recorded yet. */
 export type StateMark = { readonly index: Index; readonly hash: string };
 
 const ENTRIES_PER_MARK = 256;
-/** Some seconds of a busy cluster: so far apart may two nodes be that are compared. */
+/** Covers a few seconds of a busy cluster: the maximum lag between two nodes that are compared. */
 const MARKS_MAX = 1_024;
 
 /**
- * The hashes of one state at every 256th index. All nodes note the same indexes, so that they can
- * be compared without being equally far.
+ * The state hash at every 256th index. All nodes record the same indexes, so they can be compared
+ * even if one lags.
  */
 export class StateMarks {
   readonly #hashes = new Map<Index, string>();
@@ -24,7 +24,7 @@ export class StateMarks {
     if (oldest !== undefined && this.#hashes.size > MARKS_MAX) this.#hashes.delete(oldest);
   }
 
-  /** Undefined: not that far yet, not noted, or too long ago. */
+  /** Undefined if the index is not yet reached, not a checkpoint, or too old. */
   hashAt(index: Index): string | undefined {
     return this.#hashes.get(index);
   }

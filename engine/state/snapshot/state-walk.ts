@@ -26,8 +26,8 @@ import {
 import { SpecNumbers } from "./spec-numbers.ts";
 
 /**
- * A snapshot of the state at the index where the walk began, in chunks, while entries are applied.
- * One walk of a state at a time; it ends with its last chunk or with `stop`.
+ * Streams a snapshot of the state at the index where the walk began, while entries continue to be
+ * applied. A state allows one walk at a time; it ends with its last chunk or with `stop`.
  */
 export class StateWalk {
   readonly #records: RecordWalk;
@@ -35,12 +35,12 @@ export class StateWalk {
   readonly #specs = new SpecNumbers();
   #step: "prefix" | "head" | "nodes" | "members" | "jobs" | "expired" | "end" | "over" = "prefix";
   readonly #nodes: KindWriter;
-  /** All other kinds of which there are few records. */
+  /** Writes all kinds other than nodes, jobs and attempts. */
   readonly #members: KindWriter;
   /** Attempts of the job that was written last. */
   #attempts: readonly Attempt[] = [];
   #attemptCount = 0;
-  /** Of the next job, as the loader will number it. */
+  /** The ordinal that the loader will give the next job. */
   #nextOrdinal = 0;
 
   constructor(state: ClusterState) {
@@ -50,17 +50,17 @@ export class StateWalk {
     this.#members = new KindWriter(kinds.slice(1), head.featureLevel);
   }
 
-  /** Old records that are kept alive for this walk. */
+  /** The number of old records kept for this walk. */
   get keptCount(): number {
     return this.#records.keptCount;
   }
 
   /**
-   * Reads at most `maxRecords` records, so that the caller stays within its time. Gives a chunk once
-   * it has 64 KiB, nothing (an empty one) before that, and null once all was given.
+   * Reads at most `maxRecords` records, to bound the time per call. Returns a chunk once it reaches
+   * 64 KiB, an empty chunk before that, and null at the end.
    */
   next(maxRecords: number): Chunk | null {
-    assert(maxRecords > 0, "a piece has records");
+    assert(maxRecords > 0, "a chunk has records");
     switch (this.#step) {
       case "prefix":
         this.#step = "head";
@@ -88,12 +88,12 @@ export class StateWalk {
     }
   }
 
-  /** Nobody reads this chunk any more: its memory is used for a later one. */
+  /** Returns a consumed chunk, so that its memory can be reused. */
   giveBack(chunk: Chunk): void {
     this.#writer.giveBack(chunk);
   }
 
-  /** Gives up, when it has not come to its end. */
+  /** Aborts the walk if it has not finished. */
   stop(): void {
     if (this.#step === "over") return;
     this.#step = "over";
@@ -102,7 +102,7 @@ export class StateWalk {
 
   #few(records: KindWriter, section: SectionKind, maxRecords: number): Chunk {
     openFrame(this.#writer, section);
-    for (let left = maxRecords; left > 0 && this.#hasRoom() && !records.isAtEnd; left--) {
+    for (let left = maxRecords; left > 0 && this.#hasSpace() && !records.isAtEnd; left--) {
       records.writeNext(this.#writer);
     }
     if (records.isAtEnd) this.#step = section === SECTIONS.nodes ? "members" : "jobs";
@@ -113,7 +113,7 @@ export class StateWalk {
     if (this.#writer.length === 0) openFrame(this.#writer, SECTIONS.jobs);
     for (let left = maxRecords; left > 0; left--) {
       if (this.#writeNext()) {
-        if (this.#hasRoom()) continue;
+        if (this.#hasSpace()) continue;
       } else {
         this.#step = this.#records.head.featureLevel < RETENTION_LEVEL ? "end" : "expired";
       }
@@ -124,7 +124,7 @@ export class StateWalk {
 
   #expired(maxRecords: number): Chunk {
     openFrame(this.#writer, SECTIONS.expired);
-    for (let left = maxRecords; left > 0 && this.#hasRoom(); left--) {
+    for (let left = maxRecords; left > 0 && this.#hasSpace(); left--) {
       const next = this.#records.expired.next();
       if (next.done === true) {
         this.#step = "end";
@@ -135,7 +135,7 @@ export class StateWalk {
     return closeFrame(this.#writer);
   }
 
-  /** The next attempt of the last job, or else the next job. False: there is none. */
+  /** Writes the next attempt of the last job, or else the next job. False if there is none. */
   #writeNext(): boolean {
     const attempt = this.#attempts[this.#attemptCount];
     if (attempt !== undefined) {
@@ -167,21 +167,21 @@ export class StateWalk {
     return true;
   }
 
-  /** Only where it does not follow: after jobs that have gone, be they the newest. */
+  /** Written only after a gap left by deleted jobs, including a gap at the end. */
   #writeOrdinal(ordinal: number, following: number): void {
     if (ordinal === following) return;
     this.#writer.byte(JOB_TAGS.ordinal);
     this.#writer.number(ordinal);
   }
 
-  #hasRoom(): boolean {
+  #hasSpace(): boolean {
     return this.#writer.length < FRAME_BYTES;
   }
 }
 
 const NOTHING_YET: Chunk = new Uint8Array(0);
 
-/** The whole snapshot at once: for a state that is known to be small. */
+/** Writes a whole snapshot in one call. Only for small states. */
 export function encodeState(state: ClusterState): Uint8Array {
   const walk = new StateWalk(state);
   const chunks: Uint8Array[] = [];

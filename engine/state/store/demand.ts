@@ -6,29 +6,29 @@ import { placementOf } from "../jobs/placement.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { RecentMap } from "./recent-map.ts";
 
-/** What a job asks of its node, for as long as an attempt of it lives there. */
+/** What a job requires of its node while it has a live attempt there. */
 export type Demand = {
-  /** The same for jobs that ask the same. */
+  /** Equal for equal demands. */
   readonly key: string;
   readonly cpuMillis: number;
   readonly memoryBytes: number;
   readonly asks: NodeRequirements;
 };
 
-/** What the node must have besides room. */
+/** Requirements other than capacity. */
 export type NodeRequirements = {
   /** Any of these drivers will do; empty = any driver at all. */
   readonly drivers: readonly string[];
   readonly needs: readonly Need[];
-  /** Whose job it is, where one user may have what another one may not; else empty. */
+  /** The job's owner if eligibility depends on the user; otherwise empty. */
   readonly principal: string;
   /** Submitted without the admin role: it cannot use a plain driver that a node reserves. */
   readonly isRestricted: boolean;
-  /** Labels of nodes, of which it must have all. */
+  /** Node labels that are all required. */
   readonly requires: readonly string[];
-  /** Of the nodes with room, those that have most of these come first. */
+  /** Among nodes with capacity, those with the most of these labels are preferred. */
   readonly prefers: readonly string[];
-  /** Empty = as the cluster is set. */
+  /** Empty means the cluster's default. */
   readonly placement: Placement | "";
 };
 
@@ -51,29 +51,29 @@ const ASKS_FOR_DRIVER: Readonly<Record<DriverChoice, NodeRequirements>> = {
   plain: { ...NOTHING, drivers: ["plain"] },
 };
 
-/** A job that asks for plain by name goes where it may have it, or else is rejected by its node at once. */
+/** A job that requests the plain driver goes to a node that allows it, or its node rejects it. */
 const ASKS_IF_RESTRICTED: Readonly<Record<DriverChoice, NodeRequirements>> = {
   ...ASKS_FOR_DRIVER,
   auto: { ...NOTHING, isRestricted: true },
   plain: { ...ASKS_FOR_DRIVER.plain, prefers: [PLAIN_FOR_EVERYONE] },
 };
 
-/** A memo of a pure function. Equal demands are mostly one record, and nothing depends on it. */
+/** A cache, so that equal demands usually share one record. Correctness does not depend on it. */
 const recent = new RecentMap<string, Demand>(4_096);
 const recentAsks = new RecentMap<string, NodeRequirements>(1_024);
 
-/** Most specs are read without decoding them: this happens to every job that is submitted. */
+/** Runs for every submitted job, so it avoids decoding the spec where possible. */
 export function readDemand(spec: Uint8Array, principal: string): Demand {
   const { cpuMillis, memoryBytes, driver, isPlain } = placementOf(spec);
-  const room = `${cpuMillis} ${memoryBytes}`;
+  const resources = `${cpuMillis} ${memoryBytes}`;
   if (isPlain) {
     const isRestricted = isRestrictedSpec(spec);
     const asks = (isRestricted ? ASKS_IF_RESTRICTED : ASKS_FOR_DRIVER)[driver];
-    const key = `${driver}${isRestricted ? " restricted" : ""} ${room}`;
+    const key = `${driver}${isRestricted ? " restricted" : ""} ${resources}`;
     return remembered(key, cpuMillis, memoryBytes, asks);
   }
   const { asks, key } = readAsks(spec, driver, principal);
-  return remembered(`${key} ${room}`, cpuMillis, memoryBytes, asks);
+  return remembered(`${key} ${resources}`, cpuMillis, memoryBytes, asks);
 }
 
 function remembered(
@@ -94,7 +94,7 @@ function readAsks(
   driver: DriverChoice,
   submitter: string,
 ): { readonly asks: NodeRequirements; readonly key: string } {
-  // A copy, because reading hangs an ArrayBuffer on the bytes, which outlives the decoded spec.
+  // Copied, because decoding attaches an ArrayBuffer to the bytes that would outlive the result.
   const decoded = decodeSpec(new Uint8Array(bytes));
   if (!decoded.ok) return { asks: ASKS_FOR_DRIVER[driver], key: driver };
   const { require: requires, prefer, placement } = decoded.value;

@@ -24,8 +24,8 @@ function sequence(): (below: number) => number {
   };
 }
 
-describe("jobs that have gone", () => {
-  test("are given back as they were put in, and go in their order", () => {
+describe("expired jobs", () => {
+  test("are returned unchanged, and evicted in insertion order", () => {
     const random = sequence();
     const jobs = Array.from({ length: 3 * CHUNK }, (_, i) => expired(mintJobId(random), i));
     const table = new ExpiredJobs();
@@ -40,7 +40,7 @@ describe("jobs that have gone", () => {
     ]);
   });
 
-  test("are read as they were, while all of them go and others come", () => {
+  test("are read consistently while all are evicted and others are added", () => {
     const random = sequence();
     const jobs = Array.from({ length: CHUNK + 9 }, (_, i) => expired(mintJobId(random), i));
     const table = new ExpiredJobs();

@@ -3,10 +3,10 @@ import { BASE32, JOB_ID_LENGTH, type JobId, type UnixMillis } from "../../model/
 import type { JobReason, JobState } from "../cluster-state.ts";
 import { SlotIndex } from "./slot-index.ts";
 
-/** Why the record of a job went: it was old, others needed the room, or somebody asked for it. */
+/** Why a job was deleted: its age, lack of capacity (`room`), or a user's request. */
 export type ExpiryRule = "age" | "room" | "request";
 
-/** What is still known of a job whose record has gone: enough to wait for it, and never to run it again. */
+/** The tombstone of a deleted job: enough to resolve dependencies and to prevent a second run. */
 export type ExpiredJob = {
   readonly id: JobId;
   readonly state: JobState;
@@ -17,19 +17,19 @@ export type ExpiredJob = {
   /** Its owner; empty if it expired below `ACCESS_LEVEL`. */
   readonly principal: string;
   readonly removedAt: UnixMillis;
-  /** Half of the hash of its spec: another spec under this id is another job. */
+  /** Half of the spec's hash, to detect a different spec submitted under the same id. */
   readonly specHash: number;
-  /** In the order of submission: where a list goes on whose last page ended with it. */
+  /** Its position in submission order, so that a list can resume after a deleted job. */
   readonly ordinal: number;
 };
 
-/** Of these there are few different ones, each kept once. */
+/** There are few distinct values, so each is stored once. */
 type End = Pick<ExpiredJob, "state" | "reason" | "exitCode" | "signal" | "rule" | "principal">;
 
 const CHUNK_BITS = 9;
 const CHUNK_SIZE = 2 ** CHUNK_BITS;
 const CHUNK_MASK = CHUNK_SIZE - 1;
-/** Records are numbered as they come, and their places go round. */
+/** Records are numbered sequentially, and their slots wrap around. */
 const SLOTS = 2 ** 21;
 const ENDS_MAX = 10_000;
 
@@ -43,9 +43,9 @@ type Chunk = {
 };
 
 /**
- * The jobs that went last, in columns: some 60 B each, with the index. First in, first out, and what
- * is written is never overwritten, so that a snapshot reads them while others come and go. Fewer than
- * `PLACES` at a time. Mutable; owned by the state store.
+ * The most recent tombstones, in columns: about 60 B each, including the index. First in, first
+ * out. Written data is never overwritten, so a snapshot can read it during changes. Holds fewer
+ * than `SLOTS` records. Mutable; owned by the state store.
  */
 export class ExpiredJobs {
   readonly #chunks: (Chunk | undefined)[] = [];
@@ -56,7 +56,7 @@ export class ExpiredJobs {
   #next = 0;
 
   constructor(seed = 0) {
-    this.#index = new SlotIndex((place) => idAt(this.#chunks, place), seed);
+    this.#index = new SlotIndex((slot) => idAt(this.#chunks, slot), seed);
   }
 
   get size(): number {
@@ -64,16 +64,16 @@ export class ExpiredJobs {
   }
 
   get(id: JobId): ExpiredJob | undefined {
-    const place = this.#index.find(id);
-    return place === null ? undefined : recordAt(this.#chunks, place);
+    const slot = this.#index.find(id);
+    return slot === null ? undefined : recordAt(this.#chunks, slot);
   }
 
-  /** A job that is not among them. */
+  /** The job must not be present. */
   add(job: ExpiredJob): void {
-    const place = this.#next % SLOTS;
-    const at = place & CHUNK_MASK;
-    const chunk = (at === 0 ? undefined : this.#chunks[place >>> CHUNK_BITS]) ?? newChunk();
-    this.#chunks[place >>> CHUNK_BITS] = chunk;
+    const slot = this.#next % SLOTS;
+    const at = slot & CHUNK_MASK;
+    const chunk = (at === 0 ? undefined : this.#chunks[slot >>> CHUNK_BITS]) ?? newChunk();
+    this.#chunks[slot >>> CHUNK_BITS] = chunk;
     chunk.ids[2 * at] = halfOf(job.id, 0);
     chunk.ids[2 * at + 1] = halfOf(job.id, HALF_LENGTH);
     chunk.specHashes[at] = job.specHash;
@@ -81,27 +81,27 @@ export class ExpiredJobs {
     chunk.ordinals[at] = job.ordinal;
     chunk.ends[at] = this.#shared(job);
     this.#next += 1;
-    this.#index.add(job.id, place);
+    this.#index.add(job.id, slot);
   }
 
-  /** Returns it, as it was. */
+  /** Returns the removed tombstone. */
   removeOldest(): ExpiredJob {
-    const place = this.#first % SLOTS;
-    const job = recordAt(this.#chunks, place);
+    const slot = this.#first % SLOTS;
+    const job = recordAt(this.#chunks, slot);
     this.#index.remove(job.id);
     this.#first += 1;
-    if ((place & CHUNK_MASK) === CHUNK_MASK) this.#chunks[place >>> CHUNK_BITS] = undefined;
+    if ((slot & CHUNK_MASK) === CHUNK_MASK) this.#chunks[slot >>> CHUNK_BITS] = undefined;
     return job;
   }
 
-  /** All of them as they are now, oldest first, whatever comes and goes until they are read. */
+  /** All current tombstones, oldest first, unaffected by later changes. */
   frozen(): Generator<ExpiredJob> {
     return recordsOf([...this.#chunks], this.#first, this.#next);
   }
 
   #shared({ state, reason, exitCode, signal, rule, principal }: End): End {
     const last = this.#last;
-    // Most jobs end like the one before: comparing costs a tenth of a lookup.
+    // Most jobs end like the previous one, and comparing is much cheaper than a lookup.
     if (
       last?.state === state &&
       last.reason === reason &&
@@ -140,20 +140,20 @@ function* recordsOf(chunks: Chunks, first: number, next: number): Generator<Expi
   for (let number = first; number < next; number++) yield recordAt(chunks, number % SLOTS);
 }
 
-function chunkOf(chunks: Chunks, place: number): Chunk {
-  const chunk = chunks[place >>> CHUNK_BITS];
-  assert(chunk !== undefined, "a place in use has its chunk");
+function chunkOf(chunks: Chunks, slot: number): Chunk {
+  const chunk = chunks[slot >>> CHUNK_BITS];
+  assert(chunk !== undefined, "a slot in use has its chunk");
   return chunk;
 }
 
-function recordAt(chunks: Chunks, place: number): ExpiredJob {
-  const chunk = chunkOf(chunks, place);
-  const at = place & CHUNK_MASK;
+function recordAt(chunks: Chunks, slot: number): ExpiredJob {
+  const chunk = chunkOf(chunks, slot);
+  const at = slot & CHUNK_MASK;
   const end = chunk.ends[at];
-  assert(end !== undefined, "a place in use has its record");
+  assert(end !== undefined, "a slot in use has its record");
   return {
     ...end,
-    id: idAt(chunks, place),
+    id: idAt(chunks, slot),
     removedAt: (chunk.removedAt[at] ?? 0) as UnixMillis,
     specHash: chunk.specHashes[at] ?? 0,
     ordinal: chunk.ordinals[at] ?? 0,
@@ -162,14 +162,14 @@ function recordAt(chunks: Chunks, place: number): ExpiredJob {
 
 const HALF_LENGTH = JOB_ID_LENGTH / 2;
 const LETTER_BITS = 5;
-/** The number of each letter, by its code. */
+/** The value of each id character, by character code. */
 const LETTERS = new Uint8Array(128);
 for (let i = 0; i < BASE32.length; i++) LETTERS[BASE32.charCodeAt(i)] = i;
 const LETTER_MASK = 2 ** LETTER_BITS - 1;
 
-function idAt(chunks: Chunks, place: number): JobId {
-  const { ids } = chunkOf(chunks, place);
-  const at = 2 * (place & CHUNK_MASK);
+function idAt(chunks: Chunks, slot: number): JobId {
+  const { ids } = chunkOf(chunks, slot);
+  const at = 2 * (slot & CHUNK_MASK);
   return `${textOf(ids[at] ?? 0)}${textOf(ids[at + 1] ?? 0)}` as JobId;
 }
 

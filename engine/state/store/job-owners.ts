@@ -5,17 +5,17 @@ import { quotaSubjectsOf } from "../quotas/quota.ts";
 
 /** Jobs of one user, or of one project. */
 export type OwnersJobs = {
-  /** Not over; an array is one of them, whatever it has of elements. */
+  /** Unfinished jobs. An array counts as one, regardless of its elements. */
   readonly live: number;
-  /** On a node. */
+  /** Assigned or running jobs. */
   readonly running: number;
 };
 
 const NOTHING: OwnersJobs = { live: 0, running: 0 };
 
 /**
- * How many jobs each user and each project has, found from the jobs: told of every change, written nowhere.
- * Mutable; owned by the state store.
+ * Job counts per user and project. Derived from job changes, and not stored. Mutable; owned by the
+ * state store.
  */
 export class JobOwners {
   readonly #jobs = new Map<string, { live: number; running: number }>();
@@ -24,7 +24,7 @@ export class JobOwners {
     return this.#jobs.get(subject) ?? NOTHING;
   }
 
-  /** Everybody who has a job that is not over. */
+  /** All subjects that have an unfinished job. */
   all(): Iterable<string> {
     return this.#jobs.keys();
   }

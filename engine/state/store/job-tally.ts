@@ -25,7 +25,7 @@ export class JobTally {
     return { ...this.#elements };
   }
 
-  /** `by` 1: the job is there; -1: it is not any more, or changes. */
+  /** `by` is 1 to add the job, and -1 to remove it or its previous version. */
   count({ state, links }: Counted, by: 1 | -1): void {
     this.#all[state] += by;
     if (links !== null && links.array !== "") this.#elements[state] += by;

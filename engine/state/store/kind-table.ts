@@ -7,8 +7,8 @@ import type { RecordKind, SmallRecord } from "./record-kind.ts";
 export type KindRecords = { readonly kind: RecordKind; readonly records: readonly SmallRecord[] };
 
 /**
- * The records of one kind of which there are few, in the order in which they first came. Replaced,
- * never mutated. Mutable; owned by the state store.
+ * The records of one small kind, in insertion order. Records are replaced, never mutated. Mutable;
+ * owned by the state store.
  */
 export class KindTable<R extends SmallRecord> {
   readonly kind: RecordKind<R>;
@@ -22,7 +22,7 @@ export class KindTable<R extends SmallRecord> {
     this.#featureLevel = featureLevel;
   }
 
-  /** To be read by everybody. */
+  /** A read-only view. */
   get records(): ReadonlyMap<R["id"], R> {
     return this.#records;
   }
@@ -40,7 +40,7 @@ export class KindTable<R extends SmallRecord> {
   }
 
   put(record: R): void {
-    // A member of a lower level would not have it, nor write it in its snapshots.
+    // A member at a lower level would neither store this record nor write it to its snapshots.
     assert(this.kind.levelFor(record) <= this.#featureLevel(), "the cluster knows this record");
     const before = this.#records.get(record.id);
     if (before !== undefined) this.#hash.subtract(hashRecord(this.kind, before));
@@ -49,15 +49,15 @@ export class KindTable<R extends SmallRecord> {
     this.#forgetOldest();
   }
 
-  /** False when it was not there. */
+  /** False if the record did not exist. */
   remove(id: R["id"]): boolean {
-    assert(this.kind.goes === "by-command", "a record of this kind goes when a command says so");
+    assert(this.kind.deletion === "by-command", "commands may delete records of this kind");
     return this.#delete(id);
   }
 
   #forgetOldest(): void {
-    const { goes } = this.kind;
-    if (typeof goes === "string" || this.#records.size <= goes.newestKept) return;
+    const { deletion } = this.kind;
+    if (typeof deletion === "string" || this.#records.size <= deletion.newestKept) return;
     for (const id of this.#records.keys()) {
       this.#delete(id);
       return;

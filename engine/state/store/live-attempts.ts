@@ -3,12 +3,12 @@ import type { Attempt } from "../cluster-state.ts";
 import { isFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { Demand } from "./demand.ts";
 
-/** What the live attempts of a node take of it together. */
+/** The total resources held by a node's live attempts. */
 export type Held = {
   readonly slots: number;
   readonly cpuMillis: number;
   readonly memoryBytes: number;
-  /** Higher than that of every node whose last job came before. Of this process alone. */
+  /** Orders nodes by their most recent assignment. Local to this process. */
   readonly turn: number;
 };
 
@@ -16,12 +16,12 @@ const NOTHING: Held = { slots: 0, cpuMillis: 0, memoryBytes: 0, turn: 0 };
 
 type OnNode = { readonly attempts: Map<AttemptId, Attempt>; held: Held };
 
-/** Attempts that are not over, by their node. Mutable; owned by the state store. */
+/** Unfinished attempts by node. Mutable; owned by the state store. */
 export class LiveAttempts {
   readonly #nodes = new Map<NodeId, OnNode>();
   #turn = 0;
 
-  /** As it is from here on; `demand` is that of its job. */
+  /** Stores the attempt's new version. `demand` is its job's demand. */
   put(attempt: Attempt, demand: () => Demand): void {
     const { id, nodeId } = attempt;
     const there = this.#nodes.get(nodeId) ?? { attempts: new Map(), held: NOTHING };
@@ -58,6 +58,6 @@ const changed = (held: Held, demand: Demand, sign: 1 | -1): Held => ({
   memoryBytes: held.memoryBytes + sign * demand.memoryBytes,
 });
 
-/** An order that the log gives: the same on a node that began with a snapshot. */
+/** Derived from the log, so the order is the same on a node that started from a snapshot. */
 const byAssignment = (a: Attempt, b: Attempt): number =>
   a.fence - b.fence || (a.id < b.id ? -1 : 1);

@@ -8,7 +8,7 @@ const JOBS = 100_000;
 const BATCH = 500;
 const BYTES_MAX = 500;
 
-/** A fixed sequence: the measure is the same on every run. */
+/** A fixed sequence, so that the measurement is repeatable. */
 function sequence(): (below: number) => number {
   let state = 42;
   return (below) => {
@@ -23,7 +23,7 @@ function heapBytes(): number {
   return heapStats().heapSize;
 }
 
-test(`a pending job with a spec of its own costs at most ${BYTES_MAX} B at ${JOBS} jobs`, () => {
+test(`a pending job with a unique spec uses at most ${BYTES_MAX} B at ${JOBS} jobs`, () => {
   const cluster = new TestCluster();
   const random = sequence();
   const before = heapBytes();

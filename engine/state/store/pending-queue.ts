@@ -4,7 +4,7 @@ import type { Demand } from "./demand.ts";
 import { SortedChunks } from "./sorted-chunks.ts";
 import { type KindRow, type WaitingKind, WaitingKinds } from "./waiting-kinds.ts";
 
-/** More than a log ever has entries, times the jobs of one. */
+/** Exceeds any realistic number of log entries times the jobs per entry. */
 const ORDINALS = 2 ** 46;
 const PRIORITY_MAX = 100;
 
@@ -14,16 +14,16 @@ export function queueKey(priority: number, ordinal: number): number {
   return (PRIORITY_MAX - bounded) * ORDINALS + ordinal;
 }
 
-/** As many as one entry has, so that a job has the same place on every node. */
+/** The maximum number of jobs per entry, so that a job has the same ordinal on every node. */
 const ORDINALS_PER_ENTRY = 1_024;
 
-/** In the order of submission: the place of the first job of this entry. */
+/** The ordinal of the first job of this entry. */
 export const firstOrdinalOf = (submittedIndex: Index): number =>
   submittedIndex * ORDINALS_PER_ENTRY;
 
 export const ordinalOf = (key: number): number => key % ORDINALS;
 
-/** What the queue reads of a job. */
+/** The job fields that the queue reads. */
 export type Waiting = {
   readonly queueKey: number;
   readonly submittedAt: UnixMillis;
@@ -36,8 +36,8 @@ export type Waiting = {
 type QueuePosition = Pick<Waiting, "queueKey" | "submittedAt">;
 
 /**
- * What a point of priority is worth in waiting: whatever the priorities, a job is overtaken only by
- * those that were submitted in the 25 hours after it. So the order of two jobs never changes.
+ * The waiting time that equals one priority point. A job can be overtaken only by jobs submitted
+ * within 25 hours after it, and the relative order of two jobs never changes.
  */
 const POINT_MILLIS = 15 * 60_000;
 
@@ -47,29 +47,29 @@ const rankOf = ({ queueKey: key, submittedAt }: QueuePosition): number =>
 export const byQueuePosition = (a: QueuePosition, b: QueuePosition): number =>
   rankOf(a) - rankOf(b) || a.queueKey - b.queueKey;
 
-/** In the order in which jobs shall start. */
+/** The order in which jobs start. */
 export const isBefore = (a: QueuePosition, b: QueuePosition): boolean => byQueuePosition(a, b) < 0;
 
 const notBefore = (job: Waiting): number => job.run?.notBefore ?? 0;
 
-/** It waits for a word of somebody, or for other jobs: neither time nor room lets it start. */
+/** Held or blocked: neither time nor free capacity makes the job ready. */
 export const isParked = ({ reason }: Pick<Waiting, "reason">): boolean =>
   reason === "held" || reason === "blocked";
 
-/** Jobs that may start, by what they ask for. */
+/** Ready jobs, grouped by demand. */
 export type ReadyKinds<J> = {
-  /** Those whose backoff has ended since the last entry, each as a kind of its own. In no order. */
+  /** Jobs whose backoff ended since the last entry, each as its own group. Unordered. */
   readonly due: readonly WaitingKind<J>[];
-  /** All others, in the order of the first job of each kind. */
+  /** All other groups, ordered by their first job. */
   readonly rows: Iterator<KindRow<J>>;
 };
 
 const NONE: Iterator<never> = [][Symbol.iterator]();
 
 /**
- * Pending jobs: those that may start, in queue order, those in backoff, by the time they wait
- * for, and those that something else keeps. A job whose time has come in replicated time moves to
- * the first set. Mutable; owned by the state store.
+ * Pending jobs in three sets: ready (in queue order), in backoff (by due time) and parked. A job
+ * moves to the ready set when replicated time reaches its due time. Mutable; owned by the state
+ * store.
  */
 export class PendingQueue<J extends Waiting> {
   readonly #ready = new SortedChunks<J, QueuePosition>(byQueuePosition);
@@ -77,7 +77,7 @@ export class PendingQueue<J extends Waiting> {
     (a, b) => notBefore(a) - notBefore(b) || byQueuePosition(a, b),
   );
   readonly #parked = new SortedChunks<J, QueuePosition>(byQueuePosition);
-  /** Those of `#ready` once more. */
+  /** The jobs of `#ready`, grouped by demand. */
   readonly #kinds: WaitingKinds<J, QueuePosition>;
   readonly #demandOf: (job: J) => Demand;
 
@@ -96,7 +96,7 @@ export class PendingQueue<J extends Waiting> {
     else this.#delayed.insert(job);
   }
 
-  /** As it was added. */
+  /** `job` must be the version that was added. */
   remove(job: J): void {
     if (isParked(job)) {
       this.#parked.remove(job);
@@ -106,7 +106,7 @@ export class PendingQueue<J extends Waiting> {
     if (this.#ready.remove(job)) this.#kinds.remove(job);
   }
 
-  /** Replicated time has come this far. */
+  /** Advances replicated time. */
   advance(now: UnixMillis): void {
     for (let next = this.#delayed.first(); next !== undefined; next = this.#delayed.first()) {
       if (notBefore(next) > now) return;
@@ -115,12 +115,12 @@ export class PendingQueue<J extends Waiting> {
     }
   }
 
-  /** Those that may start at `now`, in queue order. */
+  /** The jobs that are ready at `now`, in queue order. */
   ready(now: UnixMillis): IterableIterator<J> {
     return merged(this.#ready[Symbol.iterator](), this.#delayedUntil(now));
   }
 
-  /** The same by what they ask for. */
+  /** The ready jobs, grouped by demand. */
   kinds(now: UnixMillis): ReadyKinds<J> {
     const due = this.#delayedUntil(now).map((job) => ({
       demand: this.#demandOf(job),
@@ -130,13 +130,13 @@ export class PendingQueue<J extends Waiting> {
     return { due, rows: this.#kinds.rows() };
   }
 
-  /** How many of them come before this job. */
+  /** The number of ready jobs ahead of this job. */
   countAhead(job: J, now: UnixMillis): number {
     const others = this.#delayedUntil(now).filter((other) => byQueuePosition(other, job) < 0);
     return this.#ready.countBefore(job) + others.length;
   }
 
-  /** Everything in queue order. Sorts all that is delayed: for people's questions. */
+  /** All jobs in queue order. Sorts the delayed jobs, so use it only for queries. */
   all(): IterableIterator<J> {
     const others = [...this.#delayed, ...this.#parked].sort(byQueuePosition);
     return merged(this.#ready[Symbol.iterator](), others);
@@ -163,7 +163,7 @@ export class PendingQueue<J extends Waiting> {
   }
 }
 
-/** Both in order. */
+/** Merges two sorted sequences. */
 function* merged<J extends Waiting>(
   jobs: IterableIterator<J>,
   others: readonly J[],

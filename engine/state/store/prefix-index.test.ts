@@ -12,9 +12,9 @@ describe("PrefixIndex", () => {
     };
     const ids = Array.from({ length: 3_000 }, () => mintJobId(below));
     expect(new Set(ids).size).toBe(ids.length);
-    const index = new PrefixIndex((place) => ids[place] as JobId);
-    ids.forEach((id, place) => {
-      index.add(id, place);
+    const index = new PrefixIndex((slot) => ids[slot] as JobId);
+    ids.forEach((id, slot) => {
+      index.add(id, slot);
     });
 
     fc.assert(

@@ -1,29 +1,29 @@
 import type { JobId } from "../../model/ids.ts";
-import { NOWHERE, SlotLists } from "./slot-lists.ts";
+import { NO_SLOT, SlotLists } from "./slot-lists.ts";
 
 const ALPHABET_BITS = 5;
 const PREFIX_LENGTH = 3;
 const BUCKETS = 2 ** (ALPHABET_BITS * PREFIX_LENGTH);
 
 /**
- * Job ids by the places of their records, in a list for each three first characters: a lookup by
- * prefix reads about n / 32,768 ids, for 8 B a job. Mutable; owned by the state store.
+ * Job slots, bucketed by the first three characters of the id: a prefix lookup reads about n /
+ * 32,768 ids, at 8 B per job. Mutable; owned by the state store.
  */
 export class PrefixIndex {
-  readonly #idAt: (place: number) => JobId;
+  readonly #idAt: (slot: number) => JobId;
   readonly #buckets = new SlotLists(BUCKETS);
 
-  constructor(idAt: (place: number) => JobId) {
+  constructor(idAt: (slot: number) => JobId) {
     this.#idAt = idAt;
   }
 
-  add(id: JobId, place: number): void {
-    this.#buckets.append(bucketOf(id), place);
+  add(id: JobId, slot: number): void {
+    this.#buckets.append(bucketOf(id), slot);
   }
 
-  /** With the place with which it was added. */
-  remove(id: JobId, place: number): void {
-    this.#buckets.remove(bucketOf(id), place);
+  /** The slot must be the one that the id was added with. */
+  remove(id: JobId, slot: number): void {
+    this.#buckets.remove(bucketOf(id), slot);
   }
 
   /** Newest first within three leading characters; at most `limit`. */
@@ -42,11 +42,11 @@ export class PrefixIndex {
     readonly limit: number;
     readonly found: JobId[];
   }): void {
-    let place = this.#buckets.newest(search.bucket);
-    while (place !== NOWHERE && search.found.length < search.limit) {
-      const id = this.#idAt(place);
+    let slot = this.#buckets.newest(search.bucket);
+    while (slot !== NO_SLOT && search.found.length < search.limit) {
+      const id = this.#idAt(slot);
       if (id.startsWith(search.prefix)) search.found.push(id);
-      place = this.#buckets.olderThan(place);
+      slot = this.#buckets.olderThan(slot);
     }
   }
 }

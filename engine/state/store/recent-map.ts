@@ -1,6 +1,6 @@
 /**
- * Remembers at least the last `size` entries that were set, and fewer than twice as many. Old ones
- * go all at once: to delete the oldest of a large Map at every step costs more than all the rest.
+ * Keeps at least the last `size` entries, and fewer than twice as many. Old entries are dropped
+ * together, because repeatedly deleting the oldest entry of a large Map is slow.
  */
 export class RecentMap<K, V> {
   readonly #size: number;

@@ -8,13 +8,15 @@ export type Field<V> = {
   read(reader: ByteReader): V;
   feed(hasher: RecordHasher, value: V): void;
   /**
-   * Null for a field that its kind had from the beginning. Else the feature level that brought it,
-   * and the value that it has where nobody has said otherwise, which is neither written nor hashed.
+   * Null for an original field of its kind. Otherwise the feature level that added it, and its
+   * default value, which is neither written nor hashed.
    */
   readonly since: { readonly level: number; readonly absent: V } | null;
 };
 
-/** A field that came later than its kind. Such fields are only appended, never moved or taken out. */
+/**
+ * A field added after its kind was released. Such fields are only appended, never moved or removed.
+ */
 export const later = <V extends string | number | boolean | null>(
   level: number,
   absent: V,
@@ -28,7 +30,7 @@ export const text = <V extends string>(): Field<V> => ({
   since: null,
 });
 
-/** Text that comes again and again: written once in a snapshot. */
+/** Frequently repeated text, written once per snapshot. */
 export const word = <V extends string>(): Field<V> => ({
   write: (writer, value) => writer.word(value),
   read: (reader) => reader.word() as V,
@@ -36,7 +38,7 @@ export const word = <V extends string>(): Field<V> => ({
   since: null,
 });
 
-/** A whole number that is not negative. */
+/** A non-negative integer. */
 export const number = <V extends number>(): Field<V> => ({
   write: (writer, value) => writer.number(value),
   read: (reader) => reader.number() as V,
@@ -44,7 +46,7 @@ export const number = <V extends number>(): Field<V> => ({
   since: null,
 });
 
-/** A number that may not be there. */
+/** A nullable number. */
 export const optional = <V extends number>(): Field<V | null> => ({
   write: (writer, value) => writer.optional(value),
   read: (reader) => reader.optional() as V | null,
@@ -54,7 +56,7 @@ export const optional = <V extends number>(): Field<V | null> => ({
 
 export const bytes = (): Field<Uint8Array> => ({
   write: (writer, value) => writer.bytes(value),
-  // A copy: the reader goes on in the same buffer.
+  // Copied, because the reader reuses its buffer.
   read: (reader) => reader.bytes().slice(),
   feed(hasher, value) {
     hasher.word(value.length);
@@ -70,7 +72,7 @@ export const flag = (): Field<boolean> => ({
   since: null,
 });
 
-/** One of a few words, written as its number. */
+/** An enum value, written as its number. */
 export function choice<V extends string>(numbers: Readonly<Record<V, number>>): Field<V> {
   const words = enumNamesOf(numbers);
   return {
@@ -100,7 +102,7 @@ export const list = <V>(item: Field<V>): Field<readonly V[]> => ({
   since: null,
 });
 
-/** A value of several fields, all of which it had from the beginning. */
+/** A value with several fields, none of which may be a `later` field. */
 export function group<V extends object>(
   fields: {
     readonly [Name in keyof V]-?: Field<V[Name]>;

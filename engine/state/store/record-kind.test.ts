@@ -11,7 +11,7 @@ import { type RecordKind, recordKind } from "./record-kind.ts";
 import { RECORD_KINDS } from "./record-kinds.ts";
 import { STATE_LIMITS, StateStore } from "./state-store.ts";
 
-/** A kind as the next one may be, with a field that came to it later. */
+/** An example kind with a field that was added later. */
 type Note = {
   readonly id: string;
   readonly readers: readonly string[];
@@ -23,7 +23,7 @@ const declared = {
   name: "note",
   number: 99,
   level: 2,
-  goes: "by-command",
+  deletion: "by-command",
   isRestored: true,
 } as const;
 
@@ -42,7 +42,7 @@ const DRAFT = recordKind<{ readonly id: string }>({
   name: "draft",
   number: 98,
   level: 2,
-  goes: { newestKept: 2 },
+  deletion: { newestKept: 2 },
   isRestored: false,
   fields: { id: text() },
 });
@@ -73,7 +73,7 @@ function reload(bytes: Uint8Array, kindsThere: readonly RecordKind[] = kinds): C
 const note: Note = { id: "a", readers: ["alice", "bob"], size: 7, isPinned: false };
 
 describe("a new kind of record", () => {
-  test("is hashed, written, read, and told of, by its declaration alone", () => {
+  test("is hashed, written, read and reported from its declaration alone", () => {
     const state = stateWith(kinds);
     const empty = state.stateHash();
     const entry = { index: following(state.appliedIndex), at: START, principal: "user/alice" };
@@ -97,23 +97,23 @@ describe("a new kind of record", () => {
     expect(state.stateHash()).toBe(empty);
   });
 
-  test("cannot be there before the cluster has its level", () => {
+  test("cannot exist before the cluster reaches its level", () => {
     const state = stateWith(kinds, 1);
 
     expect(() => state.table(NOTE).put(note)).toThrow("the cluster knows this record");
   });
 
-  test("keeps as many as it says, where the oldest go by themselves", () => {
+  test("evicts the oldest records above its declared limit", () => {
     const state = stateWith(kinds);
 
     for (const id of ["a", "b", "c"]) state.table(DRAFT).put({ id });
 
     expect([...state.records(DRAFT).keys()]).toEqual(["b", "c"]);
     expect(reload(encodeState(state)).stateHash()).toBe(state.stateHash());
-    expect(() => state.table(DRAFT).remove("b")).toThrow("when a command says so");
+    expect(() => state.table(DRAFT).remove("b")).toThrow("commands may delete");
   });
 
-  test("goes along to a restored cluster when it says so", () => {
+  test("is copied to a restored cluster if declared so", () => {
     const saved = stateWith(kinds);
     saved.table(NOTE).put(note);
     saved.table(DRAFT).put({ id: "a" });
@@ -134,7 +134,7 @@ describe("a new kind of record", () => {
     expect(state.records(DRAFT).size).toBe(0);
   });
 
-  test("has the same hash and bytes with a later field of which nothing was said", () => {
+  test("keeps its hash and bytes while a later field has its default value", () => {
     const [state, older] = [
       stateWith([...RECORD_KINDS, NOTE]),
       stateWith([...RECORD_KINDS, OLDER_NOTE]),
@@ -146,7 +146,9 @@ describe("a new kind of record", () => {
     expect(state.stateHash()).toBe(older.stateHash());
     expect(encodeState(state)).toEqual(encodeState(older));
     state.table(NOTE).put({ ...note, isPinned: true });
-    expect(() => reload(encodeState(state), [...RECORD_KINDS, OLDER_NOTE])).toThrow("a wrong note");
+    expect(() => reload(encodeState(state), [...RECORD_KINDS, OLDER_NOTE])).toThrow(
+      "an invalid note",
+    );
   });
 });
 

@@ -4,27 +4,27 @@ import { type FieldsOf, LaterFields } from "./later-fields.ts";
 
 export type SmallRecord = { readonly id: string };
 
-/** What is said once of a kind of record of which there are few: see README, A new kind of record. */
+/** The declaration of a kind with few records. See "Adding a kind of record" in the README. */
 type Declaration<R extends SmallRecord> = {
-  /** For people, and in facts. */
+  /** Used in messages and facts. */
   readonly name: string;
   /**
-   * Stands before its records in snapshots, and in their hashes. Never used for anything else: a new
-   * kind takes the next one from 16 on.
+   * Prefixes its records in snapshots and hashes. Never reused: a new kind takes an unused number
+   * of 16 or more.
    */
   readonly number: number;
-  /** The feature level that brought it. */
+  /** The feature level that introduced it. */
   readonly level: number;
-  /** How its records go: never, when a command says so, or the oldest when there are too many. */
-  readonly goes: "never" | "by-command" | { readonly newestKept: number };
-  /** Whether `nl snapshot restore` takes it along into the new cluster. */
+  /** How records are deleted: never, by a command, or oldest first above a limit. */
+  readonly deletion: "never" | "by-command" | { readonly newestKept: number };
+  /** Whether `nl snapshot restore` copies the records into the new cluster. */
   readonly isRestored: boolean;
-  /** In the order in which they are written. Those that came later than the kind are the last. */
+  /** In stored order. Fields added later come last. */
   readonly fields: FieldsOf<R>;
-  /** Of the kinds of the first nl alone, which hashed in another way than it wrote. */
+  /** Only for kinds of feature level 1, whose hash order differs from their stored order. */
   readonly hashedAs?: {
     readonly tag: number;
-    /** So many texts come first, and their number before them. */
+    /** The number of leading text fields, which is hashed first. */
     readonly textCount?: number;
     readonly order: readonly (keyof R)[];
   };
@@ -32,18 +32,18 @@ type Declaration<R extends SmallRecord> = {
 
 export type RecordKind<R extends SmallRecord = SmallRecord> = Pick<
   Declaration<R>,
-  "name" | "number" | "level" | "goes" | "isRestored"
+  "name" | "number" | "level" | "deletion" | "isRestored"
 > & {
   readonly hashTag: number;
   write(writer: ByteWriter, record: R, level: number): void;
   read(reader: ByteReader, level: number): R;
   feed(hasher: RecordHasher, record: R): void;
-  /** The lowest feature level at which this record may be there. */
+  /** The lowest feature level that supports this record. */
   levelFor(record: R): number;
 };
 
 export function recordKind<R extends SmallRecord>(declaration: Declaration<R>): RecordKind<R> {
-  const { name, number, level, goes, isRestored, fields, hashedAs } = declaration;
+  const { name, number, level, deletion, isRestored, fields, hashedAs } = declaration;
   const names = Object.keys(fields) as (keyof R)[];
   const first = names.filter((field) => fields[field].since === null);
   const isLater = ([field]: [string, unknown]): boolean => !first.includes(field as keyof R);
@@ -55,7 +55,7 @@ export function recordKind<R extends SmallRecord>(declaration: Declaration<R>): 
     name,
     number,
     level,
-    goes,
+    deletion,
     isRestored,
     hashTag: hashedAs?.tag ?? number,
     write(writer, record, clusterLevel) {
@@ -64,7 +64,7 @@ export function recordKind<R extends SmallRecord>(declaration: Declaration<R>): 
     },
     read(reader, clusterLevel) {
       const values = first.map((field) => [field, fields[field].read(reader)]);
-      // Every field is there: the declaration has each field of `R`.
+      // The cast is safe: the declaration covers every field of `R`.
       return later.complete(Object.fromEntries(values), reader, clusterLevel) as R;
     },
     feed(hasher, record) {

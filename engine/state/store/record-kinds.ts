@@ -13,7 +13,7 @@ import { SECRET } from "../secrets/secret.ts";
 import { TEMPLATE } from "../templates/template.ts";
 import type { RecordKind } from "./record-kind.ts";
 
-/** Every kind but jobs and attempts, in the order in which snapshots have them: nodes first. */
+/** Every kind except jobs and attempts, in snapshot order. Nodes come first. */
 export const RECORD_KINDS: readonly RecordKind[] = [
   NODE,
   JOIN_TOKEN,

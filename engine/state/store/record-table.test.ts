@@ -5,16 +5,16 @@ import { SlotIndex } from "./slot-index.ts";
 type Row = { readonly id: string; readonly value: number };
 
 describe("a table of records", () => {
-  test("finds every record by its id, and goes through them in the order in which they came", () => {
+  test("finds every record by id, and iterates in insertion order", () => {
     const table = new RecordTable<string, Row>();
     // Ids of all lengths, near and far; enough of them that every shard has grown several times.
     const ids = Array.from({ length: 40_000 }, (_, i) => (i % 7 === 0 ? `x${i}` : longId(i)));
 
-    const places = ids.map((id, value) => table.set({ id, value }));
+    const slots = ids.map((id, value) => table.set({ id, value }));
 
-    expect(places).toEqual(ids.map((_, i) => i));
+    expect(slots).toEqual(ids.map((_, i) => i));
     expect(table.size).toBe(ids.length);
-    expect(ids.map((id) => table.get(id)?.value)).toEqual(places);
+    expect(ids.map((id) => table.get(id)?.value)).toEqual(slots);
     expect(ids.filter((id) => !table.has(id))).toEqual([]);
     expect([...table.keys()]).toEqual(ids);
     expect([...table.entries()][3]).toEqual([longId(3), { id: longId(3), value: 3 }]);
@@ -25,7 +25,7 @@ describe("a table of records", () => {
     ]);
   });
 
-  test("a record that is replaced keeps its place", () => {
+  test("a replaced record keeps its position", () => {
     const table = new RecordTable<string, Row>();
     for (let value = 0; value < 2_000; value++) table.set({ id: `r${value}`, value });
 
@@ -36,7 +36,7 @@ describe("a table of records", () => {
     expect([...table.values()].map(({ value }) => value).indexOf(-1)).toBe(700);
   });
 
-  test("ids of one hash are told apart", () => {
+  test("distinguishes ids with the same hash", () => {
     const table = new RecordTable<string, Row>();
     for (const [value, id] of SAME_HASH.entries()) {
       expect(table.get(id)).toBeUndefined();
@@ -47,15 +47,15 @@ describe("a table of records", () => {
   });
 });
 
-describe("the index of places", () => {
+describe("the slot index", () => {
   /** How many records are read to find the last of these ids. */
   function reads(ids: readonly string[], seed: number): number {
     let count = 0;
-    const index = new SlotIndex((place) => {
+    const index = new SlotIndex((slot) => {
       count += 1;
-      return ids[place] ?? "";
+      return ids[slot] ?? "";
     }, seed);
-    for (const [place, id] of ids.entries()) index.add(id, place);
+    for (const [slot, id] of ids.entries()) index.add(id, slot);
     expect(index.find(ids.at(-1) ?? "")).toBe(ids.length - 1);
     return count;
   }
@@ -66,7 +66,7 @@ describe("the index of places", () => {
   });
 });
 
-/** Found by search, for seed 0; worth a new search when the index hashes differently. */
+/** Colliding ids for seed 0, found by search. Search again if the hash function changes. */
 const SAME_HASH = ["a1qyxhbny266", "kkftc28hfp7r"];
 
 const longId = (i: number): string => `${(i * 7919) % 100_003}`.padStart(12, "q");

@@ -1,19 +1,18 @@
 import { assert } from "../../lib/assert.ts";
 import { SlotIndex } from "./slot-index.ts";
-import { NOWHERE, SlotLists } from "./slot-lists.ts";
+import { NO_SLOT, SlotLists } from "./slot-lists.ts";
 
 const CHUNK_BITS = 9;
 const CHUNK_MASK = 2 ** CHUNK_BITS - 1;
 
 /**
- * Records by id, iterated in the order in which they were first set. A record has a place as long as
- * it is there, also when it is replaced; then the next new one gets that place. So there are never
- * more places than there were records at one time, however many come and go. Mutable; owned by the
- * state store.
+ * Records by id, iterated in insertion order. A record keeps its slot until it is removed, and
+ * freed slots are reused, so the table never exceeds its peak number of records. Mutable; owned by
+ * the state store.
  *
- * Instead of one Map: its garbage collector reads all of a Map, or of an array, in which a single
- * reference has changed, and holds the loop meanwhile: 30 ms with a million records. Here it reads
- * the chunks that have changed; the index and the order have no references at all.
+ * A single Map is not used because the garbage collector rescans a whole Map or array when one
+ * reference in it changes, which blocks the event loop. Here it rescans only the changed chunks;
+ * the index and the order hold no references.
  */
 export class RecordTable<K extends string, R extends { readonly id: K }>
   implements ReadonlyMap<K, R>
@@ -21,19 +20,19 @@ export class RecordTable<K extends string, R extends { readonly id: K }>
   readonly #chunks: (R | undefined)[][] = [];
   readonly #index: SlotIndex;
   readonly #order = new SlotLists(1);
-  /** Places that records have left. */
+  /** Slots freed by removed records. */
   readonly #free: number[] = [];
   #size = 0;
 
   constructor(seed = 0) {
-    this.#index = new SlotIndex((place) => this.at(place).id, seed);
+    this.#index = new SlotIndex((slot) => this.at(slot).id, seed);
   }
 
   get size(): number {
     return this.#size;
   }
 
-  /** `NOWHERE` when it is empty, as for the next three beyond the end. */
+  /** `NO_SLOT` if the table is empty. The next three methods return it past the end. */
   get oldest(): number {
     return this.#order.oldest(0);
   }
@@ -42,60 +41,60 @@ export class RecordTable<K extends string, R extends { readonly id: K }>
     return this.#order.newest(0);
   }
 
-  olderThan(place: number): number {
-    return this.#order.olderThan(place);
+  olderThan(slot: number): number {
+    return this.#order.olderThan(slot);
   }
 
-  newerThan(place: number): number {
-    return this.#order.newerThan(place);
+  newerThan(slot: number): number {
+    return this.#order.newerThan(slot);
   }
 
-  at(place: number): R {
-    const record = this.#chunks[place >>> CHUNK_BITS]?.[place & CHUNK_MASK];
-    assert(record !== undefined, "a place in use has its record");
+  at(slot: number): R {
+    const record = this.#chunks[slot >>> CHUNK_BITS]?.[slot & CHUNK_MASK];
+    assert(record !== undefined, "a slot in use has its record");
     return record;
   }
 
-  placeOf(id: K): number | null {
+  slotOf(id: K): number | null {
     return this.#index.find(id);
   }
 
   get(id: K): R | undefined {
-    const place = this.#index.find(id);
-    return place === null ? undefined : this.at(place);
+    const slot = this.#index.find(id);
+    return slot === null ? undefined : this.at(slot);
   }
 
   has(id: K): boolean {
     return this.#index.find(id) !== null;
   }
 
-  /** Returns its place. */
+  /** Returns the record's slot. */
   set(record: R): number {
     const known = this.#index.find(record.id);
-    const place = known ?? this.#free.pop() ?? this.#size;
-    const chunk = place >>> CHUNK_BITS;
+    const slot = known ?? this.#free.pop() ?? this.#size;
+    const chunk = slot >>> CHUNK_BITS;
     if (chunk === this.#chunks.length) this.#chunks.push([]);
     const records = this.#chunks[chunk];
-    assert(records !== undefined, "places have no gaps");
-    records[place & CHUNK_MASK] = record;
+    assert(records !== undefined, "slots have no gaps");
+    records[slot & CHUNK_MASK] = record;
     if (known === null) {
       this.#size += 1;
-      this.#index.add(record.id, place);
-      this.#order.append(0, place);
+      this.#index.add(record.id, slot);
+      this.#order.append(0, slot);
     }
-    return place;
+    return slot;
   }
 
-  /** A record that is there. Returns the place that it had. */
+  /** The record must exist. Returns its former slot. */
   remove(id: K): number {
-    const place = this.#index.remove(id);
-    const records = this.#chunks[place >>> CHUNK_BITS];
-    assert(records !== undefined, "a place in use has its chunk");
-    records[place & CHUNK_MASK] = undefined;
-    this.#order.remove(0, place);
-    this.#free.push(place);
+    const slot = this.#index.remove(id);
+    const records = this.#chunks[slot >>> CHUNK_BITS];
+    assert(records !== undefined, "a slot in use has its chunk");
+    records[slot & CHUNK_MASK] = undefined;
+    this.#order.remove(0, slot);
+    this.#free.push(slot);
     this.#size -= 1;
-    return place;
+    return slot;
   }
 
   forEach(visit: (record: R, id: K, table: ReadonlyMap<K, R>) => void): void {
@@ -114,21 +113,21 @@ export class RecordTable<K extends string, R extends { readonly id: K }>
     for (const record of this.values()) yield record.id;
   }
 
-  /** Meanwhile no record may go but the one that was given last; the same for `newestFirst`. */
+  /** During iteration, only the last returned record may be removed. Also true of `newestFirst`. */
   *values(): MapIterator<R> {
-    for (let place = this.oldest; place !== NOWHERE; ) {
-      const next = this.newerThan(place);
-      yield this.at(place);
-      place = next;
+    for (let slot = this.oldest; slot !== NO_SLOT; ) {
+      const next = this.newerThan(slot);
+      yield this.at(slot);
+      slot = next;
     }
   }
 
-  /** From this place on. */
+  /** Starts at this slot. */
   *newestFirst(first: number): IterableIterator<R> {
-    for (let place = first; place !== NOWHERE; ) {
-      const next = this.olderThan(place);
-      yield this.at(place);
-      place = next;
+    for (let slot = first; slot !== NO_SLOT; ) {
+      const next = this.olderThan(slot);
+      yield this.at(slot);
+      slot = next;
     }
   }
 }

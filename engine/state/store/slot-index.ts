@@ -3,64 +3,63 @@ import { assert } from "../../lib/assert.ts";
 const SHARD_BITS = 8;
 const SHARDS = 2 ** SHARD_BITS;
 const SLOTS_FIRST = 8;
-/** A slot is a hash and, after it, a place plus one; 0 = free. */
-const SLOT_WORDS = 2;
+/** A bucket is a hash followed by the record's slot plus one; 0 means free. */
+const BUCKET_WORDS = 2;
 
-type Shard = { slots: Int32Array; count: number };
+type Shard = { buckets: Int32Array; count: number };
 
 /**
- * Finds the places of a table by the ids that are there: hash tables with open addressing, at most
- * half full, in numbers only. Many small ones, so that growing holds nobody up: one table for
- * 800,000 ids would take 50 ms and more to double.
+ * Maps ids to table slots with open-addressing hash tables in typed arrays, at most half full. It
+ * is sharded so that resizing never blocks the event loop for long.
  *
- * Clients choose the ids. Who knew the hashes could send many ids of one slot and make every lookup
- * walk past them all, so each process draws its own `seed`; nothing but speed depends on it.
+ * Clients choose the ids, so each process uses a random `seed` to prevent hash flooding. The seed
+ * affects only speed.
  */
 export class SlotIndex {
-  readonly #idAt: (place: number) => string;
+  readonly #idAt: (slot: number) => string;
   readonly #words: Int32Array;
   readonly #shards: Shard[] = new Array<Shard>(SHARDS).fill(EMPTY);
 
-  constructor(idAt: (place: number) => string, seed: number) {
+  constructor(idAt: (slot: number) => string, seed: number) {
     this.#idAt = idAt;
     this.#words = wordsOf(seed);
   }
 
   find(id: string): number | null {
     const hash = hashOf(id, this.#words);
-    const { slots } = this.#shardOf(hash);
-    const last = slots.length - SLOT_WORDS;
+    const { buckets } = this.#shardOf(hash);
+    const last = buckets.length - BUCKET_WORDS;
     if (last < 0) return null;
-    for (let at = firstSlot(hash, slots); ; at = at === last ? 0 : at + SLOT_WORDS) {
-      const place = (slots[at + 1] ?? 0) - 1;
-      if (place < 0) return null;
-      if (slots[at] === hash && this.#idAt(place) === id) return place;
+    for (let at = firstBucket(hash, buckets); ; at = at === last ? 0 : at + BUCKET_WORDS) {
+      const slot = (buckets[at + 1] ?? 0) - 1;
+      if (slot < 0) return null;
+      if (buckets[at] === hash && this.#idAt(slot) === id) return slot;
     }
   }
 
-  /** An id that is not in it yet. */
-  add(id: string, place: number): void {
+  /** The id must not be present. */
+  add(id: string, slot: number): void {
     const hash = hashOf(id, this.#words);
     const shard = this.#shardToFill(hash);
-    if (shard.count * 2 * SLOT_WORDS >= shard.slots.length) grow(shard);
-    put(shard.slots, hash, place + 1);
+    if (shard.count * 2 * BUCKET_WORDS >= shard.buckets.length) grow(shard);
+    put(shard.buckets, hash, slot + 1);
     shard.count += 1;
   }
 
-  /** An id that is in it; returns its place, whose record must still be there. */
+  /** The id must be present, and its record must still be in the table. Returns its slot. */
   remove(id: string): number {
     const hash = hashOf(id, this.#words);
     const shard = this.#shardOf(hash);
-    const { slots } = shard;
-    const last = slots.length - SLOT_WORDS;
-    assert(last >= 0, "an id that is removed was there");
-    for (let at = firstSlot(hash, slots); ; at = at === last ? 0 : at + SLOT_WORDS) {
-      const place = (slots[at + 1] ?? 0) - 1;
-      assert(place >= 0, "an id that is removed was there");
-      if (slots[at] !== hash || this.#idAt(place) !== id) continue;
-      clear(slots, at);
+    const { buckets } = shard;
+    const last = buckets.length - BUCKET_WORDS;
+    assert(last >= 0, "a removed id exists");
+    for (let at = firstBucket(hash, buckets); ; at = at === last ? 0 : at + BUCKET_WORDS) {
+      const slot = (buckets[at + 1] ?? 0) - 1;
+      assert(slot >= 0, "a removed id exists");
+      if (buckets[at] !== hash || this.#idAt(slot) !== id) continue;
+      clear(buckets, at);
       shard.count -= 1;
-      return place;
+      return slot;
     }
   }
 
@@ -71,55 +70,60 @@ export class SlotIndex {
   #shardToFill(hash: number): Shard {
     const shard = this.#shardOf(hash);
     if (shard !== EMPTY) return shard;
-    const fresh = { slots: EMPTY.slots, count: 0 };
+    const fresh = { buckets: EMPTY.buckets, count: 0 };
     this.#shards[hash >>> (32 - SHARD_BITS)] = fresh;
     return fresh;
   }
 }
 
-/** Stands for every shard that has no id yet: most states are small, and are made at every start. */
-const EMPTY: Shard = { slots: new Int32Array(0), count: 0 };
+/** Shared by all empty shards: most states are small, and one is created at every start. */
+const EMPTY: Shard = { buckets: new Int32Array(0), count: 0 };
 
 function grow(shard: Shard): void {
-  const before = shard.slots;
-  shard.slots = new Int32Array(Math.max(SLOTS_FIRST * SLOT_WORDS, before.length * 2));
-  for (let at = 0; at < before.length; at += SLOT_WORDS) {
+  const before = shard.buckets;
+  shard.buckets = new Int32Array(Math.max(SLOTS_FIRST * BUCKET_WORDS, before.length * 2));
+  for (let at = 0; at < before.length; at += BUCKET_WORDS) {
     const stored = before[at + 1] ?? 0;
-    if (stored !== 0) put(shard.slots, before[at] ?? 0, stored);
+    if (stored !== 0) put(shard.buckets, before[at] ?? 0, stored);
   }
 }
 
-function put(slots: Int32Array, hash: number, stored: number): void {
-  const last = slots.length - SLOT_WORDS;
-  let at = firstSlot(hash, slots);
-  while (slots[at + 1] !== 0) at = at === last ? 0 : at + SLOT_WORDS;
-  slots[at] = hash;
-  slots[at + 1] = stored;
+function put(buckets: Int32Array, hash: number, stored: number): void {
+  const last = buckets.length - BUCKET_WORDS;
+  let at = firstBucket(hash, buckets);
+  while (buckets[at + 1] !== 0) at = at === last ? 0 : at + BUCKET_WORDS;
+  buckets[at] = hash;
+  buckets[at + 1] = stored;
 }
 
 /**
- * Frees a slot, and moves up who was put behind it for want of room: so no mark is left where an id
- * was, and a table through which millions pass stays as short to search as a new one.
+ * Backward-shift deletion. It leaves no tombstones, so lookups stay as short as in a new table
+ * after millions of removals.
  */
-function clear(slots: Int32Array, freed: number): void {
-  const mask = slots.length - 1;
+function clear(buckets: Int32Array, freed: number): void {
+  const mask = buckets.length - 1;
   let hole = freed;
-  for (let at = (hole + SLOT_WORDS) & mask; slots[at + 1] !== 0; at = (at + SLOT_WORDS) & mask) {
-    const hash = slots[at] ?? 0;
-    const wayFromHome = (at - firstSlot(hash, slots)) & mask;
-    if (wayFromHome < ((at - hole) & mask)) continue;
-    slots[hole] = hash;
-    slots[hole + 1] = slots[at + 1] ?? 0;
+  for (
+    let at = (hole + BUCKET_WORDS) & mask;
+    buckets[at + 1] !== 0;
+    at = (at + BUCKET_WORDS) & mask
+  ) {
+    const hash = buckets[at] ?? 0;
+    const probeDistance = (at - firstBucket(hash, buckets)) & mask;
+    if (probeDistance < ((at - hole) & mask)) continue;
+    buckets[hole] = hash;
+    buckets[hole + 1] = buckets[at + 1] ?? 0;
     hole = at;
   }
-  slots[hole + 1] = 0;
+  buckets[hole + 1] = 0;
 }
 
-/** The number of slots is a power of two. */
-const firstSlot = (hash: number, slots: Int32Array): number => (hash << 1) & (slots.length - 1);
+/** The table size is a power of two. */
+const firstBucket = (hash: number, buckets: Int32Array): number =>
+  (hash << 1) & (buckets.length - 1);
 
 const CODE_BITS = 7;
-/** An id has 12 characters, that of an attempt a few more; longer ones begin again. */
+/** A job id has 12 characters and an attempt id a few more. Longer ids wrap around. */
 const POSITIONS = 16;
 
 /**

@@ -1,15 +1,15 @@
-/** There is no such place. */
-export const NOWHERE = -1;
+/** The absence of a slot. */
+export const NO_SLOT = -1;
 
 /**
- * Lists of places, each in the order in which its places were appended, linked both ways: taking one
- * out costs the same wherever it is, and a gap costs nothing. In numbers only, 8 B a place. Mutable.
+ * Doubly linked lists of slots in append order, with constant-time removal. Stored in typed arrays
+ * at 8 B per slot. Mutable.
  */
 export class SlotLists {
-  /** Places are kept plus one, so that fresh memory says as it is that there is none. */
+  /** Slots are stored plus one, so that zeroed memory means none. */
   readonly #oldest: Int32Array;
   readonly #newest: Int32Array;
-  /** By place: its neighbours. */
+  /** The neighbors of each slot. */
   #older = new Int32Array(1024);
   #newer = new Int32Array(1024);
 
@@ -26,32 +26,32 @@ export class SlotLists {
     return (this.#newest[list] ?? 0) - 1;
   }
 
-  olderThan(place: number): number {
-    return (this.#older[place] ?? 0) - 1;
+  olderThan(slot: number): number {
+    return (this.#older[slot] ?? 0) - 1;
   }
 
-  newerThan(place: number): number {
-    return (this.#newer[place] ?? 0) - 1;
+  newerThan(slot: number): number {
+    return (this.#newer[slot] ?? 0) - 1;
   }
 
-  /** A place that is in no list. */
-  append(list: number, place: number): void {
-    if (place >= this.#older.length) {
-      this.#older = grown(this.#older, place);
-      this.#newer = grown(this.#newer, place);
+  /** The slot must not be in any list. */
+  append(list: number, slot: number): void {
+    if (slot >= this.#older.length) {
+      this.#older = grown(this.#older, slot);
+      this.#newer = grown(this.#newer, slot);
     }
     const newest = this.#newest[list] ?? 0;
-    this.#older[place] = newest;
-    this.#newer[place] = 0;
-    if (newest === 0) this.#oldest[list] = place + 1;
-    else this.#newer[newest - 1] = place + 1;
-    this.#newest[list] = place + 1;
+    this.#older[slot] = newest;
+    this.#newer[slot] = 0;
+    if (newest === 0) this.#oldest[list] = slot + 1;
+    else this.#newer[newest - 1] = slot + 1;
+    this.#newest[list] = slot + 1;
   }
 
-  /** A place that is in this list. */
-  remove(list: number, place: number): void {
-    const older = this.#older[place] ?? 0;
-    const newer = this.#newer[place] ?? 0;
+  /** The slot must be in this list. */
+  remove(list: number, slot: number): void {
+    const older = this.#older[slot] ?? 0;
+    const newer = this.#newer[slot] ?? 0;
     if (older === 0) this.#oldest[list] = newer;
     else this.#newer[older - 1] = newer;
     if (newer === 0) this.#newest[list] = older;
@@ -59,8 +59,8 @@ export class SlotLists {
   }
 }
 
-function grown(places: Int32Array, place: number): Int32Array<ArrayBuffer> {
-  const copy = new Int32Array(Math.max(place + 1, places.length * 2));
-  copy.set(places);
+function grown(slots: Int32Array, slot: number): Int32Array<ArrayBuffer> {
+  const copy = new Int32Array(Math.max(slot + 1, slots.length * 2));
+  copy.set(slots);
   return copy;
 }

@@ -8,7 +8,7 @@ import { SortedChunks } from "./sorted-chunks.ts";
 const ascending = (a: number, b: number): number => a - b;
 
 describe("SortedChunks", () => {
-  test("holds what a sorted set holds, whatever comes and goes", () => {
+  test("matches a sorted set under any insertions and removals", () => {
     const change = fc.record({ insert: fc.boolean(), item: fc.nat({ max: 3_000 }) });
     fc.assert(
       fc.property(fc.array(change, { maxLength: 6_000, size: "max" }), (changes) => {
@@ -30,7 +30,7 @@ describe("SortedChunks", () => {
     );
   });
 
-  test("keeps what arrives in order, and gives it back from the front", () => {
+  test("handles ordered insertion and removal from the front", () => {
     const chunks = new SortedChunks(ascending);
     for (let item = 0; item < 5_000; item++) chunks.insert(item);
 
@@ -45,7 +45,7 @@ describe("SortedChunks", () => {
 });
 
 describe("PendingQueue", () => {
-  test("orders by priority, then by submission, with the delayed in their places when due", () => {
+  test("orders by priority, then submission, including delayed jobs when due", () => {
     const queue = new PendingQueue<Waiting>(() => DEMAND);
     const now = 100 as UnixMillis;
     const later = 200 as UnixMillis;
@@ -78,7 +78,7 @@ describe("PendingQueue", () => {
     expect(keys(queue.ready(now))).toEqual([higher, old, high]);
   });
 
-  test("a delayed job can leave before and after its time has come", () => {
+  test("a delayed job can be removed before and after it is due", () => {
     const queue = new PendingQueue<Waiting>(() => DEMAND);
     const [one, two] = [waiting(1, 200 as UnixMillis), waiting(2, 200 as UnixMillis)];
     for (const job of [one, two]) queue.add(job, 100 as UnixMillis);
@@ -90,7 +90,7 @@ describe("PendingQueue", () => {
     expect(queue.size).toBe(0);
   });
 
-  test("what is held or blocked is in the queue, and never ready", () => {
+  test("a held or blocked job is in the queue, but never ready", () => {
     const queue = new PendingQueue<Waiting>(() => DEMAND);
     const now = 100 as UnixMillis;
     const held: Waiting = { ...waiting(1), reason: "held" };

@@ -3,8 +3,8 @@ const NOBODY_ASKS: (chunk: readonly unknown[]) => void = () => {};
 
 /**
  * An ordered set in chunks of at most 512 items: O(log n) comparisons and one short move per
- * change, 8 B an item. Made for items that mostly arrive in order. An item is found by its `Key`, the
- * part of it that is compared. Mutable; not for reading while it changes.
+ * change, 8 B per item. Optimized for items that mostly arrive in order. Items are compared by
+ * their `Key`. Mutable; must not be modified during iteration.
  */
 export class SortedChunks<T extends Key, Key = T> {
   readonly #compare: (a: Key, b: Key) => number;
@@ -28,7 +28,7 @@ export class SortedChunks<T extends Key, Key = T> {
     return this.#chunks[0]?.[0];
   }
 
-  /** False when it was there already. */
+  /** False if the item was already present. */
   insert(item: T): boolean {
     const newest = this.#chunks.at(-1)?.at(-1);
     if (newest !== undefined && this.#compare(newest, item) < 0) {
@@ -51,7 +51,7 @@ export class SortedChunks<T extends Key, Key = T> {
     return true;
   }
 
-  /** False when it was not there. */
+  /** False if the item was not present. */
   remove(item: Key): boolean {
     const at = this.#chunkFor(item);
     const chunk = this.#chunks[at];
@@ -70,12 +70,12 @@ export class SortedChunks<T extends Key, Key = T> {
     for (const chunk of this.#chunks) yield* chunk;
   }
 
-  /** Everything, some hundred at a time. */
+  /** All items, a few hundred at a time. */
   chunks(): Iterable<readonly T[]> {
     return this.#chunks;
   }
 
-  /** How many come before `item`, which may be there or not. */
+  /** The number of items before `item`, which need not be present. */
   countBefore(item: Key): number {
     const at = this.#chunkFor(item);
     let count = 0;
@@ -84,7 +84,7 @@ export class SortedChunks<T extends Key, Key = T> {
     return chunk === undefined ? count : count + this.#positionIn(chunk, item);
   }
 
-  /** Behind everything: a full last chunk is left full, so that ordered arrival wastes no room. */
+  /** A full last chunk is not split, so that ordered insertion wastes no space. */
   #append(item: T): void {
     const last = this.#chunks.at(-1);
     this.#size += 1;

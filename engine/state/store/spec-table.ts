@@ -7,19 +7,19 @@ import type { HashLanes } from "../snapshot/record-hasher.ts";
 import { type Demand, readDemand } from "./demand.ts";
 import { RecentMap } from "./recent-map.ts";
 
-/** Distinct specs that are remembered: equal ones mostly arrive close together. */
+/** How many distinct specs are cached. Equal specs usually arrive close together. */
 const REMEMBERED_MIN = 4096;
 
 const TRAITS = { relates: 1, notifies: 2, hasProject: 4 } as const;
-/** The hash as two numbers: as text it would cost as much as the rest of the record. */
+/** The hash is two numbers, because a string would double the size of the record. */
 export class InternedSpec implements SpecRecord {
   readonly bytes: Uint8Array;
   readonly low: number;
   readonly high: number;
   readonly priority: number;
-  /** Of `TRAITS`: one field for all, as there may be a million specs. */
+  /** `TRAITS` bits in one field, because there can be a million specs. */
   readonly #traits: number;
-  /** Jobs that have it: to know how much room specs take, not when one goes. */
+  /** The number of jobs with this spec. Used for size accounting, not for freeing the spec. */
   users = 0;
   #demand: Demand | null = null;
 
@@ -34,17 +34,17 @@ export class InternedSpec implements SpecRecord {
       (projectOf(bytes) !== "" ? TRAITS.hasProject : 0);
   }
 
-  /** It waits for other jobs, is many, or has a key that one job has at a time. */
+  /** The job has dependencies or a concurrency key, or is an array. */
   get relates(): boolean {
     return (this.#traits & TRAITS.relates) !== 0;
   }
 
-  /** Somebody is to be told of its end. */
+  /** The job has notifications. */
   get notifies(): boolean {
     return (this.#traits & TRAITS.notifies) !== 0;
   }
 
-  /** `project=NAME`, when it has this label: its jobs count together. Else empty. */
+  /** `project=NAME` if the spec has that label; otherwise empty. */
   get project(): string {
     return (this.#traits & TRAITS.hasProject) === 0 ? "" : projectOf(this.bytes);
   }
@@ -64,17 +64,17 @@ export class InternedSpec implements SpecRecord {
 }
 
 /**
- * Equal specs share one record, as long as fewer than `REMEMBERED_MIN` others came between them:
- * an equal spec beyond that costs its bytes again, and nothing else depends on sharing. So no
- * count of users is needed to let go of a record. Mutable; owned by the state store.
+ * Interns specs: equal specs share one record if fewer than `REMEMBERED_MIN` others arrived between
+ * them. Sharing only saves memory, so no reference count is needed. Mutable; owned by the state
+ * store.
  */
 export class SpecTable {
   readonly #recent = new RecentMap<number, InternedSpec>(REMEMBERED_MIN);
   #last: InternedSpec | null = null;
 
-  /** Copies the bytes when they are new: they usually are a view of a whole log entry. */
+  /** Copies new bytes, because they are usually a view of a whole log entry. */
   intern(bytes: Uint8Array): InternedSpec {
-    // Jobs come in rows of the same kind: comparing costs a third of hashing.
+    // Consecutive jobs often have the same spec, and comparing is cheaper than hashing.
     if (this.#last === null || !isSameBytes(this.#last.bytes, bytes))
       this.#last = this.#find(bytes);
     return this.#last;
@@ -84,7 +84,7 @@ export class SpecTable {
     const hash = hashBytes(bytes);
     const key = hash.high * 0x1_0000_0000 + (hash.low >>> 0);
     const known = this.#recent.get(key);
-    // Whoever forges a collision gets a record of their own, never another one's spec.
+    // A forged hash collision gets its own record, never another job's spec.
     if (known !== undefined && isSameBytes(known.bytes, bytes)) return known;
     const record = new InternedSpec(copyOf(bytes), hash);
     this.#recent.set(key, record);
@@ -92,7 +92,9 @@ export class SpecTable {
   }
 }
 
-/** Made empty and filled: a typed array made from another one drags an ArrayBuffer along. */
+/**
+ * Allocated and then filled: constructing from another typed array also allocates an ArrayBuffer.
+ */
 function copyOf(bytes: Uint8Array): Uint8Array {
   const copy = new Uint8Array(bytes.length);
   copy.set(bytes);

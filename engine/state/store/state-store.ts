@@ -39,20 +39,17 @@ import { PrefixIndex } from "./prefix-index.ts";
 import type { RecordKind, SmallRecord } from "./record-kind.ts";
 import { RECORD_KINDS } from "./record-kinds.ts";
 import { RecordTable } from "./record-table.ts";
-import { NOWHERE, SlotLists } from "./slot-lists.ts";
+import { NO_SLOT, SlotLists } from "./slot-lists.ts";
 import { type InternedSpec, SpecTable } from "./spec-table.ts";
 
-/** A job as it is kept: its place in the queue is computed once, when it is submitted. */
+/** A stored job. Its queue key is computed once, at submission. */
 export type StoredJob = NewJob & { readonly queueKey: number };
 
-/** A job to submit: its spec has been interned, so its hash is at hand as numbers. */
+/** A job to add. Its spec is interned, so its hash is already known. */
 export type NewJob = Job & { readonly spec: InternedSpec };
 
 export type StateLimits = {
-  /**
-   * Job records, over or not; the next submission is refused. As many of those that
-   * have gone are remembered.
-   */
+  /** Limit on job records, finished or not. The same number of tombstones is kept. */
   readonly jobsMax: number;
 };
 
@@ -60,7 +57,7 @@ export const STATE_LIMITS: StateLimits = { jobsMax: 1_000_000 };
 
 const WORDS_MAX = 10_000;
 const NO_ATTEMPTS: readonly Attempt[] = [];
-/** The level of the kinds that each have a count of their own at the end of a snapshot. */
+/** The level whose kinds each have their own count in the snapshot trailer. */
 const FIRST_KINDS_LEVEL = 1;
 
 /**
@@ -76,15 +73,15 @@ export class StateStore implements ClusterView {
   #nextPeerId = 1 as PeerId;
   readonly #attempts: RecordTable<AttemptId, Attempt>;
   readonly #live = new LiveAttempts();
-  /** In the order of their submission. */
+  /** In submission order. */
   readonly #jobs: RecordTable<JobId, StoredJob>;
-  /** Jobs are numbered as they come, alike on all nodes. No number comes back. */
+  /** Jobs are numbered in the same order on all nodes. Numbers are never reused. */
   #nextOrdinal = 0;
-  /** Places of jobs that are over, in the order of their end. */
+  /** The slots of finished jobs, in order of completion. */
   readonly #finished = new SlotLists(1);
   readonly #expired: ExpiredJobs;
   #specBytes = 0;
-  readonly #prefixes = new PrefixIndex((place) => this.#jobs.at(place).id);
+  readonly #prefixes = new PrefixIndex((slot) => this.#jobs.at(slot).id);
   readonly relations = new JobRelations();
   readonly #queue = new PendingQueue<StoredJob>(demandOf);
   readonly owners = new JobOwners();
@@ -93,7 +90,7 @@ export class StateStore implements ClusterView {
   readonly #hash = new StateHash();
   readonly #marks = new StateMarks();
   readonly #tally = new JobTally();
-  /** The walk under way; it is told before a record changes. */
+  /** The active walk, which is notified before a record changes. */
   #walk: RecordWalk | null = null;
   #featureLevel: number;
   #appliedIndex: Index;
@@ -106,7 +103,7 @@ export class StateStore implements ClusterView {
     readonly appliedIndex: Index;
     readonly appliedAt: UnixMillis;
     readonly limits: StateLimits;
-    /** Of this process alone: how its tables find ids. */
+    /** Seeds the hash tables. Local to this process. */
     readonly lookupSeed?: number;
     readonly kinds?: readonly RecordKind[];
   }) {
@@ -146,11 +143,11 @@ export class StateStore implements ClusterView {
     return this.table(FORMER_NODE).records;
   }
 
-  /** The records of a kind, to be read and changed. */
+  /** The writable table of a kind. */
   table<R extends SmallRecord>(kind: RecordKind<R>): KindTable<R> {
     const table = this.#tables.get(kind);
     assert(table !== undefined, "every kind is in RECORD_KINDS");
-    // Made for this kind in the constructor.
+    // The constructor created this table for this kind.
     return table as KindTable<R>;
   }
 
@@ -216,17 +213,17 @@ export class StateStore implements ClusterView {
     return this.#expired.size === 0 ? undefined : this.#expired.get(id);
   }
 
-  /** As they are now, oldest first, whatever happens until they are read. */
+  /** All current tombstones, oldest first, unaffected by later changes. */
   allExpired(): Generator<ExpiredJob> {
     return this.#expired.frozen();
   }
 
-  /** Meanwhile no job may go but the one that was given last. */
+  /** During iteration, only the last returned job may be removed. */
   *finished(): IterableIterator<StoredJob> {
-    for (let place = this.#finished.oldest(0); place !== NOWHERE; ) {
-      const next = this.#finished.newerThan(place);
-      yield this.#jobs.at(place);
-      place = next;
+    for (let slot = this.#finished.oldest(0); slot !== NO_SLOT; ) {
+      const next = this.#finished.newerThan(slot);
+      yield this.#jobs.at(slot);
+      slot = next;
     }
   }
 
@@ -260,8 +257,8 @@ export class StateStore implements ClusterView {
 
   newestFirst(olderThan?: Submission): IterableIterator<Job> {
     if (olderThan === undefined) return this.#jobs.newestFirst(this.#jobs.newest);
-    const place = this.#jobs.placeOf(olderThan.id);
-    if (place !== null) return this.#jobs.newestFirst(this.#jobs.olderThan(place));
+    const slot = this.#jobs.slotOf(olderThan.id);
+    if (slot !== null) return this.#jobs.newestFirst(this.#jobs.olderThan(slot));
     const forgotten = firstOrdinalOf(following(olderThan.submittedIndex));
     return this.#jobs.newestFirst(
       this.#newestBelow(this.expired(olderThan.id)?.ordinal ?? forgotten),
@@ -296,7 +293,7 @@ export class StateStore implements ClusterView {
     return this.#prefixes.findByPrefix(prefix, limit).map((id) => this.#known(id));
   }
 
-  /** All records as they are now, to be read while they change. One walk at a time. */
+  /** Starts a consistent read of all records while they change. One walk at a time. */
   walk(): RecordWalk {
     assert(this.#walk === null, "one walk at a time");
     const { featureLevel, clusterId, clusterName, appliedIndex, appliedAt, nextPeerId } = this;
@@ -323,7 +320,7 @@ export class StateStore implements ClusterView {
     return walk;
   }
 
-  /** What a snapshot of it must have. */
+  /** The values that a snapshot's trailer must match. */
   contents(): SnapshotEnd {
     const tables = [...this.#tables.values()];
     const isFirst = ({ kind }: KindTable<SmallRecord>): boolean => kind.level === FIRST_KINDS_LEVEL;
@@ -337,7 +334,7 @@ export class StateStore implements ClusterView {
     };
   }
 
-  /** The one copy of these bytes. */
+  /** The shared record for these bytes. */
   internSpec(bytes: Uint8Array): InternedSpec {
     return this.#specs.intern(bytes);
   }
@@ -355,9 +352,9 @@ export class StateStore implements ClusterView {
     this.#appliedIndex = index;
   }
 
-  /** The same state much later in the log, which goes on there. */
+  /** Moves the applied index forward without applying entries, for a restore. */
   skipTo(index: Index): void {
-    assert(index > this.#appliedIndex, "the log never goes back");
+    assert(index > this.#appliedIndex, "the applied index never decreases");
     this.#appliedIndex = index;
   }
 
@@ -390,7 +387,7 @@ export class StateStore implements ClusterView {
     return stored;
   }
 
-  /** The next job has this place in the order of submission: those before it have gone. */
+  /** Sets the next job's ordinal, skipping those of deleted jobs. */
   skipToOrdinal(ordinal: number): void {
     this.#nextOrdinal = ordinal;
   }
@@ -398,8 +395,8 @@ export class StateStore implements ClusterView {
   putJob(job: StoredJob): void {
     const before = this.#known(job.id);
     if (this.#walk !== null) this.#walk.beforeChange(before);
-    assert(before.queueKey === job.queueKey, "a job keeps its place in the queue");
-    assert(!isJobFinished(before), "a job that is over does not change");
+    assert(before.queueKey === job.queueKey, "a job keeps its queue key");
+    assert(!isJobFinished(before), "a finished job does not change");
     this.#hash.subtract(hashJob(before));
     this.#tally.count(before, -1);
     if (before.state === "pending") this.#queue.remove(before);
@@ -416,10 +413,10 @@ export class StateStore implements ClusterView {
     this.#live.put(attempt, () => demandOf(job));
   }
 
-  /** A job that is over goes, with its attempts and everything else that is known of it. */
+  /** Deletes a finished job with its attempts and index entries. */
   removeJob(id: JobId): void {
     const job = this.#known(id);
-    assert(isJobFinished(job), "only a job that is over goes");
+    assert(isJobFinished(job), "only a finished job is removed");
     if (this.#walk !== null) this.#walk.beforeRemoval(job);
     for (const attempt of this.attemptsOf(id)) {
       this.#hash.subtract(hashAttempt(attempt));
@@ -429,13 +426,13 @@ export class StateStore implements ClusterView {
     this.#tally.count(job, -1);
     job.spec.users -= 1;
     if (job.spec.users === 0) this.#specBytes -= job.spec.bytes.length;
-    const place = this.#jobs.remove(id);
-    this.#finished.remove(0, place);
-    this.#prefixes.remove(id, place);
+    const slot = this.#jobs.remove(id);
+    this.#finished.remove(0, slot);
+    this.#prefixes.remove(id, slot);
     this.relations.remove(job);
   }
 
-  /** After its record has gone. The oldest is forgotten when there are too many. */
+  /** Adds a tombstone for a deleted job, evicting the oldest above the limit. */
   rememberExpired(job: ExpiredJob): void {
     this.#hash.add(hashExpired(job));
     this.#expired.add(job);
@@ -445,40 +442,40 @@ export class StateStore implements ClusterView {
 
   removeNode(id: NodeId): void {
     assert(this.liveAttempts(id).length === 0, "a removed node has no live attempt");
-    assert(this.table(NODE).remove(id), "a node that is removed was there");
+    assert(this.table(NODE).remove(id), "a removed node exists");
     this.#live.forget(id);
   }
 
   setNextPeerId(next: PeerId): void {
-    assert(next >= this.#nextPeerId, "a peer id is never given twice");
+    assert(next >= this.#nextPeerId, "a peer id is never reused");
     this.#nextPeerId = next;
   }
 
-  /** Returns its place in the table. */
+  /** Returns the job's slot. */
   #writeJob(before: StoredJob | null, job: StoredJob): number {
-    const place = this.#jobs.set(job);
+    const slot = this.#jobs.set(job);
     this.#hash.add(hashJob(job));
     this.#tally.count(job, 1);
     if (job.state === "pending") this.#queue.add(job, this.#appliedAt);
-    else if (isJobFinished(job)) this.#finished.append(0, place);
+    else if (isJobFinished(job)) this.#finished.append(0, slot);
     if (job.spec.relates) this.relations.note(before, job);
     this.owners.note(before, job);
-    return place;
+    return slot;
   }
 
   /**
-   * The place of the newest job before this one in the order of submission. Looks from both ends:
-   * who asks stands at a job that has gone, mostly one of the oldest.
+   * The slot of the newest job before this ordinal. Searches from both ends, because the ordinal
+   * belongs to a deleted job, usually one of the oldest.
    */
   #newestBelow(ordinal: number): number {
-    const isBelow = (place: number): boolean => ordinalOf(this.#jobs.at(place).queueKey) < ordinal;
+    const isBelow = (slot: number): boolean => ordinalOf(this.#jobs.at(slot).queueKey) < ordinal;
     let older = this.#jobs.oldest;
-    for (let place = this.#jobs.newest; place !== NOWHERE; place = this.#jobs.olderThan(place)) {
-      if (isBelow(place)) return place;
+    for (let slot = this.#jobs.newest; slot !== NO_SLOT; slot = this.#jobs.olderThan(slot)) {
+      if (isBelow(slot)) return slot;
       if (!isBelow(older)) return this.#jobs.olderThan(older);
       older = this.#jobs.newerThan(older);
     }
-    return NOWHERE;
+    return NO_SLOT;
   }
 
   #known(id: JobId): StoredJob {
@@ -487,7 +484,7 @@ export class StateStore implements ClusterView {
     return job;
   }
 
-  /** Principals repeat: decoded from the log they would cost a string a job. */
+  /** Interns principals. Otherwise every job decoded from the log would hold its own string. */
   #shared(word: string): string {
     const known = this.#words.get(word);
     if (known !== undefined) return known;

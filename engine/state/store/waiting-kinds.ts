@@ -2,38 +2,38 @@ import { assert } from "../../lib/assert.ts";
 import type { Demand, NodeRequirements } from "./demand.ts";
 import { SortedChunks } from "./sorted-chunks.ts";
 
-type Compare<Place> = (a: Place, b: Place) => number;
+type Compare<Position> = (a: Position, b: Position) => number;
 
-/** Jobs of one user and project that ask the same of a node. */
+/** A group of jobs with the same owner, project and demand. */
 export type WaitingKind<J> = {
   readonly demand: Demand;
-  /** Of the queue. */
+  /** The group's first job in queue order. */
   readonly first: J;
-  /** The others, in the order of the queue. */
+  /** The remaining jobs, in queue order. */
   others(): Iterator<J>;
 };
 
-/** Some hundred kinds, in the order of their first jobs. */
+/** A few hundred groups, ordered by their first jobs. */
 export type KindRow<J> = {
   readonly kinds: readonly WaitingKind<J>[];
-  /** The least that any of them asks: a row where even this is too much need not be read. */
+  /** The smallest demands in the row. If even these do not fit, the row can be skipped. */
   readonly least: readonly Least[];
 };
 
-/** Of the kinds that ask the same but for room. */
+/** The minimum among groups that differ only in the resources that they request. */
 export type Least = {
   readonly asks: NodeRequirements;
   readonly cpuMillis: number;
   readonly memoryBytes: number;
 };
 
-/** Most kinds have one job when every job is different: the list of the others comes with them. */
+/** When all jobs differ, most groups have one job, so the list of others is created lazily. */
 type Owned = { readonly principal: string; readonly spec: { readonly project: string } };
 
-class Kind<J extends Place, Place> implements WaitingKind<J> {
+class Kind<J extends Position, Position> implements WaitingKind<J> {
   readonly demand: Demand;
   first: J;
-  rest: SortedChunks<J, Place> | null = null;
+  rest: SortedChunks<J, Position> | null = null;
 
   constructor(demand: Demand, first: J) {
     this.demand = demand;
@@ -46,19 +46,18 @@ class Kind<J extends Place, Place> implements WaitingKind<J> {
 }
 
 /**
- * What waits, by what it asks for: who looks for work that fits asks once for each kind, however
- * many jobs there are of it, and once for a row of kinds that are all too large. Mutable; owned by
- * the queue.
+ * Ready jobs grouped by demand. The scheduler checks each group once, whatever its size, and skips
+ * a whole row of groups that are all too large. Mutable; owned by the queue.
  */
-export class WaitingKinds<J extends Place & Owned, Place> {
-  readonly #compare: Compare<Place>;
+export class WaitingKinds<J extends Position & Owned, Position> {
+  readonly #compare: Compare<Position>;
   readonly #demandOf: (job: J) => Demand;
-  readonly #kinds = new Map<string, Kind<J, Place>>();
-  readonly #inOrder: SortedChunks<Kind<J, Place>>;
-  /** Of rows that have not changed since they were read. */
-  readonly #least = new WeakMap<readonly Kind<J, Place>[], readonly Least[]>();
+  readonly #kinds = new Map<string, Kind<J, Position>>();
+  readonly #inOrder: SortedChunks<Kind<J, Position>>;
+  /** Cached for rows that have not changed since they were read. */
+  readonly #least = new WeakMap<readonly Kind<J, Position>[], readonly Least[]>();
 
-  constructor(compare: Compare<Place>, demandOf: (job: J) => Demand) {
+  constructor(compare: Compare<Position>, demandOf: (job: J) => Demand) {
     this.#compare = compare;
     this.#demandOf = demandOf;
     this.#inOrder = new SortedChunks(
@@ -72,7 +71,7 @@ export class WaitingKinds<J extends Place & Owned, Place> {
     const key = keyOf(demand, job);
     const kind = this.#kinds.get(key);
     if (kind === undefined) {
-      const created = new Kind<J, Place>(demand, job);
+      const created = new Kind<J, Position>(demand, job);
       this.#kinds.set(key, created);
       this.#inOrder.insert(created);
       return;
@@ -86,7 +85,7 @@ export class WaitingKinds<J extends Place & Owned, Place> {
   remove(job: J): void {
     const key = keyOf(this.#demandOf(job), job);
     const kind = this.#kinds.get(key);
-    assert(kind !== undefined, "a job that waits is among its kind");
+    assert(kind !== undefined, "a ready job is in its group");
     if (this.#compare(kind.first, job) !== 0) {
       kind.rest?.remove(job);
       return;
@@ -109,14 +108,14 @@ export class WaitingKinds<J extends Place & Owned, Place> {
     }
   }
 
-  #moveTo(kind: Kind<J, Place>, first: J): void {
+  #moveTo(kind: Kind<J, Position>, first: J): void {
     this.#inOrder.remove(kind);
     kind.first = first;
     this.#inOrder.insert(kind);
   }
 }
 
-/** Quotas stop the jobs of one user, and nobody else's. */
+/** The key includes the owner, so that one user's quota does not block other users' jobs. */
 const keyOf = ({ key }: Demand, { principal, spec }: Owned): string =>
   `${principal} ${spec.project} ${key}`;
 

@@ -19,13 +19,13 @@ export const PUT_TEMPLATE: LogCommand<PutTemplate, "putTemplate"> = {
   apply: applyPutTemplate,
 };
 
-/** Versions before the newest one that can still be asked for. */
+/** How many previous versions are kept. */
 export const FORMER_VERSIONS_MAX = 9;
-/** Of all versions together: a walk copies them when it begins. */
+/** Limit on all versions of all templates, because a snapshot walk copies them when it starts. */
 const RECORDS_MAX = 2_000;
 const CHARACTERS_MAX = 16 * 1024 * 1024;
 
-/** The same again changes nothing; `existed` says so. */
+/** An unchanged definition creates no new version, and the outcome has `existed` set. */
 function applyPutTemplate(applying: Applying, command: PutTemplate): Outcome {
   const { state, at, principal } = applying;
   const { name, definition } = command;

@@ -16,7 +16,7 @@ export const REMOVE_TEMPLATE: LogCommand<RemoveTemplate, "removeTemplate"> = {
   apply: applyRemoveTemplate,
 };
 
-/** With its former versions. Jobs have specs of their own: they stay as they are. */
+/** Also removes previous versions. Existing jobs have their own specs and are not affected. */
 function applyRemoveTemplate(applying: Applying, { name }: RemoveTemplate): Outcome {
   const templates = applying.state.records(TEMPLATE);
   const known = templates.get(name);

@@ -15,7 +15,7 @@ function cluster() {
 
 const put = (definition: string) => ({ kind: "put-template", name: "x", definition }) as const;
 
-test("a template has versions; the same again makes none, and old ones go", () => {
+test("a change creates a version, an identical put does not, and old versions are evicted", () => {
   const { run, versions } = cluster();
 
   expect(run(put("1"))).toMatchObject({ kind: "ok", existed: false });
@@ -33,7 +33,7 @@ test("a template has versions; the same again makes none, and old ones go", () =
   });
 });
 
-test("templates have a bound together", () => {
+test("the total size of all templates is limited", () => {
   const { run } = cluster();
   const large = "x".repeat(1024 * 1024);
 

@@ -2,16 +2,16 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-/** A job file with parameters. What it says is for `engine/documents` to read: here it is text. */
+/** A job file with parameters, stored as text. `engine/documents` parses it. */
 export type TemplateRecord = {
-  /** Its name; of a former version `NAME@VERSION`. */
+  /** The name, or `NAME@VERSION` for a previous version. */
   readonly id: string;
-  /** From 1; a change makes the next one. */
+  /** Starts at 1 and increases with every change. */
   readonly version: number;
   /** JSON. */
   readonly definition: string;
   readonly updatedAt: UnixMillis;
-  /** Who wrote this version. */
+  /** The author of this version. */
   readonly principal: string;
 };
 
@@ -19,7 +19,7 @@ export const TEMPLATE = recordKind<TemplateRecord>({
   name: "template",
   number: 31,
   level: 3,
-  goes: "by-command",
+  deletion: "by-command",
   isRestored: true,
   fields: {
     id: text(),

@@ -3,12 +3,12 @@ import { node, nodeInfo, type TestCluster } from "./test-cluster.ts";
 
 const ENDS: readonly AttemptEnd[] = ["exited", "signalled", "oom-killed", "lease-lost", "no-image"];
 
-/** The default of the first nl. */
+/** The default of the first version. */
 const KEPT = { outputKeepBytes: 256 * 1024 };
 
 /**
- * A life of a cluster at feature level 1 with every command of that level: `level-1.golden.json` has
- * what the first nl made of it. Never changed, or the file proves nothing.
+ * A cluster history with every command of feature level 1. `level-1.golden.json` holds the result
+ * from the first version, so this function must never change.
  */
 export function liveAtFirstLevel(cluster: TestCluster): readonly string[] {
   const hashes: string[] = [];

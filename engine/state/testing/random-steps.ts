@@ -59,7 +59,7 @@ const mark = fc.record({
   alive: fc.constantFrom(true, true, false),
 });
 
-/** What a cluster may be told, true or false, in any order. */
+/** Any command, valid or not. */
 const step = fc.oneof(
   { weight: 8, arbitrary: assign },
   { weight: 8, arbitrary: report },
@@ -84,9 +84,9 @@ const step = fc.oneof(
   },
 );
 
-/** All jobs but the last one, as they are wanted. */
+/** The specs of all jobs except the last. */
 export const wantedJobs = fc.array(wantedJob, { minLength: JOBS - 1, maxLength: JOBS - 1 });
-/** In any order, true or false. */
+/** Valid and invalid commands in any order. */
 export const steps = fc.array(step, { minLength: 20, maxLength: 100, size: "max" });
 
 const retrying = (count: number): RetryPolicy => ({

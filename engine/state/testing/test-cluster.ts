@@ -64,7 +64,7 @@ export const reportOf = (attempt: Attempt, change: Partial<AttemptReport>): Atte
   ...change,
 });
 
-/** A state and the commands that tests speak of, each one entry of the log. */
+/** A state with helpers for common commands. Each command is one log entry. */
 export class TestCluster {
   readonly state: ClusterState;
   readonly entries: {
@@ -79,7 +79,7 @@ export class TestCluster {
       readonly nodes?: number;
       readonly limits?: StateLimits;
       readonly featureLevel?: number;
-      /** One that was loaded: goes on with it. */
+      /** Continues from a loaded state. */
       readonly state?: ClusterState;
     } = {},
   ) {
@@ -123,7 +123,7 @@ export class TestCluster {
     return this.run({ kind: "submit-jobs", jobs: [{ jobId: job(number), spec }] });
   }
 
-  /** Gives the job's next attempt to a node. */
+  /** Assigns the job's next attempt to a node. */
   assign(number: number, nodeNumber = 1): Change {
     const run = this.job(number).run;
     return this.change({
@@ -152,7 +152,7 @@ export class TestCluster {
     return this.report(number, { end: "exited", exitCode });
   }
 
-  /** Exited with 0, many in one entry. */
+  /** Reports exit code 0 for all these jobs in one entry. */
   finishAll(numbers: readonly number[]): Change {
     const reports = numbers.map((number) =>
       reportOf(this.newest(number), { end: "exited", exitCode: 0 }),
@@ -160,7 +160,7 @@ export class TestCluster {
     return this.change({ kind: "report-attempts", reports });
   }
 
-  /** Declined by its node, which is drained and undrained for that. */
+  /** Drains the job's node, declines the attempt and undrains the node. */
   decline(number: number): Change {
     const { nodeId } = this.newest(number);
     this.run({ kind: "drain-node", nodeId, deadlineMillis: 1_000, message: "" });

@@ -5,7 +5,7 @@ import { neededUploads, pinnedUploads } from "./pinned-uploads.ts";
 
 const [SCHEDULED, TEMPLATED] = ["a".repeat(64), "b".repeat(64)];
 
-test("a directory lasts for as long as a schedule or a template names it", () => {
+test("an upload is pinned while a schedule or template references it", () => {
   const cluster = new TestCluster({ nodes: 1, featureLevel: 3 });
   const spec = encodeSpec(specWith({ upload: SCHEDULED, volumes: [] }));
   const timing = { when: { kind: "every", everyMillis: 60_000 }, timezone: "UTC" } as const;

@@ -6,7 +6,7 @@ import { TEMPLATE } from "../templates/template.ts";
 
 const IN_DEFINITION = /"upload"\s*:\s*"([0-9a-f]{64})"/g;
 
-/** The hash that canonical spec bytes name; empty = none. */
+/** The upload hash in canonical spec bytes, or empty. */
 export function uploadOf(spec: Uint8Array): string {
   const [hash] = fieldsOf(spec, SPEC_FIELD.upload);
   return hash === undefined ? "" : new TextDecoder().decode(hash);
@@ -14,7 +14,7 @@ export function uploadOf(spec: Uint8Array): string {
 
 const known = new WeakMap<SpecRecord, string>();
 
-/** The same for those who look through all jobs: equal specs share one record. */
+/** Like `uploadOf`, for scans over all jobs: equal specs share one record. */
 export function uploadOfRecord(spec: SpecRecord): string {
   const hash = known.get(spec) ?? uploadOf(spec.bytes);
   known.set(spec, hash);
@@ -27,7 +27,7 @@ export const uploadsOfTemplate = (definition: string): readonly string[] =>
 export const templateUploads = (view: ClusterView): readonly string[] =>
   [...view.records(TEMPLATE).values()].flatMap(({ definition }) => uploadsOfTemplate(definition));
 
-/** The hashes of directories that schedules and templates name: jobs may need them at any time. */
+/** The uploads that schedules and templates reference. A job may need them at any time. */
 export function pinnedUploads(view: ClusterView): Set<string> {
   const hashes = new Set<string>();
   for (const { jobs } of view.records(SCHEDULE).values()) {
@@ -38,7 +38,7 @@ export function pinnedUploads(view: ClusterView): Set<string> {
   return hashes;
 }
 
-/** Those, and the uploads of jobs that have not finished. */
+/** The pinned uploads, and the uploads of unfinished jobs. */
 export function neededUploads(view: ClusterView): ReadonlySet<string> {
   const hashes = pinnedUploads(view);
   for (const job of view.jobs.values())

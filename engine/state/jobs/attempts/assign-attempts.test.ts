@@ -68,14 +68,14 @@ describe("assign-attempts", () => {
     expect(cluster.job(1).state).toBe("pending");
   });
 
-  test("a node nobody knows gets nothing", () => {
+  test("an unknown node gets nothing", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);
 
     expect(ignored(cluster.assign(1, 9))).toHaveLength(1);
   });
 
-  test("a node known from the founding gets nothing before it has registered", () => {
+  test("an initial member gets nothing before it has registered", () => {
     const cluster = new TestCluster();
     cluster.state.table(NODE).put({
       ...nodeInfo(1),
@@ -90,7 +90,7 @@ describe("assign-attempts", () => {
     expect(ignored(cluster.assign(1, 1))).toHaveLength(1);
   });
 
-  test("one stale assignment does not spoil the others", () => {
+  test("one stale assignment does not affect the others", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);
     cluster.submit(2);

@@ -27,8 +27,8 @@ export const ASSIGN_ATTEMPTS: LogCommand<AssignAttempts, "assignAttempts"> = {
 };
 
 /**
- * Gives pending jobs a node. The plan was made before the log, so each assignment is checked again
- * here; one that no longer holds is dropped without effect, and the scheduler plans anew (S3, S5).
+ * Assigns pending jobs to nodes. The plan was made before the entry was committed, so each
+ * assignment is checked again. A stale one is ignored, and the scheduler plans again (S3, S5).
  */
 function applyAssignAttempts(applying: Applying, command: AssignAttempts): Outcome {
   for (const assignment of command.assignments) {
@@ -49,7 +49,7 @@ const holds = (job: StoredJob, node: NodeRecord, assignment: Assignment): boolea
   assignment.number === (job.run?.attempt ?? 0) + 1 &&
   acceptsWork(node);
 
-/** Replicated facts only; who is merely suspect is the leader's own knowledge. */
+/** Uses replicated state only: suspected nodes are known only to the leader. */
 const acceptsWork = (node: NodeRecord): boolean =>
   node.registered &&
   node.liveness === "alive" &&

@@ -1,9 +1,8 @@
 import type { Attempt, AttemptState, Job, JobState } from "../../cluster-state.ts";
 
 /**
- * From where to where an attempt may go. Every step happens at most once, so a repeated, late or
- * reordered report finds no arrow and changes nothing.
- * `lost` is left only by the result of a node that came back (`isLateResult`).
+ * The allowed state transitions. Each happens at most once, so a repeated, late or reordered report
+ * changes nothing. Only a late result leaves `lost` (`isLateResult`).
  */
 const NEXT: Readonly<Record<AttemptState, readonly AttemptState[]>> = {
   assigned: ["starting", "running", "exited", "declined", "lost"],
@@ -16,7 +15,7 @@ const NEXT: Readonly<Record<AttemptState, readonly AttemptState[]>> = {
 
 export const mayBecome = (from: AttemptState, to: AttemptState): boolean => NEXT[from].includes(to);
 
-/** Over: holds nothing on its node any more. */
+/** A finished attempt holds no resources on its node. */
 export const isFinished = (attempt: Attempt): boolean => NEXT[attempt.state].length === 0;
 
 const ENDED: Readonly<Record<JobState, boolean>> = {
@@ -28,5 +27,5 @@ const ENDED: Readonly<Record<JobState, boolean>> = {
   cancelled: true,
 };
 
-/** Over for good: nothing of it changes any more, until it goes. */
+/** A finished job never changes again until it is deleted. */
 export const isJobFinished = (job: Pick<Job, "state">): boolean => ENDED[job.state];

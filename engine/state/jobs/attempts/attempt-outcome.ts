@@ -12,7 +12,7 @@ import {
   retryDelayMillis,
 } from "./retry-policy.ts";
 
-/** How an attempt came to its end, whoever said so. */
+/** How an attempt ended, as reported by its node or decided by the leader. */
 export type Ending =
   | {
       readonly kind: "exited";
@@ -22,22 +22,22 @@ export type Ending =
     }
   | { readonly kind: "declined"; readonly declinesInARow: number }
   | { readonly kind: "node-lost" }
-  /** Removed for good. What waited for it may still run there, so it never runs elsewhere (S5). */
+  /** The node was removed. A waiting task may still run there, so it never runs elsewhere (S5). */
   | { readonly kind: "node-removed" };
 
-/** What was charged to the job so far, and whether someone has cancelled it. */
+/** What was charged to the job so far, and whether cancellation was requested. */
 export type Charges = {
   readonly attemptId: AttemptId;
   readonly failures: number;
   readonly losses: number;
   readonly isCancelling: boolean;
-  /** As for the first nl: a drain, or a shutdown, is charged like a loss. */
+  /** At feature level 1, a drain or shutdown is charged as a loss. */
   readonly drainsCount: boolean;
-  /** From feature level 4: the whole backoff is waited, and every failure has an exit code. */
+  /** From feature level 4: the full backoff applies, and every failure has an exit code. */
   readonly hasExactRetries: boolean;
 };
 
-/** What becomes of the job. */
+/** The job's next state. */
 export type Verdict =
   | { readonly kind: "completed" }
   | { readonly kind: "cancelled" }
@@ -57,7 +57,7 @@ export type Verdict =
 
 /** Decides what an ended attempt means for its job. */
 export function attemptOutcome(spec: JobSpec, charges: Charges, ending: Ending): Verdict {
-  // Whatever the task did: after an acked cancel a job never shows completed or failed (S7, S8).
+  // After an acknowledged cancel, a job never becomes completed or failed (S7, S8).
   if (charges.isCancelling) return { kind: "cancelled" };
   switch (ending.kind) {
     case "declined":
@@ -108,7 +108,7 @@ function exitOutcome(
 
 type LossCause = "node-lost" | "drain" | "agent-fault";
 
-/** Not the program's doing. A task stopped as cancelled that nobody cancelled is an agent's fault. */
+/** Ends not caused by the program. An unrequested cancellation counts as an agent fault. */
 function lossBehind(end: AttemptEnd): LossCause | null {
   switch (end) {
     case "lease-lost":
@@ -127,7 +127,7 @@ function lossOutcome(spec: JobSpec, charges: Charges, cause: LossCause): Verdict
   const { failures } = charges;
   const isCharged = cause !== "drain" || charges.drainsCount;
   const losses = charges.losses + (isCharged ? 1 : 0);
-  // A drain asks for the move, so `on_lost: fail` does not speak about it; `once` does.
+  // A drain moves the job deliberately, so `on_lost: fail` does not apply to it; `once` does.
   const staysEnded = spec.once || (spec.onLost === "fail" && cause !== "drain");
   if (staysEnded) {
     const reason = cause === "agent-fault" ? "agent-fault" : "node-lost";

@@ -2,7 +2,7 @@ import type { AttemptEnd } from "../../../model/run-facts.ts";
 import type { Attempt, ClusterView } from "../../cluster-state.ts";
 import type { AttemptReport } from "../../command.ts";
 
-/** Ends that say the agent gave up on the task: the loss that was recorded already says it. */
+/** Ends that mean the agent abandoned the task. They add nothing to the recorded loss. */
 const NOT_A_RESULT: ReadonlySet<AttemptEnd> = new Set([
   "cancelled",
   "lease-lost",
@@ -11,8 +11,8 @@ const NOT_A_RESULT: ReadonlySet<AttemptEnd> = new Set([
 ]);
 
 /**
- * A node that was lost came back with a finished result, and the job has not been given another
- * attempt meanwhile: the work was done, so it counts.
+ * Whether a lost node has returned with a result before the job got another attempt. The work was
+ * done, so the result counts.
  */
 export function isLateResult(view: ClusterView, attempt: Attempt, report: AttemptReport): boolean {
   if (attempt.state !== "lost" || report.phase !== "exited") return false;

@@ -9,7 +9,7 @@ import type { TestCluster } from "../../testing/test-cluster.ts";
 import { specOf } from "../spec-of.ts";
 import { isFinished } from "./attempt-lifecycle.ts";
 
-describe("the life of jobs under any sequence of commands", () => {
+describe("the job lifecycle under any sequence of commands", () => {
   test("S2 S4 S5 S7 S14 S16 hold after every entry", () => {
     fc.assert(
       fc.property(wantedJobs, steps, (wanted, all) => {
@@ -31,7 +31,7 @@ describe("the life of jobs under any sequence of commands", () => {
   });
 });
 
-/** A report of an attempt under a fence that it never had. */
+/** A report with a fence that the attempt never had. */
 const isForged = (one: Step): boolean => one.kind === "report" && one.fenceSkew > 0;
 
 type Memory = {

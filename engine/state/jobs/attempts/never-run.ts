@@ -1,6 +1,6 @@
 import type { JobRun } from "../../cluster-state.ts";
 
-/** Of a job that no node had yet. */
+/** The run fields of a job that was never assigned. */
 export const NEVER_RUN: JobRun = {
   attempt: 0,
   nodeId: null,

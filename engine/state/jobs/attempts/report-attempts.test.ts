@@ -14,7 +14,7 @@ const retries = (change: Partial<RetryPolicy>): RetryPolicy => ({
   ...change,
 });
 
-describe("report-attempts: the life of an attempt", () => {
+describe("report-attempts: the attempt lifecycle", () => {
   test("starting leaves the job assigned; running means a process runs", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);
@@ -31,7 +31,7 @@ describe("report-attempts: the life of an attempt", () => {
   test.each([
     [2, "stale-ignored" as const, "pulling"],
     [3, "attempt-changed" as const, "pulling 40 %"],
-  ])("at level %d how far its start is: %s", (featureLevel, second, last) => {
+  ])("start progress at level %d: %s", (featureLevel, second, last) => {
     const cluster = new TestCluster({ nodes: 1, featureLevel });
     cluster.submit(1);
     cluster.assign(1);
@@ -108,7 +108,7 @@ describe("report-attempts: the life of an attempt", () => {
   });
 });
 
-describe("report-attempts: what does not hold", () => {
+describe("report-attempts: stale reports", () => {
   test.each([
     ["another fence", { fence: 1 as Index }],
     ["another node", { nodeId: node(2) }],
@@ -139,7 +139,7 @@ describe("report-attempts: what does not hold", () => {
   );
 
   test.each(["starting", "running", "declined"] as const)(
-    "S3: %s after running changes nothing: what runs cannot be handed back",
+    "S3: %s after running changes nothing: a running attempt cannot be declined",
     (phase) => {
       const cluster = new TestCluster({ nodes: 1 });
       cluster.start(1);
@@ -165,7 +165,7 @@ describe("report-attempts: what does not hold", () => {
 });
 
 describe("report-attempts: retries", () => {
-  test("a program failure waits for its backoff, with jitter that every replica derives alike", () => {
+  test("a program failure waits for its backoff, with the same jitter on every replica", () => {
     const delays = [1, 2].map(() => {
       const cluster = new TestCluster({ nodes: 1 });
       cluster.start(1, { retries: retries({ count: 3 }) });
@@ -201,7 +201,7 @@ describe("report-attempts: retries", () => {
     expect(longest).toBeGreaterThan(4_000);
   });
 
-  test("a job in backoff is ready when replicated time has come that far", () => {
+  test("a job in backoff is ready when replicated time reaches its due time", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.start(1, { retries: retries({}) });
     cluster.finish(1, 2);
@@ -269,7 +269,7 @@ describe("report-attempts: retries", () => {
   });
 });
 
-describe("report-attempts: what is not the program's doing", () => {
+describe("report-attempts: failures not caused by the program", () => {
   test.each([
     ["agent-fault", "agent-fault"],
     ["lease-lost", "node-lost"],
@@ -288,7 +288,7 @@ describe("report-attempts: what is not the program's doing", () => {
     });
   });
 
-  test("S10: from level 2 on a drain costs nothing, however often it comes", () => {
+  test("S10: from level 2 on, drains are never charged to the job", () => {
     const cluster = new TestCluster({ nodes: 1, featureLevel: 2 });
     cluster.start(1);
 
@@ -302,7 +302,7 @@ describe("report-attempts: what is not the program's doing", () => {
     }
   });
 
-  test("the fourth loss is one too many", () => {
+  test("the fourth loss fails the job", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.start(1);
 
@@ -353,7 +353,7 @@ describe("report-attempts: declined", () => {
     [3, "pending", "once"],
     [3, "pending", "rerun"],
   ] as const)(
-    "from level 3 on one that never began costs nothing: %d %s",
+    "from level 3 on, an attempt that never started is not charged: %d %s",
     (featureLevel, state, kind) => {
       const cluster = new TestCluster({ nodes: 1, featureLevel });
       cluster.submit(1, { once: kind === "once" });
@@ -366,7 +366,7 @@ describe("report-attempts: declined", () => {
     },
   );
 
-  test("a declined attempt goes back to its place in the queue, uncharged", () => {
+  test("a declined job returns to its queue position, uncharged", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);
     cluster.submit(2);
@@ -385,7 +385,7 @@ describe("report-attempts: declined", () => {
     ]);
   });
 
-  test("S12: declines in a row get slower and slower, so they cannot flood the log", () => {
+  test("S12: consecutive declines back off, so they cannot flood the log", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);
     const delays: number[] = [];
@@ -411,7 +411,7 @@ describe("report-attempts: declined", () => {
     expect(cluster.job(1).state).toBe("pending");
   });
 
-  test("S5: a decline that comes after the undrain counts no more: the attempt may have begun", () => {
+  test("S5: a decline after the undrain is ignored: the attempt may have started", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);
     cluster.assign(1);
@@ -424,7 +424,7 @@ describe("report-attempts: declined", () => {
     expect(cluster.newest(1).state).toBe("assigned");
   });
 
-  test("S5: what is starting cannot be handed back, on a draining node either", () => {
+  test("S5: a starting attempt cannot be declined, even on a draining node", () => {
     const cluster = new TestCluster({ nodes: 1 });
     cluster.submit(1);
     cluster.assign(1);

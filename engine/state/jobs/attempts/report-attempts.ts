@@ -27,8 +27,8 @@ export const REPORT_ATTEMPTS: LogCommand<ReportAttempts, "reportAttempts"> = {
 };
 
 /**
- * Takes what executors say about their attempts. Reports repeat until they are seen as committed,
- * and may be late, doubled or from an older fence: those change nothing.
+ * Applies executors' reports. A report is resent until it is committed, so it may be late,
+ * duplicated or carry an old fence. Such reports change nothing.
  */
 function applyReportAttempts(applying: Applying, command: ReportAttempts): Outcome {
   for (const report of command.reports) {
@@ -42,12 +42,12 @@ function applyReportAttempts(applying: Applying, command: ReportAttempts): Outco
 function holds(applying: Applying, attempt: Attempt, report: AttemptReport): boolean {
   if (attempt.fence !== report.fence || attempt.nodeId !== report.nodeId) return false;
   if (report.phase === "declined" && !isDraining(applying, report)) return false;
-  if (saysMore(applying, attempt, report)) return true;
+  if (hasProgress(applying, attempt, report)) return true;
   return mayBecome(attempt.state, report.phase) || isLateResult(applying.state, attempt, report);
 }
 
-/** It still starts, and has got further: an image is on its way. */
-const saysMore = (
+/** The attempt is still starting and reports new progress, such as an image pull. */
+const hasProgress = (
   { state }: Applying,
   attempt: Attempt,
   { phase, detail }: AttemptReport,
@@ -58,8 +58,8 @@ const saysMore = (
   detail !== attempt.detail;
 
 /**
- * An agent of an earlier version may start what it has declined once it is undrained, so a decline
- * that arrives later must not give the attempt away.
+ * An older agent may start a declined attempt once its node is undrained, so a decline that arrives
+ * after the undrain must not release the attempt.
  */
 const isDraining = (applying: Applying, { nodeId }: AttemptReport): boolean =>
   (applying.state.nodes.get(nodeId)?.drain ?? null) !== null;
@@ -96,7 +96,7 @@ function settleDeclined(applying: Applying, attempt: Attempt): void {
   settleJob(applying, attempt, { kind: "declined", declinesInARow });
 }
 
-/** Its task host has used it up before it had so much as a driver: it was as good as declined. */
+/** The task host ended the attempt before it chose a driver, which is treated as a decline. */
 const neverBegan = ({ state }: Applying, attempt: Attempt): boolean =>
   state.featureLevel >= UNBEGUN_LEVEL && neverStarted(attempt);
 
@@ -106,7 +106,7 @@ function merged(before: Attempt, report: AttemptReport): Attempt {
     state: report.phase,
     startedAt: report.startedAt ?? before.startedAt,
     finishedAt: report.finishedAt,
-    // An exit that names no end is one that nobody can vouch for.
+    // An exit without an end reason cannot be trusted.
     end: report.end ?? (report.phase === "exited" ? "agent-fault" : null),
     exitCode: report.exitCode,
     signal: report.signal,
@@ -151,7 +151,7 @@ function describeReport(report: AttemptReport): string {
 
 type WireReport = WireMessage<"reportAttempts">["reports"][number];
 
-/** Field by field: a `null` must become an absent field, and nothing else may slip in. */
+/** Field by field: `null` must become an absent field, and no other field may be included. */
 export const reportToWire = (report: AttemptReport): WireReport => ({
   attemptId: report.attemptId,
   nodeId: report.nodeId,

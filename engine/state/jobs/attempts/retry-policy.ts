@@ -3,13 +3,13 @@ import type { AttemptId } from "../../../model/ids.ts";
 import type { RetryPolicy } from "../../../model/job-spec.ts";
 import { fractionOf } from "../../snapshot/record-hash.ts";
 
-/** Attempts that nodes, drains and agents may cost a job before it fails. */
+/** How many attempts a job may lose to node failures, drains and agent faults before it fails. */
 export const LOSSES_MAX = 3;
 
 const DECLINE_BASE_MILLIS = 1_000;
 const DECLINE_MAX_MILLIS = 60_000;
 
-/** Jobs that failed together do not all come back at once: each waits up to this much longer. */
+/** The maximum extra delay, as a fraction, so that jobs that failed together retry apart. */
 const JITTER = 0.1;
 
 /** `failures` counts this one. Below level 4 a start failure or a signal has no exit code to match. */
@@ -46,8 +46,8 @@ export const fullJitterDelayMillis = (
   });
 
 /**
- * A first decline costs no time. Declines in a row are not charged to the job, so their pace is
- * what keeps a node that declines everything from filling the log.
+ * The first decline has no delay. Declines are not charged to the job, so only this delay keeps a
+ * node that declines everything from filling the log.
  */
 export const declineDelayMillis = (declinesInARow: number): number =>
   declinesInARow <= 1

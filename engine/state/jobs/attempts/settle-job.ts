@@ -9,11 +9,11 @@ import type { StoredJob } from "../../store/state-store.ts";
 import { specOf } from "../spec-of.ts";
 import { attemptOutcome, type Ending, type Verdict } from "./attempt-outcome.ts";
 
-/** Records what the end of its newest attempt means for the job. */
+/** Updates a job after its latest attempt has ended. */
 export function settleJob(applying: Applying, attempt: Attempt, ending: Ending): void {
   const job = applying.state.jobs.get(attempt.jobId);
   assert(job !== undefined, "an attempt belongs to a job");
-  // Of a late result the time until its node was lost was booked then.
+  // For a late result, usage was already recorded when the node was lost.
   if (job.state !== "pending") addUsage(applying, job, attempt);
   const { run } = job;
   assert(run !== null, "a job with an attempt has a run");
@@ -22,7 +22,7 @@ export function settleJob(applying: Applying, attempt: Attempt, ending: Ending):
   const charges = {
     attemptId: attempt.id,
     failures: run.failures,
-    // A node that came back with a result was not lost after all.
+    // A late result reverses the loss that was charged.
     losses: job.state === "pending" ? run.losses - 1 : run.losses,
     isCancelling: run.cancelRequestedAt !== null,
     drainsCount: applying.state.featureLevel < RETENTION_LEVEL,
@@ -32,7 +32,7 @@ export function settleJob(applying: Applying, attempt: Attempt, ending: Ending):
   applying.putJob(
     verdict.kind === "again"
       ? waitingAgain({ applying, job, run, attempt }, verdict)
-      : over({ applying, job, run: { ...run, losses: charges.losses }, attempt }, verdict),
+      : finished({ applying, job, run: { ...run, losses: charges.losses }, attempt }, verdict),
   );
 }
 
@@ -49,7 +49,7 @@ function waitingAgain(settled: Settled, verdict: Extract<Verdict, { kind: "again
   return {
     ...job,
     state: "pending",
-    // Of a late result: somebody holds it, or another job has its key, since its node was lost.
+    // Late result: since the node was lost, the job was held or another job took its key.
     reason: isParked(job) ? job.reason : isDelayed ? "backoff" : "queued",
     updatedIndex: applying.index,
     run: {
@@ -67,7 +67,7 @@ function waitingAgain(settled: Settled, verdict: Extract<Verdict, { kind: "again
   };
 }
 
-function over(settled: Settled, verdict: Exclude<Verdict, { kind: "again" }>): StoredJob {
+function finished(settled: Settled, verdict: Exclude<Verdict, { kind: "again" }>): StoredJob {
   const { applying, job, run, attempt } = settled;
   const failed = verdict.kind === "failed" ? verdict : null;
   return {

@@ -1,7 +1,7 @@
-import { CREDENTIAL } from "./access/credential.ts";
-import type { Applying } from "./applying.ts";
+import type { Applying } from "../applying.ts";
+import { CREDENTIAL } from "./credential.ts";
 
-/** Tokens and certificates that open nothing any more by themselves need no memory. */
+/** Deletes the records of expired tokens and certificates, which are rejected anyway. */
 export function forgetExpired(applying: Applying): void {
   const records = [...applying.state.records(CREDENTIAL).values()];
   for (const { id, expiresAt } of records) {
