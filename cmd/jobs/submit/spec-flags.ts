@@ -29,16 +29,20 @@ const VALUE_HINTS: Readonly<Partial<Record<Field["type"], string>>> = {
   mapping: "KEY=VALUE",
 };
 
-const FLAGS = ALL_FIELDS.flatMap(({ field }) =>
-  (field.flag === undefined ? (field.customFlags ?? []) : [field.flag]).map((flag) => ({
-    field,
-    flag,
-  })),
-);
+const FIELD_ARGS: ArgsDef = {};
+const REPEATABLE: string[] = [];
+for (const { field } of ALL_FIELDS) {
+  for (const flag of field.flag === undefined ? (field.customFlags ?? []) : [field.flag]) {
+    const repeats =
+      flag.repeats ?? (field.type === "mapping" || (field.type === "list" && flag === field.flag));
+    FIELD_ARGS[flag.name] = argOf(field, flag, repeats);
+    if (repeats) REPEATABLE.push(flag.name);
+  }
+}
 
 /** The flags of the table of job fields, and those that choose the job's id. */
 export const SPEC_ARGS: ArgsDef = {
-  ...Object.fromEntries(FLAGS.map(({ field, flag }) => [flag.name, argOf(field, flag)])),
+  ...FIELD_ARGS,
   id: {
     type: "string",
     valueHint: "ID",
@@ -51,15 +55,14 @@ export const SPEC_ARGS: ArgsDef = {
   },
 };
 
-export const SPEC_REPEAT: readonly string[] = FLAGS.filter(({ field, flag }) =>
-  repeats(field, flag),
-).map(({ flag }) => flag.name);
+export const SPEC_REPEAT: readonly string[] = REPEATABLE;
 
 /** Parses the flags once, for any number of specs. Unlike a job file, this does not load zod. */
 export function specFlags(invocation: Invocation, env: World["env"]): SpecChange {
+  const given = ALL_FIELDS.filter(({ field: { flag } }) => flag && invocation.isGiven(flag.name));
   const changes = [
     ...customFlags(invocation, env),
-    ...ALL_FIELDS.flatMap((entry) => changeOf(entry, invocation) ?? []),
+    ...given.map((entry) => changeOf(entry, invocation)),
   ];
   return (before) => {
     const spec = changes.reduce((changed, change) => change(changed), before);
@@ -70,11 +73,10 @@ export function specFlags(invocation: Invocation, env: World["env"]): SpecChange
   };
 }
 
-/** Flags add to lists and mappings, and replace other values. Null if the flag was not given. */
-function changeOf(entry: FieldEntry, invocation: Invocation): SpecChange | null {
+/** Flags add to lists and mappings, and replace other values. */
+function changeOf(entry: FieldEntry, invocation: Invocation): SpecChange {
   const { field } = entry;
-  const name = field.flag?.name;
-  if (name === undefined || !invocation.isGiven(name)) return null;
+  const name = field.flag?.name ?? "";
   if (field.type === "list") {
     const items = invocation.list(name);
     return (spec) => withValue(spec, entry, [...(valueIn(spec, entry) as string[]), ...items]);
@@ -84,7 +86,7 @@ function changeOf(entry: FieldEntry, invocation: Invocation): SpecChange | null 
     return (spec) => withValue(spec, entry, { ...(valueIn(spec, entry) as Values), ...added });
   }
   const value = parseValue(entry, name, invocation);
-  return value === null ? null : (spec) => withValue(spec, entry, value);
+  return (spec) => (value === null ? spec : withValue(spec, entry, value));
 }
 
 function parseValue({ field, path }: FieldEntry, name: string, invocation: Invocation): unknown {
@@ -99,27 +101,23 @@ function parseValue({ field, path }: FieldEntry, name: string, invocation: Invoc
   throw rejection(specError(path, number.error));
 }
 
-function argOf(field: Field, flag: Flag): ArgsDef[string] {
-  const common = {
-    description: helpOf(field, flag),
-    ...(flag.alias === undefined ? {} : { alias: [flag.alias] }),
+function argOf(field: Field, flag: Flag, repeats: boolean): ArgsDef[string] {
+  const description = helpOf(field, flag) + (repeats ? "; may be repeated" : "");
+  const alias = flag.alias === undefined ? [] : [flag.alias];
+  if (field.type === "boolean") return { type: "boolean", description, alias };
+  return {
+    type: "string",
+    description,
+    alias,
+    valueHint: flag.value ?? VALUE_HINTS[field.type] ?? "TEXT",
   };
-  return field.type === "boolean"
-    ? { type: "boolean", ...common }
-    : { type: "string", valueHint: flag.value ?? VALUE_HINTS[field.type] ?? "TEXT", ...common };
 }
 
 function helpOf(field: Field, flag: Flag): string {
-  const text = describeField(field, flag.description).replaceAll("`", "");
-  if (field.type !== "choice") return repeats(field, flag) ? `${text}; may be repeated` : text;
+  const text = describeField(field, flag.description ?? field.description.replaceAll("`", ""));
+  if (field.type !== "choice") return text;
   const choices = field.choices
     .filter(Boolean)
     .map((choice) => (choice === field.default ? `${choice} (default)` : choice));
   return `${text}: ${choices.slice(0, -1).join(", ")} or ${choices.at(-1)}`;
-}
-
-function repeats(field: Field, flag: Flag): boolean {
-  return (
-    flag.repeats ?? (field.type === "mapping" || (field.type === "list" && flag === field.flag))
-  );
 }

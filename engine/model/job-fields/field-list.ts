@@ -1,4 +1,4 @@
-import type { Field, Fields, GroupField, Values } from "./field.ts";
+import type { Field, Fields, Values } from "./field.ts";
 import { JOB_FIELDS } from "./job-fields.ts";
 
 type Table = typeof JOB_FIELDS;
@@ -20,20 +20,25 @@ export type FieldEntry = {
   readonly path: string;
 };
 
-const entriesOf = (fields: Fields, group: FieldEntry | null): readonly FieldEntry[] =>
-  Object.entries(fields).map(([key, field]) => ({
-    key,
-    field,
-    group: group?.key ?? null,
-    path: `${group === null ? "" : `${group.path}.`}${field.name ?? key}`,
-  }));
+// Every nl command derives lists from the table at startup. That code uses loops, `filter` and `map`,
+// because `flatMap` is slow before it is compiled.
+const all: FieldEntry[] = [];
+addEntries(JOB_FIELDS, null, "");
 
-export const TOP_LEVEL_FIELDS = entriesOf(JOB_FIELDS, null);
+function addEntries(fields: Fields, group: string | null, prefix: string): void {
+  for (const key in fields) {
+    const field = fields[key] as Field;
+    const path = prefix + (field.name ?? key);
+    all.push({ key, field, group, path });
+    if (field.type === "group") addEntries(field.fields, key, `${path}.`);
+  }
+}
 
 /** Each group is followed by its members. */
-export const ALL_FIELDS = TOP_LEVEL_FIELDS.flatMap((entry) =>
-  entry.field.type === "group" ? [entry, ...entriesOf(entry.field.fields, entry)] : [entry],
-);
+export const ALL_FIELDS: readonly FieldEntry[] = all;
+
+/** The fields that a feature level above 1 introduced. Only top-level fields have a level. */
+export const NEWER_FIELDS = all.filter(({ field }) => field.level !== undefined);
 
 export const valueIn = (spec: Values, { key, group }: FieldEntry): unknown =>
   group === null ? spec[key] : (spec[group] as Values)[key];
@@ -46,10 +51,3 @@ export const withValue = <Spec extends Values>(
   group === null
     ? { ...spec, [key]: value }
     : { ...spec, [group]: { ...(spec[group] as Values), [key]: value } };
-
-/** Maps the members of a group, keeping their keys. */
-export const mapMembers = <T>(
-  { fields }: GroupField,
-  map: (field: Field) => T,
-): Record<string, T> =>
-  Object.fromEntries(Object.entries(fields).map(([key, field]) => [key, map(field)]));

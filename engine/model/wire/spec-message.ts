@@ -1,6 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Values } from "../job-fields/field.ts";
-import { TOP_LEVEL_FIELDS } from "../job-fields/field-list.ts";
+import { ALL_FIELDS, NEWER_FIELDS, valueIn } from "../job-fields/field-list.ts";
 import { type JobSpec, OVERLAPS, type Resources, type RetryPolicy, WHENS } from "../job-spec.ts";
 
 /**
@@ -23,10 +23,11 @@ type OnWire<T> = T extends string
         : T;
 
 /** Newer fields whose default is not protobuf's zero value, but is sent as that. */
-const SENT_AS_ZERO = TOP_LEVEL_FIELDS.flatMap(({ key, field: { level, default: value } }) => {
-  const zero = zeroFor(value);
-  return level === undefined || zero === value ? [] : [{ key, value, zero }];
-});
+const SENT_AS_ZERO = NEWER_FIELDS.map(({ key, field }) => ({
+  key,
+  value: field.default,
+  zero: zeroFor(field.default),
+})).filter(({ value, zero }) => value !== zero);
 
 function zeroFor(value: unknown): unknown {
   if (typeof value === "string") return "";
@@ -34,9 +35,7 @@ function zeroFor(value: unknown): unknown {
   return value ?? undefined;
 }
 
-const CHOICES = TOP_LEVEL_FIELDS.flatMap(({ key, field, path }) =>
-  field.type === "choice" ? [{ key, path, choices: field.choices }] : [],
-);
+const CHOICES = ALL_FIELDS.filter(({ field }) => field.type === "choice");
 
 const NO_RETRIES = { count: 0, backoffMillis: 0, maxBackoffMillis: 0, onExit: [], notOnExit: [] };
 
@@ -67,8 +66,10 @@ export function specFromMessage(message: SpecMessage): Result<JobSpec, string> {
 }
 
 function unknownChoice(spec: Values): string | null {
-  for (const { key, path, choices } of CHOICES) {
-    if (!isOneOf(choices, spec[key])) return unknown(path, spec[key]);
+  for (const entry of CHOICES) {
+    const { field, path } = entry;
+    const value = valueIn(spec, entry);
+    if (field.type === "choice" && !isOneOf(field.choices, value)) return unknown(path, value);
   }
   return null;
 }
