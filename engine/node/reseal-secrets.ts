@@ -1,5 +1,6 @@
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
+import { keysIn } from "../security/certificates/certificate-files.ts";
 import { deriveSealingKey, type SealingKey, seal, unseal } from "../security/secrets/sealing.ts";
 import type { ClusterState } from "../state/create-state.ts";
 import { SECRET, type Secret } from "../state/secrets/secret.ts";
@@ -19,9 +20,11 @@ export function resealSecrets(
     for (const { id } of known) secrets.remove(id);
     return ok(undefined);
   }
-  const from = deriveSealingKey(oldKeyPem, state.clusterId);
-  if (from === null) return err(rejection("this is not the private key of a CA"));
+  const keys = keysIn(oldKeyPem).flatMap((pem) => deriveSealingKey(pem, state.clusterId) ?? []);
+  const [newest] = keys;
+  if (newest === undefined) return err(rejection("this is not the private key of a CA"));
   for (const secret of known) {
+    const from = keys.find(({ id }) => id === secret.sealedBy) ?? newest;
     const resealed = reseal(secret, from, to);
     if (!resealed.ok) return err(rejection(resealed.error));
     secrets.put(resealed.value);
@@ -35,4 +38,8 @@ function reseal(secret: Secret, from: SealingKey, to: SealingKey): Result<Secret
 }
 
 const rejection = (why: string): NlError =>
-  nlError("refused", why, "use certs/ca-key.pem from the data directory of any old server");
+  nlError(
+    "refused",
+    why,
+    "use certs/ca-key.pem of an old server, copied after the snapshot was saved",
+  );

@@ -75,9 +75,11 @@ async function rotateAuthority(
 ): Promise<Row> {
   const { fingerprint, expiresAt, ending } = orFail(await client.rotateAuthority({ finish }));
   const next = asTyped("nl certs rotate --authority --finish", world.env);
-  if (finish)
+  if (finish) {
     world.err("the old CA was removed: credentials issued under it are no longer valid\n");
-  else {
+    world.err("save a new backup: restoring an older complete backup brings the old CA back\n");
+    world.err("for plain snapshots, copy certs/ca-key.pem again: it has the new and old keys\n");
+  } else {
     const once = asTyped("nl certs rotate", world.env);
     world.err(`both CAs are now trusted. Each user must run: ${once}\n`);
     for (const { id, user } of ending)

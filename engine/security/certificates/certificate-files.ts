@@ -36,12 +36,25 @@ export const pathsIn = (directory: string, holder: Holder): CertificatePaths => 
   key: join(directory, CERTIFICATE_FILES[holder].key),
 });
 
-/** Writes `ca.pem` and `ca-key.pem`. Only servers have the key. */
-export const saveAuthority = (
+/**
+ * Writes `ca.pem` and `ca-key.pem`. Only servers have the key. Earlier keys stay at
+ * the end of the file: nothing trusts them, but they decrypt the secrets of older snapshots.
+ */
+export async function saveAuthority(
   directory: string,
-  authority: KeyedCertificate,
-): Promise<Result<void, CertificateFileError>> =>
-  saveKeyedCertificate(pathsIn(directory, "ca"), authority);
+  { certificatePem, keyPem }: KeyedCertificate,
+): Promise<Result<void, CertificateFileError>> {
+  const paths = pathsIn(directory, "ca");
+  const before = await read(paths.key);
+  const keys = new Set(keysIn(keyPem + (before.ok ? before.value : "")));
+  const saved = await saveFile(paths.key, [...keys].join(""));
+  return saved.ok ? saveFile(paths.certificate, certificatePem) : saved;
+}
+
+/** The contents of `ca-key.pem`: the keys of the current CAs, then those of earlier ones. */
+export const readAuthorityKeys = (
+  directory: string,
+): Promise<Result<string, CertificateFileError>> => read(pathsIn(directory, "ca").key);
 
 /** Writes the certificate and key of a node or client, and the CA certificate. */
 export async function saveIdentity(
@@ -217,7 +230,7 @@ const KEY = /-----BEGIN ([A-Z ]*PRIVATE KEY)-----[^-]*-----END \1-----\n?/g;
 /** Splits a PEM file into its certificates. */
 export const certificatesIn = (pem: string): readonly string[] => pem.match(CERTIFICATE) ?? [];
 
-const keysIn = (pem: string): readonly string[] => pem.match(KEY) ?? [];
+export const keysIn = (pem: string): readonly string[] => pem.match(KEY) ?? [];
 
 /**
  * Returns null if any is invalid. Checking the self-signature is the only way to detect bit rot.
