@@ -158,6 +158,7 @@ export const tree: NlGroup = group(
             save: async () => (await import("./cluster/snapshot-save.ts")).snapshotSave,
             inspect: async () => (await import("./cluster/snapshot-inspect.ts")).snapshotInspect,
             restore: async () => (await import("./cluster/snapshot-restore.ts")).snapshotRestore,
+            resume: async () => (await import("./cluster/snapshot-resume.ts")).snapshotResume,
           },
         }),
       certs: () =>

@@ -1,21 +1,31 @@
-import { readSnapshotFile, type SavedSnapshot } from "../../engine/offline/snapshot-file.ts";
+import type { BackupManifest } from "../../engine/model/wire/backup-manifest.ts";
+import type { SavedSnapshot } from "../../engine/offline/snapshot-file.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { printRecord } from "../print/print.ts";
+import { DECRYPT_ARGS } from "./backup-key.ts";
+import { savedFileReader } from "./open-saved.ts";
 
 export const snapshotInspect = command({
   name: "inspect",
   summary: "Verify a snapshot file and show its contents",
-  examples: ["nl snapshot inspect monday.snap", "nl snapshot inspect monday.snap -o json"],
+  examples: [
+    "nl snapshot inspect monday.snap",
+    "nl snapshot inspect monday.snap -o json",
+    "nl snapshot inspect monday.age --identity key.txt",
+  ],
+  args: DECRYPT_ARGS,
   positionals: { name: "FILE", min: 1, max: 1 },
   run: async (invocation, world) => {
-    const saved = orFail(await readSnapshotFile(invocation.first()));
-    printRecord(recordOf(saved), { invocation, world });
+    const read = await savedFileReader(invocation, world);
+    const { backup, ...saved } = await read();
+    if (backup !== null) orFail(await backup.readUploads());
+    printRecord(recordOf(saved, backup?.manifest ?? null), { invocation, world });
     return 0;
   },
 });
 
-function recordOf({ snapshot, state }: SavedSnapshot) {
+function recordOf({ snapshot, state }: SavedSnapshot, manifest: BackupManifest | null) {
   const { index, term, id, bytes, sha256, conf } = snapshot;
   const { clusterId, clusterName, featureLevel, counts } = state;
   const savedAt = new Date(state.appliedAt).toISOString();
@@ -35,6 +45,7 @@ function recordOf({ snapshot, state }: SavedSnapshot) {
       ["sha256", `${sha256} (verified)`],
       ["state hash", state.stateHash()],
       ["feature level", String(featureLevel)],
+      ["kind", manifest === null ? "plain snapshot" : backupText(manifest)],
     ] as const,
     data: {
       clusterId,
@@ -52,10 +63,16 @@ function recordOf({ snapshot, state }: SavedSnapshot) {
       nodes,
       jobs: state.jobs.size,
       counts,
+      complete: manifest !== null,
+      uploads: manifest?.uploads.length ?? 0,
+      missingUploads: manifest?.missingUploads.length ?? 0,
     },
     name: id,
   };
 }
+
+const backupText = ({ uploads, missingUploads }: BackupManifest): string =>
+  `complete backup; uploads: ${uploads.length} verified, ${missingUploads.length} missing`;
 
 const learnersOf = (learners: readonly number[]): string =>
   learners.length === 0 ? "" : `; learners ${learners.join(", ")}`;

@@ -1,29 +1,29 @@
 import { readFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import type { NodeId } from "../../engine/model/ids.ts";
 import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
-import { readSnapshotFile } from "../../engine/offline/snapshot-file.ts";
+import type { RestoreSource } from "../../engine/node/restore-cluster.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { HTTP_OFFSET, reachable } from "../agent/settings/listen-addresses.ts";
 import { command } from "../cli/command.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { orFail } from "../cli/nl-failure.ts";
-import { asTyped, shellWord } from "../cli/program-name.ts";
+import { programName } from "../cli/program-name.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import {
-  checkNewDirectory,
-  createLocalCluster,
-  type RestoredSnapshot,
-} from "../dev-cluster/create-cluster.ts";
+import { checkNewDirectory, createLocalCluster } from "../dev-cluster/create-cluster.ts";
 import { counted } from "../dev-cluster/start-report.ts";
 import { Steps } from "../print/steps.ts";
+import { DECRYPT_ARGS } from "./backup-key.ts";
+import { savedFileReader } from "./open-saved.ts";
+import { restoreFiles, restoreText } from "./restore-report.ts";
 
 export const snapshotRestore = command({
   name: "restore",
-  summary: "Restore a snapshot into a new cluster",
+  summary: "Restore a snapshot or a complete backup into a new cluster",
   examples: [
+    "nl snapshot restore monday.age --dir /srv/nl --identity key.txt",
     "nl snapshot restore monday.snap --dir /srv/nl",
     "nl snapshot restore monday.snap --dir out --node n1=10.0.0.1:7171 --node n2=10.0.0.2:7171",
   ],
@@ -43,10 +43,12 @@ export const snapshotRestore = command({
       valueHint: "PORT",
       description: "First gRPC port (default 7171)",
     },
+    ...DECRYPT_ARGS,
     "ca-key": {
       type: "string",
       valueHint: "FILE",
-      description: "CA key of the old cluster (certs/ca-key.pem), needed to restore secrets",
+      description:
+        "CA key of the old cluster (certs/ca-key.pem), for the secrets of a plain snapshot",
     },
     node: {
       type: "string",
@@ -70,37 +72,32 @@ async function runRestore(invocation: Invocation, world: World): Promise<number>
   checkNewDirectory(root);
   const keyFile = invocation.text("ca-key");
   const caKeyPem = keyFile === null ? null : readFileSync(keyFile, "utf8");
-  const steps = new Steps(world);
   const file = invocation.first();
+  const reader = await savedFileReader(invocation, world);
+  const steps = new Steps(world);
   const read = await steps.step(
     `checking ${file}`,
-    async () => orFail(await readSnapshotFile(file)),
+    reader,
     ({ state, snapshot }) =>
       `checked ${file}: ${counted(state.jobs.size, "job")} at index ${snapshot.index}`,
   );
-  const saved = { ...read, caKeyPem };
-  const running = saved.state.counts.assigned + saved.state.counts.running;
+  if (read.backup !== null && caKeyPem !== null) {
+    throw new UsageError(`${file} is a complete backup and has its own CA key`, "omit --ca-key");
+  }
+  const oldNodes = read.backup?.manifest.nodes ?? null;
+  const droppedSecrets = read.backup === null && caKeyPem === null ? read.secrets : [];
+  const program = programName(world.env);
+  let text = "";
+  const onRestored: RestoreSource["onRestored"] = (report) => {
+    text = restoreText({ root, report, oldNodes, servers: nodes, droppedSecrets, program });
+    return restoreFiles(report, oldNodes);
+  };
+  const saved = { ...read, caKeyPem, onRestored };
   if (nodes === null) await restoreHere({ root, invocation, saved, steps, world });
   else await restoreElsewhere({ root, nodes, saved, world });
-  if (running > 0) {
-    world.err(`jobs that were running will run again, unless their spec forbids it: ${running}\n`);
-  }
-  if (caKeyPem === null && saved.secrets.length > 0) {
-    const names = saved.secrets.join(", ");
-    world.err(`set these secrets again (they are restored only with --ca-key FILE): ${names}\n`);
-  }
-  world.err(
-    "if the old cluster is still running, stop it first: it would continue independently\n",
-  );
-  world.err(`start the new one: ${asTyped(startOf(root, nodes), world.env)}\n`);
+  world.err(text);
   return 0;
 }
-
-const startOf = (root: string, nodes: readonly RestoredNode[] | null): string => {
-  if (nodes === null) return `nl up --data ${shellWord(root)}`;
-  const [first] = nodes;
-  return `on each machine, with its directory: nl agent --dir ${shellWord(join(root, first?.id ?? ""))}`;
-};
 
 type RestoredNode = {
   readonly id: NodeId;
@@ -151,7 +148,7 @@ function nodeOf(text: string): RestoredNode {
 async function restoreHere(options: {
   readonly root: string;
   readonly invocation: Invocation;
-  readonly saved: RestoredSnapshot;
+  readonly saved: RestoreSource;
   readonly steps: Steps;
   readonly world: World;
 }): Promise<void> {
@@ -162,7 +159,7 @@ async function restoreHere(options: {
 async function restoreElsewhere(options: {
   readonly root: string;
   readonly nodes: readonly RestoredNode[];
-  readonly saved: RestoredSnapshot;
+  readonly saved: RestoreSource;
   readonly world: World;
 }): Promise<void> {
   const { root, nodes, saved, world } = options;
@@ -171,7 +168,7 @@ async function restoreElsewhere(options: {
       directory: root,
       name: saved.state.clusterName,
       nodes,
-      saved: { ...saved, term: saved.snapshot.term },
+      saved,
       user: certificateUser(world.env),
       platform: { clock: bunClock(), random: bunRandom() },
       files: () => ({}),

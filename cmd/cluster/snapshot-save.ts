@@ -2,39 +2,72 @@ import { statSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Encrypter } from "age-encryption";
 import type { Client, SavedPiece, SavedSnapshot } from "../../engine/client/client.ts";
 import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import type { Index, PeerId, Term } from "../../engine/model/ids.ts";
+import { createEncrypter, writeBackupFile } from "../../engine/offline/backup-file.ts";
 import { writeSnapshotFile } from "../../engine/offline/snapshot-file.ts";
 import { command } from "../cli/command.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
+import { counted } from "../dev-cluster/start-report.ts";
 import { ProgressLine } from "../print/progress-line.ts";
+import { ENCRYPT_ARGS, encryptionKey } from "./backup-key.ts";
 
 export const snapshotSave = command({
   name: "save",
-  summary: "Save a snapshot of a running cluster to a file",
-  examples: ["nl snapshot save monday.snap", "nl snapshot save - | ssh backup 'cat >nl.snap'"],
-  args: { force: { type: "boolean", description: "Overwrite the file if it exists" } },
+  summary: "Save a snapshot or an encrypted, complete backup of a running cluster",
+  examples: [
+    "nl snapshot save monday.snap",
+    "nl snapshot save monday.age --passphrase-file -",
+    "nl snapshot save - | ssh backup 'cat >nl.snap'",
+  ],
+  args: {
+    force: { type: "boolean", description: "Overwrite the file if it exists" },
+    ...ENCRYPT_ARGS,
+  },
+  repeat: ["recipient"],
   positionals: { name: "FILE", min: 1, max: 1 },
   run: async (invocation, world) => {
-    const path = invocation.first();
-    if (path === "-") {
-      return withClient({ invocation, world }, (client) => saveToOutput(client, world));
-    }
+    const name = invocation.first();
     const mayReplace = invocation.isSet("force");
-    const found = statSync(path, { throwIfNoEntry: false });
-    if (found?.isFile() === false) throw new NlFailure(notFile(path));
-    if (!mayReplace && found !== undefined) throw new NlFailure(taken(path));
-    return withClient({ invocation, world }, (client) =>
-      save({ client, path, name: path, mayReplace, world }),
-    );
+    checkTarget(name, mayReplace, world);
+    const key = await encryptionKey(invocation, world);
+    const encrypter = key === null ? null : orFail(await createEncrypter(key));
+    return withClient({ invocation, world }, (client) => {
+      const saveTo = (path: string): Promise<number> => {
+        const saving = { client, path, name, mayReplace, world };
+        return encrypter === null ? save(saving) : saveBackup(saving, encrypter);
+      };
+      return name === "-" ? saveToOutput(saveTo, world) : saveTo(name);
+    });
   },
 });
+
+type Saving = {
+  readonly client: Client;
+  readonly path: string;
+  /** The name as the user typed it. */
+  readonly name: string;
+  readonly mayReplace: boolean;
+  readonly world: World;
+};
+
+function checkTarget(name: string, mayReplace: boolean, world: World): void {
+  if (name === "-") {
+    if (!world.outIsTerminal) return;
+    throw new UsageError("cannot write a binary snapshot to a terminal", "nl snapshot save FILE");
+  }
+  const found = statSync(name, { throwIfNoEntry: false });
+  if (found?.isFile() === false) throw new NlFailure(notFile(name));
+  if (!mayReplace && found !== undefined) throw new NlFailure(taken(name));
+}
 
 const taken = (path: string): NlError =>
   nlError("refused", `${path} already exists`, "choose another name, or overwrite it with --force");
@@ -48,30 +81,52 @@ const notFile = (path: string): NlError =>
   );
 
 /** Saves to a file first, so that the reader gets a complete, verified snapshot or nothing. */
-async function saveToOutput(client: Client, world: World): Promise<number> {
-  if (world.outIsTerminal) {
-    throw new UsageError("cannot write a binary snapshot to a terminal", "nl snapshot save FILE");
-  }
+async function saveToOutput(
+  saveTo: (path: string) => Promise<number>,
+  world: World,
+): Promise<number> {
   const directory = await mkdtemp(join(tmpdir(), "nl-snapshot-"));
   const path = join(directory, "snapshot");
   try {
-    await save({ client, path, name: "-", mayReplace: false, world });
+    const code = await saveTo(path);
     for await (const chunk of Bun.file(path).stream()) world.out(chunk);
-    return 0;
+    return code;
   } finally {
     await rm(directory, { recursive: true });
   }
 }
 
-async function save(options: {
-  readonly client: Client;
-  readonly path: string;
-  /** The name as the user typed it. */
-  readonly name: string;
-  readonly mayReplace: boolean;
-  readonly world: World;
-}): Promise<number> {
-  const { client, path, name, mayReplace, world } = options;
+async function saveBackup(saving: Saving, encrypter: Encrypter): Promise<number> {
+  const { client, path, name, mayReplace, world } = saving;
+  const progress = new ProgressLine(world);
+  let bytes = 0;
+  const chunks = async function* () {
+    for await (const chunk of client.saveBackup(world.interrupted)) {
+      const { data } = orFail(chunk);
+      bytes += data.length;
+      progress.show(null, `${bytes} bytes`);
+      yield data;
+    }
+    if (world.interrupted.aborted) throw new Interrupted("nothing was saved");
+  };
+  const writing = writeBackupFile(path, { chunks: chunks(), encrypter, mayReplace });
+  const { manifest, snapshot } = orFail(await writing.finally(() => progress.clear()));
+  const { uploads, missingUploads, nodes } = manifest;
+  world.err(
+    `saved ${name}: complete backup at index ${snapshot.index} with ` +
+      `${counted(uploads.length, "upload")}, ${bytes} bytes, verified and encrypted\n`,
+  );
+  const silent = nodes.filter(({ settings }) => settings === null).map(({ id }) => id);
+  if (silent.length > 0) world.err(`warning: no settings were reported by ${silent.join(", ")}\n`);
+  if (missingUploads.length === 0) return 0;
+  world.err(
+    `error: the backup lacks ${counted(missingUploads.length, "upload")} that no reachable server has\n` +
+      "hint: start stopped servers or apply the schedules and templates again, then save again\n",
+  );
+  return EXIT_PARTLY_FAILED;
+}
+
+async function save({ client, path, name, mayReplace, world }: Saving): Promise<number> {
   const chunks = client.saveSnapshot(world.interrupted)[Symbol.asyncIterator]();
   const first = await chunks.next();
   if (world.interrupted.aborted) throw new Interrupted("nothing was saved");

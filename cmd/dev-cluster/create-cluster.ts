@@ -5,7 +5,7 @@ import { nlError } from "../../engine/model/error-code.ts";
 import type { NodeId } from "../../engine/model/ids.ts";
 import { bunClock, bunRandom } from "../../engine/node/bun-platform.ts";
 import { createCluster } from "../../engine/node/create-cluster.ts";
-import type { SavedSnapshot } from "../../engine/offline/snapshot-file.ts";
+import type { RestoreSource } from "../../engine/node/restore-cluster.ts";
 import { certificateUser } from "../access/user-name.ts";
 import { HTTP_OFFSET } from "../agent/settings/listen-addresses.ts";
 import type { Invocation } from "../cli/invocation.ts";
@@ -17,9 +17,6 @@ import { PORT_STEP, reserveFreePorts, reservePorts } from "./processes/ports.ts"
 
 export const DEFAULT_PORT = 7171;
 
-/** The initial state of a restored cluster; the key decrypts its secrets (`createCluster`). */
-export type RestoredSnapshot = SavedSnapshot & { readonly caKeyPem: string | null };
-
 /** Chooses ports and atomically creates the directories of a new local cluster. */
 export async function createLocalCluster(options: {
   readonly root: string;
@@ -28,7 +25,7 @@ export async function createLocalCluster(options: {
   readonly steps: Steps;
   readonly world: World;
   /** The initial state and name. Without it the cluster is empty and named "dev". */
-  readonly saved?: RestoredSnapshot;
+  readonly saved?: RestoreSource;
 }): Promise<LocalCluster> {
   const { root, count, invocation, steps, world, saved } = options;
   checkNewDirectory(root);
@@ -68,7 +65,7 @@ async function create(plan: {
   readonly nodes: readonly LocalNode[];
   readonly driver: string | null;
   readonly user: string;
-  readonly saved: RestoredSnapshot | null;
+  readonly saved: RestoreSource | null;
 }): Promise<LocalCluster> {
   const { root, nodes, driver, user, saved } = plan;
   const name = saved?.state.clusterName ?? "dev";
@@ -90,7 +87,7 @@ async function create(plan: {
         httpAddress: `127.0.0.1:${httpPort}`,
       })),
       user,
-      ...(saved === null ? {} : { saved: { ...saved, term: saved.snapshot.term } }),
+      ...(saved === null ? {} : { saved }),
       platform: { clock: bunClock(), random: bunRandom() },
       files: (id) => ({ "cluster.json": clusterText(describe(id)) }),
     }),

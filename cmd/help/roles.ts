@@ -72,6 +72,8 @@ export const COMMAND_OPERATIONS: Readonly<Record<string, string>> = {
   "cluster log": "Cluster.ListLog",
   "transfer-leader": "Cluster.TransferLeader",
   "snapshot save": "Cluster.SaveSnapshot",
+  "snapshot save --recipient": "Cluster.SaveBackup",
+  "snapshot resume": "Jobs.ReleaseJob",
   "config reload": "Upkeep.ReloadSettings",
   whoami: "Access.WhoAmI",
   login: "Access.LogIn",

@@ -1,4 +1,4 @@
-import type { ClusterStatus, SavedPiece } from "../../proto/gen/nl/v1/cluster.ts";
+import type { BackupChunk, ClusterStatus, SavedPiece } from "../../proto/gen/nl/v1/cluster.ts";
 import type {
   ArtifactPiece,
   Job,
@@ -110,6 +110,8 @@ export interface Client
    * bytes. Ends after the last chunk, or with an error.
    */
   saveSnapshot(signal: AbortSignal): AsyncIterable<Result<SavedPiece, NlError>>;
+  /** The unencrypted tar archive of a complete backup. It contains the CA key. */
+  saveBackup(signal: AbortSignal): AsyncIterable<Result<BackupChunk, NlError>>;
   watch(request: WatchOptions, onEvent: (event: WatchEvent) => void): Watching;
   close(): void;
 }

@@ -1,3 +1,4 @@
+import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
 import { type Job, JobsService, type ReadOutputRequest } from "../../proto/gen/nl/v1/jobs.ts";
 import { accessCalls } from "./calls/access.ts";
 import { clusterCalls } from "./calls/cluster.ts";
@@ -62,6 +63,8 @@ export function connect(options: ConnectOptions): GrpcClient {
       void watching.run();
       return watching;
     },
+    saveBackup: (signal) =>
+      oneStream(pool, { rpc: ClusterService.saveBackup, request: {}, signal }),
     saveSnapshot: (signal) => saveSnapshot(pool, signal),
     readArtifacts: (request, signal) =>
       oneStream(pool, { rpc: JobsService.readArtifacts, request, signal }),

@@ -137,6 +137,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "Cluster.RemoveMember": { roles: ADMINS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/members/{id}/leave"] },
   // Log entries and snapshots contain every job spec.
   "Cluster.ListLog": { roles: ADMINS, runsOn: "any", retry: "safe", rest: ["GET /v1/log"] },
+  "Cluster.SaveBackup": { roles: ADMINS, runsOn: "any", retry: "safe", rest: [], stream: "server" },
   "Cluster.SaveSnapshot": { roles: ADMINS, runsOn: "any", retry: "safe", rest: ["GET /v1/snapshot"], stream: "server" },
   "Watch.Watch": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/watch"], stream: "server" },
 
@@ -162,6 +163,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "Upkeep.RenewNode": { roles: ADMINS_OR_NODES, runsOn: "any", retry: "idempotent", rest: ["POST /v1/nodes/{id}/renew"] },
   "Upkeep.RotateAuthority": { roles: ADMINS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/authority"] },
   "Upkeep.ReloadSettings": { roles: ADMINS, runsOn: "any", retry: "idempotent", rest: ["POST /v1/nodes/{id}/reload"] },
+  "Upkeep.ReadSettings": { roles: SERVERS, runsOn: "any", retry: "safe", rest: [] },
   "Upkeep.HoldAuthorities": { roles: SERVERS, runsOn: "any", retry: "never", rest: [] },
 
   "Worker.Heartbeat": { roles: OWN_NODE, runsOn: "leader", retry: "never", rest: [] },

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { assert } from "../lib/assert.ts";
 import { err, ok, type Result } from "../lib/result.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
@@ -19,6 +19,7 @@ import {
   createAuthority,
   issueClientCertificate,
   issueNodeCertificate,
+  type KeyedCertificate,
   type NameError,
 } from "../security/certificates/certificates.ts";
 import { isName } from "../security/identity.ts";
@@ -26,12 +27,17 @@ import { deriveSealingKey, type SealingKey } from "../security/secrets/sealing.t
 import type { Bootstrap } from "../state/command.ts";
 import { type ClusterState, createState } from "../state/create-state.ts";
 import { FEATURE_LEVEL } from "../state/feature-level.ts";
-import { restoreState } from "../state/snapshot/restore-state.ts";
 import { encodeState } from "../state/snapshot/state-walk.ts";
 import { createClusterDirectories, type NewNode } from "../storage/data-directory.ts";
 import { nodeAddressesPath, nodeAddressesText, splitAddress } from "./node-addresses.ts";
 import { randomText } from "./random-text.ts";
 import { resealSecrets } from "./reseal-secrets.ts";
+import {
+  authorityOf,
+  type RestoreSource,
+  restoreCluster,
+  restoreUploads,
+} from "./restore-cluster.ts";
 
 /** Creates the directories of a new cluster: data, certificates and a client identity. */
 
@@ -49,25 +55,37 @@ export type NewCluster = {
   readonly user: string;
   readonly platform: { readonly clock: Clock; readonly random: Random };
   /** Initial state, saved from another cluster. This call consumes it. */
-  readonly saved?: SavedState;
+  readonly saved?: RestoreSource;
   /** Extra files, by name, that are written before the directory appears. */
   readonly files: (clusterId: string) => Readonly<Record<string, string>>;
 };
 
-type SavedState = {
-  readonly state: ClusterState;
-  /** The term of its last entry. */
-  readonly term: Term;
-  /** The key of the CA that its secrets are encrypted with, or null to drop the secrets. */
-  readonly caKeyPem: string | null;
+type Population = {
+  readonly plan: NewCluster;
+  readonly authority: Authority;
+  /** The CA files of a server: also the other CA of an unfinished rotation, and earlier keys. */
+  readonly authorities: KeyedCertificate;
+  readonly user: string;
+  readonly files: Readonly<Record<string, string>>;
 };
+
+/** Carries an expected failure out of `populate`, so that the staging directory is discarded. */
+class PopulateError extends Error {
+  readonly error: NlError;
+
+  constructor(error: NlError) {
+    super(error.message);
+    this.error = error;
+  }
+}
 
 const BOOTSTRAP_TERM = 1 as Term;
 
 /** Returns the new cluster's ID. Atomic: a crash leaves the whole cluster or nothing. */
 export async function createCluster(plan: NewCluster): Promise<Result<string, NlError>> {
   const { clock, random } = plan.platform;
-  const clusterId = `${plan.name}-${randomText(random, 8)}`;
+  const backup = plan.saved?.backup ?? null;
+  const clusterId = backup?.saved.state.clusterId ?? `${plan.name}-${randomText(random, 8)}`;
   // The ID appears in every certificate of the cluster.
   if (!isName(clusterId)) return err(noClusterName(plan.name));
   const bootstrap: Bootstrap = {
@@ -83,19 +101,43 @@ export async function createCluster(plan: NewCluster): Promise<Result<string, Nl
       httpAddress,
     })),
   };
-  const authority = must(await createAuthority({ clusterId, now: bootstrap.at }));
-  if (plan.saved !== undefined) {
-    const { state, caKeyPem } = plan.saved;
-    const resealed = resealSecrets(state, caKeyPem, sealingKeyOf(authority));
+  const servers = plan.nodes.map(({ id }) => id);
+  const signing =
+    backup === null
+      ? ok(must(await createAuthority({ clusterId, now: bootstrap.at })))
+      : authorityOf(backup, servers);
+  if (!signing.ok) return signing;
+  const authority = signing.value;
+  const { saved, user } = plan;
+  const authorities = backup?.authority ?? authority;
+  const population = { plan, authority, authorities, user, files: plan.files(clusterId) };
+  if (saved === undefined) return createDirectories(newNodes(bootstrap), population);
+  if (backup === null) {
+    const resealed = resealSecrets(saved.state, saved.caKeyPem, sealingKeyOf(authority));
     if (!resealed.ok) return resealed;
   }
-  const created = await createClusterDirectories({
-    directory: plan.directory,
-    nodes: newNodes(bootstrap, plan.saved),
-    populate: (staging) => populate(staging, plan, authority),
-  });
-  if (!created.ok) return err(nlError("refused", created.error.detail, "nothing was created"));
-  return ok(clusterId);
+  const { state, report } = restoreCluster(saved, { bootstrap, user });
+  const nodes = newNodes(bootstrap, { state, term: saved.snapshot.term });
+  const files = { ...population.files, ...saved.onRestored(report) };
+  return createDirectories(nodes, { ...population, user: report.user, files });
+}
+
+async function createDirectories(
+  nodes: readonly NewNode[],
+  population: Population,
+): Promise<Result<string, NlError>> {
+  try {
+    const created = await createClusterDirectories({
+      directory: population.plan.directory,
+      nodes,
+      populate: (staging) => populate(staging, population),
+    });
+    if (!created.ok) return err(nlError("refused", created.error.detail, "nothing was created"));
+    return ok(population.authority.clusterId);
+  } catch (cause) {
+    if (cause instanceof PopulateError) return err(cause.error);
+    throw cause;
+  }
 }
 
 const noClusterName = (name: string): NlError =>
@@ -110,13 +152,13 @@ export const newStoreId = (random: Random): string => randomText(random, 24);
 /** Each initial member starts with the same snapshot and its own identity. */
 export function newNodes(
   bootstrap: Bootstrap,
-  saved?: Pick<SavedState, "state" | "term">,
+  restored?: { readonly state: ClusterState; readonly term: Term },
 ): readonly NewNode[] {
-  const state = saved === undefined ? createState(bootstrap) : restoreState(saved.state, bootstrap);
+  const state = restored?.state ?? createState(bootstrap);
   const snapshotBytes = encodeState(state);
   const snapshot: SnapshotMeta = {
     index: state.appliedIndex,
-    term: saved === undefined ? BOOTSTRAP_TERM : following(saved.term),
+    term: restored === undefined ? BOOTSTRAP_TERM : following(restored.term),
     conf: {
       voters: bootstrap.members.map(({ peerId }) => peerId),
       votersOutgoing: [],
@@ -124,7 +166,7 @@ export function newNodes(
       learnersNext: [],
       autoLeave: false,
     },
-    id: saved === undefined ? "founding" : "restored",
+    id: restored === undefined ? "founding" : "restored",
     bytes: snapshotBytes.length,
     sha256: createHash("sha256").update(snapshotBytes).digest("hex"),
   };
@@ -144,27 +186,32 @@ function sealingKeyOf({ keyPem, clusterId }: Authority): SealingKey {
   return key;
 }
 
-async function populate(staging: string, plan: NewCluster, authority: Authority): Promise<void> {
+async function populate(staging: string, population: Population): Promise<void> {
+  const { plan, authority, authorities, user, files } = population;
   const now = plan.platform.clock.now();
   for (const { id, rpcAddress, httpAddress } of plan.nodes) {
-    await writeNodeCertificates(staging, authority, { id, rpcAddress, now });
+    await writeNodeCertificates(staging, population, { id, rpcAddress, now });
     const addresses = nodeAddressesText({ rpcAddress, httpAddress });
     await writeFile(nodeAddressesPath(join(staging, id)), addresses);
   }
-  const client = must(
-    await issueClientCertificate(authority, { user: plan.user, role: "admin", now }),
-  );
+  const client = must(await issueClientCertificate(authority, { user, role: "admin", now }));
   const directory = join(staging, "client");
   await mkdir(directory, { mode: 0o700 });
-  must(await saveIdentity(directory, "client", { ...client, caPem: authority.certificatePem }));
-  for (const [name, content] of Object.entries(plan.files(authority.clusterId))) {
+  must(await saveIdentity(directory, "client", { ...client, caPem: authorities.certificatePem }));
+  for (const [name, content] of Object.entries(files)) {
+    await mkdir(dirname(join(staging, name)), { recursive: true, mode: 0o700 });
     await writeFile(join(staging, name), content, { mode: 0o600 });
   }
+  const backup = plan.saved?.backup ?? null;
+  if (backup === null) return;
+  const directories = plan.nodes.map(({ id }) => join(staging, id));
+  const restored = await restoreUploads(backup, directories);
+  if (!restored.ok) throw new PopulateError(restored.error);
 }
 
 async function writeNodeCertificates(
   staging: string,
-  authority: Authority,
+  { authority, authorities }: Population,
   node: { readonly id: NodeId; readonly rpcAddress: string; readonly now: UnixMillis },
 ): Promise<void> {
   const { host } = splitAddress(node.rpcAddress);
@@ -173,8 +220,8 @@ async function writeNodeCertificates(
   );
   const directory = certificateDirectory(join(staging, node.id));
   await mkdir(directory, { mode: 0o700 });
-  must(await saveAuthority(directory, authority));
-  must(await saveIdentity(directory, "node", { ...issued, caPem: authority.certificatePem }));
+  must(await saveAuthority(directory, authorities));
+  must(await saveIdentity(directory, "node", { ...issued, caPem: authorities.certificatePem }));
 }
 
 /** The caller reports disk errors. Any other failure here is a bug. */

@@ -302,6 +302,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     notifications: config.notifications,
     callsPerSecond: () => config.callsPerSecond,
     reloadSettings: parts.reload,
+    givenSettings: () => config.given,
     onRateLimited: metrics.calls.onLimited,
     onRefused: (refused) => {
       metrics.calls.onRefused(refused.code);

@@ -127,7 +127,7 @@ type Serving = Pick<WorkerApiOptions, "platform" | "stopping" | "certificates"> 
 };
 
 const workerApi = (
-  { identity, worker, reload }: WorkerParts,
+  { identity, worker, reload, config }: WorkerParts,
   { servers, executor, ...serving }: Serving,
 ): Api =>
   createWorkerApi({
@@ -139,6 +139,7 @@ const workerApi = (
     taskSignaller: worker,
     taskPrograms: worker,
     reloadSettings: reload,
+    givenSettings: () => config.given,
     copies: { find: async () => null },
     runningAttempt: (jobId) => executor.runningAttempt(jobId),
     isServer: (nodeId) => servers.list.some((server) => server.nodeId === nodeId),

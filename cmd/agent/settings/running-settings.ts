@@ -39,7 +39,7 @@ export function runningSettings(
       const values = Object.entries(runningOf(next)).filter(([field]) =>
         fields.has(field as never),
       );
-      Object.assign(config, Object.fromEntries(values));
+      Object.assign(config, Object.fromEntries(values), { given: givenOf(next) });
       // Changes that need a restart are reported at every reload until then.
       const waiting = names.filter((name) => !changed.includes(name));
       known = { ...next, givens: withOld(next, known, waiting) };
@@ -55,10 +55,19 @@ export function runningSettings(
   return { config, reload };
 }
 
-const runningOf = ({ config, invocation }: NodeSettings): Running => ({
-  ...config,
-  logLevel: logLevelOf(invocation),
+const runningOf = (settings: NodeSettings): Running => ({
+  ...settings.config,
+  logLevel: logLevelOf(settings.invocation),
+  given: givenOf(settings),
 });
+
+/** Without the data directory, which a restore replaces. */
+const givenOf = ({ givens }: NodeSettings): NodeConfig["given"] =>
+  Object.fromEntries(
+    [...givens.values()]
+      .filter(({ name }) => name !== "dir")
+      .map(({ name, value }) => [name, value]),
+  );
 
 const givenAs = ({ givens }: NodeSettings, name: string): string =>
   JSON.stringify(givens.get(name)?.value ?? null);

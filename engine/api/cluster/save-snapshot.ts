@@ -1,7 +1,6 @@
 import type { SavedPiece } from "../../../proto/gen/nl/v1/cluster.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
-import type { Index } from "../../model/ids.ts";
 import type { StorageError } from "../../platform/log-store.ts";
 import type { HeldSnapshot, HoldFailure } from "../../replica/snapshots/snapshot-holds.ts";
 import type { Caller } from "../pipeline/caller.ts";
@@ -15,41 +14,48 @@ export async function* saveSnapshot(
   context: ApiContext,
   caller: Caller & { readonly signal: AbortSignal },
 ): AsyncGenerator<Result<SavedPiece, NlError>> {
-  const read = await readView(context, caller, false);
-  if (!read.ok) return yield read;
-  const held = await hold(context, read.value.view.appliedIndex);
-  if (!held.ok) return yield err(notMade(held.error));
+  const held = await holdSnapshot(context, caller);
+  if (!held.ok) return yield held;
   try {
-    yield* chunksOf(held.value, caller.signal);
+    yield ok({ kind: { $case: "snapshot", value: headOf(held.value) } });
+    for await (const chunk of snapshotBytes(held.value)) {
+      if (caller.signal.aborted) return;
+      yield chunk.ok ? ok({ kind: { $case: "data", value: chunk.value } }) : chunk;
+    }
   } finally {
     held.value.release();
   }
 }
 
-async function* chunksOf(
+/** A snapshot with every write that was acknowledged before the call. The caller releases it. */
+export async function holdSnapshot(
+  context: ApiContext,
+  caller: Caller,
+): Promise<Result<HeldSnapshot, NlError>> {
+  const read = await readView(context, caller, false);
+  if (!read.ok) return read;
+  const held = await new Promise<Result<HeldSnapshot, HoldFailure>>((resolve) =>
+    context.replica.holdSnapshot(read.value.view.appliedIndex, resolve),
+  );
+  return held.ok ? held : err(notMade(held.error));
+}
+
+export async function* snapshotBytes(
   held: HeldSnapshot,
-  signal: AbortSignal,
-): AsyncGenerator<Result<SavedPiece, NlError>> {
-  yield ok({ kind: { $case: "snapshot", value: headOf(held) } });
-  for (let offset = 0; !signal.aborted; ) {
+): AsyncGenerator<Result<Uint8Array, NlError>> {
+  for (let offset = 0; ; ) {
     const chunk = await readAt(held, offset);
     if (!chunk.ok) return yield err(unreadable(chunk.error.detail));
     if (chunk.value.length === 0) return;
     offset += chunk.value.length;
-    yield ok({ kind: { $case: "data", value: chunk.value } });
+    yield chunk;
   }
 }
-
-const hold = (
-  { replica }: ApiContext,
-  atLeast: Index,
-): Promise<Result<HeldSnapshot, HoldFailure>> =>
-  new Promise((resolve) => replica.holdSnapshot(atLeast, resolve));
 
 const readAt = (held: HeldSnapshot, offset: number): Promise<Result<Uint8Array, StorageError>> =>
   new Promise((resolve) => held.read(offset, CHUNK_BYTES, resolve));
 
-function headOf({ snapshot }: HeldSnapshot) {
+export function headOf({ snapshot }: HeldSnapshot) {
   const { index, term, conf, id, bytes, sha256 } = snapshot;
   const members = {
     voters: [...conf.voters],

@@ -24,6 +24,7 @@ import { internalError, statusOf } from "./status.ts";
 import {
   handleArtifacts,
   handleOutput,
+  handleSaveBackup,
   handleSaveSnapshot,
   handleSubmitStream,
   handleWatch,
@@ -49,6 +50,7 @@ export function registerApi(server: Server, options: GrpcApiOptions): void {
     [JobsService.readArtifacts.path]: handleArtifacts(options, "readArtifacts"),
     [WorkerService.readLocalArtifacts.path]: handleArtifacts(options, "readLocalArtifacts"),
     [WatchService.watch.path]: handleWatch(options),
+    [ClusterService.saveBackup.path]: handleSaveBackup(options),
     [ClusterService.saveSnapshot.path]: handleSaveSnapshot(options),
     [ForwardService.call.path]: handleUnary(options, (call, caller) =>
       options.api.forwarded(caller, call.request),

@@ -1,5 +1,9 @@
 import type { ServerDuplexStream, ServerWritableStream } from "@grpc/grpc-js";
-import { ClusterService, SaveSnapshotRequest } from "../../../proto/gen/nl/v1/cluster.ts";
+import {
+  ClusterService,
+  SaveBackupRequest,
+  SaveSnapshotRequest,
+} from "../../../proto/gen/nl/v1/cluster.ts";
 import {
   JobsService,
   OutputChunk,
@@ -51,6 +55,15 @@ export const handleSaveSnapshot =
       codec: SaveSnapshotRequest,
       open: (caller) => options.api.saveSnapshot(caller),
       serialize: ClusterService.saveSnapshot.responseSerialize,
+    });
+
+export const handleSaveBackup =
+  (options: GrpcApiOptions) =>
+  (call: Outgoing): void =>
+    serve(options, call, {
+      codec: SaveBackupRequest,
+      open: (caller) => options.api.saveBackup(caller),
+      serialize: ClusterService.saveBackup.responseSerialize,
     });
 
 type Served<Req, Res> = {

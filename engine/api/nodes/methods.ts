@@ -4,6 +4,7 @@ import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { type Method, method } from "../pipeline/method.ts";
 import { drainNode, listNodes, undrainNode } from "./nodes.ts";
+import { readSettings } from "./read-settings.ts";
 import { reloadSettings } from "./reload-settings.ts";
 import { holdAuthorities, renewNode } from "./renew-node.ts";
 import { heartbeat, register, report } from "./worker.ts";
@@ -14,6 +15,7 @@ export const NODE_METHODS: readonly Method[] = [
   method(NodesService.drainNode, drainNode),
   method(NodesService.undrainNode, undrainNode),
   method(UpkeepService.renewNode, renewNode),
+  method(UpkeepService.readSettings, readSettings),
   method(UpkeepService.reloadSettings, reloadSettings),
   method(UpkeepService.holdAuthorities, holdAuthorities),
   method(WorkerService.heartbeat, heartbeat),

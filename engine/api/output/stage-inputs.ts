@@ -23,6 +23,7 @@ import type { Attempt, ClusterView, Job } from "../../state/cluster-state.ts";
 import { indexesOf } from "../../state/flows/element-id.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { predatesRestore } from "../../state/snapshot/restore-state.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { fetchUpload } from "../uploads/uploads.ts";
 import { artifactsOf, endedAttempt } from "./read-artifacts.ts";
@@ -63,8 +64,12 @@ export async function stageInputs(
 ): Promise<Result<TaskRequest, string>> {
   const { spec } = request;
   if (spec.upload !== "") await fetchUpload(context, spec.upload).catch(() => {});
-  const inputs = inputsFor(context.replica.view, parseAttemptId(request.attemptId).jobId);
+  const { jobId } = parseAttemptId(request.attemptId);
+  const inputs = inputsFor(context.replica.view, jobId);
   if (inputs.length === 0) return ok(request);
+  if (await isUploadLost(context, jobId, spec.upload)) {
+    return ok({ ...request, missing: "its upload was not restored: submit the job again" });
+  }
   const key = [spec.upload, ...inputs.map(({ attempt }) => attempt.id)].join(" ");
   const staged = await shared(context, key, () => gather(context, spec.upload, inputs));
   if (!staged.ok) {
@@ -73,6 +78,14 @@ export async function stageInputs(
   }
   const { hash: upload, env } = staged.value;
   return ok({ ...request, spec: { ...spec, upload, env: { ...spec.env, ...env } } });
+}
+
+/** A restore puts the uploads that it has on every server, so waiting would not bring this one. */
+async function isUploadLost(context: ApiContext, jobId: JobId, hash: string): Promise<boolean> {
+  const { view } = context.replica;
+  const job = view.jobs.get(jobId);
+  if (hash === "" || job === undefined || !predatesRestore(view, job.submittedIndex)) return false;
+  return (await context.uploads.read(hash, 0)) === null;
 }
 
 function isLate({ replica }: ApiContext, { attemptId, spec }: TaskRequest): boolean {
@@ -278,8 +291,11 @@ function unread(
     `recreate them with nl rerun ${attempt.jobId}`;
   const { view } = replica;
   const array = view.jobs.get(attempt.jobId)?.links?.array || attempt.jobId;
-  const isComing = view.rerunsOf(array).some((again) => !isJobFinished(again));
-  const mayCome = isComing || view.nodes.has(attempt.nodeId);
+  const runs = [view.jobs.get(attempt.jobId) ?? [], view.rerunsOf(array)].flat();
+  const isComing = runs.some((run) => !isJobFinished(run));
+  // A restored cluster reuses node names, but its nodes have none of the old files.
+  const isOnNode = view.nodes.has(attempt.nodeId) && !predatesRestore(view, attempt.fence);
+  const mayCome = isComing || isOnNode;
   return mayCome ? new Error(words) : new PermanentError(words);
 }
 

@@ -1,4 +1,8 @@
-import { ClusterService, type SavedPiece } from "../../../proto/gen/nl/v1/cluster.ts";
+import {
+  type BackupChunk,
+  ClusterService,
+  type SavedPiece,
+} from "../../../proto/gen/nl/v1/cluster.ts";
 import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
 import type {
   ArtifactPiece,
@@ -14,6 +18,7 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { USER_LIMITS } from "../../model/user-limits.ts";
 import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
+import { saveBackup } from "../cluster/save-backup.ts";
 import { saveSnapshot } from "../cluster/save-snapshot.ts";
 import { JobChanges } from "../jobs/job-changes.ts";
 import { submitJobsMethod } from "../jobs/methods.ts";
@@ -73,6 +78,7 @@ export interface Api {
   readLocalOutput(caller: Reader, request: ReadOutputRequest): Chunks;
   readArtifacts(caller: Reader, request: ReadArtifactsRequest): Artifacts;
   readLocalArtifacts(caller: Reader, request: ReadArtifactsRequest): Artifacts;
+  saveBackup(caller: Reader): AsyncIterable<Result<BackupChunk, NlError>>;
   saveSnapshot(caller: Reader): AsyncIterable<Result<SavedPiece, NlError>>;
   watch(
     caller: Caller,
@@ -234,6 +240,7 @@ type LongLived = Pick<
   | "readLocalOutput"
   | "readArtifacts"
   | "readLocalArtifacts"
+  | "saveBackup"
   | "saveSnapshot"
   | "watch"
 >;
@@ -266,6 +273,8 @@ function longLivedOperations(
       read(asking, JobsService.readArtifacts, (caller) => readArtifacts(context, caller, request)),
     readLocalArtifacts: (asking, request) =>
       read(asking, WorkerService.readLocalArtifacts, () => readLocalArtifacts(context, request)),
+    saveBackup: (asking) =>
+      read(asking, ClusterService.saveBackup, (caller) => saveBackup(context, caller), savers),
     saveSnapshot: (asking) =>
       read(asking, ClusterService.saveSnapshot, (caller) => saveSnapshot(context, caller), savers),
     watch: (asking, request, sink) =>

@@ -1,5 +1,6 @@
 import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { NotificationSettings } from "../../model/notification-settings.ts";
+import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { ArtifactReader } from "../../platform/artifact-reader.ts";
 import type { Clock } from "../../platform/clock.ts";
 import type { CopyStore } from "../../platform/copy-store.ts";
@@ -72,11 +73,12 @@ export type ApiDeps = {
   readonly callsPerSecond: () => number;
   /** Reads this node's settings again. */
   readonly reloadSettings: ReloadSettings;
+  readonly givenSettings: () => GivenSettings;
   /** Called for every rate-limited call. */
   readonly onRateLimited: () => void;
   /** Called for every call that fails authentication or authorization. */
   readonly onRefused: (refused: Denial) => void;
-  /** For the audit log: `nl exec`, and who triggered an entry that is in another user's name. */
+  /** For the audit log: `nl exec`, a backup, and who triggered an entry that is in another user's name. */
   readonly onProgram: (begun: { readonly by: string; readonly what: string }) => void;
   /** Called with every unexpected exception; the node then stops. */
   readonly onBug: (bug: unknown) => void;

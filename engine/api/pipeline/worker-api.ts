@@ -4,6 +4,7 @@ import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
+import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { InputWriter } from "../../platform/input-writer.ts";
 import type { ReloadSettings } from "../../platform/reload-settings.ts";
 import type { TaskExec } from "../../platform/task-exec.ts";
@@ -11,6 +12,7 @@ import type { TaskSignaller } from "../../platform/task-signaller.ts";
 import type { HeldCertificates } from "../../security/certificates/held-certificates.ts";
 import { answerExec } from "../jobs/exec.ts";
 import { signalHere } from "../jobs/signal-job.ts";
+import { readSettings } from "../nodes/read-settings.ts";
 import { reloadHere } from "../nodes/reload-settings.ts";
 import { renewHere, trustHere } from "../nodes/renew-worker.ts";
 import { type HeldHere, readLocalOutput } from "../output/output-source.ts";
@@ -23,6 +25,7 @@ export type WorkerApiOptions = HeldHere & {
   readonly inputWriter: InputWriter;
   readonly taskSignaller: TaskSignaller;
   readonly reloadSettings: ReloadSettings;
+  readonly givenSettings: () => GivenSettings;
   readonly taskPrograms: TaskExec;
   /** Null: no attempt of that job runs here. */
   readonly runningAttempt: (jobId: string) => AttemptId | null;
@@ -67,6 +70,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     readArtifacts: none,
     readLocalArtifacts: (caller, request) =>
       reject(caller) === null ? readLocalArtifacts(options, request) : none(),
+    saveBackup: none,
     saveSnapshot: none,
     watch: async () => err(elsewhere),
     stageInputs: async (request) => ok(request),
@@ -89,6 +93,7 @@ function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
     answering(JobsService.signalJob, (request) =>
       signalHere(options, runningAttempt(request.jobId), request),
     ),
+    answering(UpkeepService.readSettings, () => readSettings(options)),
     answering(UpkeepService.reloadSettings, () => reloadHere(options)),
     answering(UpkeepService.renewNode, (asked) => renewHere(nodeId, certificates, asked)),
     answering(UpkeepService.holdAuthorities, (asked) => trustHere(nodeId, certificates, asked)),

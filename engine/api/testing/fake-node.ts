@@ -106,6 +106,7 @@ export class FakeNode {
       diskShortage: () => null,
       warnings: () => [],
       callsPerSecond: () => 100_000,
+      givenSettings: () => ({}),
       reloadSettings: async () => ok({ changed: [], waiting: [] }),
       onRefused: () => {},
       onProgram: () => {},

@@ -2,6 +2,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { DEFAULT_IMAGE, type Placement } from "../job-spec.ts";
 import { NO_NOTIFICATIONS, type NotificationSettings } from "../notification-settings.ts";
 import { NO_PERMISSIONS, type Permissions } from "../permissions.ts";
+import type { GivenSettings } from "../wire/backup-manifest.ts";
 import type { PlainAccess } from "./plain-access.ts";
 
 /** The configuration of one node. Times are in milliseconds, or in ticks if the name says so. */
@@ -63,6 +64,8 @@ export type NodeConfig = {
   readonly membersAt: readonly string[];
   /** Settings for serving nomad-lite clients, or null if that is off. */
   readonly compat: CompatSettings | null;
+  /** The settings as the operator wrote them, for backups. */
+  readonly given: GivenSettings;
 };
 
 export type IssuerSettings = {
@@ -175,6 +178,7 @@ export function defaultNodeConfig(machine: {
     record: null,
     membersAt: [],
     compat: null,
+    given: {},
   };
 }
 

@@ -10,6 +10,7 @@ import {
   isTrusted,
   loadAuthorities,
   pathsIn,
+  readAuthorityKeys,
   saveAuthority,
   saveFile,
   saveKeyedCertificate,
@@ -116,6 +117,11 @@ export class HeldCertificates implements TlsIdentity {
     if (loaded.ok) this.#authorities = loaded.value;
     return loaded;
   };
+
+  /** For a complete backup. */
+  authorityKeys(): Promise<Result<string, CertificateFileError>> {
+    return readAuthorityKeys(this.#options.directory);
+  }
 
   /** Switches to a new key with a certificate from the signing CA. */
   async renew(): Promise<Result<ReturnType<typeof datesOf>, CertificateFileError>> {

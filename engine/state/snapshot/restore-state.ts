@@ -1,13 +1,19 @@
-import { following, type Index } from "../../model/ids.ts";
+import { following, type Index, type JobId } from "../../model/ids.ts";
+import { CREDENTIAL } from "../access/credential.ts";
+import { USER } from "../access/user.ts";
 import { Applying } from "../applying.ts";
-import type { Attempt } from "../cluster-state.ts";
+import { FORMER_NODE } from "../cluster/former-node.ts";
+import type { Attempt, ClusterView } from "../cluster-state.ts";
 import type { Bootstrap } from "../command.ts";
 import { addInitialVoters, type ClusterState } from "../create-state.ts";
-import { followJobs } from "../flows/follow-jobs.ts";
+import { followJobs, reconsider } from "../flows/follow-jobs.ts";
+import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import { settleJob } from "../jobs/attempts/settle-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { ordinalOf } from "../store/pending-queue.ts";
-import { StateStore } from "../store/state-store.ts";
+import type { RecordKind } from "../store/record-kind.ts";
+import { StateStore, type StoredJob } from "../store/state-store.ts";
+import { jobsToRepeat, producersOf } from "./lost-outputs.ts";
 
 /**
  * More entries than the old cluster can have written since the snapshot. `NL_FENCE` is a log index,
@@ -16,12 +22,23 @@ import { StateStore } from "../store/state-store.ts";
  */
 export const INDEXES_SKIPPED = 1_000_000_000;
 
+/** Whether the entry at `index` was written before a restore, so that no node has its files. */
+export const predatesRestore = (view: ClusterView, index: Index): boolean =>
+  view.appliedIndex - index >= INDEXES_SKIPPED;
+
 /**
  * Builds a new cluster with new members from a saved state. The log index jumps ahead and no
  * attempt is live, because the old nodes are not members. If the old cluster is still up, its tasks
  * keep running there. Consumes `saved`.
+ *
+ * `uploads` are the hashes of the uploads that its servers will have. A cluster that keeps its id
+ * also keeps its CA, so it keeps the records that limit old credentials.
  */
-export function restoreState(saved: ClusterState, bootstrap: Bootstrap): ClusterState {
+export function restoreState(
+  saved: ClusterState,
+  bootstrap: Bootstrap,
+  uploads: ReadonlySet<string> = new Set(),
+): ClusterState {
   endAttempts(saved, bootstrap);
   const { appliedAt, limits } = saved;
   const featureLevel = Math.max(saved.featureLevel, bootstrap.featureLevel ?? 0);
@@ -37,17 +54,73 @@ export function restoreState(saved: ClusterState, bootstrap: Bootstrap): Cluster
     kinds: saved.kinds,
   });
   addInitialVoters(state, bootstrap.members);
-  for (const { id, spec, ...job } of saved.jobs.values()) {
-    state.skipToOrdinal(ordinalOf(job.queueKey));
-    state.addJob({ ...job, id, spec: state.internSpec(spec.bytes) });
-    for (const attempt of saved.attemptsOf(id)) state.putAttempt(attempt);
-  }
+  copyJobs(saved, state, jobsToRepeat(saved, uploads));
   for (const job of saved.allExpired()) state.rememberExpired(job);
+  const keepsAuthority = clusterId === saved.clusterId;
   for (const kind of saved.kinds) {
-    if (!kind.isRestored) continue;
+    if (!kind.isRestored && !(keepsAuthority && ACCESS_KINDS.includes(kind))) continue;
     for (const record of saved.table(kind).values()) state.table(kind).put(record);
   }
+  const applying = new Applying({
+    state,
+    index: appliedIndex,
+    at: appliedAt,
+    principal: "restore",
+  });
+  if (keepsAuthority) retireNodes(applying, saved);
+  unblockJobs(applying);
   return state;
+}
+
+const ACCESS_KINDS: readonly RecordKind[] = [USER, CREDENTIAL];
+
+/** Jobs in `repeated` become pending again, and their dependents wait for them. */
+function copyJobs(saved: ClusterState, state: ClusterState, repeated: ReadonlySet<JobId>): void {
+  const blocked = {
+    state: "pending",
+    reason: "blocked",
+    updatedIndex: state.appliedIndex,
+  } as const;
+  const copyOf = (job: StoredJob): StoredJob => {
+    if (repeated.has(job.id)) {
+      const { attempt = 0, nodeId = null } = job.run ?? {};
+      const detail = "its outputs are not in the restored cluster";
+      return {
+        ...job,
+        ...blocked,
+        run: { ...NEVER_RUN, attempt, nodeId, cause: "node-lost", detail },
+      };
+    }
+    const isReady = job.state === "pending" && job.reason !== "held";
+    const waits = isReady && producersOf(saved, job).some(({ id }) => repeated.has(id));
+    return waits ? { ...job, ...blocked } : job;
+  };
+  for (const original of saved.jobs.values()) {
+    const { spec, ...job } = copyOf(original);
+    state.skipToOrdinal(ordinalOf(job.queueKey));
+    state.addJob({ ...job, spec: state.internSpec(spec.bytes) });
+    for (const attempt of saved.attemptsOf(job.id)) state.putAttempt(attempt);
+  }
+}
+
+/** The certificates of the old nodes are still valid. Only a record of their removal rejects them. */
+function retireNodes({ state, at: removedAt, principal }: Applying, saved: ClusterState): void {
+  const members = [...saved.nodes.values()].map(({ id, peerId }) => ({
+    id,
+    peerId,
+    removedAt,
+    principal,
+  }));
+  for (const node of [...saved.formerNodes.values(), ...members]) {
+    if (!state.nodes.has(node.id)) state.table(FORMER_NODE).put(node);
+  }
+}
+
+function unblockJobs(applying: Applying): void {
+  const { jobs } = applying.state;
+  const changed = [...jobs.values()].filter(({ updatedIndex }) => updatedIndex === applying.index);
+  for (const job of changed) reconsider(applying, job);
+  followJobs(applying);
 }
 
 /** Ends all attempts as if every node were permanently lost: no report will arrive. */

@@ -295,6 +295,13 @@ export interface LogEntry {
   summary: string;
 }
 
+export interface SaveBackupRequest {
+}
+
+export interface BackupChunk {
+  data: Uint8Array;
+}
+
 export interface SaveSnapshotRequest {
 }
 
@@ -3229,6 +3236,104 @@ export const LogEntry: MessageFns<LogEntry> = {
   },
 };
 
+function createBaseSaveBackupRequest(): SaveBackupRequest {
+  return {};
+}
+
+export const SaveBackupRequest: MessageFns<SaveBackupRequest> = {
+  encode(_: SaveBackupRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SaveBackupRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSaveBackupRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SaveBackupRequest>): SaveBackupRequest {
+    return SaveBackupRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<SaveBackupRequest>): SaveBackupRequest {
+    const message = createBaseSaveBackupRequest();
+    return message;
+  },
+};
+
+function createBaseBackupChunk(): BackupChunk {
+  return { data: new Uint8Array(0) };
+}
+
+export const BackupChunk: MessageFns<BackupChunk> = {
+  encode(message: BackupChunk, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.data.length !== 0) {
+      writer.uint32(10).bytes(message.data);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BackupChunk {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBackupChunk();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.data = reader.bytes();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<BackupChunk>): BackupChunk {
+    return BackupChunk.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<BackupChunk>): BackupChunk {
+    const message = createBaseBackupChunk();
+    message.data = object.data ?? new Uint8Array(0);
+    return message;
+  },
+};
+
 function createBaseSaveSnapshotRequest(): SaveSnapshotRequest {
   return {};
 }
@@ -3521,6 +3626,19 @@ export const ClusterService = {
     responseSerialize: (value: SavedPiece): Buffer => Buffer.from(SavedPiece.encode(value).finish()),
     responseDeserialize: (value: Buffer): SavedPiece => SavedPiece.decode(value),
   },
+  /**
+   * A tar archive with the snapshot, the CA key, needed uploads and node settings. It is not
+   * encrypted: the client must do that. Requires a long-lived administrator certificate.
+   */
+  saveBackup: {
+    path: "/nl.v1.Cluster/SaveBackup" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: SaveBackupRequest): Buffer => Buffer.from(SaveBackupRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SaveBackupRequest => SaveBackupRequest.decode(value),
+    responseSerialize: (value: BackupChunk): Buffer => Buffer.from(BackupChunk.encode(value).finish()),
+    responseDeserialize: (value: Buffer): BackupChunk => BackupChunk.decode(value),
+  },
   listMembers: {
     path: "/nl.v1.Cluster/ListMembers" as const,
     requestStream: false as const,
@@ -3594,6 +3712,11 @@ export interface ClusterServer extends UntypedServiceImplementation {
   listLog: handleUnaryCall<ListLogRequest, ListLogResponse>;
   /** Streams a snapshot of every write acknowledged before the call: metadata first, then the bytes. */
   saveSnapshot: handleServerStreamingCall<SaveSnapshotRequest, SavedPiece>;
+  /**
+   * A tar archive with the snapshot, the CA key, needed uploads and node settings. It is not
+   * encrypted: the client must do that. Requires a long-lived administrator certificate.
+   */
+  saveBackup: handleServerStreamingCall<SaveBackupRequest, BackupChunk>;
   listMembers: handleUnaryCall<ListMembersRequest, ListMembersResponse>;
   createJoinToken: handleUnaryCall<CreateJoinTokenRequest, CreateJoinTokenResponse>;
   revokeJoinToken: handleUnaryCall<RevokeJoinTokenRequest, RevokeJoinTokenResponse>;
@@ -3674,6 +3797,16 @@ export interface ClusterClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<SavedPiece>;
+  /**
+   * A tar archive with the snapshot, the CA key, needed uploads and node settings. It is not
+   * encrypted: the client must do that. Requires a long-lived administrator certificate.
+   */
+  saveBackup(request: SaveBackupRequest, options?: Partial<CallOptions>): ClientReadableStream<BackupChunk>;
+  saveBackup(
+    request: SaveBackupRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<BackupChunk>;
   listMembers(
     request: ListMembersRequest,
     callback: (error: ServiceError | null, response: ListMembersResponse) => void,

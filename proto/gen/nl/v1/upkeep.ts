@@ -66,6 +66,14 @@ export interface ReloadSettingsResponse {
   waiting: string[];
 }
 
+export interface ReadSettingsRequest {
+}
+
+export interface ReadSettingsResponse {
+  /** An object with the fields of a configuration file. */
+  json: string;
+}
+
 export interface HoldAuthoritiesRequest {
   /** The first CA signs. */
   authorities: HeldAuthority[];
@@ -506,6 +514,104 @@ export const ReloadSettingsResponse: MessageFns<ReloadSettingsResponse> = {
   },
 };
 
+function createBaseReadSettingsRequest(): ReadSettingsRequest {
+  return {};
+}
+
+export const ReadSettingsRequest: MessageFns<ReadSettingsRequest> = {
+  encode(_: ReadSettingsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReadSettingsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReadSettingsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReadSettingsRequest>): ReadSettingsRequest {
+    return ReadSettingsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<ReadSettingsRequest>): ReadSettingsRequest {
+    const message = createBaseReadSettingsRequest();
+    return message;
+  },
+};
+
+function createBaseReadSettingsResponse(): ReadSettingsResponse {
+  return { json: "" };
+}
+
+export const ReadSettingsResponse: MessageFns<ReadSettingsResponse> = {
+  encode(message: ReadSettingsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.json !== "") {
+      writer.uint32(10).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReadSettingsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReadSettingsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.json = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReadSettingsResponse>): ReadSettingsResponse {
+    return ReadSettingsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReadSettingsResponse>): ReadSettingsResponse {
+    const message = createBaseReadSettingsResponse();
+    message.json = object.json ?? "";
+    return message;
+  },
+};
+
 function createBaseHoldAuthoritiesRequest(): HoldAuthoritiesRequest {
   return { authorities: [] };
 }
@@ -708,6 +814,17 @@ export const UpkeepService = {
       Buffer.from(ReloadSettingsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ReloadSettingsResponse => ReloadSettingsResponse.decode(value),
   },
+  /** The settings of the node that answers, for a server that saves a backup. */
+  readSettings: {
+    path: "/nl.v1.Upkeep/ReadSettings" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ReadSettingsRequest): Buffer => Buffer.from(ReadSettingsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ReadSettingsRequest => ReadSettingsRequest.decode(value),
+    responseSerialize: (value: ReadSettingsResponse): Buffer =>
+      Buffer.from(ReadSettingsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ReadSettingsResponse => ReadSettingsResponse.decode(value),
+  },
   /** Distributes the CAs between servers. */
   holdAuthorities: {
     path: "/nl.v1.Upkeep/HoldAuthorities" as const,
@@ -729,6 +846,8 @@ export interface UpkeepServer extends UntypedServiceImplementation {
   rotateAuthority: handleUnaryCall<RotateAuthorityRequest, RotateAuthorityResponse>;
   /** Makes a node reload its settings, and apply those that need no restart. */
   reloadSettings: handleUnaryCall<ReloadSettingsRequest, ReloadSettingsResponse>;
+  /** The settings of the node that answers, for a server that saves a backup. */
+  readSettings: handleUnaryCall<ReadSettingsRequest, ReadSettingsResponse>;
   /** Distributes the CAs between servers. */
   holdAuthorities: handleUnaryCall<HoldAuthoritiesRequest, HoldAuthoritiesResponse>;
 }
@@ -781,6 +900,22 @@ export interface UpkeepClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ReloadSettingsResponse) => void,
+  ): ClientUnaryCall;
+  /** The settings of the node that answers, for a server that saves a backup. */
+  readSettings(
+    request: ReadSettingsRequest,
+    callback: (error: ServiceError | null, response: ReadSettingsResponse) => void,
+  ): ClientUnaryCall;
+  readSettings(
+    request: ReadSettingsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ReadSettingsResponse) => void,
+  ): ClientUnaryCall;
+  readSettings(
+    request: ReadSettingsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ReadSettingsResponse) => void,
   ): ClientUnaryCall;
   /** Distributes the CAs between servers. */
   holdAuthorities(

@@ -1,0 +1,116 @@
+import { readFileSync } from "node:fs";
+import type { BackupKey } from "../../engine/offline/backup-file.ts";
+import { textOf } from "../cli/input/decode-text.ts";
+import { Interrupted } from "../cli/interrupted.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+
+/** No flag takes the passphrase itself: command lines are visible to other users. */
+export const ENCRYPT_ARGS = {
+  "passphrase-file": {
+    type: "string",
+    valueHint: "FILE|-",
+    description: "Save a complete backup, encrypted with the passphrase in this file; - prompts",
+  },
+  recipient: {
+    type: "string",
+    valueHint: "KEY",
+    description: "Save a complete backup, encrypted to this age public key; may be repeated",
+  },
+} as const;
+
+export const DECRYPT_ARGS = {
+  "passphrase-file": {
+    type: "string",
+    valueHint: "FILE|-",
+    description: "File with the passphrase of a complete backup; - prompts",
+  },
+  identity: {
+    type: "string",
+    valueHint: "FILE|-",
+    description: "File with the age private key of a complete backup",
+  },
+} as const;
+
+const INPUT_BYTES_MAX = 64 * 1024;
+
+/** Null when no flag asks for a complete backup. */
+export async function encryptionKey(
+  invocation: Invocation,
+  world: World,
+): Promise<BackupKey | null> {
+  rejectBoth(invocation, "recipient");
+  if (invocation.isGiven("recipient")) return { kind: "keys", keys: invocation.list("recipient") };
+  const key = await passphraseOf(invocation, world);
+  const wasTyped = invocation.text("passphrase-file") === "-" && world.inIsTerminal;
+  if (wasTyped && (await readHidden("Repeat the passphrase: ", world)) !== key?.passphrase) {
+    throw new UsageError("the passphrases do not match", "nothing was saved");
+  }
+  return key;
+}
+
+export async function decryptionKey(
+  invocation: Invocation,
+  world: World,
+): Promise<BackupKey | null> {
+  rejectBoth(invocation, "identity");
+  const file = invocation.text("identity");
+  if (file === null) return passphraseOf(invocation, world);
+  const lines = (await readKeyFile(file, "Private key: ", world)).split("\n");
+  const keys = lines.map((line) => line.trim()).filter((line) => /^[^#]/.test(line));
+  return { kind: "keys", keys };
+}
+
+function rejectBoth(invocation: Invocation, flag: string): void {
+  if (!invocation.isGiven(flag) || !invocation.isGiven("passphrase-file")) return;
+  throw new UsageError(`--${flag} cannot be used with --passphrase-file`, "choose one of them");
+}
+
+async function passphraseOf(invocation: Invocation, world: World) {
+  const file = invocation.text("passphrase-file");
+  if (file === null) return null;
+  const passphrase = (await readKeyFile(file, "Passphrase: ", world)).replace(/[\r\n]+$/, "");
+  // The age program must be able to open the backup, and it reads one typed line.
+  if (passphrase === "" || /[\r\n]/.test(passphrase) || !passphrase.isWellFormed()) {
+    const source = file === "-" ? "standard input" : file;
+    throw new UsageError(`${source}: the passphrase must be one line of text, and not empty`);
+  }
+  return { kind: "passphrase", passphrase } as const;
+}
+
+async function readKeyFile(file: string, prompt: string, world: World): Promise<string> {
+  if (file !== "-") return textOf(readFileSync(file));
+  return world.inIsTerminal ? readHidden(prompt, world) : world.readInput(INPUT_BYTES_MAX);
+}
+
+/** Reads one line from the terminal without echo. */
+async function readHidden(prompt: string, world: World): Promise<string> {
+  const { keys, giveBack } = world.forwardKeys(() => {});
+  world.err(prompt);
+  const decoder = new TextDecoder();
+  let typed = "";
+  try {
+    for await (const bytes of keys) {
+      typed += decoder.decode(bytes, { stream: true });
+      if (typed.includes(CTRL_C) || typed.includes(CTRL_D)) break;
+      const end = typed.search(/[\r\n]/);
+      if (end >= 0) return withoutErased(typed.slice(0, end));
+    }
+    throw new Interrupted("nothing was changed");
+  } finally {
+    giveBack();
+    world.err("\n");
+  }
+}
+
+function withoutErased(line: string): string {
+  const kept: string[] = [];
+  for (const key of line.slice(line.lastIndexOf(CTRL_U) + 1)) {
+    if (key === "\x7f" || key === "\b") kept.pop();
+    else kept.push(key);
+  }
+  return kept.join("");
+}
+
+const [CTRL_C, CTRL_D, CTRL_U] = ["\x03", "\x04", "\x15"];

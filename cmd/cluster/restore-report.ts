@@ -1,0 +1,179 @@
+import { join } from "node:path";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import type { BackupNode, GivenSettings } from "../../engine/model/wire/backup-manifest.ts";
+import type { RestoreReport } from "../../engine/node/restore-cluster.ts";
+import { shellWord } from "../cli/program-name.ts";
+import { counted } from "../dev-cluster/start-report.ts";
+import type { ResumeFile } from "./snapshot-resume.ts";
+
+export type Restored = {
+  readonly root: string;
+  readonly report: RestoreReport;
+  /** The nodes of the old cluster; null for a plain snapshot. */
+  readonly oldNodes: readonly BackupNode[] | null;
+  /** Null for a cluster on this machine. */
+  readonly servers: readonly { readonly id: string; readonly rpcAddress: string }[] | null;
+  readonly droppedSecrets: readonly string[];
+  /** How the user calls nl. */
+  readonly program: string;
+};
+
+type RestoredJob = RestoreReport["jobs"][number];
+
+const RESUME_FILE = "resume.json";
+const LISTED_MAX = 10;
+/** It may contain a token. */
+const UNPRINTED_SETTING = "notify-command";
+
+/** The files that a restore writes next to the nodes' directories, by relative path. */
+export function restoreFiles(report: RestoreReport, oldNodes: readonly BackupNode[] | null) {
+  const { clusterId, index, suspended } = report;
+  const resume: ResumeFile = { clusterId, index, ...suspended };
+  const files: Record<string, string> = {};
+  if (hasSuspended(report)) files[RESUME_FILE] = `${JSON.stringify(resume, null, 2)}\n`;
+  for (const { id, settings } of oldNodes ?? []) {
+    if (settings !== null) files[settingsFile(id)] = settingsYaml(settings);
+  }
+  return files;
+}
+
+/** What would run again, what the nodes need, and how to start and resume the cluster. */
+export function restoreText(restored: Restored): string {
+  const lines = [
+    ...jobLines(restored),
+    ...scheduleLines(restored),
+    ...lossLines(restored),
+    ...nodeLines(restored),
+    "if the old cluster is still running, stop it first: it would continue independently",
+    ...startLines(restored),
+    ...resumeLines(restored),
+  ];
+  return lines.map((line) => `${cleanLine(line)}\n`).join("");
+}
+
+function jobLines({ report: { jobs }, oldNodes, program }: Restored): readonly string[] {
+  const ofKind = (kind: RestoredJob["kind"]) => jobs.filter((job) => job.kind === kind).map(nameOf);
+  const waiting = jobs
+    .filter(({ kind }) => kind === "waiting")
+    .sort((a, b) => Number(b.isOnce) - Number(a.isOnce));
+  const withoutInputs = jobs
+    .filter(({ lostInputs }) => lostInputs.length > 0)
+    .map((job) => `${nameOf(job)}: first run ${program} rerun ${job.lostInputs.join(" ")}`);
+  return [
+    ...section("jobs that were running will run again", ofKind("interrupted")),
+    ...section(
+      "jobs that were running have failed, as they may not run twice",
+      ofKind("abandoned"),
+    ),
+    ...section("completed jobs will run again, as other jobs need their files", ofKind("repeated")),
+    ...section(
+      "waiting jobs will run, even if they ran after the backup was saved",
+      oldNodes === null ? [] : waiting.map(nameOf),
+    ),
+    ...section("jobs will fail because the files of earlier jobs are lost", withoutInputs),
+  ];
+}
+
+const nameOf = ({ id, name, isOnce }: RestoredJob): string =>
+  `${id} ${name}${isOnce ? " (once)" : ""}`.trimEnd();
+
+function scheduleLines({ report, oldNodes }: Restored): readonly string[] {
+  const { suspended, overdueSchedules, restrictedSchedules } = report;
+  const overdue = overdueSchedules.map((name) => `${name} (overdue: a missed run may start)`);
+  const others = suspended.schedules.filter((name) => !overdueSchedules.includes(name));
+  const why = oldNodes === null ? ", as a plain snapshot does not restore their owners" : "";
+  return [
+    ...section(`schedules are paused${why}`, [...overdue, ...others]),
+    ...section(
+      "schedules stay paused, as their owners were disabled or demoted",
+      restrictedSchedules,
+    ),
+  ];
+}
+
+function lossLines({ report, droppedSecrets, program }: Restored): readonly string[] {
+  const { missingUploads, droppedNotifications } = report;
+  const secrets = droppedSecrets.join(", ");
+  return [
+    secrets && `set these secrets again (they are restored only with --ca-key FILE): ${secrets}`,
+    missingUploads > 0 &&
+      `${counted(missingUploads, "upload")} not restored: run ${program} apply -f FILE for ` +
+        "schedules and templates, and submit unfinished jobs with an upload again",
+    droppedNotifications > 0 &&
+      `${counted(droppedNotifications, "undelivered notification")} dropped`,
+  ].filter((line): line is string => typeof line === "string" && line !== "");
+}
+
+function nodeLines({ root, report, oldNodes, program }: Restored): readonly string[] {
+  if (oldNodes === null)
+    return ["users, credentials and node settings are not in a plain snapshot"];
+  const settings = oldNodes.map(({ id, settings }) => `${id}: ${settingsLine(settings)}`);
+  const workers = oldNodes.filter(({ isServer }) => !isServer).map(({ id }) => id);
+  return [
+    ...section(`give the nodes their settings, saved in ${join(root, "settings")}`, settings),
+    ...section(
+      `worker nodes must join again, with new names (${program} cluster join --worker)`,
+      workers,
+    ),
+    "certificates and tokens work as when the backup was saved: repeat later revocations",
+    `${join(root, "client")} has a new administrator certificate for ${report.user}`,
+  ];
+}
+
+function settingsLine(settings: GivenSettings | null): string {
+  if (settings === null) return "unknown, the node did not report them";
+  const flags = Object.entries(settings).flatMap(([name, value]) => {
+    if (name === UNPRINTED_SETTING) return `--${name} ...`;
+    if (typeof value === "boolean") return value ? `--${name}` : [];
+    return [value].flat().map((one) => `--${name} ${shellWord(one)}`);
+  });
+  return flags.length === 0 ? "defaults" : flags.join(" ");
+}
+
+function startLines({ root, oldNodes, servers, program }: Restored): readonly string[] {
+  const known = (oldNodes ?? []).filter(({ isServer, settings }) => isServer && settings !== null);
+  const configOf = (id: string): string | null => {
+    const node = known.find((old) => old.id === id) ?? known[0];
+    return node === undefined ? null : shellWord(join(root, settingsFile(node.id)));
+  };
+  if (servers === null) {
+    const config = configOf("");
+    const variable = config === null ? "" : `NL_CONFIG=${config} `;
+    return [`start the new one: ${variable}${program} up --data ${shellWord(root)}`];
+  }
+  const commands = servers.map(({ id }) => {
+    const config = configOf(id);
+    const flag = config === null ? "" : ` --config ${config}`;
+    return `  ${program} agent --dir ${shellWord(join(root, id))}${flag}`;
+  });
+  return ["start the new one: on each machine, with a copy of its files", ...commands];
+}
+
+function resumeLines({ root, report, servers, program }: Restored): readonly string[] {
+  if (!hasSuspended(report)) return [];
+  const { schedules, orderedJobs, jobs } = report.suspended;
+  const held = counted(orderedJobs.length + jobs.length, "held job");
+  const paused = counted(schedules.length, "paused schedule");
+  const address = servers?.[0] === undefined ? "" : ` --addr ${servers[0].rpcAddress}`;
+  const file = shellWord(join(root, RESUME_FILE));
+  const resume = `${program} snapshot resume ${file} --data ${shellWord(root)}${address}`;
+  return [`then resume ${held} and ${paused}: ${resume}`];
+}
+
+const hasSuspended = ({ suspended }: RestoreReport): boolean =>
+  Object.values(suspended).some((list) => list.length > 0);
+
+function section(title: string, items: readonly string[]): readonly string[] {
+  if (items.length === 0) return [];
+  const more = items.length > LISTED_MAX ? [`and ${items.length - LISTED_MAX} more`] : [];
+  const listed = [...items.slice(0, LISTED_MAX), ...more];
+  return [`${title}: ${items.length}`, ...listed.map((item) => `  ${item}`)];
+}
+
+const settingsFile = (id: string): string => join("settings", `${id}.yaml`);
+
+/** JSON values are valid YAML. */
+const settingsYaml = (settings: GivenSettings): string =>
+  Object.entries(settings)
+    .map(([name, value]) => `${name}: ${JSON.stringify(value)}\n`)
+    .join("") || "{}\n";

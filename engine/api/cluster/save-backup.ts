@@ -1,0 +1,179 @@
+import { type BackupChunk, ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
+import { asBuffer } from "../../lib/as-buffer.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { paddingAfter, TAR_END_BYTES, tarHeader } from "../../lib/tar-header.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import {
+  BACKUP_ENTRIES,
+  BACKUP_FORMAT,
+  type BackupManifest,
+  type BackupNode,
+  type GivenSettings,
+} from "../../model/wire/backup-manifest.ts";
+import { encodeSnapshotHead } from "../../model/wire/snapshot-head.ts";
+import type { HeldSnapshot } from "../../replica/snapshots/snapshot-holds.ts";
+import type { NodeRecord } from "../../state/cluster-state.ts";
+import { uploadsToBackUp } from "../../state/snapshot/lost-outputs.ts";
+import { isRenewable } from "../access/credential-grant.ts";
+import { parseSettings } from "../nodes/read-settings.ts";
+import { isWorker } from "../nodes/renew-worker.ts";
+import { noteRejection } from "../pipeline/admit-caller.ts";
+import { asThisNode, callOneNode } from "../pipeline/call-node.ts";
+import { authorOf, type Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { fetchUpload } from "../uploads/uploads.ts";
+import { headOf, holdSnapshot, snapshotBytes } from "./save-snapshot.ts";
+
+type Bytes = Iterable<Result<Uint8Array, NlError>> | AsyncIterable<Result<Uint8Array, NlError>>;
+type Entry = { readonly name: string; readonly size: number; readonly content: Bytes };
+
+/** Fewer than there are channels to other nodes. */
+const NODES_PER_BATCH = 16;
+const TEXT_CHUNK_BYTES = 256 * 1024;
+
+/**
+ * Streams the archive of a complete backup (`backup-manifest.ts`). The client encrypts it, so that
+ * no node ever sees a passphrase.
+ */
+export async function* saveBackup(
+  context: ApiContext,
+  caller: Caller & { readonly signal: AbortSignal },
+): AsyncGenerator<Result<BackupChunk, NlError>> {
+  // The CA key creates any credential, so it goes only to a caller who can already do that.
+  if (caller.shown === null || !isRenewable(context, caller.shown)) {
+    noteRejection(context, caller, { path: ClusterService.saveBackup.path, rejection: TOO_WEAK });
+    return yield err(TOO_WEAK);
+  }
+  // Jobs may finish while the snapshot is written, and it may still list them as unfinished.
+  const neededBefore = uploadsToBackUp(context.replica.view);
+  const held = await holdSnapshot(context, caller);
+  if (!held.ok) return yield held;
+  try {
+    const hashes = new Set([...neededBefore, ...uploadsToBackUp(context.replica.view)]);
+    const entries = await entriesOf(context, caller, { held: held.value, hashes });
+    if (!entries.ok) return yield entries;
+    context.onProgram({ by: authorOf(caller.principal), what: "export a backup with the CA key" });
+    for await (const chunk of tarOf(entries.value, context.platform.clock.now())) {
+      if (caller.signal.aborted) return;
+      if (!chunk.ok) return yield chunk;
+      if (chunk.value.length > 0) yield ok({ data: asBuffer(chunk.value) });
+    }
+  } finally {
+    held.value.release();
+  }
+}
+
+const TOO_WEAK = nlError(
+  "forbidden",
+  "a complete backup contains the CA key, so a token or login cannot save one",
+  "use an administrator's certificate from nl certs issue, or save a plain snapshot",
+);
+
+async function entriesOf(
+  context: ApiContext,
+  caller: Caller,
+  { held, hashes }: { readonly held: HeldSnapshot; readonly hashes: ReadonlySet<string> },
+): Promise<Result<readonly Entry[], NlError>> {
+  const authorities = await context.certificates.authorities();
+  const keys = await context.certificates.authorityKeys();
+  if (!authorities.ok || !keys.ok) {
+    const message = `node ${context.nodeId} cannot read the key of the cluster's CA`;
+    return err(nlError("refused", message, "use another server: --addr HOST:PORT"));
+  }
+  const uploads = await uploadEntries(context, hashes);
+  const manifest: BackupManifest = {
+    format: BACKUP_FORMAT,
+    nodes: await nodesOf(context, caller),
+    uploads: [...uploads.keys()],
+    missingUploads: [...hashes].filter((hash) => !uploads.has(hash)),
+  };
+  const certificates = authorities.value.map(({ certificatePem }) => certificatePem).join("");
+  return ok([
+    textEntry(BACKUP_ENTRIES.manifest, `${JSON.stringify(manifest, null, 2)}\n`),
+    textEntry(BACKUP_ENTRIES.certificates, certificates),
+    textEntry(BACKUP_ENTRIES.keys, keys.value),
+    snapshotEntry(held),
+    ...uploads.values(),
+  ]);
+}
+
+/** The only part of a backup that knows where uploads are stored. Omits those that no server has. */
+async function uploadEntries(
+  context: ApiContext,
+  hashes: ReadonlySet<string>,
+): Promise<ReadonlyMap<string, Entry>> {
+  const content = async function* (
+    hash: string,
+    size: number,
+  ): AsyncGenerator<Result<Uint8Array, NlError>> {
+    for (let offset = 0; offset < size; ) {
+      const chunk = await context.uploads.read(hash, offset);
+      if (chunk === null || chunk.data.length === 0) {
+        return yield err(nlError("refused", `upload ${hash} was removed meanwhile`, "save again"));
+      }
+      offset += chunk.data.length;
+      yield ok(chunk.data);
+    }
+  };
+  const entries = new Map<string, Entry>();
+  for (const hash of hashes) {
+    await fetchUpload(context, hash);
+    const size = (await context.uploads.read(hash, 0))?.totalBytes;
+    if (size === undefined) continue;
+    entries.set(hash, { name: BACKUP_ENTRIES.upload(hash), size, content: content(hash, size) });
+  }
+  return entries;
+}
+
+async function nodesOf(context: ApiContext, caller: Caller): Promise<readonly BackupNode[]> {
+  const settingsOf = async (node: NodeRecord): Promise<GivenSettings | null> => {
+    if (node.id === context.nodeId) return context.givenSettings();
+    if (node.liveness === "lost") return null;
+    const call = { node, rpc: UpkeepService.readSettings, request: {} };
+    const answer = await callOneNode(context, asThisNode(context, caller), call);
+    return answer.ok ? parseSettings(answer.value.json) : null;
+  };
+  const records = [...context.replica.view.nodes.values()];
+  const nodes: BackupNode[] = [];
+  for (let at = 0; at < records.length; at += NODES_PER_BATCH) {
+    const batch = records.slice(at, at + NODES_PER_BATCH).map(async (node) => ({
+      id: node.id,
+      isServer: !isWorker(node),
+      settings: await settingsOf(node),
+    }));
+    nodes.push(...(await Promise.all(batch)));
+  }
+  return nodes;
+}
+
+function textEntry(name: string, text: string): Entry {
+  const bytes = Buffer.from(text);
+  const content = Array.from({ length: Math.ceil(bytes.length / TEXT_CHUNK_BYTES) }, (_, at) =>
+    ok(bytes.subarray(at * TEXT_CHUNK_BYTES, (at + 1) * TEXT_CHUNK_BYTES)),
+  );
+  return { name, size: bytes.length, content };
+}
+
+function snapshotEntry(held: HeldSnapshot): Entry {
+  const head = encodeSnapshotHead(headOf(held));
+  const content = async function* () {
+    yield ok(head);
+    yield* snapshotBytes(held);
+  };
+  const size = head.length + held.snapshot.bytes;
+  return { name: BACKUP_ENTRIES.snapshot, size, content: content() };
+}
+
+async function* tarOf(
+  entries: readonly Entry[],
+  modifiedMillis: number,
+): AsyncGenerator<Result<Uint8Array, NlError>> {
+  for (const { name, size, content } of entries) {
+    const header = tarHeader({ name, size, link: "", isExecutable: false, modifiedMillis });
+    for (const part of header) yield ok(part);
+    yield* content;
+    yield ok(Buffer.alloc(paddingAfter(size)));
+  }
+  yield ok(Buffer.alloc(TAR_END_BYTES));
+}

@@ -1,0 +1,23 @@
+import type { ReadSettingsResponse } from "../../../proto/gen/nl/v1/upkeep.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
+import { type GivenSettings, isGivenSettings } from "../../model/wire/backup-manifest.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+
+const JSON_CHARACTERS_MAX = 32 * 1024;
+
+/** Reports this node's settings to the server that saves a backup. */
+export const readSettings = async ({
+  givenSettings,
+}: Pick<ApiContext, "givenSettings">): Promise<Result<ReadSettingsResponse, NlError>> =>
+  ok({ json: JSON.stringify(givenSettings()) });
+
+/** Null for an invalid answer: a worker node must not be able to make backups unusable. */
+export function parseSettings(json: string): GivenSettings | null {
+  try {
+    const value: unknown = json.length > JSON_CHARACTERS_MAX ? null : JSON.parse(json);
+    return isGivenSettings(value) ? value : null;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,135 @@
+import { join } from "node:path";
+import { err, ok, type Result } from "../lib/result.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import { NOBODY, type NodeId } from "../model/ids.ts";
+import { UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
+import type { Backup } from "../offline/backup-file.ts";
+import type { SavedSnapshot } from "../offline/snapshot-file.ts";
+import type { UploadStore } from "../platform/upload-store.ts";
+import { certificatesIn, isPair, keysIn } from "../security/certificates/certificate-files.ts";
+import type { Authority } from "../security/certificates/certificates.ts";
+import { ownerRights } from "../state/access/owner-rights.ts";
+import type { ClusterView } from "../state/cluster-state.ts";
+import type { Bootstrap } from "../state/command.ts";
+import type { ClusterState } from "../state/create-state.ts";
+import { NOTIFICATION } from "../state/notifications/notification.ts";
+import { SCHEDULE } from "../state/schedules/schedule.ts";
+import { restoreState } from "../state/snapshot/restore-state.ts";
+import {
+  isOwnerRestricted,
+  pauseSchedules,
+  type RestoredJob,
+  restoredJobs,
+  type SuspendedWork,
+  suspendAll,
+} from "../state/snapshot/suspend-work.ts";
+import { neededUploads } from "../state/uploads/pinned-uploads.ts";
+import { UploadFiles } from "../storage/job-data/upload-files.ts";
+
+/** What a new cluster starts from. Its state is consumed. */
+export type RestoreSource = SavedSnapshot & {
+  /** Null for a plain snapshot. A complete backup keeps the cluster's id, CA and users. */
+  readonly backup: Backup | null;
+  /** Decrypts the secrets of a plain snapshot; null: they are dropped. */
+  readonly caKeyPem: string | null;
+  /** Returns further files for the cluster's directory, by relative path. */
+  readonly onRestored: (report: RestoreReport) => Readonly<Record<string, string>>;
+};
+
+export type RestoreReport = {
+  readonly clusterId: string;
+  /** The first log index of the restored cluster. */
+  readonly index: number;
+  /** The user name in the new administrator certificate. */
+  readonly user: string;
+  readonly jobs: readonly RestoredJob[];
+  readonly suspended: SuspendedWork;
+  /** Paused and not in `suspended`: their owners were disabled or demoted. */
+  readonly restrictedSchedules: readonly string[];
+  /** Suspended schedules that were due after the snapshot, and may have run in the old cluster. */
+  readonly overdueSchedules: readonly string[];
+  readonly missingUploads: number;
+  readonly droppedNotifications: number;
+};
+
+/** Builds the first state of a restored cluster, and decides what may start in it. */
+export function restoreCluster(
+  { state: saved, backup }: RestoreSource,
+  { bootstrap, user }: { readonly bootstrap: Bootstrap; readonly user: string },
+): { readonly state: ClusterState; readonly report: RestoreReport } {
+  const droppedNotifications = saved.records(NOTIFICATION).size;
+  const uploads = new Set(backup?.manifest.uploads);
+  const state = restoreState(saved, bootstrap, uploads);
+  // A plain restore has no user records, so only its administrator is known to be allowed.
+  const restrictedSchedules =
+    backup === null ? pauseSchedules(state, (one) => isOwnerRestricted(saved, one)) : [];
+  const suspended =
+    backup === null
+      ? {
+          schedules: pauseSchedules(state, ({ principal }) => principal !== `user/${user}`),
+          orderedJobs: [],
+          jobs: [],
+        }
+      : suspendAll(state);
+  const isOverdue = (name: string): boolean =>
+    (state.records(SCHEDULE).get(name)?.nextAt ?? Number.POSITIVE_INFINITY) <= bootstrap.at;
+  const report = {
+    clusterId: state.clusterId,
+    index: state.appliedIndex,
+    user: backup === null ? user : adminName(state, user),
+    jobs: restoredJobs(state),
+    suspended,
+    restrictedSchedules,
+    overdueSchedules: suspended.schedules.filter(isOverdue),
+    missingUploads: [...neededUploads(state)].filter((hash) => !uploads.has(hash)).length,
+    droppedNotifications,
+  };
+  return { state, report };
+}
+
+/** A user record overrides a certificate's role, so a disabled or demoted name would be locked out. */
+function adminName(view: ClusterView, wanted: string): string {
+  let name = wanted;
+  for (let n = 1; !ownerRights(view, `user/${name}`).mayBeAdmin; n++) name = `restore-admin-${n}`;
+  return name;
+}
+
+/** The CA that signs for the restored cluster. */
+export function authorityOf(
+  { authority, saved: { state } }: Backup,
+  servers: readonly NodeId[],
+): Result<Authority, NlError> {
+  // The worker's certificate is still valid, and the node table decides who is a server.
+  const worker = servers.find(
+    (id) => (state.nodes.get(id) ?? state.formerNodes.get(id))?.peerId === NOBODY,
+  );
+  if (worker !== undefined) {
+    const message = `${worker} was a worker node, so a restored server cannot have that name`;
+    return err(nlError("invalid_argument", message, "choose other names: --node ID=HOST:PORT"));
+  }
+  const [certificatePem = ""] = certificatesIn(authority.certificatePem);
+  const keyPem = keysIn(authority.keyPem).find((key) => isPair({ certificatePem, keyPem: key }));
+  if (keyPem !== undefined) return ok({ clusterId: state.clusterId, certificatePem, keyPem });
+  return err(nlError("refused", "the backup has no key for its CA", "restore another backup"));
+}
+
+/** Stores the backup's uploads on every server, and verifies the rest of the backup. */
+export async function restoreUploads(
+  backup: Backup,
+  nodeDirectories: readonly string[],
+): Promise<Result<void, NlError>> {
+  const hashes = new Set(backup.manifest.uploads);
+  const stores: readonly UploadStore[] = nodeDirectories.map(
+    (directory) => new UploadFiles(join(directory, UPLOADS_DIRECTORY), () => hashes),
+  );
+  const failures: NlError[] = [];
+  const read = await backup.readUploads(async (chunk) => {
+    if (failures.length > 0) return;
+    for (const stored of await Promise.all(stores.map((store) => store.put(chunk)))) {
+      if (!stored.ok) failures.push(stored.error);
+    }
+  });
+  const [failure] = failures;
+  if (!read.ok || failure === undefined) return read;
+  return err(nlError("refused", failure.message, "nothing was created"));
+}

@@ -1,0 +1,52 @@
+import { open } from "node:fs/promises";
+
+const CHUNK_BYTES = 256 * 1024;
+
+/** Reads given numbers of bytes from chunks of any size. Each read is shorter only at the end. */
+export class ChunkReader {
+  readonly #chunks: AsyncIterator<Uint8Array>;
+  #buffered: Uint8Array = new Uint8Array();
+
+  constructor(chunks: AsyncIterable<Uint8Array>) {
+    this.#chunks = chunks[Symbol.asyncIterator]();
+  }
+
+  async peek(bytes: number): Promise<Uint8Array> {
+    while (this.#buffered.length < bytes) {
+      const next = await this.#chunks.next();
+      if (next.done === true) break;
+      const isEmpty = this.#buffered.length === 0;
+      this.#buffered = isEmpty ? next.value : Buffer.concat([this.#buffered, next.value]);
+    }
+    return this.#buffered.subarray(0, bytes);
+  }
+
+  async read(bytes: number): Promise<Uint8Array> {
+    const found = await this.peek(bytes);
+    this.#buffered = this.#buffered.subarray(found.length);
+    return found;
+  }
+
+  /** Like `read`, without holding more than one chunk in memory. */
+  async *stream(bytes: number): AsyncGenerator<Uint8Array> {
+    for (let left = bytes; left > 0 && (await this.peek(1)).length > 0; ) {
+      const chunk = await this.read(Math.min(left, this.#buffered.length));
+      left -= chunk.length;
+      yield chunk;
+    }
+  }
+}
+
+/** Reads only as fast as the chunks are consumed. Throws file system errors. */
+export async function* fileChunks(path: string): AsyncGenerator<Uint8Array> {
+  const file = await open(path, "r");
+  try {
+    for (;;) {
+      const { buffer, bytesRead } = await file.read(new Uint8Array(CHUNK_BYTES), 0, CHUNK_BYTES);
+      if (bytesRead === 0) return;
+      yield buffer.subarray(0, bytesRead);
+    }
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,95 @@
+import type { JobId } from "../../model/ids.ts";
+import { secretsOf } from "../../model/job-spec.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import { ownerRights } from "../access/owner-rights.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { isElement } from "../flows/job-relations.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import { SECRET } from "../secrets/secret.ts";
+import { neededUploads, uploadOfRecord } from "../uploads/pinned-uploads.ts";
+
+/** Bounds the recursion. The jobs of a longer chain are not run again. */
+const CHAIN_MAX = 1_000;
+
+/** The dependencies that have left artifacts or a result for `job`. No snapshot contains those. */
+export function producersOf(view: ClusterView, job: Job): readonly Job[] {
+  if (isElement(job)) return [];
+  return specOf(job.spec).after.flatMap(({ job: id }) => {
+    const producer = view.jobs.get(id as JobId);
+    const isRead = producer !== undefined && mayAccess(job, producer);
+    return isRead && hasOutputs(view, producer) ? [producer] : [];
+  });
+}
+
+/**
+ * The completed jobs that a restore runs again, because unfinished jobs need their outputs. Like the
+ * leader after the loss of a node, it leaves out jobs whose spec forbids a second run.
+ */
+export function jobsToRepeat(view: ClusterView, uploads: ReadonlySet<string>): ReadonlySet<JobId> {
+  const known = new Map<JobId, boolean>();
+  const canRepeat = (job: Job, depth: number): boolean => {
+    const can =
+      known.get(job.id) ??
+      (depth < CHAIN_MAX &&
+        isRepeatable(view, job, uploads) &&
+        producersOf(view, job).every((producer) => canRepeat(producer, depth + 1)));
+    known.set(job.id, can);
+    return can;
+  };
+  // The elements of a running array cannot be blocked again: they wait in their slots, with its key.
+  const startsAtOnce = (job: Job): boolean =>
+    specOf(job.spec).concurrency === null && producersOf(view, job).length === 0;
+  const waiting = unfinishedJobs(view).filter((job) =>
+    producersOf(view, job).every(
+      (producer) => canRepeat(producer, 0) && (job.state === "pending" || startsAtOnce(producer)),
+    ),
+  );
+  return new Set([...allProducersOf(view, waiting)].map(({ id }) => id));
+}
+
+/** The uploads that a restored cluster needs: also those of the jobs that it may run again. */
+export function uploadsToBackUp(view: ClusterView): ReadonlySet<string> {
+  const hashes = new Set(neededUploads(view));
+  for (const job of allProducersOf(view, unfinishedJobs(view)))
+    hashes.add(uploadOfRecord(job.spec));
+  hashes.delete("");
+  return hashes;
+}
+
+export function unfinishedJobs(view: ClusterView): readonly Job[] {
+  return [...view.jobs.values()].filter((job) => !isJobFinished(job));
+}
+
+function allProducersOf(view: ClusterView, jobs: readonly Job[]): ReadonlySet<Job> {
+  const found = new Set(jobs.flatMap((job) => producersOf(view, job)));
+  // A set's iterator also visits what is added meanwhile.
+  for (const job of found) for (const producer of producersOf(view, job)) found.add(producer);
+  return found;
+}
+
+function hasOutputs(view: ClusterView, job: Job): boolean {
+  const { artifacts, result } = specOf(job.spec);
+  if (artifacts.length === 0 && result === "") return false;
+  const elements = job.links?.elements ?? null;
+  if (elements !== null) return elements.completed + elements.failed > 0;
+  return isJobFinished(job) && view.attemptsOf(job.id).some(({ state }) => state === "exited");
+}
+
+function isRepeatable(view: ClusterView, job: Job, uploads: ReadonlySet<string>): boolean {
+  const spec = specOf(job.spec);
+  const isKnown = (id: JobId): boolean => view.jobs.has(id) || view.expired(id) !== undefined;
+  return (
+    job.state === "completed" &&
+    spec.array === null &&
+    !spec.once &&
+    !spec.interactive &&
+    spec.onLost === "rerun" &&
+    // Dependents read the outputs of the newest rerun instead.
+    view.rerunsOf(job.id).length === 0 &&
+    (spec.upload === "" || uploads.has(spec.upload)) &&
+    spec.after.every(({ job: id }) => isKnown(id as JobId)) &&
+    secretsOf(spec).every((name) => view.records(SECRET).has(name)) &&
+    ownerRights(view, job.principal).maySubmit
+  );
+}
