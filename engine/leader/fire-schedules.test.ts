@@ -134,6 +134,8 @@ describe("a missed firing", () => {
     updatedAt: at(0),
     nextAt: at(0),
     lastAt: at(-1),
+    parameters: "",
+    source: "",
     waiting: [],
     running: [],
     history: [],

@@ -21,6 +21,8 @@ const everySecond: Schedule = {
   updatedAt: at(0),
   nextAt: at(3_000),
   lastAt: at(2_000),
+  parameters: "",
+  source: "",
   waiting: [],
   running: [],
   history: [],

@@ -30,6 +30,8 @@ test("a schedule's runs are listed by due time, including queued runs that start
     updatedAt: at(0),
     nextAt: null,
     lastAt: at(3),
+    parameters: "",
+    source: "",
     waiting: [],
     running: [],
     history,

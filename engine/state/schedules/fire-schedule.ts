@@ -16,6 +16,7 @@ import { decodeSpec } from "../jobs/spec-codec.ts";
 import { submitJob } from "../jobs/submit-jobs.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import { scheduledToWire } from "./put-schedule.ts";
 import { type Firing, SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
 
 /** Decides one scheduled time. The leader chose the job ids and the next time. */
@@ -35,6 +36,8 @@ export type FireSchedule = {
   readonly flowId: string;
   /** Whether the caller may run the schedules of other users. */
   readonly mayChangeAny: boolean;
+  /** Replaces the schedule's jobs in a run that has its own parameter values. */
+  readonly jobs?: readonly ScheduledJob[];
 };
 
 const CAUSES = ["due", "waiting", "asked"] as const;
@@ -48,10 +51,12 @@ export const FIRE_SCHEDULE: LogCommand<FireSchedule, "fireSchedule"> = {
     nextAt: body.nextAt ?? undefined,
     missedAt: body.missedAt ?? undefined,
     jobIds: [...body.jobIds],
+    jobs: (body.jobs ?? []).map(scheduledToWire),
   }),
-  decode: (message) => ({
+  decode: ({ jobs, ...message }) => ({
     kind: "fire-schedule",
     ...message,
+    ...(jobs.length > 0 && { jobs }),
     cause: parseEnum(CAUSES, message.cause),
     revision: message.revision as Index,
     instant: message.instant as UnixMillis,
@@ -126,8 +131,13 @@ function rejectRun(
   const { name } = command;
   const actor = { principal, anyOwner: command.mayChangeAny };
   if (!mayAccess(actor, schedule)) return { kind: "not-your-schedule", name };
+  // The queue holds only times, so a run with its own parameter values must start at once.
+  const mayWait = command.jobs === undefined;
+  if (!mayWait && jobId === undefined && schedule.waiting.length > 0) {
+    return { kind: "firing-outdated", name };
+  }
   // A queued run would never start while the schedule is paused.
-  const mayReplace = schedule.overlap === "replace" && !schedule.paused;
+  const mayReplace = schedule.overlap === "replace" && !schedule.paused && mayWait;
   const mayBegin = jobId === undefined || schedule.overlap === "allow" || mayReplace;
   return mayBegin ? null : { kind: "schedule-still-runs", name, jobId };
 }
@@ -184,9 +194,11 @@ function start(applying: Applying, schedule: Schedule, command: FireSchedule): S
 /** Several jobs are submitted as a flow: atomically, with their dependencies. */
 function submit(
   applying: Applying,
-  { id: name, jobs }: Schedule,
+  schedule: Schedule,
   { command, mayUseAll }: { readonly command: FireSchedule; readonly mayUseAll: boolean },
 ): Outcome {
+  const name = schedule.id;
+  const jobs = command.jobs ?? schedule.jobs;
   const [job] = jobs;
   const [jobId] = command.jobIds;
   if (jobs.length === 1 && job !== undefined && jobId !== undefined) {

@@ -6,7 +6,7 @@ import type { Outcome } from "../command.ts";
 import { rejectSecrets } from "../jobs/submit-jobs.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
-import { SCHEDULE, type ScheduleSpec } from "./schedule.ts";
+import { SCHEDULE, type ScheduledJob, type ScheduleSpec } from "./schedule.ts";
 
 export type PutSchedule = {
   readonly kind: "put-schedule";
@@ -17,6 +17,11 @@ export type PutSchedule = {
   readonly nextAt: UnixMillis | null;
   /** Set for an administrator, who may use every secret and replace any schedule. */
   readonly mayUseAll: boolean;
+  /** As in `Schedule`; omitted without parameters. */
+  readonly parameters?: string;
+  readonly source?: string;
+  /** Replaces another user's schedule. The API has checked the caller's role. */
+  readonly takeOver?: boolean;
 };
 
 export const PUT_SCHEDULE: LogCommand<PutSchedule, "putSchedule"> = {
@@ -49,7 +54,8 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   if (known === undefined && schedules.size >= SCHEDULES_MAX) {
     return { kind: "refused", rejection: { kind: "too-many-schedules", limit: SCHEDULES_MAX } };
   }
-  if (known !== undefined && !mayAccess({ principal, anyOwner: mayUseAll }, known)) {
+  const anyOwner = mayUseAll || command.takeOver === true;
+  if (known !== undefined && !mayAccess({ principal, anyOwner }, known)) {
     return { kind: "refused", rejection: { kind: "not-your-schedule", name } };
   }
   for (const job of order.jobs) {
@@ -61,6 +67,8 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     ...before,
     ...order,
     id: name,
+    parameters: command.parameters ?? "",
+    source: command.source ?? "",
     paused: command.paused ?? before.paused,
     principal,
     mayUseAll,
@@ -83,7 +91,15 @@ const createdAt = (at: UnixMillis, { when }: PutSchedule["order"]): UnixMillis =
 
 type PutMessage = WireMessage<"putSchedule">;
 
-function putToWire({ name, order, paused, nextAt, mayUseAll }: PutSchedule): PutMessage {
+// The generated type requires a Buffer, but encoding accepts any bytes, so they are not copied.
+export const scheduledToWire = (job: ScheduledJob): PutMessage["jobs"][number] => ({
+  name: job.name,
+  spec: job.spec as Buffer,
+  secrets: [...job.secrets],
+});
+
+function putToWire(command: PutSchedule): PutMessage {
+  const { name, order, paused, nextAt, mayUseAll } = command;
   const { when, timezone, startsAt, overlap, catchUpMax, jitterMillis } = order;
   return {
     name,
@@ -94,12 +110,10 @@ function putToWire({ name, order, paused, nextAt, mayUseAll }: PutSchedule): Put
     jitterMillis,
     mayUseAll,
     ...whenToWire(when),
-    // The generated type requires a Buffer, but encoding accepts any bytes, so they are not copied.
-    jobs: order.jobs.map((job) => ({
-      name: job.name,
-      spec: job.spec as Buffer,
-      secrets: [...job.secrets],
-    })),
+    jobs: order.jobs.map(scheduledToWire),
+    parameters: command.parameters ?? "",
+    source: command.source ?? "",
+    takeOver: command.takeOver ?? false,
     paused: paused ?? undefined,
     nextAt: nextAt ?? undefined,
   };
@@ -111,6 +125,8 @@ function putFromWire(value: PutMessage): PutSchedule {
     kind: "put-schedule",
     name,
     mayUseAll,
+    ...(value.source !== "" && { parameters: value.parameters, source: value.source }),
+    ...(value.takeOver && { takeOver: true }),
     order: {
       timezone,
       catchUpMax,

@@ -1,11 +1,13 @@
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { Overlap, Timing, When } from "../../model/schedule.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
 import {
   bytes,
   choice,
   type Field,
   flag,
   group,
+  later,
   list,
   number,
   optional,
@@ -48,6 +50,10 @@ export type Schedule = ScheduleSpec & {
   /** Its name. */
   readonly id: string;
   readonly paused: boolean;
+  /** JSON: the declared parameters, whose defaults `jobs` has. Empty if there are none. */
+  readonly parameters: string;
+  /** JSON: the jobs with their placeholders, for runs with other values. Empty without parameters. */
+  readonly source: string;
   /** The owner of the schedule and of its jobs. */
   readonly principal: string;
   /** The owner was an administrator at the time, and so may use every secret. */
@@ -126,5 +132,7 @@ export const SCHEDULE = recordKind<Schedule>({
     history: list(
       group<Firing>({ instant: at, outcome, jobIds: list(text<JobId>()), detail: text() }),
     ),
+    parameters: later<string>(PIPELINES_LEVEL, "", text()),
+    source: later<string>(PIPELINES_LEVEL, "", text()),
   },
 });

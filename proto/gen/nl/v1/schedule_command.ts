@@ -36,6 +36,11 @@ export interface PutSchedule {
     | undefined;
   /** The caller may use every secret, and change the schedules of other users. */
   mayUseAll: boolean;
+  /** JSON: the declared parameters, and the jobs with their placeholders. Empty without parameters. */
+  parameters: string;
+  source: string;
+  /** The caller replaces another user's schedule and becomes its owner. */
+  takeOver: boolean;
 }
 
 export interface ScheduledSpec {
@@ -76,6 +81,8 @@ export interface FireSchedule {
   mayChangeAny: boolean;
   /** The id from which the job ids are derived. For several jobs, it is also their flow's id. */
   flowId: string;
+  /** The jobs of a run with its own parameter values; empty = the jobs of the schedule. */
+  jobs: ScheduledSpec[];
 }
 
 function createBasePutSchedule(): PutSchedule {
@@ -93,6 +100,9 @@ function createBasePutSchedule(): PutSchedule {
     paused: undefined,
     nextAt: undefined,
     mayUseAll: false,
+    parameters: "",
+    source: "",
+    takeOver: false,
   };
 }
 
@@ -136,6 +146,15 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.mayUseAll !== false) {
       writer.uint32(104).bool(message.mayUseAll);
+    }
+    if (message.parameters !== "") {
+      writer.uint32(162).string(message.parameters);
+    }
+    if (message.source !== "") {
+      writer.uint32(170).string(message.source);
+    }
+    if (message.takeOver !== false) {
+      writer.uint32(176).bool(message.takeOver);
     }
     return writer;
   },
@@ -257,6 +276,30 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.mayUseAll = reader.bool();
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.parameters = reader.string();
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.source = reader.string();
+            continue;
+          }
+          case 22: {
+            if (tag !== 176) {
+              break;
+            }
+
+            message.takeOver = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -287,6 +330,9 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.paused = object.paused ?? undefined;
     message.nextAt = object.nextAt ?? undefined;
     message.mayUseAll = object.mayUseAll ?? false;
+    message.parameters = object.parameters ?? "";
+    message.source = object.source ?? "";
+    message.takeOver = object.takeOver ?? false;
     return message;
   },
 };
@@ -527,6 +573,7 @@ function createBaseFireSchedule(): FireSchedule {
     jobIds: [],
     mayChangeAny: false,
     flowId: "",
+    jobs: [],
   };
 }
 
@@ -558,6 +605,9 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     }
     if (message.flowId !== "") {
       writer.uint32(74).string(message.flowId);
+    }
+    for (const v of message.jobs) {
+      ScheduledSpec.encode(v!, writer.uint32(162).fork()).join();
     }
     return writer;
   },
@@ -647,6 +697,14 @@ export const FireSchedule: MessageFns<FireSchedule> = {
             message.flowId = reader.string();
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.jobs.push(ScheduledSpec.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -673,6 +731,7 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     message.jobIds = object.jobIds?.map((e) => e) || [];
     message.mayChangeAny = object.mayChangeAny ?? false;
     message.flowId = object.flowId ?? "";
+    message.jobs = object.jobs?.map((e) => ScheduledSpec.fromPartial(e)) || [];
     return message;
   },
 };
