@@ -19,6 +19,7 @@ import { RaiseLevel } from "./raise-level.ts";
 import { RecomputeLostOutputs } from "./recompute-lost-outputs.ts";
 import { ReconcileMembers } from "./reconcile-members.ts";
 import { ReportBatcher } from "./report-batcher.ts";
+import { startFlowTimeouts } from "./time-out-flows.ts";
 import { unreachablePeers } from "./unreachable-peers.ts";
 import { WatchNodes } from "./watch-nodes.ts";
 import { type Orders, WorkerSessions } from "./worker-sessions.ts";
@@ -176,6 +177,7 @@ class RunningDuties implements LeaderDuties {
     const level = new RaiseLevel(leadership);
     const schedules = new FireSchedules(leadership);
     new CollectJobs(leadership).start();
+    startFlowTimeouts(leadership);
     new RecomputeLostOutputs(leadership, () => nodes.suspects).start();
     const telling = new NotifyDuty(leadership);
     const workerSessions = new WorkerSessions(leadership, heartbeats, reports);

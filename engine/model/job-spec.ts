@@ -69,6 +69,12 @@ export type JobSpec = {
   readonly array: ArraySpec | null;
   /** Only one job with the same key runs at a time; null = no key. */
   readonly concurrency: Concurrency | null;
+  /** A failure neither fails the job's flow nor becomes a dead letter. */
+  readonly allowFailure: boolean;
+  /** A step under `finally`: it runs after all other steps of its flow, whatever their outcome. */
+  readonly isFinally: boolean;
+  /** The `timeout` of the job's flow; 0 = none. */
+  readonly flowTimeoutMillis: number;
 };
 
 export const PLACEMENTS = [

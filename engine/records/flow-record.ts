@@ -8,8 +8,16 @@ export const flowRecord = ({ principal, submittedAt, ...flow }: FlowInfo): FlowR
   submittedAt: new Date(submittedAt).toISOString(),
 });
 
-export const stepRecord = ({ name, after, job }: FlowStep): StepRecord => ({
+export const stepRecord = ({
   name,
   after,
+  job,
+  isFinally,
+  allowFailure,
+}: FlowStep): StepRecord => ({
+  name,
+  after,
+  finally: isFinally,
+  allowFailure,
   job: job === undefined ? null : jobRecord(job),
 });

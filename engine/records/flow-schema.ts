@@ -8,13 +8,22 @@ export const flow = z
     name: text,
     schedule: text.describe("The schedule that started the flow, if any"),
     state: oneOf(["running", "completed", "failed", "cancelled"]),
-    counts: z.record(text, number).describe("The number of jobs in each state"),
+    counts: z.record(text, number).describe("The number of jobs in each state, or skipped"),
+    failedStep: text.describe("The first step that failed without allow_failure, if any"),
+    timedOut: z.boolean().describe("The flow was stopped by its timeout"),
+    rerunOf: text.describe("For a partial rerun, the flow whose other steps it keeps"),
     by: text,
     submittedAt: time,
   })
   .meta({ id: "Flow" });
 
-const step = z.strictObject({ name: text, after: texts, job: job.nullable() });
+const step = z.strictObject({
+  name: text,
+  after: texts,
+  finally: z.boolean(),
+  allowFailure: z.boolean(),
+  job: job.nullable(),
+});
 
 export const flowWithSteps = z.strictObject({
   flow: flow.nullable(),

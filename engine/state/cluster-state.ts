@@ -36,6 +36,8 @@ export type JobReason =
   | "lost-too-often"
   /** A dependency finished with a result other than the required one. */
   | "dependency"
+  /** A step that did not run because its condition was not met. Its state is `cancelled`. */
+  | "skipped"
   /** Some elements of the array did not complete. */
   | "elements";
 

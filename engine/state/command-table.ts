@@ -12,6 +12,7 @@ import { REVOKE_JOIN_TOKEN } from "./cluster/revoke-join-token.ts";
 import { SET_RAFT_ROLE } from "./cluster/set-raft-role.ts";
 import type { CommandBody } from "./command.ts";
 import { SUBMIT_FLOW } from "./flows/submit-flow.ts";
+import { TIME_OUT_FLOW } from "./flows/time-out-flow.ts";
 import { ASSIGN_ATTEMPTS } from "./jobs/attempts/assign-attempts.ts";
 import { REPORT_ATTEMPTS } from "./jobs/attempts/report-attempts.ts";
 import { CANCEL_JOB } from "./jobs/cancel-job.ts";
@@ -49,6 +50,7 @@ export const COMMANDS = {
   reportAttempts: REPORT_ATTEMPTS,
 
   submitFlow: SUBMIT_FLOW,
+  timeOutFlow: TIME_OUT_FLOW,
 
   dropNotices: DROP_NOTIFICATIONS,
 

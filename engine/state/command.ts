@@ -42,6 +42,8 @@ export type SubmittedFlow = {
   readonly flowId: string;
   readonly name: string;
   readonly jobs: readonly (SubmittedJob & { readonly name: string })[];
+  /** For a partial rerun: the flow whose other steps it keeps. */
+  readonly rerunOf?: string;
 };
 
 export type Assignment = {

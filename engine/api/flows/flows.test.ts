@@ -43,14 +43,22 @@ describe("flows", () => {
       shards: specWith(["exit", "3"], after("build")),
       build: specOf("echo"),
     });
-    expect(await statesOf(id)).toEqual({ build: "completed", shards: "failed", merge: "failed" });
+    expect(await statesOf(id)).toEqual({
+      build: "completed",
+      shards: "failed",
+      merge: "cancelled",
+    });
 
     const newFlowId = newJobId();
     const again = { flow: "nightly", newFlowId, onlyFailed: true };
     value(await client.rerunFlow(again));
     expect(value(await client.rerunFlow(again)).existed).toBe(true);
 
-    expect(await statesOf(newFlowId)).toEqual({ shards: "failed", merge: "failed" });
+    expect(await statesOf(newFlowId)).toEqual({
+      build: "completed",
+      shards: "failed",
+      merge: "cancelled",
+    });
     const { steps: first } = value(await client.getFlow(id));
     const letters = value(await client.listJobs({ deadLetters: true })).jobs;
     expect(letters.some((job) => first.some((step) => step.job?.id === job.id))).toBe(false);

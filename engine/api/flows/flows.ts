@@ -16,13 +16,14 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { patternTest } from "../../lib/text-pattern.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
-import type { JobSpec } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { idsOf, rejectFlowIds } from "../../state/access/id-owners.ts";
-import type { ClusterView, JobState } from "../../state/cluster-state.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
 import type { SubmittedFlow } from "../../state/command.ts";
-import { bindFlow, type FlowError, type NamedSpec } from "../../state/flows/bind-flow.ts";
-import { FLOW, type Flow, type FlowMember } from "../../state/flows/flow.ts";
+import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
+import { allFlows, type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
+import { dependenciesOf, type Step } from "../../state/flows/flow-progress.ts";
+import { failedStep, flowState, positionsOf, stepsOf } from "../../state/flows/flow-state.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { asOwner, auditOnBehalf, isOwner, type Submitter } from "../access/as-owner.ts";
@@ -30,7 +31,6 @@ import { needsLevel } from "../access/errors.ts";
 import { isSameWork } from "../access/node-account.ts";
 import { jobMessage } from "../jobs/job-message.ts";
 import { redactJob } from "../jobs/redact-job.ts";
-import { rerunSpec } from "../jobs/rerun-job.ts";
 import { notAnId } from "../jobs/resolve-job.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
 import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.ts";
@@ -41,7 +41,8 @@ import { rejectionError } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
-import { rerunDependencies } from "./rerun-dependencies.ts";
+import { flowRejection } from "./flow-rejection.ts";
+import { planRerun, wholeOf } from "./plan-rerun.ts";
 
 /** All jobs of a flow are submitted in one log entry. */
 const FLOW_JOBS_MAX = 256;
@@ -76,7 +77,7 @@ export async function submitFlow(
  * ignored, so they are rejected.
  */
 function isAsBefore(view: ClusterView, flow: SubmittedFlow): boolean {
-  const known = view.records(FLOW).get(flow.flowId)?.jobs ?? [];
+  const known = flowById(view, flow.flowId)?.jobs ?? [];
   return (
     known.length === flow.jobs.length &&
     flow.jobs.every(({ name, jobId, spec }, i) => {
@@ -139,15 +140,18 @@ export async function rerunFlow(
   if (!reading.ok) return reading;
   const { view } = reading.value;
   const found = findFlow(view, request.flow);
-  const made = view.records(FLOW).get(request.newFlowId);
+  const made = flowById(view, request.newFlowId);
   if (made !== undefined && isRepeat(caller, made, found.ok ? found.value : null)) {
-    return ok({ flowId: made.id, index: view.appliedIndex, existed: true, jobs: [...made.jobs] });
+    const jobs = made.jobs.filter(
+      ({ jobId }) => (view.jobs.get(jobId)?.links?.flow ?? made.id) === made.id,
+    );
+    return ok({ flowId: made.id, index: view.appliedIndex, existed: true, jobs });
   }
   if (!found.ok) return found;
   const flow = request.onlyFailed ? found.value : wholeOf(view, found.value);
   const rejection = rejectUnlessOwner(caller, FlowsService.rerunFlow.path, flow);
   if (rejection !== null) return err(rejection);
-  const bound = flowAgain(view, flow, request);
+  const bound = planRerun(view, flow, request);
   if (!bound.ok) return bound;
   const originals = bound.value.jobs.flatMap(
     ({ rerunOf }) => view.jobs.get(rerunOf as JobId) ?? [],
@@ -168,57 +172,6 @@ function isRepeat(caller: Caller, made: Flow, original: Flow | null): boolean {
   return mayRerun && original !== null && mayAccess(original, made) && original.name === made.name;
 }
 
-function flowAgain(
-  view: ClusterView,
-  flow: Flow,
-  request: RerunFlowRequest,
-): Result<SubmittedFlow, NlError> {
-  if (!isJobId(request.newFlowId)) return err(notAnId(request.newFlowId));
-  if (request.onlyFailed && infoOf(view, flow).state === "running") return err(stillRuns(flow));
-  const again = flow.jobs.filter(
-    ({ jobId }) => !request.onlyFailed || stateOf(view, jobId) !== "completed",
-  );
-  const names = new Map<string, string>(again.map(({ name, jobId }) => [jobId, name]));
-  const jobs: NamedSpec[] = [];
-  for (const { name, jobId } of again) {
-    const job = view.jobs.get(jobId);
-    if (job === undefined) return err(stepHasGone(flow, name));
-    // A flow from below `ACCESS_LEVEL` may list another user's job that took the id of a step.
-    if (!mayAccess(flow, job)) return err(rejectionError({ kind: "id-taken", id: jobId }));
-    // Dependencies on rerun jobs are kept; the other jobs keep their earlier outcome.
-    const after = specOf(job.spec).after.flatMap((dependency): JobSpec["after"] => {
-      const step = names.get(dependency.job);
-      if (step === undefined) return rerunDependencies(view, [dependency], flow.principal);
-      const link = { job: step, when: dependency.when };
-      // Completed elements are not rerun: their results are found through the original array.
-      const isPart = request.onlyFailed && isArray(view, dependency.job);
-      return isPart ? [{ job: dependency.job, when: "any" }, link] : [link];
-    });
-    const once = [...new Map(after.map((one) => [one.job, one])).values()];
-    const spec = rerunSpec(view, job, { onlyFailed: request.onlyFailed, after: once });
-    jobs.push({ name, spec, rerunOf: jobId });
-  }
-  if (jobs.length === 0) return err(nothingFailed(flow));
-  const bound = bindFlow({ flowId: request.newFlowId, name: flow.name, jobs });
-  return bound.ok ? bound : err(flowRejection(bound.error));
-}
-
-/** A partial rerun contains only the rerun jobs; the original flow has all of them. */
-function wholeOf(view: ClusterView, flow: Flow): Flow {
-  const [first] = flow.jobs;
-  const rerunOf = view.jobs.get(first?.jobId ?? ("" as JobId))?.links?.rerunOf ?? "";
-  const before = rerunOf === "" ? undefined : view.jobs.get(rerunOf)?.links?.flow;
-  const larger = view.records(FLOW).get(before ?? "");
-  return larger !== undefined && mayAccess(flow, larger) && larger.jobs.length > flow.jobs.length
-    ? wholeOf(view, larger)
-    : flow;
-}
-
-function isArray(view: ClusterView, id: string): boolean {
-  const job = view.jobs.get(id as JobId);
-  return job !== undefined && specOf(job.spec).array !== null;
-}
-
 export async function listFlows(
   context: ApiContext,
   caller: Caller,
@@ -228,7 +181,7 @@ export async function listFlows(
   if (!reading.ok) return reading;
   const { view } = reading.value;
   const fits = request.name === "" ? () => true : patternTest(request.name);
-  const flows = [...view.records(FLOW).values()].filter(({ name }) => fits(name)).reverse();
+  const flows = allFlows(view).filter(({ name }) => fits(name));
   return ok({ flows: flows.map((flow) => infoOf(view, flow)), index: view.appliedIndex });
 }
 
@@ -243,55 +196,75 @@ export async function getFlow(
   const found = findFlow(view, request.flow);
   if (!found.ok) return found;
   const flow = found.value;
-  const steps = flow.jobs.map((member) => stepOf(context, caller, flow, member));
+  const steps = stepMessages(context, caller, flow);
   return ok({ flow: infoOf(view, flow), steps, index: view.appliedIndex });
 }
 
-function stepOf(context: ApiContext, caller: Caller, flow: Flow, member: FlowMember): FlowStep {
+function stepMessages(context: ApiContext, caller: Caller, flow: Flow): FlowStep[] {
   const { view } = context.replica;
-  const { name, jobId } = member;
-  const job = view.jobs.get(jobId);
-  if (job === undefined) {
-    const gone = JobMessage.fromPartial({ id: jobId, state: stateOf(view, jobId) });
-    return { name, job: gone, after: [] };
-  }
-  const waitingFor = whyWaiting(context).inWords(jobId);
-  const names = new Map<string, string>(flow.jobs.map((one) => [one.jobId, one.name]));
-  return {
-    name,
-    job: redactJob(caller, job, jobMessage(job, view, waitingFor)),
-    after: specOf(job.spec).after.map((dependency) => names.get(dependency.job) ?? dependency.job),
-  };
+  const members = positionsOf(flow.jobs);
+  const isPartial = (flow.progress?.rerunOf ?? "") !== "";
+  return stepsOf(view, flow).map((step, position) => {
+    const { name, jobId } = flow.jobs[position] as FlowMember;
+    const { isFinally, allowFailure } = step;
+    const job = view.jobs.get(jobId);
+    const inside = dependenciesOf(step)
+      .toSorted((a, b) => a - b)
+      .map((before) => flow.jobs[before]?.name ?? "");
+    if (job === undefined) {
+      const gone = JobMessage.fromPartial({ id: jobId, ...outcomeOf(view, jobId, step) });
+      return { name, job: gone, after: inside, isFinally, allowFailure };
+    }
+    // The spec of a rerun step also names earlier runs, which only provide its inputs.
+    const after = isPartial
+      ? inside
+      : specOf(job.spec).after.map(({ job: id }) => flow.jobs[members.get(id) ?? -1]?.name ?? id);
+    const message = jobMessage(job, view, whyWaiting(context).inWords(jobId));
+    return { name, job: redactJob(caller, job, message), after, isFinally, allowFailure };
+  });
 }
 
 function infoOf(view: ClusterView, flow: Flow): FlowInfo {
   const counts: Record<string, number> = {};
-  for (const { jobId } of flow.jobs) {
-    const state = stateOf(view, jobId);
-    counts[state] = (counts[state] ?? 0) + 1;
+  for (const [position, step] of stepsOf(view, flow).entries()) {
+    const { state, reason } = outcomeOf(view, flow.jobs[position]?.jobId as JobId, step);
+    const word = reason === "skipped" ? reason : state;
+    counts[word] = (counts[word] ?? 0) + 1;
   }
-  const { id, name, submittedAt, principal, schedule } = flow;
-  return { id, name, submittedAt, principal, schedule, state: stateFrom(counts), counts };
+  const { id, name, submittedAt, principal, schedule, progress } = flow;
+  return {
+    id,
+    name,
+    submittedAt,
+    principal,
+    schedule,
+    state: flowState(view, flow),
+    counts,
+    failedStep: failedStep(view, flow)?.name ?? "",
+    timedOut: progress?.timedOut ?? false,
+    rerunOf: progress?.rerunOf ?? "",
+  };
 }
 
-/** A job without any record finished long ago. */
-const stateOf = (view: ClusterView, id: JobId): JobState =>
-  (view.jobs.get(id) ?? view.expired(id))?.state ?? "completed";
-
-function stateFrom(counts: Readonly<Record<string, number>>): string {
-  if (counts["pending"] || counts["assigned"] || counts["running"]) return "running";
-  if (counts["failed"]) return "failed";
-  return counts["cancelled"] ? "cancelled" : "completed";
+/** The flow remembers how a step finished for longer than its job is kept. */
+function outcomeOf(
+  view: ClusterView,
+  jobId: JobId,
+  { status }: Step,
+): Pick<JobMessage, "state" | "reason"> {
+  if (status === "skipped" || status === "upstream-failed") {
+    return { state: "cancelled", reason: "skipped" };
+  }
+  return { state: view.jobs.get(jobId)?.state ?? status, reason: "" };
 }
 
 const PREFIX = /^[0-9a-hjkmnp-tv-z]{4,12}$/;
 
 /** Finds a flow by id, id prefix or name. A name selects the newest flow. */
 function findFlow(view: ClusterView, text: string): Result<Flow, NlError> {
-  const flows = view.records(FLOW);
-  const known = flows.get(text);
+  const known = flowById(view, text);
   if (known !== undefined) return ok(known);
-  const newestFirst = [...flows.values()].reverse();
+  const newestFirst = allFlows(view);
   const named = newestFirst.find(({ name }) => name === text);
   if (named !== undefined) return ok(named);
   const found = PREFIX.test(text) ? newestFirst.filter(({ id }) => id.startsWith(text)) : [];
@@ -310,40 +283,3 @@ function rejectSize({ flowId, jobs }: SubmitFlowRequest): NlError | null {
   const words = `a flow must have 1 to ${FLOW_JOBS_MAX} jobs, but this one has ${jobs.length}`;
   return nlError("invalid_argument", words, "for many similar jobs, use an array: array: 200");
 }
-
-export function flowRejection(fault: FlowError): NlError {
-  switch (fault.kind) {
-    case "twice":
-      return nlError(
-        "invalid_spec",
-        `the flow has two jobs named ${fault.name}`,
-        "rename one of them",
-      );
-    case "unknown": {
-      const words = `${fault.name}: after refers to ${fault.after}, which is not in this flow`;
-      return nlError("invalid_spec", words, "use a job name from the same file, or a job id");
-    }
-    case "cycle": {
-      const words = `dependency cycle: ${fault.path.join(" → ")}`;
-      return nlError("invalid_spec", words, "remove one of these dependencies from after");
-    }
-  }
-}
-
-const stepHasGone = (flow: Flow, step: string): NlError =>
-  nlError("expired", `${step} of flow ${flow.name} has expired`, "submit the flow again");
-
-/** Jobs that have not finished yet would run twice. */
-const stillRuns = ({ id, name }: Flow): NlError =>
-  nlError(
-    "wrong_state",
-    `flow ${name} is still running`,
-    `wait for it to finish, or cancel it: nl flow cancel ${id}`,
-  );
-
-const nothingFailed = ({ name }: Flow): NlError =>
-  nlError(
-    "wrong_state",
-    `every job of flow ${name} has completed`,
-    `to rerun all jobs: nl flow rerun ${name}`,
-  );

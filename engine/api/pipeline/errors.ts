@@ -109,6 +109,7 @@ export function rejectionError(rejection: Rejection): NlError {
     case "job-conflict":
     case "unknown-job":
     case "already-over":
+    case "finally-step":
     case "not-over":
     case "still-needed":
     case "not-waiting":
@@ -171,6 +172,7 @@ type JobRejection = Extract<
       | "job-conflict"
       | "unknown-job"
       | "already-over"
+      | "finally-step"
       | "not-over"
       | "still-needed"
       | "not-waiting"
@@ -196,6 +198,13 @@ function jobRejection(rejection: JobRejection): NlError {
       return unknownJob(rejection.jobId);
     case "already-over":
       return alreadyFinished(rejection);
+    case "finally-step":
+      // Released clients continue to cancel a flow only after this code.
+      return nlError(
+        "already_over",
+        `job ${rejection.jobId} is a finally step: it runs even if its flow is cancelled`,
+        "cancel it after the other steps of the flow have finished",
+      );
     case "not-waiting":
       return nlError(
         "wrong_state",

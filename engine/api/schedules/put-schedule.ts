@@ -25,7 +25,7 @@ import { SCHEDULE, type Schedule, type ScheduledJob } from "../../state/schedule
 import { auditOnBehalf, inNameOf, isOwner, nameOf } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { isSameWork, restrictFor } from "../access/node-account.ts";
-import { flowRejection } from "../flows/flows.ts";
+import { flowRejection } from "../flows/flow-rejection.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
 import { rejectNotified } from "../jobs/submit/submit-job.ts";
 import { actorOf, authorOf, type Caller } from "../pipeline/caller.ts";

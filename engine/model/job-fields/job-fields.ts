@@ -510,4 +510,25 @@ export const JOB_FIELDS = {
       },
     ],
   },
+  allowFailure: {
+    type: "boolean",
+    name: "allow_failure",
+    default: false,
+    level: 5,
+    description: "A failure neither fails the flow nor enters the dead-letter queue",
+  },
+  isFinally: {
+    type: "boolean",
+    default: false,
+    level: 5,
+    description: "The job is one of the `finally` steps of its flow",
+  },
+  flowTimeoutMillis: {
+    type: "duration",
+    default: 0,
+    min: 100,
+    max: 30 * DAY,
+    level: 5,
+    description: "Maximum time from the submission of the job's flow until its `finally` steps",
+  },
 } as const satisfies FieldTable<JobSpec>;

@@ -2,7 +2,7 @@ import type { JobId } from "../../model/ids.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { ClusterView } from "../cluster-state.ts";
 import type { Rejection, SubmittedFlow } from "../command.ts";
-import { FLOW } from "../flows/flow.ts";
+import { flowById } from "../flows/flow.ts";
 
 /**
  * An id is also an idempotency key, and anyone can compute the id of another user's key. So only
@@ -36,7 +36,7 @@ export function rejectFlowIds(
   principal: string,
   { flowId, jobIds }: FlowIds,
 ): Rejection | null {
-  const known = view.records(FLOW).get(flowId);
+  const known = flowById(view, flowId);
   if (known !== undefined && !mayAccess({ principal }, known)) {
     return { kind: "id-taken", id: flowId };
   }

@@ -21,6 +21,7 @@ export type UnboundFlow = {
 export type FlowError =
   | { readonly kind: "twice"; readonly name: string }
   | { readonly kind: "unknown"; readonly name: string; readonly after: string }
+  | { readonly kind: "after-finally"; readonly name: string; readonly after: string }
   /** Each job depends on the next, and the last on the first. */
   | { readonly kind: "cycle"; readonly path: readonly string[] };
 
@@ -35,6 +36,8 @@ export function bindFlow({ flowId, name, jobs }: UnboundFlow): Result<SubmittedF
     const twice = names.find((one, i) => names.indexOf(one) !== i);
     return err({ kind: "twice", name: twice ?? "" });
   }
+  const early = afterFinally(jobs);
+  if (early !== null) return err(early);
   const ordered = inOrder(jobs);
   if (!ordered.ok) return ordered;
   const bound: SubmittedFlow["jobs"][number][] = [];
@@ -50,7 +53,17 @@ export function bindFlow({ flowId, name, jobs }: UnboundFlow): Result<SubmittedF
   return ok({ flowId, name, jobs: bound });
 }
 
-/** Keeps the given order, except that a job moves after its dependencies. */
+/** The two steps would wait for each other. */
+function afterFinally(jobs: readonly NamedSpec[]): FlowError | null {
+  const last = new Set(jobs.filter(({ spec }) => spec.isFinally).map(({ name }) => name));
+  for (const { name, spec } of jobs) {
+    const after = spec.isFinally ? undefined : spec.after.find(({ job }) => last.has(job));
+    if (after !== undefined) return { kind: "after-finally", name, after: after.job };
+  }
+  return null;
+}
+
+/** Keeps the given order, except that a job moves after its dependencies and `finally` last. */
 function inOrder(jobs: readonly NamedSpec[]): Result<readonly NamedSpec[], FlowError> {
   const byName = new Map(jobs.map((job) => [job.name, job]));
   const done = new Set<string>();
@@ -71,7 +84,7 @@ function inOrder(jobs: readonly NamedSpec[]): Result<readonly NamedSpec[], FlowE
     ordered.push(job);
     return null;
   };
-  for (const job of jobs) {
+  for (const job of jobs.toSorted((a, b) => Number(a.spec.isFinally) - Number(b.spec.isFinally))) {
     const fault = visit(job);
     if (fault !== null) return err(fault);
   }

@@ -1,6 +1,10 @@
 import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import type { FieldsOf } from "../store/later-fields.ts";
 import { type Field, list, number, text, word } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
+import { type FlowProgress, PROGRESS_FIELD } from "./flow-progress.ts";
 
 /** Jobs that were submitted together, with dependencies among them. */
 export type Flow = {
@@ -11,6 +15,8 @@ export type Flow = {
   /** The schedule that submitted it; empty if a user did. */
   readonly schedule: string;
   readonly jobs: readonly FlowMember[];
+  /** Null for a flow that was submitted below `PIPELINES_LEVEL`, which keeps the earlier rules. */
+  readonly progress: FlowProgress | null;
 };
 
 export type FlowMember = { readonly name: string; readonly jobId: JobId };
@@ -28,6 +34,16 @@ const member: Field<FlowMember> = {
   since: null,
 };
 
+const fields: FieldsOf<Flow> = {
+  id: text(),
+  name: text(),
+  submittedAt: number(),
+  principal: word(),
+  schedule: text(),
+  jobs: list(member),
+  progress: PROGRESS_FIELD,
+};
+
 /** The oldest flows are evicted. Their jobs follow the normal retention rules. */
 export const FLOW = recordKind<Flow>({
   name: "flow",
@@ -35,12 +51,27 @@ export const FLOW = recordKind<Flow>({
   level: 3,
   deletion: { newestKept: 2_000 },
   isRestored: true,
-  fields: {
-    id: text(),
-    name: text(),
-    submittedAt: number(),
-    principal: word(),
-    schedule: text(),
-    jobs: list(member),
-  },
+  fields,
 });
+
+/**
+ * The current version of a flow that has not finished, which newer flows must not evict. `FLOW` is
+ * written only when the flow is submitted and when it finishes.
+ */
+export const RUNNING_FLOW = recordKind<Flow>({
+  name: "running-flow",
+  number: 40,
+  level: PIPELINES_LEVEL,
+  deletion: "by-command",
+  isRestored: true,
+  fields,
+});
+
+export const flowById = (view: Pick<ClusterView, "records">, id: string): Flow | undefined =>
+  view.records(RUNNING_FLOW).get(id) ?? view.records(FLOW).get(id);
+
+/** Newest first. */
+export function allFlows(view: Pick<ClusterView, "records">): readonly Flow[] {
+  const flows = new Map([...view.records(FLOW), ...view.records(RUNNING_FLOW)]);
+  return [...flows.values()].sort((a, b) => a.submittedAt - b.submittedAt).reverse();
+}

@@ -9,8 +9,12 @@ import { addDeadLetter } from "../jobs/dead-letters.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { addNotifications } from "../notifications/add-notifications.ts";
 import type { StoredJob } from "../store/state-store.ts";
+import { advanceFlow, runningStep } from "./advance-flow.ts";
 import { beginArray, noteElementBegin, noteElementEnd } from "./arrays.ts";
+import type { Flow } from "./flow.ts";
+import { type FlowProgress, isStepFinished } from "./flow-progress.ts";
 import { isElement } from "./job-relations.ts";
+import { isSkipped, skipStep } from "./skip-step.ts";
 
 /**
  * Propagates job changes: dependents start or fail, a concurrency key passes to the next job, an
@@ -29,9 +33,21 @@ export function followJobs(applying: Applying): void {
 }
 
 function followEnd(applying: Applying, job: StoredJob): void {
-  if (job.state === "failed") addDeadLetter(applying, job);
-  addNotifications(applying, job);
+  const running = runningStep(applying.state, job);
+  // One pass records every step that has finished so far in this entry.
+  if (running !== null && !isStepFinished(running.step)) {
+    followFlow(applying, running.flow, running.progress);
+  }
+  if (job.state === "failed" && !mayFail(job)) addDeadLetter(applying, job);
+  if (!isSkipped(job)) addNotifications(applying, job);
   followDependents(applying, job);
+}
+
+const mayFail = ({ spec }: StoredJob): boolean => spec.relates && specOf(spec).allowFailure;
+
+/** Stores the flow with this progress, and starts or skips the steps that it decides. */
+export function followFlow(applying: Applying, flow: Flow, progress: FlowProgress): void {
+  for (const job of advanceFlow(applying, flow, progress)) reconsider(applying, job);
 }
 
 function followElement(applying: Applying, job: StoredJob): void {
@@ -52,14 +68,23 @@ function followDependents(applying: Applying, { id }: StoredJob): void {
 export function reconsider(applying: Applying, job: StoredJob): void {
   const spec = specOf(job.spec);
   const { state, index, at } = applying;
-  const obstacle = obstacleIn(state, spec.after);
+  const running = runningStep(state, job);
+  if (running?.step.status === "waiting") return;
+  const after = running === null ? spec.after : outside(running.flow, spec.after);
+  const obstacle = obstacleIn(state, after);
   if (obstacle === "lasting") {
+    // A failure outside the flow must fail the step, or the flow would complete without its work.
+    const required = after.filter(({ when }) => when === "success");
+    if (running !== null && obstacleIn(state, required) !== "lasting") {
+      skipStep(applying, job, whyNever(state, after));
+      return;
+    }
     applying.putJob({
       ...job,
       state: "failed",
       reason: "dependency",
       updatedIndex: index,
-      run: { ...(job.run ?? NEVER_RUN), finishedAt: at, detail: whyNever(state, spec.after) },
+      run: { ...(job.run ?? NEVER_RUN), finishedAt: at, detail: whyNever(state, after) },
     });
     return;
   }
@@ -72,6 +97,12 @@ export function reconsider(applying: Applying, job: StoredJob): void {
 /** The pending reason of a job that is neither held nor blocked. */
 export const reasonToWait = ({ run }: StoredJob, at: UnixMillis): "queued" | "backoff" =>
   (run?.notBefore ?? 0) <= at ? "queued" : "backoff";
+
+/** The flow itself decides the dependencies among its steps. */
+function outside({ jobs }: Flow, after: readonly Dependency[]): readonly Dependency[] {
+  const steps = new Set<string>(jobs.map(({ jobId }) => jobId));
+  return after.filter(({ job }) => !steps.has(job));
+}
 
 function passKeyOn(applying: Applying, job: StoredJob): void {
   const key = specOf(job.spec).concurrency?.key;

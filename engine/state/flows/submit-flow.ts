@@ -1,8 +1,9 @@
-import type { JobId } from "../../model/ids.ts";
+import type { JobId, UnixMillis } from "../../model/ids.ts";
 import { idsOf, rejectFlowIds } from "../access/id-owners.ts";
 import type { Applying } from "../applying.ts";
-import type { Outcome, SubmittedFlow } from "../command.ts";
-import { ACCESS_LEVEL } from "../feature-level.ts";
+import type { Outcome, Rejection, SubmittedFlow } from "../command.ts";
+import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../feature-level.ts";
+import { specOf } from "../jobs/spec-of.ts";
 import {
   admitJob,
   rejectionOf,
@@ -11,7 +12,10 @@ import {
   submittedToWire,
 } from "../jobs/submit-jobs.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
-import { FLOW } from "./flow.ts";
+import { FLOW, type Flow, flowById, RUNNING_FLOW } from "./flow.ts";
+import type { FlowProgress, Step } from "./flow-progress.ts";
+import { newStep, positionsOf, stepsOf } from "./flow-state.ts";
+import { followFlow } from "./follow-jobs.ts";
 
 type SubmitFlow = {
   readonly kind: "submit-flow";
@@ -23,15 +27,16 @@ export const SUBMIT_FLOW: LogCommand<SubmitFlow, "submitFlow"> = {
   kind: "submit-flow",
   wireCase: "submitFlow",
   level: 3,
-  encode: ({ flow: { flowId, name, jobs }, mayUseAll }) => ({
+  encode: ({ flow: { flowId, name, jobs, rerunOf = "" }, mayUseAll }) => ({
     flowId,
     name,
+    rerunOf,
     jobs: jobs.map((job) => ({ name: job.name, job: submittedToWire(job) })),
     mayUseAll,
   }),
-  decode: ({ flowId, name, jobs, mayUseAll }) => ({
+  decode: ({ flowId, name, jobs, mayUseAll, rerunOf }) => ({
     kind: "submit-flow",
-    flow: { flowId, name, jobs: jobs.map(stepFromWire) },
+    flow: { flowId, name, jobs: jobs.map(stepFromWire), ...(rerunOf === "" ? {} : { rerunOf }) },
     mayUseAll,
   }),
   describe: ({ flow }) => `submit flow ${flow.name}: ${summarize(flow.jobs, ({ name }) => name)}`,
@@ -52,30 +57,92 @@ export function submitFlow(
   { mayUseAll, schedule = "" }: { readonly mayUseAll: boolean; readonly schedule?: string },
 ): Outcome {
   const { flowId, name, jobs } = flow;
-  if (applying.state.featureLevel >= ACCESS_LEVEL) {
-    const taken = rejectFlowIds(applying.state, applying.principal, idsOf(flow));
-    if (taken !== null) return { kind: "refused", rejection: taken };
-  }
-  const known = applying.state.records(FLOW).get(flowId);
-  if (known !== undefined) return applying.done(true);
+  const { state, principal } = applying;
+  const taken =
+    state.featureLevel >= ACCESS_LEVEL ? rejectFlowIds(state, principal, idsOf(flow)) : null;
+  if (taken !== null) return { kind: "refused", rejection: taken };
+  if (flowById(applying.state, flowId) !== undefined) return applying.done(true);
+  const original = flowById(applying.state, flow.rerunOf ?? "");
   const submitting: Submitting = { mayUseAll, flow: flowId };
-  const earlier = new Set<JobId>();
-  for (const job of jobs) {
-    const rejection = rejectionOf(applying, job, submitting, earlier);
-    if (rejection !== null) return { kind: "refused", rejection };
-    earlier.add(job.jobId);
-  }
-  applying.put(FLOW, {
+  const rejection = rejectSteps(applying, flow, original) ?? rejectJobs(applying, flow, submitting);
+  if (rejection !== null) return { kind: "refused", rejection };
+  const progress = firstProgress(applying, flow, original);
+  const record: Flow = {
     id: flowId,
     name,
     submittedAt: applying.at,
     principal: applying.principal,
     schedule,
-    jobs: jobs.map((job) => ({ name: job.name, jobId: job.jobId })),
-  });
+    jobs: membersOf(flow, original),
+    progress,
+  };
+  applying.put(FLOW, record);
+  if (progress !== null) applying.put(RUNNING_FLOW, record);
   // Not checked again: an earlier job may now hold a shared key, or an array the last capacity.
   for (const job of jobs) if (!isKnown(applying, job)) admitJob(applying, job, submitting);
+  if (progress !== null) followFlow(applying, record, progress);
   return applying.done();
+}
+
+function rejectJobs(
+  applying: Applying,
+  { jobs }: SubmittedFlow,
+  submitting: Submitting,
+): Rejection | null {
+  const earlier = new Set<JobId>();
+  for (const job of jobs) {
+    const rejection = rejectionOf(applying, job, submitting, earlier);
+    if (rejection !== null) return rejection;
+    earlier.add(job.jobId);
+  }
+  return null;
+}
+
+/** The flow would never finish if a job that does not belong to it had the id of a step. */
+function rejectSteps(
+  { state }: Applying,
+  { flowId, jobs, rerunOf }: SubmittedFlow,
+  original: Flow | undefined,
+): Rejection | null {
+  if (state.featureLevel < PIPELINES_LEVEL) return null;
+  if (rerunOf !== undefined && original === undefined) {
+    return { kind: "unknown-job", jobId: rerunOf as JobId };
+  }
+  for (const { jobId } of jobs) {
+    const job = state.jobs.get(jobId);
+    if (job !== undefined && job.links?.flow !== flowId) return { kind: "job-conflict", jobId };
+  }
+  return null;
+}
+
+function membersOf(flow: SubmittedFlow, original: Flow | undefined): Flow["jobs"] {
+  const ids = new Map(flow.jobs.map(({ name, jobId }) => [name, jobId]));
+  return (original ?? flow).jobs.map(({ name, jobId }) => ({
+    name,
+    jobId: ids.get(name) ?? jobId,
+  }));
+}
+
+/** A partial rerun has the graph of its original, and the outcomes of the steps that it keeps. */
+function firstProgress(
+  { state, at }: Applying,
+  { jobs }: SubmittedFlow,
+  original: Flow | undefined,
+): FlowProgress | null {
+  if (state.featureLevel < PIPELINES_LEVEL) return null;
+  const specs = jobs.map(({ spec }) => specOf(state.internSpec(spec)));
+  const positions = positionsOf(jobs);
+  const names = new Set(jobs.map(({ name }) => name));
+  const steps =
+    original === undefined
+      ? specs.map((spec) => newStep(spec, positions))
+      : stepsOf(state, original).map(
+          (step, i): Step =>
+            names.has(original.jobs[i]?.name ?? "") ? { ...step, status: "waiting" } : step,
+        );
+  const timeouts = specs.flatMap(({ flowTimeoutMillis }) => flowTimeoutMillis || []);
+  const deadline = timeouts.length === 0 ? null : ((at + Math.min(...timeouts)) as UnixMillis);
+  return { steps, rerunOf: original?.id ?? "", deadline, timedOut: false, finishedAt: null };
 }
 
 /** A job can outlive the record of its flow. */

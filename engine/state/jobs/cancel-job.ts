@@ -2,7 +2,9 @@ import { unreachable } from "../../lib/assert.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
+import { runningStep } from "../flows/advance-flow.ts";
 import { cancelArray } from "../flows/arrays.ts";
+import type { Step } from "../flows/flow-progress.ts";
 import type { LogCommand } from "../log-command.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { NEVER_RUN } from "./attempts/never-run.ts";
@@ -16,15 +18,34 @@ export const CANCEL_JOB: LogCommand<CancelJob, "cancelJob"> = {
   encode: (body) => body,
   decode: ({ jobId }) => ({ kind: "cancel-job", jobId: jobId as JobId }),
   describe: ({ jobId }) => `cancel ${jobId}`,
-  apply: applyCancelJob,
+  apply: cancelForUser,
 };
+
+/**
+ * Clients cancel a flow job by job, and released ones include its `finally` steps. Such a step can
+ * therefore be cancelled only after the flow has released it.
+ */
+function cancelForUser(applying: Applying, { jobId }: CancelJob): Outcome {
+  if (finallyStep(applying, jobId)?.status !== "waiting") return cancel(applying, jobId);
+  return { kind: "refused", rejection: { kind: "finally-step", jobId } };
+}
+
+/** Cancels a job that is replaced or has timed out. A `finally` step runs nevertheless. */
+export function applyCancelJob(applying: Applying, { jobId }: CancelJob): void {
+  if (finallyStep(applying, jobId) === null) cancel(applying, jobId);
+}
+
+function finallyStep({ state }: Applying, jobId: JobId): Step | null {
+  const job = state.jobs.get(jobId);
+  const step = job && runningStep(state, job)?.step;
+  return step?.isFinally ? step : null;
+}
 
 /**
  * A pending job is cancelled immediately. A job with a live attempt is only marked, and ends when
  * its executor reports, so that "cancelled" means that the task has stopped.
  */
-export function applyCancelJob(applying: Applying, command: CancelJob): Outcome {
-  const { jobId } = command;
+function cancel(applying: Applying, jobId: JobId): Outcome {
   const job = applying.state.jobs.get(jobId);
   if (job === undefined) return { kind: "refused", rejection: { kind: "unknown-job", jobId } };
   switch (job.state) {
@@ -62,9 +83,7 @@ function cancelPending(applying: Applying, job: StoredJob): Outcome {
 function requestCancel(applying: Applying, job: StoredJob): Outcome {
   if (job.run === null || job.run.cancelRequestedAt !== null) return applying.done(true);
   if (job.spec.relates && job.run.attempt === 0) {
-    for (const { id } of cancelArray(applying, job)) {
-      applyCancelJob(applying, { kind: "cancel-job", jobId: id });
-    }
+    for (const { id } of cancelArray(applying, job)) cancel(applying, id);
     return applying.done();
   }
   applying.putJob({

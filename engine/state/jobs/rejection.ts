@@ -3,6 +3,7 @@ import type { JobState } from "../cluster-state.ts";
 
 export type JobRejection =
   | { readonly kind: "job-conflict"; readonly jobId: JobId }
+  | { readonly kind: "finally-step"; readonly jobId: JobId }
   | { readonly kind: "unknown-job"; readonly jobId: JobId }
   | {
       readonly kind: "already-over";

@@ -2,12 +2,23 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import { isRestricted, restricted } from "../../model/restricted.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import { flowById } from "../flows/flow.ts";
+import { stateBeforeFinally } from "../flows/flow-state.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
 
 /** The spec that a task starts with: the job's spec, limited to its owner's current rights. */
 export function taskSpec(view: ClusterView, job: Job, spec: JobSpec): JobSpec {
   const keepsRights = isRestricted(spec) || hasAdminRights(view, job);
-  return withLinks(job, fenced(keepsRights ? spec : restricted(spec)));
+  return withLinks(job, withFlowState(view, job, fenced(keepsRights ? spec : restricted(spec))));
+}
+
+/** A `finally` step that is rerun by itself gets the state of the flow that it came from. */
+function withFlowState(view: ClusterView, { links }: Job, spec: JobSpec): JobSpec {
+  if (!spec.isFinally || links === null) return spec;
+  const original = links.rerunOf === "" ? undefined : view.jobs.get(links.rerunOf);
+  const flow = flowById(view, links.flow || (original?.links?.flow ?? ""));
+  if (flow === undefined) return spec;
+  return { ...spec, env: { ...spec.env, NL_FLOW_STATE: stateBeforeFinally(view, flow) } };
 }
 
 /**

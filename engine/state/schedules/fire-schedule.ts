@@ -202,13 +202,19 @@ function submit(
   const [job] = jobs;
   const [jobId] = command.jobIds;
   if (jobs.length === 1 && job !== undefined && jobId !== undefined) {
-    return submitJob(applying, { ...job, jobId }, { mayUseAll });
+    if (!needsFlow(decoded(job))) return submitJob(applying, { ...job, jobId }, { mayUseAll });
+    const flow = { flowId: command.flowId, name, jobs: [{ ...job, jobId }] };
+    return submitFlow(applying, flow, { mayUseAll, schedule: name });
   }
   const specs = jobs.map((one) => ({ name: one.name, spec: decoded(one) }));
   const flow = bindFlow({ flowId: command.flowId, name, jobs: specs });
   assert(flow.ok, "the jobs of a schedule were bound before it was stored");
   return submitFlow(applying, flow.value, { mayUseAll, schedule: name });
 }
+
+/** These fields are obeyed by the flow, so even a single job needs one. */
+const needsFlow = ({ flowTimeoutMillis, allowFailure }: JobSpec): boolean =>
+  flowTimeoutMillis > 0 || allowFailure;
 
 function decoded({ spec }: ScheduledJob): JobSpec {
   const read = decodeSpec(spec);

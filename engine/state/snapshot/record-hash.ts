@@ -53,6 +53,7 @@ export const REASON_NUMBERS: Readonly<Record<JobReason, number>> = {
   blocked: 18,
   dependency: 19,
   elements: 20,
+  skipped: 21,
 };
 
 export const CAUSE_NUMBERS: Readonly<Record<AttemptCause, number>> = {

@@ -2,7 +2,7 @@ import { CREDENTIAL } from "../access/credential.ts";
 import { USER } from "../access/user.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
-import { FLOW } from "../flows/flow.ts";
+import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { NODE } from "../nodes/node.ts";
 import { NOTIFICATION } from "../notifications/notification.ts";
@@ -29,4 +29,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   LABEL_USAGE,
   TEMPLATE,
   SCHEDULE,
+  RUNNING_FLOW,
 ];

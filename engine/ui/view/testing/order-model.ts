@@ -92,11 +92,16 @@ function flowOf(jobs: readonly Job[]): OpenFlow {
       schedule: "nightly",
       state: "running",
       counts: { completed: 1, running: 1, pending: 2 },
+      failedStep: "",
+      timedOut: false,
+      rerunOf: "",
     },
     steps: jobs.slice(0, 4).map((step, at) => ({
       name: NAMES[at] ?? "",
       job: step,
       after: after[at] ?? [],
+      isFinally: false,
+      allowFailure: false,
     })),
   };
 }

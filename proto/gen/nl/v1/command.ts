@@ -55,6 +55,7 @@ export interface Command {
     | { $case: "releaseJob"; value: ReleaseJob }
     | { $case: "dropDeadLetters"; value: DropDeadLetters }
     | { $case: "dropNotices"; value: DropNotices }
+    | { $case: "timeOutFlow"; value: TimeOutFlow }
     | { $case: "putTemplate"; value: PutTemplate }
     | { $case: "removeTemplate"; value: RemoveTemplate }
     | { $case: "putSchedule"; value: PutSchedule }
@@ -94,6 +95,13 @@ export interface SubmitFlow {
   name: string;
   jobs: FlowJob[];
   mayUseAll: boolean;
+  /** For a partial rerun: the flow whose other steps it keeps. Since feature level 5. */
+  rerunOf: string;
+}
+
+/** Stops a flow whose deadline has passed. */
+export interface TimeOutFlow {
+  flowId: string;
 }
 
 export interface FlowJob {
@@ -441,6 +449,9 @@ export const Command: MessageFns<Command> = {
       case "dropNotices":
         DropNotices.encode(message.kind.value, writer.uint32(354).fork()).join();
         break;
+      case "timeOutFlow":
+        TimeOutFlow.encode(message.kind.value, writer.uint32(394).fork()).join();
+        break;
       case "putTemplate":
         PutTemplate.encode(message.kind.value, writer.uint32(498).fork()).join();
         break;
@@ -748,6 +759,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "dropNotices", value: DropNotices.decode(reader, reader.uint32()) };
             continue;
           }
+          case 49: {
+            if (tag !== 394) {
+              break;
+            }
+
+            message.kind = { $case: "timeOutFlow", value: TimeOutFlow.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 62: {
             if (tag !== 498) {
               break;
@@ -1000,6 +1019,12 @@ export const Command: MessageFns<Command> = {
       case "dropNotices": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "dropNotices", value: DropNotices.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "timeOutFlow": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "timeOutFlow", value: TimeOutFlow.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -1294,7 +1319,7 @@ export const SetQuota: MessageFns<SetQuota> = {
 };
 
 function createBaseSubmitFlow(): SubmitFlow {
-  return { flowId: "", name: "", jobs: [], mayUseAll: false };
+  return { flowId: "", name: "", jobs: [], mayUseAll: false, rerunOf: "" };
 }
 
 export const SubmitFlow: MessageFns<SubmitFlow> = {
@@ -1310,6 +1335,9 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
     }
     if (message.mayUseAll !== false) {
       writer.uint32(32).bool(message.mayUseAll);
+    }
+    if (message.rerunOf !== "") {
+      writer.uint32(82).string(message.rerunOf);
     }
     return writer;
   },
@@ -1359,6 +1387,14 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
             message.mayUseAll = reader.bool();
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.rerunOf = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1380,6 +1416,62 @@ export const SubmitFlow: MessageFns<SubmitFlow> = {
     message.name = object.name ?? "";
     message.jobs = object.jobs?.map((e) => FlowJob.fromPartial(e)) || [];
     message.mayUseAll = object.mayUseAll ?? false;
+    message.rerunOf = object.rerunOf ?? "";
+    return message;
+  },
+};
+
+function createBaseTimeOutFlow(): TimeOutFlow {
+  return { flowId: "" };
+}
+
+export const TimeOutFlow: MessageFns<TimeOutFlow> = {
+  encode(message: TimeOutFlow, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.flowId !== "") {
+      writer.uint32(10).string(message.flowId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TimeOutFlow {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTimeOutFlow();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.flowId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TimeOutFlow>): TimeOutFlow {
+    return TimeOutFlow.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TimeOutFlow>): TimeOutFlow {
+    const message = createBaseTimeOutFlow();
+    message.flowId = object.flowId ?? "";
     return message;
   },
 };

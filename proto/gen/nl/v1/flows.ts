@@ -71,8 +71,14 @@ export interface FlowInfo {
   schedule: string;
   /** running, completed, failed, cancelled */
   state: string;
-  /** The number of jobs in each state. */
+  /** The number of jobs in each state. Skipped steps are counted as "skipped". */
   counts: { [key: string]: number };
+  /** The first step that failed without `allow_failure`; empty if none has. */
+  failedStep: string;
+  /** The flow was stopped by its timeout. */
+  timedOut: boolean;
+  /** For a partial rerun: the flow whose other steps it keeps. */
+  rerunOf: string;
 }
 
 export interface FlowInfo_CountsEntry {
@@ -103,12 +109,15 @@ export interface FlowStep {
     | undefined;
   /** Names of the steps that it depends on. */
   after: string[];
+  /** It runs after all other steps, also if the flow is cancelled. */
+  isFinally: boolean;
+  allowFailure: boolean;
 }
 
 export interface RerunFlowRequest {
   flow: string;
   newFlowId: string;
-  /** Rerun only the jobs that did not complete. */
+  /** Rerun only the unsuccessful steps, the steps after them, and the `finally` steps. */
   onlyFailed: boolean;
 }
 
@@ -551,7 +560,18 @@ export const ListFlowsResponse: MessageFns<ListFlowsResponse> = {
 };
 
 function createBaseFlowInfo(): FlowInfo {
-  return { id: "", name: "", submittedAt: 0, principal: "", schedule: "", state: "", counts: {} };
+  return {
+    id: "",
+    name: "",
+    submittedAt: 0,
+    principal: "",
+    schedule: "",
+    state: "",
+    counts: {},
+    failedStep: "",
+    timedOut: false,
+    rerunOf: "",
+  };
 }
 
 export const FlowInfo: MessageFns<FlowInfo> = {
@@ -577,6 +597,15 @@ export const FlowInfo: MessageFns<FlowInfo> = {
     globalThis.Object.entries(message.counts).forEach(([key, value]: [string, number]) => {
       FlowInfo_CountsEntry.encode({ key: key as any, value }, writer.uint32(58).fork()).join();
     });
+    if (message.failedStep !== "") {
+      writer.uint32(82).string(message.failedStep);
+    }
+    if (message.timedOut !== false) {
+      writer.uint32(88).bool(message.timedOut);
+    }
+    if (message.rerunOf !== "") {
+      writer.uint32(98).string(message.rerunOf);
+    }
     return writer;
   },
 
@@ -652,6 +681,30 @@ export const FlowInfo: MessageFns<FlowInfo> = {
             }
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.failedStep = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.timedOut = reader.bool();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.rerunOf = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -684,6 +737,9 @@ export const FlowInfo: MessageFns<FlowInfo> = {
       },
       {},
     );
+    message.failedStep = object.failedStep ?? "";
+    message.timedOut = object.timedOut ?? false;
+    message.rerunOf = object.rerunOf ?? "";
     return message;
   },
 };
@@ -902,7 +958,7 @@ export const GetFlowResponse: MessageFns<GetFlowResponse> = {
 };
 
 function createBaseFlowStep(): FlowStep {
-  return { name: "", job: undefined, after: [] };
+  return { name: "", job: undefined, after: [], isFinally: false, allowFailure: false };
 }
 
 export const FlowStep: MessageFns<FlowStep> = {
@@ -915,6 +971,12 @@ export const FlowStep: MessageFns<FlowStep> = {
     }
     for (const v of message.after) {
       writer.uint32(26).string(v!);
+    }
+    if (message.isFinally !== false) {
+      writer.uint32(32).bool(message.isFinally);
+    }
+    if (message.allowFailure !== false) {
+      writer.uint32(40).bool(message.allowFailure);
     }
     return writer;
   },
@@ -956,6 +1018,22 @@ export const FlowStep: MessageFns<FlowStep> = {
             message.after.push(reader.string());
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isFinally = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.allowFailure = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -976,6 +1054,8 @@ export const FlowStep: MessageFns<FlowStep> = {
     message.name = object.name ?? "";
     message.job = (object.job !== undefined && object.job !== null) ? Job.fromPartial(object.job) : undefined;
     message.after = object.after?.map((e) => e) || [];
+    message.isFinally = object.isFinally ?? false;
+    message.allowFailure = object.allowFailure ?? false;
     return message;
   },
 };
@@ -1090,7 +1170,7 @@ export const FlowsService = {
     responseSerialize: (value: GetFlowResponse): Buffer => Buffer.from(GetFlowResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetFlowResponse => GetFlowResponse.decode(value),
   },
-  /** Creates a new flow from an old one, with all its jobs or only those that did not complete. */
+  /** Creates a new flow from an old one, in which all steps or only some run again. */
   rerunFlow: {
     path: "/nl.v1.Flows/RerunFlow" as const,
     requestStream: false as const,
@@ -1107,7 +1187,7 @@ export interface FlowsServer extends UntypedServiceImplementation {
   submitFlow: handleUnaryCall<SubmitFlowRequest, SubmitFlowResponse>;
   listFlows: handleUnaryCall<ListFlowsRequest, ListFlowsResponse>;
   getFlow: handleUnaryCall<GetFlowRequest, GetFlowResponse>;
-  /** Creates a new flow from an old one, with all its jobs or only those that did not complete. */
+  /** Creates a new flow from an old one, in which all steps or only some run again. */
   rerunFlow: handleUnaryCall<RerunFlowRequest, SubmitFlowResponse>;
 }
 
@@ -1158,7 +1238,7 @@ export interface FlowsClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetFlowResponse) => void,
   ): ClientUnaryCall;
-  /** Creates a new flow from an old one, with all its jobs or only those that did not complete. */
+  /** Creates a new flow from an old one, in which all steps or only some run again. */
   rerunFlow(
     request: RerunFlowRequest,
     callback: (error: ServiceError | null, response: SubmitFlowResponse) => void,

@@ -65,7 +65,14 @@ export interface JobSpec {
   /** Relations to other jobs; since feature level 3. `relatesToOthers` reads these tags. */
   after: Dependency[];
   array: ArraySpec | undefined;
-  concurrency: Concurrency | undefined;
+  concurrency:
+    | Concurrency
+    | undefined;
+  /** The job's role in its flow; since feature level 5. */
+  allowFailure: boolean;
+  isFinally: boolean;
+  /** 0 = none. The flow times out after the shortest value among its jobs. */
+  flowTimeoutMillis: number;
 }
 
 export interface JobSpec_EnvEntry {
@@ -175,6 +182,9 @@ function createBaseJobSpec(): JobSpec {
     after: [],
     array: undefined,
     concurrency: undefined,
+    allowFailure: false,
+    isFinally: false,
+    flowTimeoutMillis: 0,
   };
 }
 
@@ -302,6 +312,15 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.concurrency !== undefined) {
       Concurrency.encode(message.concurrency, writer.uint32(418).fork()).join();
+    }
+    if (message.allowFailure !== false) {
+      writer.uint32(480).bool(message.allowFailure);
+    }
+    if (message.isFinally !== false) {
+      writer.uint32(488).bool(message.isFinally);
+    }
+    if (message.flowTimeoutMillis !== 0) {
+      writer.uint32(496).uint64(message.flowTimeoutMillis);
     }
     return writer;
   },
@@ -653,6 +672,30 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.concurrency = Concurrency.decode(reader, reader.uint32());
             continue;
           }
+          case 60: {
+            if (tag !== 480) {
+              break;
+            }
+
+            message.allowFailure = reader.bool();
+            continue;
+          }
+          case 61: {
+            if (tag !== 488) {
+              break;
+            }
+
+            message.isFinally = reader.bool();
+            continue;
+          }
+          case 62: {
+            if (tag !== 496) {
+              break;
+            }
+
+            message.flowTimeoutMillis = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -733,6 +776,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.concurrency = (object.concurrency !== undefined && object.concurrency !== null)
       ? Concurrency.fromPartial(object.concurrency)
       : undefined;
+    message.allowFailure = object.allowFailure ?? false;
+    message.isFinally = object.isFinally ?? false;
+    message.flowTimeoutMillis = object.flowTimeoutMillis ?? 0;
     return message;
   },
 };

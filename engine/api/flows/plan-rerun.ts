@@ -1,0 +1,115 @@
+import type { RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { isJobId, type JobId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import type { SubmittedFlow } from "../../state/command.ts";
+import { PIPELINES_LEVEL } from "../../state/feature-level.ts";
+import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
+import { type Flow, type FlowMember, flowById } from "../../state/flows/flow.ts";
+import { dependenciesOf, isUnsuccessful } from "../../state/flows/flow-progress.ts";
+import { flowState, stepsOf } from "../../state/flows/flow-state.ts";
+import { specOf } from "../../state/jobs/spec-of.ts";
+import { rerunSpec } from "../jobs/rerun-job.ts";
+import { notAnId } from "../jobs/resolve-job.ts";
+import { rejectionError } from "../pipeline/errors.ts";
+import { flowRejection } from "./flow-rejection.ts";
+import { rerunDependencies } from "./rerun-dependencies.ts";
+
+/** A step to rerun. If `isPartial` and it is an array, its completed elements are kept. */
+type Rerun = FlowMember & { readonly isPartial: boolean };
+
+/** The jobs of a flow's rerun. */
+export function planRerun(
+  view: ClusterView,
+  flow: Flow,
+  { newFlowId, onlyFailed }: RerunFlowRequest,
+): Result<SubmittedFlow, NlError> {
+  if (!isJobId(newFlowId)) return err(notAnId(newFlowId));
+  const chosen = onlyFailed ? failedPart(view, flow) : allSteps(flow);
+  if (!chosen.ok) return chosen;
+  const again = chosen.value;
+  const reruns = new Map<string, Rerun>(again.map((one) => [one.jobId, one]));
+  const jobs: NamedSpec[] = [];
+  for (const { name, jobId, isPartial } of again) {
+    const job = view.jobs.get(jobId);
+    if (job === undefined) return err(stepHasGone(flow, name));
+    // A flow from below `ACCESS_LEVEL` may list another user's job that took the id of a step.
+    if (!mayAccess(flow, job)) return err(rejectionError({ kind: "id-taken", id: jobId }));
+    // Dependencies on rerun jobs are kept; the other jobs keep their earlier outcome.
+    const after = specOf(job.spec).after.flatMap((dependency): JobSpec["after"] => {
+      const step = reruns.get(dependency.job);
+      if (step === undefined) return rerunDependencies(view, [dependency], flow.principal);
+      const link = { job: step.name, when: dependency.when };
+      // Completed elements are not rerun: their results are found through the original array.
+      const isPart = step.isPartial && isArray(view, dependency.job);
+      return isPart ? [{ job: dependency.job, when: "any" }, link] : [link];
+    });
+    const once = [...new Map(after.map((one) => [one.job, one])).values()];
+    const spec = rerunSpec(view, job, { onlyFailed: isPartial, after: once });
+    jobs.push({ name, spec, rerunOf: jobId });
+  }
+  const bound = bindFlow({ flowId: newFlowId, name: flow.name, jobs });
+  if (!bound.ok) return err(flowRejection(bound.error));
+  const keepsSteps = onlyFailed && view.featureLevel >= PIPELINES_LEVEL;
+  return keepsSteps ? ok({ ...bound.value, rerunOf: flow.id }) : bound;
+}
+
+function allSteps(flow: Flow): Result<readonly Rerun[], NlError> {
+  if (flow.progress?.rerunOf) return err(stepHasGone(flow, "the first run"));
+  return ok(flow.jobs.map((member) => ({ ...member, isPartial: false })));
+}
+
+/** The unsuccessful steps, every step downstream of one, and the `finally` steps. */
+function failedPart(view: ClusterView, flow: Flow): Result<readonly Rerun[], NlError> {
+  if (flowState(view, flow) === "running") return err(stillRuns(flow));
+  const steps = stepsOf(view, flow);
+  if (!steps.some(isUnsuccessful)) return err(nothingFailed(flow));
+  const reruns = new Map<number, Rerun>();
+  for (const [position, step] of steps.entries()) {
+    const follows = step.isFinally || dependenciesOf(step).some((before) => reruns.has(before));
+    if (!follows && !isUnsuccessful(step)) continue;
+    reruns.set(position, { ...(flow.jobs[position] as FlowMember), isPartial: !follows });
+  }
+  return ok([...reruns.values()]);
+}
+
+/** The last run of all steps. The specs of a partial rerun may cover only part of an array. */
+export function wholeOf(view: ClusterView, flow: Flow): Flow {
+  const original = flowById(view, flow.progress?.rerunOf ?? "") ?? largerFlow(view, flow);
+  return original !== undefined && mayAccess(flow, original) ? wholeOf(view, original) : flow;
+}
+
+/** Below `PIPELINES_LEVEL` a partial rerun contains only the rerun jobs. */
+function largerFlow(view: ClusterView, flow: Flow): Flow | undefined {
+  const [first] = flow.jobs;
+  const rerunOf = view.jobs.get(first?.jobId ?? ("" as JobId))?.links?.rerunOf ?? "";
+  const before = rerunOf === "" ? undefined : view.jobs.get(rerunOf)?.links?.flow;
+  const larger = flowById(view, before ?? "");
+  return larger !== undefined && larger.jobs.length > flow.jobs.length ? larger : undefined;
+}
+
+function isArray(view: ClusterView, id: string): boolean {
+  const job = view.jobs.get(id as JobId);
+  return job !== undefined && specOf(job.spec).array !== null;
+}
+
+const stepHasGone = (flow: Flow, step: string): NlError =>
+  nlError("expired", `${step} of flow ${flow.name} has expired`, "submit the flow again");
+
+/** Jobs that have not finished yet would run twice. */
+const stillRuns = ({ id, name }: Flow): NlError =>
+  nlError(
+    "wrong_state",
+    `flow ${name} is still running`,
+    `wait for it to finish, or cancel it: nl flow cancel ${id}`,
+  );
+
+const nothingFailed = ({ name }: Flow): NlError =>
+  nlError(
+    "wrong_state",
+    `every job of flow ${name} has completed`,
+    `to rerun all jobs: nl flow rerun ${name}`,
+  );

@@ -1,0 +1,27 @@
+import { RUNNING_FLOW } from "../state/flows/flow.ts";
+import { pendingDeadline } from "../state/flows/time-out-flow.ts";
+import type { Leadership } from "./leadership.ts";
+
+const POLL_MILLIS = 500;
+/** Proposals in flight. The other flows wait for a later poll, so other entries get in between. */
+const PROPOSED_MAX = 32;
+
+/** Times out flows by log time. Apply checks the deadline again, so a repeat is harmless. */
+export function startFlowTimeouts(leadership: Leadership): void {
+  const { replica } = leadership.options;
+  const proposed = new Set<string>();
+  const poll = (): void => {
+    leadership.after(POLL_MILLIS, poll);
+    const flows = replica.view.records(RUNNING_FLOW);
+    if (flows.size === 0) return;
+    const now = replica.time();
+    for (const [flowId, flow] of flows) {
+      if (proposed.size >= PROPOSED_MAX) return;
+      const deadline = pendingDeadline(flow);
+      if (deadline === null || deadline > now || proposed.has(flowId)) continue;
+      proposed.add(flowId);
+      leadership.propose({ kind: "time-out-flow", flowId }, () => proposed.delete(flowId));
+    }
+  };
+  leadership.after(POLL_MILLIS, poll);
+}

@@ -1,0 +1,95 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import type { When } from "../../model/job-spec.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import {
+  choice,
+  type Field,
+  flag,
+  group,
+  list,
+  number,
+  optional,
+  text,
+} from "../store/record-fields.ts";
+
+/**
+ * A flow's graph and how far it has come. It is stored with the flow, because the job of a finished
+ * step can be removed while other steps still depend on its outcome.
+ */
+export type FlowProgress = {
+  /** In the order of `Flow.jobs`: each step comes after its dependencies, and `finally` last. */
+  readonly steps: readonly Step[];
+  /** The flow whose other steps a partial rerun keeps; empty = every step runs. */
+  readonly rerunOf: string;
+  /** When the flow times out; null = never. */
+  readonly deadline: UnixMillis | null;
+  readonly timedOut: boolean;
+  readonly finishedAt: UnixMillis | null;
+};
+
+export type Step = {
+  readonly status: StepStatus;
+  readonly allowFailure: boolean;
+  readonly isFinally: boolean;
+  /** The positions of the steps that it depends on, by condition. */
+  readonly after: Readonly<Record<When, readonly number[]>>;
+};
+
+export type StepStatus =
+  /** For other steps of the flow. */
+  | "waiting"
+  /** The flow no longer holds it back, and it has not finished. */
+  | "released"
+  | "completed"
+  | "failed"
+  | "cancelled"
+  /** Skipped because it was not needed. */
+  | "skipped"
+  /** Skipped because of a failure, a cancellation or the timeout: it triggers `when: failure`. */
+  | "upstream-failed";
+
+const positions = list(number());
+
+const progress = group<FlowProgress>({
+  steps: list(
+    group<Step>({
+      status: choice<StepStatus>({
+        waiting: 0,
+        released: 1,
+        completed: 2,
+        failed: 3,
+        cancelled: 4,
+        skipped: 5,
+        "upstream-failed": 6,
+      }),
+      allowFailure: flag(),
+      isFinally: flag(),
+      after: group<Step["after"]>({ success: positions, failure: positions, any: positions }),
+    }),
+  ),
+  rerunOf: text(),
+  deadline: optional(),
+  timedOut: flag(),
+  finishedAt: optional(),
+});
+
+/** An absent value is neither written nor hashed. */
+export const PROGRESS_FIELD: Field<FlowProgress | null> = {
+  write: (writer, value) => (value === null ? undefined : progress.write(writer, value)),
+  read: progress.read,
+  feed: (hasher, value) => (value === null ? undefined : progress.feed(hasher, value)),
+  since: { level: PIPELINES_LEVEL, absent: null },
+};
+
+export const isStepFinished = ({ status }: Step): boolean =>
+  status !== "waiting" && status !== "released";
+
+/** Whether the step triggers `when: failure`. */
+export const isUnsuccessful = ({ status }: Step): boolean =>
+  status === "failed" || status === "cancelled" || status === "upstream-failed";
+
+export const dependenciesOf = ({ after }: Step): readonly number[] => [
+  ...after.success,
+  ...after.failure,
+  ...after.any,
+];

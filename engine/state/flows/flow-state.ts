@@ -1,0 +1,71 @@
+import type { JobId } from "../../model/ids.ts";
+import type { JobSpec, When } from "../../model/job-spec.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import type { Flow, FlowMember } from "./flow.ts";
+import { isStepFinished, type Step, type StepStatus } from "./flow-progress.ts";
+import { isSkipped } from "./skip-step.ts";
+
+export type FlowState = "running" | "completed" | "failed" | "cancelled";
+
+/** A flow runs until its last step has finished, including the `finally` steps. */
+export const flowState = (view: ClusterView, flow: Flow): FlowState =>
+  stateOf(flow, stepsOf(view, flow));
+
+/** `NL_FLOW_STATE`: the state of the flow without its `finally` steps. */
+export const stateBeforeFinally = (view: ClusterView, flow: Flow): FlowState =>
+  stateOf(
+    flow,
+    stepsOf(view, flow).filter(({ isFinally }) => !isFinally),
+  );
+
+/** The first step that fails the flow, also while other steps still run. A timeout has none. */
+export function failedStep(view: ClusterView, flow: Flow): FlowMember | null {
+  return flow.jobs[stepsOf(view, flow).findIndex(failsFlow)] ?? null;
+}
+
+function stateOf({ progress }: Flow, steps: readonly Step[]): FlowState {
+  if (!steps.every(isStepFinished)) return "running";
+  if (progress?.timedOut || steps.some(failsFlow)) return "failed";
+  return steps.some(({ status }) => status === "cancelled") ? "cancelled" : "completed";
+}
+
+const failsFlow = ({ status, allowFailure }: Step): boolean => status === "failed" && !allowFailure;
+
+/** A flow from below `PIPELINES_LEVEL` does not store its steps, so they are read from its jobs. */
+export function stepsOf(view: ClusterView, { progress, jobs }: Flow): readonly Step[] {
+  if (progress !== null) return progress.steps;
+  const positions = positionsOf(jobs);
+  return jobs.map(({ jobId }) => {
+    const job = view.jobs.get(jobId);
+    const spec = job === undefined ? UNKNOWN_SPEC : specOf(job.spec);
+    return { ...newStep(spec, positions), status: endOfStep(view, jobId) ?? "released" };
+  });
+}
+
+type StepSpec = Pick<JobSpec, "after" | "allowFailure" | "isFinally">;
+
+const UNKNOWN_SPEC: StepSpec = { after: [], allowFailure: false, isFinally: false };
+
+export const positionsOf = (jobs: readonly FlowMember[]): ReadonlyMap<string, number> =>
+  new Map(jobs.map(({ jobId }, position) => [jobId, position]));
+
+/** Dependencies on jobs outside the flow stay in the spec. */
+export function newStep(spec: StepSpec, positions: ReadonlyMap<string, number>): Step {
+  const after: Record<When, number[]> = { success: [], failure: [], any: [] };
+  for (const { job, when } of spec.after) {
+    const position = positions.get(job);
+    if (position !== undefined) after[when].push(position);
+  }
+  return { status: "waiting", allowFailure: spec.allowFailure, isFinally: spec.isFinally, after };
+}
+
+/** Null if the job has not finished. A job without any record finished long ago. */
+export function endOfStep(view: ClusterView, jobId: JobId): StepStatus | null {
+  const job = view.jobs.get(jobId) ?? view.expired(jobId);
+  if (job === undefined) return "completed";
+  if (!isJobFinished(job)) return null;
+  if (isSkipped(job)) return "skipped";
+  return job.state === "completed" || job.state === "failed" ? job.state : "cancelled";
+}

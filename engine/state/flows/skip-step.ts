@@ -1,0 +1,20 @@
+import type { Applying } from "../applying.ts";
+import type { Job } from "../cluster-state.ts";
+import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
+import type { StoredJob } from "../store/state-store.ts";
+
+/**
+ * Finishes a job without running it; only from `PIPELINES_LEVEL` on. Its state is `cancelled`,
+ * because released clients wait for one of the final states that they know.
+ */
+export function skipStep(applying: Applying, job: StoredJob, detail: string): void {
+  applying.putJob({
+    ...job,
+    state: "cancelled",
+    reason: "skipped",
+    updatedIndex: applying.index,
+    run: { ...(job.run ?? NEVER_RUN), finishedAt: applying.at, detail },
+  });
+}
+
+export const isSkipped = ({ reason }: Pick<Job, "reason">): boolean => reason === "skipped";
