@@ -4278,6 +4278,14 @@ components:
         rerunOf:
           type: string
           description: The job that this job reruns
+        schedule:
+          type: string
+          description: The schedule that started the job or its original
+        scheduledAt:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+          description: The time that the scheduled run stands for
         array:
           type: string
           description: The array that the job is an element of
@@ -5049,6 +5057,14 @@ components:
         rerunOf:
           type: string
           description: The job that this job reruns
+        schedule:
+          type: string
+          description: The schedule that started the job or its original
+        scheduledAt:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+          description: The time that the scheduled run stands for
         array:
           type: string
           description: The array that the job is an element of

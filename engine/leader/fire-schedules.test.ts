@@ -134,6 +134,7 @@ describe("a missed firing", () => {
     updatedAt: at(0),
     nextAt: at(0),
     lastAt: at(-1),
+    createdIndex: 0 as Schedule["createdIndex"],
     parameters: "",
     source: "",
     waiting: [],

@@ -21,6 +21,7 @@ const everySecond: Schedule = {
   updatedAt: at(0),
   nextAt: at(3_000),
   lastAt: at(2_000),
+  createdIndex: 0 as Index,
   parameters: "",
   source: "",
   waiting: [],

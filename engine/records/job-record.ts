@@ -20,6 +20,7 @@ export function jobRecord(job: Job): JobRecord {
     detail: job.detail,
     waitingFor: job.waitingFor,
     ...linksOf(job),
+    ...scheduleOf(job),
     spec: spec ?? null,
     definition: spec === undefined ? null : definitionOf(spec),
   };
@@ -32,6 +33,9 @@ const linksOf = ({ flow, rerunOf, array, arrayIndex, elements }: Job) => ({
   ...(array === "" ? {} : { array, arrayIndex }),
   ...(elements === undefined ? {} : { elements }),
 });
+
+const scheduleOf = ({ schedule, scheduledAt = 0 }: Job) =>
+  schedule === undefined ? {} : { schedule, scheduledAt: new Date(scheduledAt).toISOString() };
 
 /** A single job, with all its attempts. */
 export const jobDetail = (job: Job): JobDetail => ({

@@ -65,6 +65,8 @@ const jobFields = z.strictObject({
   waitingFor: text.describe("Why a pending job is waiting"),
   flow: text.describe("The flow that the job belongs to").exactOptional(),
   rerunOf: text.describe("The job that this job reruns").exactOptional(),
+  schedule: text.describe("The schedule that started the job or its original").exactOptional(),
+  scheduledAt: time.describe("The time that the scheduled run stands for").exactOptional(),
   array: text.describe("The array that the job is an element of").exactOptional(),
   arrayIndex: number.exactOptional(),
   elements: elements.describe("The progress of an array that has started").exactOptional(),

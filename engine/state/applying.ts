@@ -9,6 +9,7 @@ import { ACCESS_LEVEL } from "./feature-level.ts";
 import { isJobFinished } from "./jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "./jobs/dead-letter.ts";
 import { NODE } from "./nodes/node.ts";
+import type { RunLink } from "./schedules/schedule-link.ts";
 import type { ExpiryRule } from "./store/expired-jobs.ts";
 import { ordinalOf } from "./store/pending-queue.ts";
 import type { RecordKind, SmallRecord } from "./store/record-kind.ts";
@@ -24,6 +25,8 @@ export class Applying {
   /** The command's time, clamped so that it never goes back. */
   readonly at: UnixMillis;
   readonly principal: string;
+  /** The run of a schedule that new jobs belong to, if any. */
+  readonly run: RunLink | null;
   readonly facts: Fact[];
   /** Changed jobs that may affect other jobs: see `flows/follow-jobs.ts`. */
   readonly toFollow: StoredJob[];
@@ -34,6 +37,7 @@ export class Applying {
       readonly index: Index;
       readonly at: UnixMillis;
       readonly principal: string;
+      readonly run?: RunLink | null;
     },
     whole: Applying | null = null,
   ) {
@@ -43,12 +47,13 @@ export class Applying {
     this.index = entry.index;
     this.at = entry.at;
     this.principal = entry.principal;
+    this.run = entry.run ?? null;
   }
 
   /** The same entry, acting on behalf of another principal, such as the owner of a schedule. */
-  inNameOf(principal: string): Applying {
+  inNameOf(principal: string, run: RunLink | null = null): Applying {
     const { state, index, at } = this;
-    return new Applying({ state, index, at, principal }, this);
+    return new Applying({ state, index, at, principal, run }, this);
   }
 
   addJob(job: NewJob): StoredJob {

@@ -1,6 +1,9 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { RunFacts } from "../model/run-facts.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
+import type { Schedule } from "./schedules/schedule.ts";
+import type { ScheduleLink } from "./schedules/schedule-link.ts";
+import type { JobsOfSchedule } from "./schedules/scheduled-jobs.ts";
 import type { StateMark } from "./snapshot/state-marks.ts";
 import type { Demand } from "./store/demand.ts";
 import type { ExpiredJob } from "./store/expired-jobs.ts";
@@ -58,6 +61,8 @@ export type Job = {
   readonly run: JobRun | null;
   /** Null if the job has no flow, array or rerun link. */
   readonly links: JobLinks | null;
+  /** Null unless a schedule started the job, or its original, at `PIPELINES_LEVEL` or above. */
+  readonly scheduled: ScheduleLink | null;
 };
 
 /** The fields that a job has after its first assignment, or once it has finished. */
@@ -243,6 +248,8 @@ export interface ClusterView {
   rerunsOf(id: JobId): readonly Job[];
   /** Jobs that have a rerun, including deleted ones. */
   reranJobs(): Iterable<JobId>;
+  /** The stored jobs of a schedule's runs, including reruns. */
+  scheduledJobs(schedule: Pick<Schedule, "id" | "createdIndex">): JobsOfSchedule;
   /** Jobs whose id starts with `prefix`, at most `limit`. */
   findByPrefix(prefix: string, limit: number): readonly Job[];
 }

@@ -104,6 +104,8 @@ function row(job: Job, spec: SpecMessage): JobMessage {
     array: links?.array ?? "",
     arrayIndex: links?.index ?? 0,
     elements: progressOf(job, spec),
+    schedule: job.scheduled?.schedule,
+    scheduledAt: job.scheduled?.at,
   };
 }
 

@@ -30,6 +30,7 @@ test("a schedule's runs are listed by due time, including queued runs that start
     updatedAt: at(0),
     nextAt: null,
     lastAt: at(3),
+    createdIndex: 0 as Index,
     parameters: "",
     source: "",
     waiting: [],

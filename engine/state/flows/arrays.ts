@@ -94,6 +94,7 @@ function makeNext(applying: Applying, job: StoredJob, array: ArraySpec): StoredJ
     principal: job.principal,
     run: null,
     links: { ...NO_LINKS, flow: job.links?.flow ?? "", array: job.id, index: element },
+    scheduled: job.scheduled && { ...job.scheduled, step: "" },
   });
   return withElements(job, { ...elements, created });
 }

@@ -2,6 +2,7 @@ import type { JobId } from "../../model/ids.ts";
 import type { Job } from "../cluster-state.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
+import { ScheduledJobs } from "../schedules/scheduled-jobs.ts";
 import { byQueuePosition, ordinalOf } from "../store/pending-queue.ts";
 import { SortedChunks } from "../store/sorted-chunks.ts";
 import type { StoredJob } from "../store/state-store.ts";
@@ -26,6 +27,7 @@ const NONE: ReadonlySet<JobId> = new Set();
  */
 export class JobRelations {
   readonly displaced = new DisplacedElements();
+  readonly scheduled = new ScheduledJobs();
   readonly #dependents = new Map<JobId, Set<JobId>>();
   /** Unfinished jobs, by owner and dependency. */
   readonly #followers = new Map<string, Set<JobId>>();
@@ -98,6 +100,7 @@ export class JobRelations {
   remove(job: StoredJob): void {
     const { id, links } = job;
     this.displaced.remove(job);
+    this.scheduled.remove(job);
     if (links === null || links.rerunOf === "") return;
     const reruns = this.#reruns.get(links.rerunOf);
     if (reruns?.delete(id) && reruns.size === 0) this.#reruns.delete(links.rerunOf);

@@ -1,4 +1,5 @@
 import type { JobId } from "../../model/ids.ts";
+import { SCHEDULE_LINK, type ScheduleLink } from "../schedules/schedule-link.ts";
 import { LaterFields } from "../store/later-fields.ts";
 import type { Field } from "../store/record-fields.ts";
 
@@ -65,10 +66,10 @@ const countsOf = (elements: Elements | null): readonly number[] =>
  * the original fields are written, read and hashed by hand (`snapshot-records.ts`,
  * `record-hash.ts`).
  */
-type JobFields = { readonly links: JobLinks | null };
+type JobFields = { readonly links: JobLinks | null; readonly scheduled: ScheduleLink | null };
 
 type AttemptFields = Record<never, never>;
 
-export const JOB_FIELDS = new LaterFields<JobFields>({ links });
+export const JOB_FIELDS = new LaterFields<JobFields>({ links, scheduled: SCHEDULE_LINK });
 
 export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({});

@@ -10,6 +10,7 @@ import { NO_LINKS } from "../flows/arrays.ts";
 import { reconsider } from "../flows/follow-jobs.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../quotas/quota.ts";
+import type { ScheduleLink } from "../schedules/schedule-link.ts";
 import { isUserOf, SECRET } from "../secrets/secret.ts";
 import { hashBytes } from "../snapshot/record-hash.ts";
 import type { ExpiredJob } from "../store/expired-jobs.ts";
@@ -157,8 +158,14 @@ function addJob(applying: Applying, submitted: SubmittedJob, links: JobLinks | n
     principal,
     run: null,
     links,
+    scheduled: scheduleLinkOf(applying, submitted),
   });
   if (spec.relates) enqueue(applying, job, specOf(spec));
+}
+
+function scheduleLinkOf({ run, state }: Applying, job: SubmittedJob): ScheduleLink | null {
+  if (run !== null) return { ...run, step: job.jobId };
+  return job.rerunOf === undefined ? null : (state.jobs.get(job.rerunOf)?.scheduled ?? null);
 }
 
 /** Applies the concurrency policy, then unblocks the job if nothing blocks it. */

@@ -1,3 +1,4 @@
+import { localDate, localTime } from "../../lib/local-time.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isRestricted, restricted } from "../../model/restricted.ts";
 import { ownerRights } from "../access/owner-rights.ts";
@@ -47,13 +48,23 @@ function withLinks(job: Job, spec: JobSpec): JobSpec {
   if (result !== "" && !artifacts.includes(result)) {
     return withLinks(job, { ...spec, artifacts: [...artifacts, result] });
   }
-  if (links === null) return spec;
+  if (links === null) return withSchedule(job, spec);
   const variables = {
     ...(links.flow === "" ? {} : { NL_FLOW_ID: links.flow }),
     ...elementOf(links, spec),
   };
   // Otherwise every task would receive the items and indexes of the whole array.
-  return { ...spec, env: { ...spec.env, ...variables }, array: null };
+  return withSchedule(job, { ...spec, env: { ...spec.env, ...variables }, array: null });
+}
+
+function withSchedule({ scheduled }: Job, spec: JobSpec): JobSpec {
+  if (scheduled === null) return spec;
+  const variables = {
+    NL_SCHEDULE: scheduled.schedule,
+    NL_SCHEDULED_AT: localTime(scheduled.at, scheduled.timezone),
+    NL_SCHEDULED_DATE: localDate(scheduled.at, scheduled.timezone),
+  };
+  return { ...spec, env: { ...spec.env, ...variables } };
 }
 
 function elementOf({ array, index }: NonNullable<Job["links"]>, spec: JobSpec): JobSpec["env"] {

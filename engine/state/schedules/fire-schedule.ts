@@ -6,7 +6,7 @@ import { rejectFlowIds } from "../access/id-owners.ts";
 import { ownerRights } from "../access/owner-rights.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome, Rejection } from "../command.ts";
-import { ACCESS_LEVEL } from "../feature-level.ts";
+import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../feature-level.ts";
 import { bindFlow } from "../flows/bind-flow.ts";
 import { elementId } from "../flows/element-id.ts";
 import { submitFlow } from "../flows/submit-flow.ts";
@@ -18,6 +18,7 @@ import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
 import { scheduledToWire } from "./put-schedule.ts";
 import { type Firing, SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
+import type { RunLink } from "./schedule-link.ts";
 
 /** Decides one scheduled time. The leader chose the job ids and the next time. */
 export type FireSchedule = {
@@ -182,7 +183,11 @@ function start(applying: Applying, schedule: Schedule, command: FireSchedule): S
     return recorded(schedule, { instant, outcome: "refused", jobIds: [], detail });
   }
   const mayUseAll = schedule.mayUseAll && mayBeAdmin;
-  const outcome = submit(applying.inNameOf(schedule.principal), schedule, { command, mayUseAll });
+  const run = applying.state.featureLevel >= PIPELINES_LEVEL ? runLink(schedule, command) : null;
+  const outcome = submit(applying.inNameOf(schedule.principal, run), schedule, {
+    command,
+    mayUseAll,
+  });
   if (outcome.kind === "refused") {
     const detail = describeRejection(outcome.rejection);
     return recorded(schedule, { instant, outcome: "refused", jobIds: [], detail });
@@ -190,6 +195,15 @@ function start(applying: Applying, schedule: Schedule, command: FireSchedule): S
   const running = [...schedule.running, ...jobIds].slice(-RUNNING_MAX);
   return recorded({ ...schedule, running }, { instant, outcome: "started", jobIds, detail: "" });
 }
+
+const runLink = (schedule: Schedule, { instant, flowId, jobIds }: FireSchedule): RunLink => ({
+  schedule: schedule.id,
+  createdIndex: schedule.createdIndex,
+  at: instant,
+  timezone: schedule.timezone,
+  runId: flowId,
+  jobCount: jobIds.length,
+});
 
 /** Several jobs are submitted as a flow: atomically, with their dependencies. */
 function submit(

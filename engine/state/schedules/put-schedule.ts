@@ -1,8 +1,9 @@
-import type { UnixMillis } from "../../model/ids.ts";
+import type { Index, UnixMillis } from "../../model/ids.ts";
 import { OVERLAPS, type When } from "../../model/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
 import { rejectSecrets } from "../jobs/submit-jobs.ts";
 import type { LogCommand, WireMessage } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
@@ -62,7 +63,11 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     const rejection = rejectSecrets(applying, job, mayUseAll);
     if (rejection !== null) return { kind: "refused", rejection };
   }
-  const before = known ?? { ...NEVER_FIRED, lastAt: createdAt(at, order) };
+  const before = known ?? {
+    ...NEVER_FIRED,
+    lastAt: createdAt(at, order),
+    createdIndex: createdIndexOf(applying),
+  };
   applying.put(SCHEDULE, {
     ...before,
     ...order,
@@ -78,6 +83,9 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   });
   return applying.done(known !== undefined);
 }
+
+const createdIndexOf = ({ state, index }: Applying): Index =>
+  state.featureLevel >= PIPELINES_LEVEL ? index : (0 as Index);
 
 /** Grace period for a one-time schedule whose time passes while the request is in flight. */
 const GRACE_MILLIS = 5_000;

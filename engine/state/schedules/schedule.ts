@@ -71,6 +71,8 @@ export type Schedule = ScheduleSpec & {
   readonly running: readonly JobId[];
   /** The most recent firings, oldest first. */
   readonly history: readonly Firing[];
+  /** The index of its creation; 0 if that was below `PIPELINES_LEVEL`. */
+  readonly createdIndex: Index;
 };
 
 const WHEN_KINDS = choice<When["kind"]>({ cron: 0, every: 1, at: 2 });
@@ -132,6 +134,7 @@ export const SCHEDULE = recordKind<Schedule>({
     history: list(
       group<Firing>({ instant: at, outcome, jobIds: list(text<JobId>()), detail: text() }),
     ),
+    createdIndex: later(PIPELINES_LEVEL, 0 as Index, number()),
     parameters: later<string>(PIPELINES_LEVEL, "", text()),
     source: later<string>(PIPELINES_LEVEL, "", text()),
   },

@@ -109,7 +109,10 @@ export function writeJob(writer: ByteWriter, job: StoredJob, spec: number): void
 }
 
 /** `specs` has each spec under the number with which it was written. */
-export function readJob(reader: ByteReader, specs: NumberedSpecs): Omit<NewJob, "links"> | null {
+export function readJob(
+  reader: ByteReader,
+  specs: NumberedSpecs,
+): Omit<NewJob, "links" | "scheduled"> | null {
   const id = reader.text() as JobId;
   const spec = specs.at(reader.number());
   const state = readEnum(JOB_STATES, reader);

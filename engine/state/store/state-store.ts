@@ -83,6 +83,7 @@ export class StateStore implements ClusterView {
   #specBytes = 0;
   readonly #prefixes = new PrefixIndex((slot) => this.#jobs.at(slot).id);
   readonly relations = new JobRelations();
+  readonly scheduledJobs = this.relations.scheduled.of.bind(this.relations.scheduled);
   readonly #queue = new PendingQueue<StoredJob>(demandOf);
   readonly owners = new JobOwners();
   readonly #specs = new SpecTable();
@@ -377,6 +378,7 @@ export class StateStore implements ClusterView {
       principal: this.#shared(job.principal),
       run: job.run,
       links: job.links,
+      scheduled: job.scheduled,
       queueKey: queueKey(job.spec.priority, ordinal),
     };
     this.#nextOrdinal = ordinal + 1;
@@ -460,6 +462,7 @@ export class StateStore implements ClusterView {
     else if (isJobFinished(job)) this.#finished.append(0, slot);
     if (job.spec.relates) this.relations.note(before, job);
     this.owners.note(before, job);
+    this.relations.scheduled.note(job);
     return slot;
   }
 

@@ -127,7 +127,12 @@ export interface Job {
   array: string;
   arrayIndex: number;
   /** Set for an array that has started. */
-  elements: ArrayProgress | undefined;
+  elements:
+    | ArrayProgress
+    | undefined;
+  /** The schedule that started it or its original, and the time that the run stands for. */
+  schedule?: string | undefined;
+  scheduledAt?: number | undefined;
 }
 
 export interface ArrayProgress {
@@ -1190,6 +1195,8 @@ function createBaseJob(): Job {
     array: "",
     arrayIndex: 0,
     elements: undefined,
+    schedule: undefined,
+    scheduledAt: undefined,
   };
 }
 
@@ -1260,6 +1267,12 @@ export const Job: MessageFns<Job> = {
     }
     if (message.elements !== undefined) {
       ArrayProgress.encode(message.elements, writer.uint32(170).fork()).join();
+    }
+    if (message.schedule !== undefined) {
+      writer.uint32(322).string(message.schedule);
+    }
+    if (message.scheduledAt !== undefined) {
+      writer.uint32(328).uint64(message.scheduledAt);
     }
     return writer;
   },
@@ -1453,6 +1466,22 @@ export const Job: MessageFns<Job> = {
             message.elements = ArrayProgress.decode(reader, reader.uint32());
             continue;
           }
+          case 40: {
+            if (tag !== 322) {
+              break;
+            }
+
+            message.schedule = reader.string();
+            continue;
+          }
+          case 41: {
+            if (tag !== 328) {
+              break;
+            }
+
+            message.scheduledAt = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1494,6 +1523,8 @@ export const Job: MessageFns<Job> = {
     message.elements = (object.elements !== undefined && object.elements !== null)
       ? ArrayProgress.fromPartial(object.elements)
       : undefined;
+    message.schedule = object.schedule ?? undefined;
+    message.scheduledAt = object.scheduledAt ?? undefined;
     return message;
   },
 };

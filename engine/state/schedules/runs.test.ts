@@ -1,0 +1,83 @@
+import { describe, expect, test } from "bun:test";
+import type { JobId } from "../../model/ids.ts";
+import { ACCESS_LEVEL } from "../feature-level.ts";
+import { elementId } from "../flows/element-id.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import { taskSpec } from "../jobs/task-spec.ts";
+import { job } from "../testing/test-cluster.ts";
+import { minute, putNightly, scheduledJob, TestSchedule } from "../testing/test-schedule.ts";
+import { runsAt } from "./runs.ts";
+
+function envOf({ state }: TestSchedule, id: JobId) {
+  const found = state.jobs.get(id);
+  return found && taskSpec(state, found, specOf(found.spec)).env;
+}
+
+const statesAt = ({ state, schedule }: TestSchedule, number: number) =>
+  runsAt(state, schedule, minute(number)).map((run) => run.state);
+
+describe("the environment of a scheduled job", () => {
+  const timezone = "America/St_Johns";
+  const expected = {
+    NL_SCHEDULE: "nightly",
+    NL_SCHEDULED_AT: "1969-12-31T20:47:40-03:30",
+    NL_SCHEDULED_DATE: "1969-12-31",
+  };
+
+  test("has the scheduled time in the schedule's zone, also in a rerun of a rerun", () => {
+    const cluster = new TestSchedule({ timezone });
+    cluster.fire(1);
+    cluster.exit(1, 1);
+    cluster.run(putNightly({ timezone: "Asia/Tokyo" }));
+
+    cluster.rerun(job(1), 2);
+    cluster.exit(2, 1);
+    cluster.rerun(job(2), 3);
+
+    for (const number of [1, 2, 3]) expect(envOf(cluster, job(number))).toEqual(expected);
+  });
+
+  test("is the same for the steps of a flow and the elements of an array", () => {
+    const array = { count: 2, items: [], only: [], maxParallel: 0 };
+    const jobs = [scheduledJob({ name: "a" }), scheduledJob({ name: "b", array })];
+    const cluster = new TestSchedule({ timezone, jobs });
+
+    cluster.fire(1);
+
+    expect(envOf(cluster, elementId(job(1), 0))).toMatchObject(expected);
+    expect(envOf(cluster, elementId(elementId(job(1), 1), 1))).toMatchObject(expected);
+  });
+
+  test("is unchanged below the feature level", () => {
+    const cluster = new TestSchedule({}, ACCESS_LEVEL);
+
+    cluster.fire(1);
+
+    expect(envOf(cluster, job(1))).toEqual({});
+  });
+});
+
+describe("the state of a run", () => {
+  test("follows the newest rerun", () => {
+    const cluster = new TestSchedule();
+    cluster.fire(1);
+    cluster.exit(1, 1);
+    expect(statesAt(cluster, 1)).toEqual(["failed"]);
+
+    cluster.rerun(job(1), 2);
+    expect(statesAt(cluster, 1)).toEqual(["running"]);
+
+    cluster.exit(2);
+    expect(statesAt(cluster, 1)).toEqual(["completed"]);
+  });
+
+  test("does not carry over to a new schedule with the same name", () => {
+    const cluster = new TestSchedule();
+    cluster.fire(1);
+
+    cluster.run({ kind: "remove-schedule", name: "nightly", mayChangeAny: false });
+    cluster.run(putNightly());
+
+    expect(statesAt(cluster, 1)).toEqual([]);
+  });
+});

@@ -1,0 +1,38 @@
+import type { JobId, UnixMillis } from "../../model/ids.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { isSkipped } from "../flows/skip-step.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { specOf } from "../jobs/spec-of.ts";
+import type { Schedule } from "./schedule.ts";
+
+/** `expired`: no stored job failed, but some were deleted, so the result is unknown. */
+export type RunState = "running" | "completed" | "failed" | "cancelled" | "expired";
+
+/** A run of a schedule, as far as its jobs are stored. */
+export type Run = {
+  readonly id: string;
+  readonly at: UnixMillis;
+  readonly state: RunState;
+  /** The newest job of each step: a rerun replaces its original. */
+  readonly jobs: readonly Job[];
+};
+
+type Named = Pick<Schedule, "id" | "createdIndex">;
+
+/** The runs for one scheduled time, oldest first. Only a backfill starts more than one. */
+export function runsAt(view: ClusterView, schedule: Named, at: UnixMillis): readonly Run[] {
+  const ids = view.scheduledJobs(schedule).byTime.get(at) ?? [];
+  const jobs = [...ids].flatMap((id) => view.jobs.get(id) ?? []);
+  return [...Map.groupBy(jobs, ({ scheduled }) => scheduled?.runId ?? "")].map(([id, all]) => {
+    const steps = new Map<JobId, Job>();
+    for (const job of all) if (job.scheduled?.step) steps.set(job.scheduled.step, job);
+    const newest = [...steps.values()];
+    return { id, at, state: all.every(isJobFinished) ? resultOf(newest) : "running", jobs: newest };
+  });
+}
+
+function resultOf(jobs: readonly Job[]): RunState {
+  if (jobs.some((job) => job.state === "failed" && !specOf(job.spec).allowFailure)) return "failed";
+  if (jobs.some((job) => job.state === "cancelled" && !isSkipped(job))) return "cancelled";
+  return jobs.length === jobs[0]?.scheduled?.jobCount ? "completed" : "expired";
+}

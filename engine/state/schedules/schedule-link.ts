@@ -1,0 +1,43 @@
+import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { type Field, group, number, text, word } from "../store/record-fields.ts";
+
+/** One run of a schedule. */
+export type RunLink = {
+  /** The name of the schedule. */
+  readonly schedule: string;
+  /** Distinguishes the schedule from an earlier one with the same name. */
+  readonly createdIndex: Index;
+  /** The time that the run stands for, which is not necessarily when it started. */
+  readonly at: UnixMillis;
+  /** The time zone of the schedule when the run started. */
+  readonly timezone: string;
+  /** The id from which the ids of its jobs were derived. A time can be run more than once. */
+  readonly runId: string;
+  /** The number of jobs that the run started with. */
+  readonly jobCount: number;
+};
+
+/** Links a job to its run. Array elements and reruns inherit it. */
+export type ScheduleLink = RunLink & {
+  /** The original job that this one is or replaces. Empty for an element and for its reruns. */
+  readonly step: JobId | "";
+};
+
+const link = group<ScheduleLink>({
+  schedule: word(),
+  createdIndex: number(),
+  at: number(),
+  timezone: word(),
+  runId: text(),
+  jobCount: number(),
+  step: text(),
+});
+
+/** Null is the default, which is neither written nor hashed. */
+export const SCHEDULE_LINK: Field<ScheduleLink | null> = {
+  write: (writer, value) => value && link.write(writer, value),
+  read: link.read,
+  feed: (hasher, value) => value && link.feed(hasher, value),
+  since: { level: PIPELINES_LEVEL, absent: null },
+};
