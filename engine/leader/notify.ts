@@ -1,10 +1,11 @@
 import type { UnixMillis } from "../model/ids.ts";
 import type { Notify } from "../model/job-spec.ts";
-import type { EndedJob, Message } from "../platform/notifier.ts";
+import type { Message } from "../platform/notifier.ts";
 import { mayStillUse, ownerRights } from "../state/access/owner-rights.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
+import { endedJob } from "../state/notifications/ended-job.ts";
 import { NOTIFICATION, type Notification } from "../state/notifications/notification.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 import type { Leadership } from "./leadership.ts";
@@ -99,7 +100,7 @@ export class NotifyDuty {
     const { notifier, replica } = this.#leadership.options;
     const { view } = replica;
     const ids = notifications.map(({ id }) => id);
-    const jobs = notifications.flatMap(({ jobId }) => view.jobs.get(jobId) ?? []).map(told);
+    const jobs = notifications.flatMap(({ jobId }) => view.jobs.get(jobId) ?? []).map(endedJob);
     for (const id of ids) this.#underWay.add(id);
     notifier.send({ to, secret, cluster: view.clusterName, jobs }, (problem) => {
       if (this.#leadership.isOver) return;
@@ -161,16 +162,3 @@ function secretOf(view: ClusterView, job: Job, { secret }: Notify): Message["sec
     ? null
     : { name: known.id, sealed: known.sealed, sealedBy: known.sealedBy };
 }
-
-const told = ({ id, spec, state, reason, principal, submittedAt, run }: Job): EndedJob => ({
-  id,
-  name: specOf(spec).name,
-  state,
-  reason,
-  by: principal,
-  submittedAt,
-  exitCode: run?.exitCode ?? null,
-  node: run?.nodeId ?? null,
-  detail: run?.detail ?? "",
-  finishedAt: run?.finishedAt ?? null,
-});

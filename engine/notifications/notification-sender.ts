@@ -3,7 +3,8 @@ import { cleanLine } from "../lib/clean-text.ts";
 import { ok, type Result } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import { mayNotify, type NotificationSettings } from "../model/notification-settings.ts";
-import type { EndedJob, Message, Notifier, SealedSecret } from "../platform/notifier.ts";
+import type { EndedJob } from "../model/notification-subject.ts";
+import type { Message, Notifier, SealedSecret } from "../platform/notifier.ts";
 
 const ANSWER_MILLIS = 10_000;
 

@@ -25,7 +25,7 @@ export function addDeadLetter(applying: Applying, job: StoredJob): void {
   const { state, at } = applying;
   if (state.featureLevel < DEAD_LETTER.level) return;
   if (state.records(DEAD_LETTER).size >= DEAD_LETTERS_MAX)
-    evictOldest(applying, DEAD_LETTER, ({ id }) => id);
+    evictOldest(applying, DEAD_LETTER, ({ id }) => state.jobs.get(id)?.principal);
   applying.put(DEAD_LETTER, { id: job.id, failedAt: at });
 }
 

@@ -1,20 +1,85 @@
+import type { JobId } from "../../model/ids.ts";
+import type { Notify } from "../../model/job-spec.ts";
+import type { ScheduleAlert } from "../../model/notification-subject.ts";
 import type { Applying } from "../applying.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { decodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { evictOldest } from "../quotas/evict-oldest.ts";
+import type { Schedule } from "../schedules/schedule.ts";
 import type { StoredJob } from "../store/state-store.ts";
-import { NOTIFICATION } from "./notification.ts";
+import { endedJob } from "./ended-job.ts";
+import {
+  NOTIFICATION,
+  type Notification,
+  type NotificationContent,
+  storedContent,
+} from "./notification.ts";
 
 /** While deliveries fail, only the newest notifications are kept. */
 export const NOTIFICATIONS_MAX = 10_000;
 
 /** Queues the notifications for a finished job. The leader delivers them and then drops them. */
-export function addNotifications(applying: Applying, { id: jobId, spec, state }: StoredJob): void {
-  if (!spec.notifies) return;
-  const notifications = applying.state.records(NOTIFICATION);
-  for (const [i, { when }] of specOf(spec).notify.entries()) {
-    if (when !== "any" && (state === "completed") !== (when === "success")) continue;
-    if (notifications.size >= NOTIFICATIONS_MAX)
-      evictOldest(applying, NOTIFICATION, (notification) => notification.jobId);
-    applying.put(NOTIFICATION, { id: `${jobId}/${i}`, jobId, endedAt: applying.at });
+export function addNotifications(applying: Applying, job: StoredJob): void {
+  if (!job.spec.notifies) return;
+  const { state, at } = applying;
+  for (const [i, target] of specOf(job.spec).notify.entries()) {
+    const { when } = target;
+    if (when !== "any" && (job.state === "completed") !== (when === "success")) continue;
+    const isStored = state.featureLevel >= PIPELINES_LEVEL;
+    const content = isStored ? JSON.stringify(contentOfJob(job, target)) : "";
+    add(applying, { id: `${job.id}/${i}`, jobId: job.id, endedAt: at, content });
   }
 }
+
+const contentOfJob = (job: Job, target: Notify): NotificationContent => ({
+  principal: job.principal,
+  submittedIndex: job.submittedIndex,
+  target,
+  subject: { kind: "job", job: endedJob(job) },
+});
+
+/**
+ * Queues one notification for each receiver of the schedule's jobs, except those that want only
+ * successes. Only from `PIPELINES_LEVEL` on.
+ */
+export function addAlertNotifications(
+  applying: Applying,
+  schedule: Schedule,
+  alert: ScheduleAlert,
+): void {
+  const { principal, revision: submittedIndex } = schedule;
+  for (const [i, target] of alertTargets(schedule).entries()) {
+    const subject = { kind: "alert", alert } as const;
+    const content: NotificationContent = { principal, submittedIndex, target, subject };
+    add(applying, {
+      id: `${alert.schedule}/${applying.index}/${alert.kind}-${alert.state}/${i}`,
+      jobId: "" as JobId,
+      endedAt: applying.at,
+      content: JSON.stringify(content),
+    });
+  }
+}
+
+function alertTargets({ jobs }: Schedule): readonly Notify[] {
+  const targets = new Map<string, Notify>();
+  for (const job of jobs) {
+    const spec = decodeSpec(job.spec);
+    for (const target of spec.ok ? spec.value.notify : []) {
+      if (target.when !== "success") targets.set(`${target.to} ${target.secret}`, target);
+    }
+  }
+  return [...targets.values()];
+}
+
+function add(applying: Applying, notification: Notification): void {
+  const { state } = applying;
+  if (state.records(NOTIFICATION).size >= NOTIFICATIONS_MAX) {
+    evictOldest(applying, NOTIFICATION, (one) => ownerOf(state, one));
+  }
+  applying.put(NOTIFICATION, notification);
+}
+
+const ownerOf = (view: ClusterView, notification: Notification): string | undefined =>
+  (storedContent(notification) ?? view.jobs.get(notification.jobId))?.principal;

@@ -1,13 +1,29 @@
-import type { JobId, UnixMillis } from "../../model/ids.ts";
-import { number, text } from "../store/record-fields.ts";
+import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
+import type { Notify } from "../../model/job-spec.ts";
+import type { Subject } from "../../model/notification-subject.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { later, number, text } from "../store/record-fields.ts";
 import { recordKind } from "../store/record-kind.ts";
 
-/** A notification of a finished job that has not been delivered yet. */
+/** A notification that has not been delivered yet. */
 export type Notification = {
-  /** `JOB/N`: the job id and the index in its `notify` list. */
+  /** `JOB/N` or `SCHEDULE/INDEX/ALERT/N`, where N is the position in the `notify` list. */
   readonly id: string;
+  /** Empty for an alert. */
   readonly jobId: JobId;
   readonly endedAt: UnixMillis;
+  /** `NotificationContent` as JSON. Empty below `PIPELINES_LEVEL`: it is then read from the job. */
+  readonly content: string;
+};
+
+/** Everything that a delivery needs, so that the job or schedule can be removed meanwhile. */
+export type NotificationContent = {
+  /** The owner of the job or schedule. */
+  readonly principal: string;
+  /** When the owner's access to the target's secret was checked: see `mayStillUse`. */
+  readonly submittedIndex: Index;
+  readonly target: Notify;
+  readonly subject: Subject;
 };
 
 export const NOTIFICATION = recordKind<Notification>({
@@ -16,5 +32,22 @@ export const NOTIFICATION = recordKind<Notification>({
   level: 3,
   deletion: "by-command",
   isRestored: false,
-  fields: { id: text(), jobId: text(), endedAt: number() },
+  fields: {
+    id: text(),
+    jobId: text(),
+    endedAt: number(),
+    content: later<string>(PIPELINES_LEVEL, "", text()),
+  },
 });
+
+const parsed = new WeakMap<Notification, NotificationContent>();
+
+/** Null for a notification that was created below `PIPELINES_LEVEL`. */
+export function storedContent(notification: Notification): NotificationContent | null {
+  if (notification.content === "") return null;
+  // The cast is safe: only `add-notifications.ts` writes this field.
+  const content =
+    parsed.get(notification) ?? (JSON.parse(notification.content) as NotificationContent);
+  parsed.set(notification, content);
+  return content;
+}

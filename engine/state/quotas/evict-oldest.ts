@@ -1,4 +1,3 @@
-import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import { ACCESS_LEVEL } from "../feature-level.ts";
 import type { RecordKind, SmallRecord } from "../store/record-kind.ts";
@@ -13,7 +12,7 @@ const DROPPED_AT_ONCE = 100;
 export function evictOldest<R extends SmallRecord>(
   applying: Applying,
   kind: RecordKind<R>,
-  jobOf: (record: R) => JobId,
+  ownerOf: (record: R) => string | undefined,
 ): void {
   const { state } = applying;
   if (state.featureLevel < ACCESS_LEVEL) {
@@ -21,10 +20,7 @@ export function evictOldest<R extends SmallRecord>(
     if (oldest !== undefined) applying.remove(kind, oldest);
     return;
   }
-  const byOwner = Map.groupBy(
-    state.records(kind).values(),
-    (record) => state.jobs.get(jobOf(record))?.principal ?? "",
-  );
+  const byOwner = Map.groupBy(state.records(kind).values(), (record) => ownerOf(record) ?? "");
   const most = [...byOwner.values()].reduce((a, b) => (b.length > a.length ? b : a), []);
   // At most a tenth of that user's records: with many users, even the largest has few.
   const count = Math.min(DROPPED_AT_ONCE, Math.ceil(most.length / 10));

@@ -1,0 +1,32 @@
+import type { UnixMillis } from "./ids.ts";
+
+/** What a notification reports. */
+export type Subject =
+  | { readonly kind: "job"; readonly job: EndedJob }
+  | { readonly kind: "alert"; readonly alert: ScheduleAlert };
+
+export type EndedJob = {
+  readonly id: string;
+  readonly name: string;
+  readonly state: string;
+  readonly reason: string;
+  /** The user who submitted the job. */
+  readonly by: string;
+  readonly exitCode: number | null;
+  readonly node: string | null;
+  readonly detail: string;
+  readonly submittedAt: UnixMillis;
+  readonly finishedAt: UnixMillis | null;
+};
+
+/** An alert of a schedule that has begun or ended. */
+export type ScheduleAlert = {
+  readonly schedule: string;
+  /** The condition, such as `no-success`. */
+  readonly kind: string;
+  readonly state: "firing" | "resolved";
+  /** One line that follows the schedule's name: "no run has succeeded for 26h". */
+  readonly detail: string;
+  /** When the alert began. */
+  readonly since: UnixMillis;
+};
