@@ -23,6 +23,11 @@ export const jobDocument = jobFields.extend({
 export const flowDocument = z.looseObject({
   name: z.string().optional(),
   jobs: namedJobs.describe("Jobs by name; `after` refers to these names"),
+  finally: namedJobs.optional().describe("Jobs that run after all others, whatever their outcome"),
+  timeout: z
+    .string()
+    .optional()
+    .describe("Maximum time until the `finally` jobs start, such as 3h"),
 });
 
 const textOrNumber = z.union([z.string(), z.number()]);
@@ -37,6 +42,7 @@ const SCHEDULE_TYPES: Readonly<Record<keyof typeof SCHEDULE_DESCRIPTIONS, z.ZodT
   jitter: textOrNumber,
   paused: z.boolean(),
   jobs: namedJobs,
+  finally: namedJobs,
 };
 
 export const scheduleDocument = jobFields.extend(

@@ -4,7 +4,7 @@ type Fields = Readonly<Record<string, unknown>>;
 type Change = (job: Fields, path: readonly string[]) => unknown;
 
 /** The parts of a document that contain jobs by name. */
-export const JOB_PARTS = ["schedules", "jobs"] as const;
+export const JOB_PARTS = ["schedules", "jobs", "finally"] as const;
 
 /** Transforms each job of a document in turn. The document may itself be a single job. */
 export async function eachJob(

@@ -1,7 +1,10 @@
 import { err, ok, type Result } from "../../lib/result.ts";
+import { formatNumber } from "../../model/job-fields/format-value.ts";
+import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { resultVariable } from "../../model/variable-name.ts";
 import type { Written } from "../document-error.ts";
+import { parseDuration } from "../durations.ts";
 import { parseJobSpec } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 
@@ -11,6 +14,7 @@ export type FlowDocument = {
   readonly jobs: readonly { readonly name: string; readonly spec: JobSpec }[];
 };
 
+const FIELDS = ["name", "jobs", "finally", "timeout", "notify"];
 const NAME = /^[A-Za-z0-9_][A-Za-z0-9_. -]{0,127}$/;
 /** Unlike the names of its jobs, that of a flow never becomes a directory or a variable. */
 const FLOW_NAME = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_. -]{0,127}$/u;
@@ -23,41 +27,92 @@ export function parseFlow(
   written: Written = () => null,
 ): Result<FlowDocument, SpecError> {
   if (!isMapping(input)) return err(specError("", "a flow must be a mapping", EXAMPLE));
-  const { name = "flow", jobs, notify, ...others } = input;
-  const [unknown] = Object.keys(others);
+  const { name = "flow" } = input;
+  const unknown = Object.keys(input).find((field) => !FIELDS.includes(field));
   if (unknown !== undefined) {
-    return err(specError(unknown, "is not a field of a flow", "fields: name, jobs, notify"));
+    return err(specError(unknown, "is not a field of a flow", `fields: ${FIELDS.join(", ")}`));
   }
   if (typeof name !== "string" || !FLOW_NAME.test(name)) {
     return err(specError("name", `must be 1 to 128 letters, ${NAME_RULE}`, "name: nightly"));
   }
-  const parsed = parseJobs(jobs, notify, (path) => written(["jobs", ...path]));
+  const parsed = parseSteps(input, written);
   return parsed.ok ? ok({ name, jobs: parsed.value }) : parsed;
 }
 
-/** Parses `jobs`. A sibling `notify` applies to each job that has none of its own. */
-export function parseJobs(
-  input: unknown,
-  notify: unknown,
+/** The fields that flows share with schedules that have `jobs`. */
+type StepFields = Readonly<Partial<Record<"jobs" | "finally" | "timeout" | "notify", unknown>>>;
+
+/** Parses `jobs` and `finally` into one list, in which each job has the flow's `timeout`. */
+export function parseSteps(
+  input: StepFields,
   written: Written = () => null,
 ): Result<FlowDocument["jobs"], SpecError> {
+  const timeout = parseTimeout(input.timeout);
+  if (!timeout.ok) return timeout;
+  const main = parseSection("jobs", input, written);
+  if (!main.ok) return main;
+  const last = input.finally === undefined ? ok([]) : parseSection("finally", input, written);
+  if (!last.ok) return last;
+  const jobs = [...main.value, ...last.value].map(({ name, spec }) => ({
+    name,
+    spec: { ...spec, flowTimeoutMillis: timeout.value },
+  }));
+  const clash = sharedName(main.value, last.value) ?? sharedResult(jobs);
+  return clash === null ? ok(jobs) : err(clash);
+}
+
+function parseTimeout(value: unknown): Result<number, SpecError> {
+  if (value === undefined) return ok(0);
+  const millis = parseDuration(value);
+  if (!millis.ok) return err(specError("timeout", millis.error, "timeout: 3h"));
+  const { min, max } = JOB_FIELDS.flowTimeoutMillis;
+  if (millis.value >= min && millis.value <= max) return millis;
+  const range = `${formatNumber("duration", min)} to ${formatNumber("duration", max)}`;
+  return err(specError("timeout", `must be from ${range}`, "for no limit, leave it out"));
+}
+
+/** A sibling `notify` applies to each job that has none of its own. */
+function parseSection(
+  section: "jobs" | "finally",
+  { [section]: input, notify }: StepFields,
+  written: Written,
+): Result<FlowDocument["jobs"], SpecError> {
   if (!isMapping(input) || Object.keys(input).length === 0) {
-    return err(specError("jobs", "must be a mapping of names to jobs", EXAMPLE));
+    const example = section === "jobs" ? EXAMPLE : "finally: {cleanup: {run: make clean}}";
+    return err(specError(section, "must be a mapping of names to jobs", example));
   }
   const jobs: FlowDocument["jobs"][number][] = [];
+  const shared = notify === undefined ? {} : { notify };
   for (const [name, document] of Object.entries(input)) {
-    const field = `jobs.${name}`;
+    const field = `${section}.${name}`;
     if (!NAME.test(name)) {
       return err(specError(field, `must have a name of 1 to 128 ASCII letters, ${NAME_RULE}`));
     }
-    const shared = notify === undefined ? {} : { notify };
     const whole = isMapping(document) ? { name, ...shared, ...document } : document;
-    const spec = parseJobSpec(whole, (path) => written([name, ...path]));
+    const spec = parseJobSpec(whole, (path) => written([section, name, ...path]));
     if (!spec.ok) return err({ ...spec.error, field: placeOf(spec.error.field, field, document) });
-    jobs.push({ name, spec: spec.value });
+    const notified = notifiedOf(spec.value, document);
+    jobs.push({
+      name,
+      spec: { ...spec.value, notify: notified, isFinally: section === "finally" },
+    });
   }
-  const clash = sharedResult(jobs);
-  return clash === null ? ok(jobs) : err(clash);
+  return ok(jobs);
+}
+
+/** An allowed failure is not one of the flow, so the flow's failure notifications leave it out. */
+const notifiedOf = ({ notify, allowFailure }: JobSpec, document: unknown): JobSpec["notify"] =>
+  allowFailure && !hasOwnNotify(document)
+    ? notify.filter(({ when }) => when !== "failure")
+    : notify;
+
+const hasOwnNotify = (document: unknown): boolean =>
+  isMapping(document) && document["notify"] !== undefined;
+
+function sharedName(main: FlowDocument["jobs"], last: FlowDocument["jobs"]): SpecError | null {
+  const twice = last.find(({ name }) => main.some((job) => job.name === name));
+  if (twice === undefined) return null;
+  return specError(`finally.${twice.name}`, "is also the name of a job", "rename one of them");
 }
 
 /** `a-b` and `a_b` have the same variable, so one result would overwrite the other. */
@@ -68,7 +123,8 @@ function sharedResult(jobs: FlowDocument["jobs"]): SpecError | null {
     for (const [variable, names] of Map.groupBy(before, resultVariable)) {
       if (names.length === 1) continue;
       const message = `refers to ${names.join(" and ")}, whose results would share ${variable}`;
-      return specError(`jobs.${name}.after`, message, "rename one of them");
+      const section = spec.isFinally ? "finally" : "jobs";
+      return specError(`${section}.${name}.after`, message, "rename one of them");
     }
   }
   return null;
@@ -77,8 +133,7 @@ function sharedResult(jobs: FlowDocument["jobs"]): SpecError | null {
 /** An error in a field that all jobs share is reported at that field, not at the job. */
 function placeOf(wrong: string, job: string, document: unknown): string {
   if (wrong === "") return job;
-  const isOwn = isMapping(document) && document["notify"] !== undefined;
-  return /^notify\b/.test(wrong) && !isOwn ? wrong : `${job}.${wrong}`;
+  return /^notify\b/.test(wrong) && !hasOwnNotify(document) ? wrong : `${job}.${wrong}`;
 }
 
 const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =>

@@ -11,4 +11,5 @@ export const SCHEDULE_DESCRIPTIONS = {
   jitter: "Maximum delay added to each run, to spread out start times (default 0)",
   paused: "`true` or `false`; if omitted, the schedule keeps its current state",
   jobs: "Several jobs, by name; for a single job, put its fields directly in the schedule",
+  finally: "Jobs that run after all `jobs`, also after a failure, a cancellation or the `timeout`",
 } as const;

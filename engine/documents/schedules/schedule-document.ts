@@ -11,7 +11,7 @@ import {
 } from "../../model/schedule.ts";
 import type { Written } from "../document-error.ts";
 import { parseDuration } from "../durations.ts";
-import { parseJobs } from "../flows/flow-document.ts";
+import { parseSteps } from "../flows/flow-document.ts";
 import { FIELD_DESCRIPTIONS } from "../jobs/field-descriptions.ts";
 import { parseJobSpec } from "../jobs/parse-job-spec.ts";
 import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
@@ -59,13 +59,15 @@ function jobsOf(name: string, input: Fields, written: Written): Result<Jobs, Spe
   const own = Object.entries(input).filter(([field]) => !FIELDS.includes(field));
   const fault = own.map(([field]) => misspelt(field)).find((one) => one !== null);
   if (fault != null) return err(fault);
-  const { jobs, notify } = input;
-  if (jobs === undefined) return jobOf(name, Object.fromEntries(own), written);
-  const beside = own.find(([field]) => field !== "notify");
+  if (input["jobs"] === undefined && input["finally"] !== undefined) {
+    return err(specError("finally", "requires jobs", "move the job's fields to jobs: {NAME: {…}}"));
+  }
+  if (input["jobs"] === undefined) return jobOf(name, Object.fromEntries(own), written);
+  const beside = own.find(([field]) => field !== "notify" && field !== "timeout");
   if (beside !== undefined) {
     return err(specError(beside[0], "cannot be combined with jobs", "set it in each job instead"));
   }
-  return parseJobs(jobs, notify, (path) => written(["jobs", ...path]));
+  return parseSteps(input, written);
 }
 
 /** A schedule is named by its key; a `name` field would show a different name in job lists. */

@@ -1,0 +1,28 @@
+import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
+import { type NlError, nlError } from "../model/error-code.ts";
+import { levelOfSpec, type SubmittedSpec, withDefaults } from "../model/job-fields/spec-defaults.ts";
+import type { UnaryCalls } from "./unary-calls.ts";
+
+/** Every server that accepts flows and schedules knows the fields of this level. */
+const ALWAYS_KNOWN = 3;
+
+/**
+ * An older server silently drops the fields that it does not know, so the client checks the
+ * cluster's feature level before it sends them. Null if the cluster supports `level`.
+ */
+export async function requireLevel(calls: UnaryCalls, level: number): Promise<NlError | null> {
+  if (level <= ALWAYS_KNOWN) return null;
+  const status = await calls.call(ClusterService.getStatus, {});
+  if (!status.ok) return status.error;
+  const { featureLevel } = status.value;
+  if (featureLevel >= level) return null;
+  return nlError(
+    "refused",
+    `the request uses fields that require feature level ${level}, but the cluster is at level ` +
+      `${featureLevel}`,
+    "upgrade every node, or remove the newer fields: nl help upgrades",
+  );
+}
+
+export const levelOfJobs = (jobs: readonly { readonly spec: SubmittedSpec }[]): number =>
+  Math.max(0, ...jobs.map(({ spec }) => levelOfSpec(withDefaults(spec))));
