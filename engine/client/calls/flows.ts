@@ -10,10 +10,12 @@ import {
   JobsService,
   type SubmitJobResponse,
 } from "../../../proto/gen/nl/v1/jobs.ts";
+import { err } from "../../lib/result.ts";
 import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { Answer } from "../client.ts";
+import { levelOfJobs, requireLevel } from "../require-level.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
 export type FlowCalls = {
@@ -56,12 +58,15 @@ export const flowCalls = (calls: UnaryCalls): FlowCalls => ({
       { isOneOfMany: true },
     ),
   dropDeadLetters: (jobIds) => calls.call(JobsService.dropDeadLetters, { jobIds: [...jobIds] }),
-  submitFlow: ({ flowId, name, jobs }) =>
-    calls.call(FlowsService.submitFlow, {
+  submitFlow: async ({ flowId, name, jobs }) => {
+    const tooOld = await requireLevel(calls, levelOfJobs(jobs));
+    if (tooOld !== null) return err(tooOld);
+    return calls.call(FlowsService.submitFlow, {
       flowId,
       name,
       jobs: jobs.map((job) => ({ ...job, spec: messageOf(job.spec) })),
-    }),
+    });
+  },
   listFlows: (name) => calls.call(FlowsService.listFlows, { name, stale: false }),
   getFlow: (flow) => calls.call(FlowsService.getFlow, { flow, stale: false }),
   rerunFlow: (request) => calls.call(FlowsService.rerunFlow, request),

@@ -6,11 +6,12 @@ import {
   type RunScheduleResponse,
   SchedulesService,
 } from "../../../proto/gen/nl/v1/schedules.ts";
-import type { Result } from "../../lib/result.ts";
+import { err, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
+import { levelOfJobs, requireLevel } from "../require-level.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 
 type Answer<T> = Promise<Result<T, NlError>>;
@@ -31,7 +32,9 @@ export interface ScheduleCalls {
 }
 
 export const scheduleCalls = (calls: UnaryCalls): ScheduleCalls => ({
-  putSchedule: (schedule, dryRun) => {
+  putSchedule: async (schedule, dryRun) => {
+    const tooOld = await requireLevel(calls, levelOfJobs(schedule.jobs));
+    if (tooOld !== null) return err(tooOld);
     const request = { schedule: scheduleToMessage(schedule), dryRun };
     return calls.call(SchedulesService.putSchedule, request);
   },

@@ -1,6 +1,7 @@
 import type { JobId } from "../../model/ids.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { StoredJob } from "../store/state-store.ts";
 import { FLOW, type Flow, RUNNING_FLOW } from "./flow.ts";
 import {
@@ -64,9 +65,13 @@ function nextStatus(
   { jobId, step }: { readonly jobId: JobId; readonly step: Step },
   earlier: Earlier,
 ): StepStatus {
-  if (isStepFinished(step)) return step.status;
-  const status = endOfStep(applying.state, jobId) ?? step.status;
   const job = applying.state.jobs.get(jobId);
+  if (isStepFinished(step)) {
+    // A restore runs a completed step again if its outputs are needed.
+    const isRepeated = job?.links?.flow === earlier.flow.id && !isJobFinished(job);
+    return isRepeated ? "released" : step.status;
+  }
+  const status = endOfStep(applying.state, jobId) ?? step.status;
   if (status !== "waiting" || job === undefined) return status;
   const decision = decide(step, earlier);
   if ("detail" in decision) skipStep(applying, job, decision.detail);

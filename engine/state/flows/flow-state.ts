@@ -10,23 +10,23 @@ import { isSkipped } from "./skip-step.ts";
 export type FlowState = "running" | "completed" | "failed" | "cancelled";
 
 /** A flow runs until its last step has finished, including the `finally` steps. */
-export const flowState = (view: ClusterView, flow: Flow): FlowState =>
-  stateOf(flow, stepsOf(view, flow));
+export function flowState(view: ClusterView, flow: Flow): FlowState {
+  const steps = stepsOf(view, flow);
+  return steps.every(isStepFinished) ? outcomeOf(flow, steps) : "running";
+}
 
-/** `NL_FLOW_STATE`: the state of the flow without its `finally` steps. */
-export const stateBeforeFinally = (view: ClusterView, flow: Flow): FlowState =>
-  stateOf(
-    flow,
-    stepsOf(view, flow).filter(({ isFinally }) => !isFinally),
-  );
+/** `NL_FLOW_STATE`: the outcome of the flow without its `finally` steps. */
+export function stateBeforeFinally(view: ClusterView, flow: Flow): FlowState {
+  const steps = stepsOf(view, flow).filter(({ isFinally }) => !isFinally);
+  return outcomeOf(flow, steps);
+}
 
 /** The first step that fails the flow, also while other steps still run. A timeout has none. */
 export function failedStep(view: ClusterView, flow: Flow): FlowMember | null {
   return flow.jobs[stepsOf(view, flow).findIndex(failsFlow)] ?? null;
 }
 
-function stateOf({ progress }: Flow, steps: readonly Step[]): FlowState {
-  if (!steps.every(isStepFinished)) return "running";
+function outcomeOf({ progress }: Flow, steps: readonly Step[]): FlowState {
   if (progress?.timedOut || steps.some(failsFlow)) return "failed";
   return steps.some(({ status }) => status === "cancelled") ? "cancelled" : "completed";
 }

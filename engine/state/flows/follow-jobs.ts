@@ -70,7 +70,8 @@ export function reconsider(applying: Applying, job: StoredJob): void {
   const { state, index, at } = applying;
   const running = runningStep(state, job);
   if (running?.step.status === "waiting") return;
-  const after = running === null ? spec.after : outside(running.flow, spec.after);
+  // A released step may still wait for jobs outside its flow.
+  const { after } = spec;
   const obstacle = obstacleIn(state, after);
   if (obstacle === "lasting") {
     // A failure outside the flow must fail the step, or the flow would complete without its work.
@@ -97,12 +98,6 @@ export function reconsider(applying: Applying, job: StoredJob): void {
 /** The pending reason of a job that is neither held nor blocked. */
 export const reasonToWait = ({ run }: StoredJob, at: UnixMillis): "queued" | "backoff" =>
   (run?.notBefore ?? 0) <= at ? "queued" : "backoff";
-
-/** The flow itself decides the dependencies among its steps. */
-function outside({ jobs }: Flow, after: readonly Dependency[]): readonly Dependency[] {
-  const steps = new Set<string>(jobs.map(({ jobId }) => jobId));
-  return after.filter(({ job }) => !steps.has(job));
-}
 
 function passKeyOn(applying: Applying, job: StoredJob): void {
   const key = specOf(job.spec).concurrency?.key;

@@ -6,7 +6,8 @@ import { FORMER_NODE } from "../cluster/former-node.ts";
 import type { Attempt, ClusterView } from "../cluster-state.ts";
 import type { Bootstrap } from "../command.ts";
 import { addInitialVoters, type ClusterState } from "../create-state.ts";
-import { followJobs, reconsider } from "../flows/follow-jobs.ts";
+import { RUNNING_FLOW } from "../flows/flow.ts";
+import { followFlow, followJobs, reconsider } from "../flows/follow-jobs.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import { settleJob } from "../jobs/attempts/settle-job.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -120,6 +121,9 @@ function unblockJobs(applying: Applying): void {
   const { jobs } = applying.state;
   const changed = [...jobs.values()].filter(({ updatedIndex }) => updatedIndex === applying.index);
   for (const job of changed) reconsider(applying, job);
+  for (const flow of [...applying.state.records(RUNNING_FLOW).values()]) {
+    if (flow.progress !== null) followFlow(applying, flow, flow.progress);
+  }
   followJobs(applying);
 }
 
