@@ -15,8 +15,8 @@ import type { JobId } from "../../model/ids.ts";
 import { type SubmittedSpec, withDefaults } from "../../model/job-fields/spec-defaults.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import type { Answer } from "../client.ts";
-import { levelOfJobs, requireLevel } from "../require-level.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
+import { levelOfJobs, requireLevel } from "./require-level.ts";
 
 export type FlowCalls = {
   /** Prevents a pending job from starting until it is released. */

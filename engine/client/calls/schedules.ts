@@ -11,8 +11,8 @@ import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
-import { levelOfJobs, requireLevel } from "../require-level.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
+import { levelOfJobs, requireLevel } from "./require-level.ts";
 
 type Answer<T> = Promise<Result<T, NlError>>;
 

@@ -1,11 +1,11 @@
-import { ClusterService } from "../../proto/gen/nl/v1/cluster.ts";
-import { type NlError, nlError } from "../model/error-code.ts";
+import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
 import {
   levelOfSpec,
   type SubmittedSpec,
   withDefaults,
-} from "../model/job-fields/spec-defaults.ts";
-import type { UnaryCalls } from "./unary-calls.ts";
+} from "../../model/job-fields/spec-defaults.ts";
+import type { UnaryCalls } from "../unary-calls.ts";
 
 /** Every server that accepts flows and schedules knows the fields of this level. */
 const ALWAYS_KNOWN = 3;
