@@ -1,8 +1,10 @@
 import { describe, expect, test } from "bun:test";
+import { value } from "../../tests/contracts/loopback-lab.ts";
 import { type JobId, NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { JobSpec } from "../model/job-spec.ts";
 import type { Backup } from "../offline/backup-file.ts";
 import type { SavedSnapshot } from "../offline/snapshot-file.ts";
+import { createAuthority } from "../security/certificates/certificates.ts";
 import { CREDENTIAL } from "../state/access/credential.ts";
 import { USER, type UserRecord } from "../state/access/user.ts";
 import { FEATURE_LEVEL } from "../state/feature-level.ts";
@@ -215,6 +217,32 @@ describe("restoring a complete backup", () => {
     expect(restored.state.records(CREDENTIAL).get("token/t")?.revoked).toBe(true);
     expect([...restored.state.formerNodes.keys()]).toEqual([node(2)]);
     expect(report.user).toBe("restore-admin-1");
+  });
+
+  test("issues node certificates from the old CA while a rotation is unfinished", async () => {
+    const create = async (now: number) =>
+      value(await createAuthority({ clusterId: "dev", now: now as UnixMillis }));
+    const [old, next] = [await create(1_800_000_000_000), await create(1_800_000_060_000)];
+    const authority = {
+      certificatePem: next.certificatePem + old.certificatePem,
+      keyPem: next.keyPem + old.keyPem,
+    };
+
+    const issuer = value(authorityOf({ ...backupOf(cluster()), authority }, [node(1)]));
+
+    expect(issuer).toMatchObject({ certificatePem: old.certificatePem, keyPem: old.keyPem });
+  });
+
+  test("does not report inputs as lost that a rerun is recreating", () => {
+    const one = cluster();
+    complete(one, 1, ARTIFACTS);
+    one.submit(2, after(1));
+    const spec = encodeSpec(specWith(ARTIFACTS));
+    one.run({ kind: "submit-jobs", jobs: [{ jobId: job(3), rerunOf: job(1), spec }] });
+
+    const { report } = restore(one, backupOf(one));
+
+    expect(report.jobs.map(({ lostInputs }) => lostInputs)).toEqual([[], []]);
   });
 
   test("rejects a server with the name of a worker node, whose certificate is still valid", () => {

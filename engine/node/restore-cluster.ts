@@ -7,7 +7,7 @@ import type { Backup } from "../offline/backup-file.ts";
 import type { SavedSnapshot } from "../offline/snapshot-file.ts";
 import type { UploadStore } from "../platform/upload-store.ts";
 import { certificatesIn, isPair, keysIn } from "../security/certificates/certificate-files.ts";
-import type { Authority } from "../security/certificates/certificates.ts";
+import { type Authority, madeAt } from "../security/certificates/certificates.ts";
 import { ownerRights } from "../state/access/owner-rights.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { Bootstrap } from "../state/command.ts";
@@ -94,7 +94,10 @@ function adminName(view: ClusterView, wanted: string): string {
   return name;
 }
 
-/** The CA that signs for the restored cluster. */
+/**
+ * The CA that issues the restored cluster's first certificates. During a rotation that is the old one,
+ * because users who have not renewed yet trust no other.
+ */
 export function authorityOf(
   { authority, saved: { state } }: Backup,
   servers: readonly NodeId[],
@@ -107,7 +110,9 @@ export function authorityOf(
     const message = `${worker} was a worker node, so a restored server cannot have that name`;
     return err(nlError("invalid_argument", message, "choose other names: --node ID=HOST:PORT"));
   }
-  const [certificatePem = ""] = certificatesIn(authority.certificatePem);
+  const [certificatePem = ""] = certificatesIn(authority.certificatePem).toSorted(
+    (a, b) => madeAt({ certificatePem: a }) - madeAt({ certificatePem: b }),
+  );
   const keyPem = keysIn(authority.keyPem).find((key) => isPair({ certificatePem, keyPem: key }));
   if (keyPem !== undefined) return ok({ clusterId: state.clusterId, certificatePem, keyPem });
   return err(nlError("refused", "the backup has no key for its CA", "restore another backup"));

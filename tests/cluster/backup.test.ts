@@ -20,6 +20,7 @@ jobs:
   sign: {run: "echo signed >b.txt", artifacts: [b.txt], once: true}
   gate: {run: "true", require: [restored=yes]}
   publish: {run: "cat build/a.txt", after: [build, gate]}
+  bundle: {run: "cat in.txt", upload: src, after: [build, gate]}
   announce: {run: "cat sign/b.txt", after: [sign, gate]}
 `;
 
@@ -95,7 +96,7 @@ describe.skipIf(isMissing("bubblewrap"))("after the loss of every node", () => {
 
       expect(stderr).toMatch(/completed jobs will run again.*\n +\w+ build\n/);
       expect(readFileSync(config, "utf8")).toContain('label: ["gpu=yes"]');
-      expect((await nl("ps")).stdout.match(/\(held\)/g)).toHaveLength(4);
+      expect((await nl("ps")).stdout.match(/\(held\)/g)).toHaveLength(5);
       expect((await nl("schedule ls")).stdout).toContain("paused");
       expect((await whoIs("ann")).code).toBe(0);
       expect((await whoIs("bob")).stderr).toContain("disabled");
@@ -105,7 +106,7 @@ describe.skipIf(isMissing("bubblewrap"))("after the loss of every node", () => {
       await nl(resume);
 
       expect((await nl("schedule ls")).stdout).not.toContain("paused");
-      await nl("wait publish");
+      await nl("wait publish bundle");
       expect((await nl("logs publish")).stdout).toBe("built\n");
       await nl("schedule run tick");
       await nl("wait tick");
@@ -126,8 +127,9 @@ describe.skipIf(isMissing("bubblewrap"))("after the loss of every node", () => {
 
       expect((await nl("run --secret key:KEY -- printenv KEY")).stdout).toContain(stdin);
       await nl("wait publish");
-      const failed = await cluster.nl(["wait", "announce", "--timeout", "60s"]);
+      const failed = await cluster.nl(["wait", "announce", "bundle", "--timeout", "30s"]);
       expect(failed.stderr).toContain("cannot read the files of sign");
+      expect(failed.stderr).toContain("its upload was not restored");
     },
     LIMIT_MILLIS,
   );

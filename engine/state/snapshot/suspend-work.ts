@@ -84,7 +84,8 @@ export function restoredJobs(view: ClusterView): readonly RestoredJob[] {
   );
   return [...unfinishedJobs(view), ...failed].map((job) => {
     const { name, once: isOnce } = specOf(job.spec);
-    const lostInputs = isJobFinished(job) ? [] : producersOf(view, job).map(({ id }) => id);
+    const producers = isJobFinished(job) ? [] : producersOf(view, job).map(({ id }) => id);
+    const lostInputs = producers.filter((id) => view.rerunsOf(id).every(isJobFinished));
     return { id: job.id, name, isOnce, kind: kindOf(job), lostInputs };
   });
 }
