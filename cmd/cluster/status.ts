@@ -2,6 +2,7 @@ import type { Client, ClusterStatus, Node } from "../../engine/client/client.ts"
 import { formatDuration } from "../../engine/lib/format-duration.ts";
 import { type JobCounts, sumOf, wholeJobs } from "../../engine/ui/view/job-counts.ts";
 import { nodeNotes } from "../../engine/ui/view/node-notes.ts";
+import { alertText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped, programName } from "../cli/program-name.ts";
@@ -72,6 +73,7 @@ type More = {
 function sayMore({ found, down, notes, here, world }: More): void {
   const nl = programName(world.env);
   for (const warning of found.warnings) world.err(`! ${found.nodeId}: ${warning}\n`);
+  for (const alert of found.alerts) world.err(`! ${alertText(alert)}\n`);
   for (const note of notes) world.err(`! ${note}\n`);
   for (const id of down) {
     world.err(`! ${id} is down: ${asTyped(restartHint(id, here), world.env)}\n`);

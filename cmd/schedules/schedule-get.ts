@@ -5,7 +5,7 @@ import { orFail } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
 import { printRecord } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
-import { whenText } from "./schedule-text.ts";
+import { alertRulesText, lastSuccessText, whenText } from "./schedule-text.ts";
 
 export const scheduleGet = command({
   name: "get",
@@ -27,6 +27,10 @@ export const scheduleGet = command({
           "last",
           last === undefined ? "never" : `${zonedTime(last.instant, timezone)} ${firingText(last)}`,
         ],
+        ["last success", lastSuccessText(schedule)],
+        ["missed runs", `${schedule.missedRuns}`],
+        ["alert rules", alertRulesText(schedule) || "-"],
+        ...schedule.alerts.map(({ detail }) => ["alert", detail] as const),
         ["overlap", waiting.length === 0 ? overlap : `${overlap}, ${waiting.length} waiting`],
         ["jobs", jobs.map((job) => job.name).join(", ")],
         ["by", principal.replace("user/", "")],

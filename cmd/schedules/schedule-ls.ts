@@ -1,12 +1,12 @@
 import type { Schedule } from "../../engine/client/client.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
-import { firingText } from "../../engine/ui/view/schedule-text.ts";
+import { alertKinds, firingText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
 import { type Printing, printRows } from "../print/print.ts";
 import { zonedTime } from "../print/zoned-time.ts";
-import { whenText } from "./schedule-text.ts";
+import { lastSuccessText, whenText } from "./schedule-text.ts";
 
 export const scheduleLs = command({
   name: "ls",
@@ -35,8 +35,11 @@ const PRINTING: Printing<Schedule> = {
       value: ({ history }) => history.map(firingText).at(-1) ?? "-",
       shrinks: true,
     },
+    { title: "LAST SUCCESS", value: lastSuccessText, isWide: true },
+    { title: "MISSED", value: ({ missedRuns }) => `${missedRuns}`, isWide: true },
     { title: "ZONE", value: ({ definition }) => definition?.timezone ?? "", isWide: true },
     { title: "BY", value: ({ principal }) => principal.replace("user/", "") },
+    { title: "ALERT", value: ({ alerts }) => alertKinds(alerts) || "-" },
   ],
   data: scheduleRecord,
   name: ({ definition }) => definition?.name ?? "",

@@ -9,3 +9,18 @@ export function whenText({ definition }: Schedule): string {
   if (cron !== "") return cron;
   return everyMillis > 0 ? `every ${shortestSpan(everyMillis)}` : `at ${zonedTime(at, timezone)}`;
 }
+
+export const lastSuccessText = ({ definition, lastSuccessAt }: Schedule): string =>
+  lastSuccessAt === 0 ? "-" : zonedTime(lastSuccessAt, definition?.timezone ?? "UTC");
+
+/** `no_success_for 26h, running_for 2h`; empty without rules. */
+export function alertRulesText({ definition }: Schedule): string {
+  const rules = [
+    ["no_success_for", definition?.noSuccessForMillis ?? 0],
+    ["running_for", definition?.runningForMillis ?? 0],
+  ] as const;
+  return rules
+    .filter(([, millis]) => millis > 0)
+    .map(([field, millis]) => `${field} ${shortestSpan(millis)}`)
+    .join(", ");
+}

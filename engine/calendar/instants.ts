@@ -56,3 +56,16 @@ export function nextInstants(
   }
   return instants;
 }
+
+/** Each step through a cron expression is slow, so the count stops here. */
+const COUNTED_MAX = 200;
+
+/** The number of instants from the instant `first` up to, but not including, `until`. */
+export function countInstants(timing: Timing, first: UnixMillis, until: UnixMillis): number {
+  const { when } = timing;
+  if (when.kind === "every") return Math.max(0, Math.ceil((until - first) / when.everyMillis));
+  let count = 0;
+  let at: UnixMillis | null = first;
+  for (; at !== null && at < until && count < COUNTED_MAX; count++) at = nextInstant(timing, at);
+  return count;
+}

@@ -40,6 +40,7 @@ const SCHEDULE_TYPES: Readonly<Record<keyof typeof SCHEDULE_DESCRIPTIONS, z.ZodT
   overlap: z.string(),
   catch_up: textOrNumber,
   jitter: textOrNumber,
+  alert: z.strictObject({ no_success_for: textOrNumber, running_for: textOrNumber }).partial(),
   paused: z.boolean(),
   jobs: namedJobs,
   finally: namedJobs,

@@ -137,6 +137,8 @@ describe("a missed firing", () => {
     createdIndex: 0 as Schedule["createdIndex"],
     parameters: "",
     source: "",
+    noSuccessForMillis: 0,
+    runningForMillis: 0,
     waiting: [],
     running: [],
     history: [],

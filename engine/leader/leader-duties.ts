@@ -22,6 +22,7 @@ import { ReportBatcher } from "./report-batcher.ts";
 import { startFlowTimeouts } from "./time-out-flows.ts";
 import { unreachablePeers } from "./unreachable-peers.ts";
 import { WatchNodes } from "./watch-nodes.ts";
+import { watchSchedules } from "./watch-schedules.ts";
 import { type Orders, WorkerSessions } from "./worker-sessions.ts";
 
 /** What the leader has received from a node during its term. */
@@ -185,6 +186,7 @@ class RunningDuties implements LeaderDuties {
     const others = { handOver, members, level, telling, schedules };
     this.#duties = { leadership, ...watching, placing, ...others };
     schedules.start();
+    watchSchedules(leadership);
   }
 
   #end(): void {

@@ -24,6 +24,8 @@ const everySecond: Schedule = {
   createdIndex: 0 as Index,
   parameters: "",
   source: "",
+  noSuccessForMillis: 0,
+  runningForMillis: 0,
   waiting: [],
   running: [],
   history: [],

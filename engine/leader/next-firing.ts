@@ -1,4 +1,4 @@
-import { lastInstants, nextInstant } from "../calendar/instants.ts";
+import { countInstants, lastInstants, nextInstant } from "../calendar/instants.ts";
 import type { UnixMillis } from "../model/ids.ts";
 import type { FireSchedule } from "../state/schedules/fire-schedule.ts";
 import type { Schedule } from "../state/schedules/schedule.ts";
@@ -14,7 +14,7 @@ export type NextFiring =
       readonly kind: "fire";
       /** False if this firing is skipped. */
       readonly starts: boolean;
-    } & Pick<FireSchedule, "cause" | "instant" | "nextAt" | "missedAt">);
+    } & Pick<FireSchedule, "cause" | "instant" | "nextAt" | "missedAt" | "missedCount">);
 
 /**
  * What the leader must propose for a schedule at `now`. Of the missed firings it starts the latest
@@ -46,6 +46,7 @@ function due(schedule: Schedule, nextAt: UnixMillis, now: UnixMillis): NextFirin
   const instant = newest.at(-1) ?? nextAt;
   const isLate = now - instant > LATE_MILLIS_MAX + jitterMillis;
   const starts = catchUpMax > 0 || !isLate;
+  const missedCount = countInstants(schedule, nextAt, instant) + (starts ? 0 : 1);
   return {
     kind: "fire",
     starts,
@@ -53,6 +54,7 @@ function due(schedule: Schedule, nextAt: UnixMillis, now: UnixMillis): NextFirin
     instant,
     nextAt: nextInstant(schedule, instant),
     missedAt: instant > nextAt || !starts ? nextAt : null,
+    ...(missedCount > 1 && { missedCount }),
   };
 }
 

@@ -34,3 +34,7 @@ function formatterOf(timeZone: string): Intl.DateTimeFormat {
   formatters.set(timeZone, formatter);
   return formatter;
 }
+
+/** RFC 3339 in UTC, to the second. It needs no time zone data, so it is the same on every node. */
+export const utcTime = (millis: number): string =>
+  `${new Date(millis).toISOString().slice(0, 19)}Z`;

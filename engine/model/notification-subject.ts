@@ -22,7 +22,7 @@ export type EndedJob = {
 /** An alert of a schedule that has begun or ended. */
 export type ScheduleAlert = {
   readonly schedule: string;
-  /** The condition, such as `no-success`. */
+  /** The condition, such as `no_success_for`. */
   readonly kind: string;
   readonly state: "firing" | "resolved";
   /** One line that follows the schedule's name: "no run has succeeded for 26h". */

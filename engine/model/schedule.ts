@@ -32,6 +32,7 @@ export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> & {
   readonly catchUpMax: number;
   /** Each firing is delayed by up to this much. */
   readonly jitterMillis: number;
+  readonly alert?: AlertRules;
   /** Null leaves it unchanged. */
   readonly paused: boolean | null;
   readonly jobs: readonly { readonly name: string; readonly spec: JobSpec }[];
@@ -43,3 +44,33 @@ export const SCHEDULE_DEFAULTS = {
   /** By default, only the latest missed firing. */
   catchUpMax: 1,
 } as const;
+
+/** The `alert` field of a schedule. 0 turns a rule off. */
+export type AlertRules = {
+  readonly noSuccessForMillis: number;
+  readonly runningForMillis: number;
+};
+
+export const NO_ALERT_RULES: AlertRules = { noSuccessForMillis: 0, runningForMillis: 0 };
+
+export const hasAlertRules = (rules: AlertRules): boolean =>
+  rules.noSuccessForMillis > 0 || rules.runningForMillis > 0;
+
+/** Why a scheduled time did not run. These alerts need no rule. */
+export type MissKind = "missed" | "refused" | "stuck";
+
+export type AlertKind = MissKind | "no_success_for" | "running_for";
+
+/** A condition of a schedule that needs attention. */
+export type Alert = {
+  readonly kind: AlertKind;
+  readonly since: UnixMillis;
+  /** One line for a person. It does not name the schedule. */
+  readonly detail: string;
+};
+
+/** The beginning or the end of an alert. `schedule`, `kind` and `since` identify the alert. */
+export type AlertEvent = Alert & {
+  readonly schedule: string;
+  readonly state: "firing" | "resolved";
+};

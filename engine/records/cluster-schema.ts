@@ -97,6 +97,7 @@ export const status = z.strictObject({
   ready: boolean,
   stateHash: text,
   warnings: texts,
+  alerts: z.array(z.strictObject({ schedule: text, kind: text, since: number, detail: text })),
   firstIndex: number,
   durableIndex: number,
   snapshotIndex: number,

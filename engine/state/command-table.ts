@@ -2,6 +2,7 @@ import { ADD_CREDENTIAL } from "./access/add-credential.ts";
 import { REMOVE_USER } from "./access/remove-user.ts";
 import { REVOKE_CREDENTIAL } from "./access/revoke-credential.ts";
 import { SET_USER } from "./access/set-user.ts";
+import { REVIEW_ALERTS } from "./alerts/review-alerts.ts";
 import { CREATE_JOIN_TOKEN } from "./cluster/create-join-token.ts";
 import { FORGET_NODE } from "./cluster/forget-node.ts";
 import { LEAVE_NODE } from "./cluster/leave-node.ts";
@@ -58,6 +59,7 @@ export const COMMANDS = {
   removeSchedule: REMOVE_SCHEDULE,
   pauseSchedule: PAUSE_SCHEDULE,
   fireSchedule: FIRE_SCHEDULE,
+  reviewAlerts: REVIEW_ALERTS,
 
   putTemplate: PUT_TEMPLATE,
   removeTemplate: REMOVE_TEMPLATE,

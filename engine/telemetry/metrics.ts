@@ -6,6 +6,7 @@ import { CallMeters } from "./call-meters.ts";
 import { type Figures, nodeGauges, workerGauges } from "./gauges.ts";
 import { JobMeters, jobGauges } from "./job-meters.ts";
 import { type AppliedEntry, RaftMeters } from "./raft-meters.ts";
+import { scheduleMeters } from "./schedule-meters.ts";
 
 type Sources = {
   /** When this process started. Older events were counted by the previous process. */
@@ -33,6 +34,7 @@ export class Metrics {
     this.#isLeader = isLeader;
     jobGauges(this.#registry, view);
     workerGauges(this.#registry, view);
+    scheduleMeters(this.#registry, view);
     nodeGauges(this.#registry, figures);
   }
 

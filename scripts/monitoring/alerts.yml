@@ -53,6 +53,20 @@ groups:
         annotations:
           summary: More than half of the jobs that finished in the last hour failed
           action: nl ps --state failed
+      - alert: NlScheduleAlert
+        expr: max by (schedule, kind) (nl_schedule_alert) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Schedule {{ $labels.schedule }} has an active alert: {{ $labels.kind }}"
+          action: "nl schedule get {{ $labels.schedule }}"
+      - alert: NlScheduleMissedRuns
+        expr: max by (schedule, reason) (increase(nl_schedule_missed_runs_total[1h])) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Runs of schedule {{ $labels.schedule }} did not start in the last hour: {{ $labels.reason }}"
+          action: "nl schedule history {{ $labels.schedule }}"
       - alert: NlLeaderChanges
         expr: max(increase(nl_raft_leader_changes_total[10m])) > 5
         for: 10m

@@ -15,6 +15,7 @@ import { FEATURE_LEVEL } from "../../state/feature-level.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
+import { activeAlerts } from "../schedules/alerts.ts";
 import { latencyMessage } from "./latency.ts";
 
 /** Time within which all nodes have registered their feature level after a cluster restart. */
@@ -90,6 +91,7 @@ export function statusMessage(context: ApiContext): ClusterStatus {
     ready: isReady(context, status),
     stateHash: view.stateHash(),
     warnings: warnings(context, status, peers),
+    alerts: activeAlerts(view),
     webAddress: context.webAddress(),
     ...ownLog(context, status),
   };

@@ -11,7 +11,7 @@ import { rejectSchedule } from "../../documents/schedules/schedule-rules.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
-import { OVERLAPS } from "../../model/schedule.ts";
+import { NO_ALERT_RULES, OVERLAPS } from "../../model/schedule.ts";
 import { definitionOf } from "../../records/definition.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
@@ -34,6 +34,7 @@ import { rejectionError } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { rejectOverLimit } from "../quotas/record-limits.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
+import { alertRulesOf } from "./alerts.ts";
 import { whenOf, withDefaults } from "./schedule-message.ts";
 
 /**
@@ -133,6 +134,8 @@ function orderOf(
   const overlap = OVERLAPS.find((word) => word === message.overlap);
   if (overlap === undefined) return err(invalid(notOneOf("overlap", OVERLAPS, message.overlap)));
   const when = whenOf(message);
+  const alert = alertRulesOf(context.replica.view, message);
+  if (!alert.ok) return alert;
   const jobs = jobsOf(context, message);
   if (!jobs.ok) return jobs;
   const rules = { name, when, timezone, overlap, catchUpMax, jitterMillis, paused };
@@ -144,7 +147,7 @@ function orderOf(
   const nextAt = isSame ? known.nextAt : nextInstant({ when, timezone, startsAt }, now);
   if (nextAt === null && !isSame) return err(invalid(specError("at", "is in the past")));
   const order = { when, timezone, startsAt, overlap, catchUpMax, jitterMillis, jobs: jobs.value };
-  return ok({ kind: "put-schedule", name, order, paused, nextAt });
+  return ok({ kind: "put-schedule", name, order, paused, nextAt, alert: alert.value });
 }
 
 function jobsOf(
@@ -182,7 +185,7 @@ const textOf = (when: Schedule["when"]): string => Object.values(when).join(" ")
 /** The names of the fields that differ, as they are written in a schedule file. */
 function differences(
   known: Schedule,
-  { order, paused }: Omit<PutSchedule, "mayUseAll">,
+  { order, paused, alert = NO_ALERT_RULES }: Omit<PutSchedule, "mayUseAll">,
 ): readonly string[] {
   const isOther: Readonly<Record<string, boolean>> = {
     [order.when.kind]: textOf(known.when) !== textOf(order.when),
@@ -190,6 +193,8 @@ function differences(
     overlap: known.overlap !== order.overlap,
     catch_up: known.catchUpMax !== order.catchUpMax,
     jitter: known.jitterMillis !== order.jitterMillis,
+    "alert.no_success_for": known.noSuccessForMillis !== alert.noSuccessForMillis,
+    "alert.running_for": known.runningForMillis !== alert.runningForMillis,
     paused: paused !== null && known.paused !== paused,
   };
   const names = new Set([...known.jobs, ...order.jobs].map(({ name }) => name));

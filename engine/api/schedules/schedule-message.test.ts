@@ -33,6 +33,8 @@ test("a schedule's runs are listed by due time, including queued runs that start
     createdIndex: 0 as Index,
     parameters: "",
     source: "",
+    noSuccessForMillis: 0,
+    runningForMillis: 0,
     waiting: [],
     running: [],
     history,

@@ -9,6 +9,7 @@ import { SCHEDULE_DEFAULTS, type When } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Firing, Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
 import { specWithoutSecrets } from "../jobs/job-message.ts";
+import { healthMessage } from "./alerts.ts";
 
 /** The number of recent runs included for each schedule in a list. */
 const LISTED_MAX = 8;
@@ -26,6 +27,7 @@ export const scheduleMessage = (
   updatedAt: schedule.updatedAt,
   nextAt: schedule.nextAt ?? 0,
   lastAt: schedule.lastAt,
+  ...healthMessage(view, schedule.id),
   // A queued run is recorded when it starts, so it may follow runs that were due later.
   history: schedule.history
     .toSorted((a, b) => a.instant - b.instant)
@@ -42,6 +44,8 @@ function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessag
     overlap,
     catchUpMax,
     jitterMillis,
+    noSuccessForMillis: schedule.noSuccessForMillis,
+    runningForMillis: schedule.runningForMillis,
     paused,
     cron: when.kind === "cron" ? when.cron : "",
     everyMillis: when.kind === "every" ? when.everyMillis : 0,

@@ -9,6 +9,8 @@ export const SCHEDULE_DESCRIPTIONS = {
   catch_up:
     "Which missed runs to start: `latest`, `all` (up to 100), `none`, or a number of the most recent",
   jitter: "Maximum delay added to each run, to spread out start times (default 0)",
+  alert:
+    "When to alert: `no_success_for` (no run has succeeded for this long) and `running_for` (a run is still running after this long)",
   paused: "`true` or `false`; if omitted, the schedule keeps its current state",
   jobs: "Several jobs, by name; for a single job, put its fields directly in the schedule",
   finally: "Jobs that run after all `jobs`, also after a failure, a cancellation or the `timeout`",

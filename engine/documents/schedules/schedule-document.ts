@@ -4,6 +4,7 @@ import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import {
   CATCH_UP_MAX,
+  hasAlertRules,
   OVERLAPS,
   type Overlap,
   type ScheduleDefinition,
@@ -15,6 +16,7 @@ import { parseSteps } from "../flows/flow-document.ts";
 import { FIELD_DESCRIPTIONS } from "../jobs/field-descriptions.ts";
 import { parseJobSpec } from "../jobs/parse-job-spec.ts";
 import { notOneOf, type SpecError, specError } from "../jobs/spec-error.ts";
+import { parseAlertRules } from "./alert-rules.ts";
 import { SCHEDULE_DESCRIPTIONS } from "./field-descriptions.ts";
 import { rejectSchedule } from "./schedule-rules.ts";
 
@@ -36,6 +38,8 @@ export function parseSchedule(
   }
   const reader = new FieldReader(input);
   const timezone = reader.text("timezone") ?? "UTC";
+  const alert = parseAlertRules(input["alert"]);
+  if (!alert.ok) return alert;
   const schedule = {
     name,
     timezone,
@@ -44,6 +48,7 @@ export function parseSchedule(
     catchUpMax: reader.catchUp(),
     jitterMillis: reader.duration("jitter") ?? 0,
     paused: reader.paused(),
+    ...(hasAlertRules(alert.value) && { alert: alert.value }),
   };
   if (reader.fault !== null) return err(reader.fault);
   const jobs = jobsOf(name, input, written);

@@ -1,4 +1,5 @@
 import type { ScheduleDefinition } from "../schedule.ts";
+import { NO_ALERT_RULES } from "../schedule.ts";
 import { specToMessage } from "./spec-message.ts";
 
 /**
@@ -12,6 +13,7 @@ export function scheduleToMessage(schedule: ScheduleDefinition) {
     overlap,
     catchUpMax,
     jitterMillis,
+    ...(schedule.alert ?? NO_ALERT_RULES),
     cron: when.kind === "cron" ? when.cron : "",
     everyMillis: when.kind === "every" ? when.everyMillis : 0,
     at: when.kind === "at" ? when.at : 0,

@@ -1,5 +1,6 @@
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { Dependency } from "../../model/job-spec.ts";
+import { noteJobEnd } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { JobState } from "../cluster-state.ts";
 import type { ClusterState } from "../create-state.ts";
@@ -38,6 +39,7 @@ function followEnd(applying: Applying, job: StoredJob): void {
   if (running !== null && !isStepFinished(running.step)) {
     followFlow(applying, running.flow, running.progress);
   }
+  noteJobEnd(applying, job);
   if (job.state === "failed" && !mayFail(job)) addDeadLetter(applying, job);
   if (!isSkipped(job)) addNotifications(applying, job);
   followDependents(applying, job);

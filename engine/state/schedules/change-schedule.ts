@@ -1,4 +1,5 @@
 import { mayAccess } from "../../security/ownership.ts";
+import { noteScheduleChange } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
@@ -39,8 +40,9 @@ export const PAUSE_SCHEDULE: LogCommand<PauseSchedule, "pauseSchedule"> = {
 
 /** Jobs that the schedule already submitted continue. */
 function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outcome {
-  return change(applying, command, () => {
+  return change(applying, command, (schedule) => {
     applying.remove(SCHEDULE, command.name);
+    noteScheduleChange(applying, command.name, schedule);
     return applying.done();
   });
 }
@@ -51,6 +53,7 @@ function applyPauseSchedule(applying: Applying, command: PauseSchedule): Outcome
     const { paused } = command;
     if (schedule.paused === paused) return applying.done(true);
     applying.put(SCHEDULE, { ...schedule, paused, revision: applying.index });
+    noteScheduleChange(applying, command.name, schedule);
     return applying.done();
   });
 }

@@ -4,6 +4,7 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../access/id-owners.ts";
 import { ownerRights } from "../access/owner-rights.ts";
+import { noteFiring } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome, Rejection } from "../command.ts";
 import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../feature-level.ts";
@@ -31,6 +32,8 @@ export type FireSchedule = {
   readonly nextAt: UnixMillis | null;
   /** The first scheduled time that was missed and will not be caught up. */
   readonly missedAt: UnixMillis | null;
+  /** How many times were missed from `missedAt` on, if more than one. */
+  readonly missedCount?: number | undefined;
   /** One for each job of the schedule. Empty if this time is missed too. */
   readonly jobIds: readonly JobId[];
   /** The id that `firingIds` derives the job ids from. With several jobs, the id of their flow. */
@@ -95,6 +98,7 @@ function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
   const schedule = { ...advance(known, command), running };
   if (jobIds.length === 0) applying.put(SCHEDULE, schedule);
   else applying.put(SCHEDULE, decide(applying, schedule, command));
+  noteFiring(applying, known, command);
   return applying.done();
 }
 

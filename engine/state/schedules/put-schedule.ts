@@ -1,6 +1,13 @@
 import type { Index, UnixMillis } from "../../model/ids.ts";
-import { OVERLAPS, type When } from "../../model/schedule.ts";
+import {
+  type AlertRules,
+  hasAlertRules,
+  NO_ALERT_RULES,
+  OVERLAPS,
+  type When,
+} from "../../model/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
+import { noteScheduleChange } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import { PIPELINES_LEVEL } from "../feature-level.ts";
@@ -13,6 +20,7 @@ export type PutSchedule = {
   readonly kind: "put-schedule";
   readonly name: string;
   readonly order: ScheduleSpec;
+  readonly alert?: AlertRules;
   /** Null leaves it unchanged. */
   readonly paused: boolean | null;
   readonly nextAt: UnixMillis | null;
@@ -49,7 +57,7 @@ const NEVER_FIRED = {
  */
 function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   const { state, index, at, principal } = applying;
-  const { name, order, nextAt, mayUseAll } = command;
+  const { name, order, nextAt, mayUseAll, alert = NO_ALERT_RULES } = command;
   const schedules = state.records(SCHEDULE);
   const known = schedules.get(name);
   if (known === undefined && schedules.size >= SCHEDULES_MAX) {
@@ -71,6 +79,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
   applying.put(SCHEDULE, {
     ...before,
     ...order,
+    ...alert,
     id: name,
     parameters: command.parameters ?? "",
     source: command.source ?? "",
@@ -81,6 +90,7 @@ function applyPutSchedule(applying: Applying, command: PutSchedule): Outcome {
     revision: index,
     updatedAt: at,
   });
+  noteScheduleChange(applying, name, known);
   return applying.done(known !== undefined);
 }
 
@@ -118,6 +128,7 @@ function putToWire(command: PutSchedule): PutMessage {
     jitterMillis,
     mayUseAll,
     ...whenToWire(when),
+    ...(command.alert ?? NO_ALERT_RULES),
     jobs: order.jobs.map(scheduledToWire),
     parameters: command.parameters ?? "",
     source: command.source ?? "",
@@ -129,8 +140,10 @@ function putToWire(command: PutSchedule): PutMessage {
 
 function putFromWire(value: PutMessage): PutSchedule {
   const { name, timezone, catchUpMax, jitterMillis, jobs, mayUseAll } = value;
+  const { noSuccessForMillis, runningForMillis } = value;
   return {
     kind: "put-schedule",
+    ...(hasAlertRules(value) && { alert: { noSuccessForMillis, runningForMillis } }),
     name,
     mayUseAll,
     ...(value.source !== "" && { parameters: value.parameters, source: value.source }),

@@ -1,5 +1,5 @@
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
-import type { Overlap, Timing, When } from "../../model/schedule.ts";
+import type { AlertRules, Overlap, Timing, When } from "../../model/schedule.ts";
 import { PIPELINES_LEVEL } from "../feature-level.ts";
 import {
   bytes,
@@ -46,34 +46,35 @@ export type ScheduleSpec = Timing & {
   readonly jobs: readonly ScheduledJob[];
 };
 
-export type Schedule = ScheduleSpec & {
-  /** Its name. */
-  readonly id: string;
-  readonly paused: boolean;
-  /** JSON: the declared parameters, whose defaults `jobs` has. Empty if there are none. */
-  readonly parameters: string;
-  /** JSON: the jobs with their placeholders, for runs with other values. Empty without parameters. */
-  readonly source: string;
-  /** The owner of the schedule and of its jobs. */
-  readonly principal: string;
-  /** The owner was an administrator at the time, and so may use every secret. */
-  readonly mayUseAll: boolean;
-  /** The index of the last change. Firings planned for an older revision are rejected. */
-  readonly revision: Index;
-  readonly updatedAt: UnixMillis;
-  /** Null if it never fires again. */
-  readonly nextAt: UnixMillis | null;
-  /** The latest scheduled time that was decided. No earlier time fires again. */
-  readonly lastAt: UnixMillis;
-  /** Scheduled times that are queued until the running jobs finish. */
-  readonly waiting: readonly UnixMillis[];
-  /** Its jobs that were unfinished at the last firing. */
-  readonly running: readonly JobId[];
-  /** The most recent firings, oldest first. */
-  readonly history: readonly Firing[];
-  /** The index of its creation; 0 if that was below `PIPELINES_LEVEL`. */
-  readonly createdIndex: Index;
-};
+export type Schedule = ScheduleSpec &
+  AlertRules & {
+    /** Its name. */
+    readonly id: string;
+    readonly paused: boolean;
+    /** JSON: the declared parameters, whose defaults `jobs` has. Empty if there are none. */
+    readonly parameters: string;
+    /** JSON: the jobs with their placeholders, for runs with other values. Empty without parameters. */
+    readonly source: string;
+    /** The owner of the schedule and of its jobs. */
+    readonly principal: string;
+    /** The owner was an administrator at the time, and so may use every secret. */
+    readonly mayUseAll: boolean;
+    /** The index of the last change. Firings planned for an older revision are rejected. */
+    readonly revision: Index;
+    readonly updatedAt: UnixMillis;
+    /** Null if it never fires again. */
+    readonly nextAt: UnixMillis | null;
+    /** The latest scheduled time that was decided. No earlier time fires again. */
+    readonly lastAt: UnixMillis;
+    /** Scheduled times that are queued until the running jobs finish. */
+    readonly waiting: readonly UnixMillis[];
+    /** Its jobs that were unfinished at the last firing. */
+    readonly running: readonly JobId[];
+    /** The most recent firings, oldest first. */
+    readonly history: readonly Firing[];
+    /** The index of its creation; 0 if that was below `PIPELINES_LEVEL`. */
+    readonly createdIndex: Index;
+  };
 
 const WHEN_KINDS = choice<When["kind"]>({ cron: 0, every: 1, at: 2 });
 const at = number<UnixMillis>();
@@ -137,5 +138,7 @@ export const SCHEDULE = recordKind<Schedule>({
     createdIndex: later(PIPELINES_LEVEL, 0 as Index, number()),
     parameters: later<string>(PIPELINES_LEVEL, "", text()),
     source: later<string>(PIPELINES_LEVEL, "", text()),
+    noSuccessForMillis: later<number>(PIPELINES_LEVEL, 0, number()),
+    runningForMillis: later<number>(PIPELINES_LEVEL, 0, number()),
   },
 });

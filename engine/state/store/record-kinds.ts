@@ -1,5 +1,6 @@
 import { CREDENTIAL } from "../access/credential.ts";
 import { USER } from "../access/user.ts";
+import { SCHEDULE_HEALTH } from "../alerts/schedule-health.ts";
 import { FORMER_NODE } from "../cluster/former-node.ts";
 import { JOIN_TOKEN } from "../cluster/join-token.ts";
 import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
@@ -30,4 +31,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   TEMPLATE,
   SCHEDULE,
   RUNNING_FLOW,
+  SCHEDULE_HEALTH,
 ];

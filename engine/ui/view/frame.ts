@@ -16,7 +16,7 @@ import {
 } from "./line.ts";
 import { type Model, whyActionsWait } from "./model.ts";
 import { chosenSchedule } from "./schedule-selection.ts";
-import { firingText } from "./schedule-text.ts";
+import { alertText, firingText } from "./schedule-text.ts";
 import { arrayScreen } from "./screens/array-screen.ts";
 import { clusterScreen } from "./screens/cluster-screen.ts";
 import { dialogScreen } from "./screens/dialog-screen.ts";
@@ -195,14 +195,17 @@ function messageLine({ model, ui }: Scene): Line {
   if (connection.kind === "refused") return plainLine(` ${connection.message}`, "error");
   const why = whySelected(model, ui);
   if (why !== "") return plainLine(` ${why}`, "muted");
-  const { nodeId = "", warnings: [warning] = [] } = model.status ?? {};
-  return warning === undefined ? EMPTY_LINE : plainLine(` ! ${nodeId}: ${warning}`, "warn");
+  const { nodeId = "", warnings: [warning] = [], alerts: [alert] = [] } = model.status ?? {};
+  if (warning !== undefined) return plainLine(` ! ${nodeId}: ${warning}`, "warn");
+  return alert === undefined ? EMPTY_LINE : plainLine(` ! ${alertText(alert)}`, "warn");
 }
 
 /** The selected job's reason. A narrow table has no column for it, and a wide one truncates it. */
 function whySelected(model: Model, ui: UiState): string {
   if (ui.view === "schedules") {
-    const last = chosenSchedule(ui)?.history.at(-1);
+    const { alerts: [alert] = [], history = [] } = chosenSchedule(ui) ?? {};
+    if (alert !== undefined) return alertText(alert);
+    const last = history.at(-1);
     return last === undefined || last.jobs.length > 0 ? "" : firingText(last);
   }
   if (ui.view === "cluster" || ui.view === "job") return "";

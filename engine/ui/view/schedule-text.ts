@@ -1,4 +1,5 @@
 import type { ScheduleFiring } from "../../client/client.ts";
+import { cleanLine } from "../../lib/clean-text.ts";
 import type { Tone } from "./format.ts";
 import { stateTone } from "./job-rows.ts";
 
@@ -46,3 +47,10 @@ export function firingMark({ jobs }: Started): { readonly glyph: string; readonl
 }
 
 const WORST_FIRST = ["failed", "cancelled", "running", "assigned", "pending", "completed"] as const;
+
+export const alertText = (alert: { readonly schedule: string; readonly detail: string }): string =>
+  cleanLine(`schedule ${alert.schedule}: ${alert.detail}`);
+
+/** `stuck, running_for`; empty without alerts. */
+export const alertKinds = (alerts: readonly { readonly kind: string }[]): string =>
+  cleanLine(alerts.map(({ kind }) => kind).join(", "));

@@ -55,6 +55,7 @@ export function sampleStatus(change: Partial<ClusterStatus> = {}): ClusterStatus
     clockAheadMillis: 0,
   });
   return {
+    alerts: [],
     clusterId: "dev-1",
     clusterName: "dev",
     nodeId: "n2",

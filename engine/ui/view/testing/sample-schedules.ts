@@ -31,6 +31,8 @@ function schedule(
       overlap: "skip",
       catchUpMax: 1,
       jitterMillis: 0,
+      noSuccessForMillis: 0,
+      runningForMillis: 0,
       paused: false,
       jobs: [],
       ...when,
@@ -39,6 +41,9 @@ function schedule(
     updatedAt: NOW,
     nextAt: NOW + 3_723_000,
     lastAt: NOW,
+    lastSuccessAt: 0,
+    missedRuns: 0,
+    alerts: [],
     history,
     waiting: [],
   };

@@ -5,6 +5,7 @@ import { type JobCounts, wholeJobs } from "../../view/job-counts.ts";
 import { jobRows, NEWEST_FIRST } from "../../view/job-order.ts";
 import type { Model } from "../../view/model.ts";
 import { isUp } from "../../view/peer-rows.ts";
+import { alertText } from "../../view/schedule-text.ts";
 import { Chart } from "../parts/chart.tsx";
 import type { Question } from "../parts/confirm.tsx";
 import { JobTable } from "../parts/job-table.tsx";
@@ -103,6 +104,7 @@ function Attention({ model }: { readonly model: Model }) {
     ...(status.leaderId === "" ? ["The cluster has no leader. Jobs cannot be submitted."] : []),
     ...(down.length === 0 ? [] : [`Unreachable nodes: ${down.join(", ")}.`]),
     ...status.warnings.map((warning) => `${status.nodeId}: ${warning}`),
+    ...status.alerts.map(alertText),
   ];
   if (found.length === 0) return null;
   return (

@@ -2,7 +2,7 @@ import { useState } from "react";
 import type { Job } from "../../../client/client.ts";
 import type { FiringRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
 import type { Model } from "../../view/model.ts";
-import { firingMark, firingText, shortestSpan } from "../../view/schedule-text.ts";
+import { alertKinds, firingMark, firingText, shortestSpan } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
 import { Link } from "../parts/link.tsx";
 import { sentenceOf } from "../request.ts";
@@ -19,7 +19,7 @@ export function SchedulesPage({ model, now }: SchedulesPageProps) {
   const path = "/v1/schedules";
   const asked = useRequest<{ readonly schedules: readonly ScheduleRecord[] }>(
     path,
-    `${acts} ${late}`,
+    `${acts} ${late} ${alertKinds(model.status?.alerts ?? [])}`,
   );
   const schedules = asked.value?.schedules ?? null;
   const next = Math.min(...(schedules ?? []).map(dueOf));
@@ -99,6 +99,16 @@ function ScheduleItem({ schedule, jobs, now, onChange }: ItemProps) {
             Last run {relativeTime(Date.parse(last.at), now)}: {firingText(last)}
           </p>
         )}
+        {schedule.lastSuccessAt === null ? null : (
+          <p className="muted">
+            Last success {relativeTime(Date.parse(schedule.lastSuccessAt), now)}
+          </p>
+        )}
+        {schedule.alerts.map(({ kind, detail }) => (
+          <p key={kind} className="tone-error">
+            Alert: {detail}
+          </p>
+        ))}
       </div>
       <ul className="firings" aria-label={`Recent runs of ${name}`}>
         {history.map((firing) => (

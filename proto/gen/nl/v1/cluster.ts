@@ -21,6 +21,7 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { ConfStateRecord } from "./raft.ts";
+import { ScheduleAlert } from "./schedules.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -167,6 +168,8 @@ export interface ClusterStatus {
   stateHash: string;
   /** Conditions that need attention, such as a degraded sandbox, a damaged log or clock skew. */
   warnings: string[];
+  /** The oldest active alerts of schedules, at most 100. */
+  alerts: ScheduleAlert[];
   /** The first log index of the node that answered. */
   firstIndex: number;
   durableIndex: number;
@@ -1686,6 +1689,7 @@ function createBaseClusterStatus(): ClusterStatus {
     ready: false,
     stateHash: "",
     warnings: [],
+    alerts: [],
     firstIndex: 0,
     durableIndex: 0,
     snapshotIndex: 0,
@@ -1757,6 +1761,9 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     }
     for (const v of message.warnings) {
       writer.uint32(146).string(v!);
+    }
+    for (const v of message.alerts) {
+      ScheduleAlert.encode(v!, writer.uint32(402).fork()).join();
     }
     if (message.firstIndex !== 0) {
       writer.uint32(152).uint64(message.firstIndex);
@@ -1957,6 +1964,14 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
             message.warnings.push(reader.string());
             continue;
           }
+          case 50: {
+            if (tag !== 402) {
+              break;
+            }
+
+            message.alerts.push(ScheduleAlert.decode(reader, reader.uint32()));
+            continue;
+          }
           case 19: {
             if (tag !== 152) {
               break;
@@ -2098,6 +2113,7 @@ export const ClusterStatus: MessageFns<ClusterStatus> = {
     message.ready = object.ready ?? false;
     message.stateHash = object.stateHash ?? "";
     message.warnings = object.warnings?.map((e) => e) || [];
+    message.alerts = object.alerts?.map((e) => ScheduleAlert.fromPartial(e)) || [];
     message.firstIndex = object.firstIndex ?? 0;
     message.durableIndex = object.durableIndex ?? 0;
     message.snapshotIndex = object.snapshotIndex ?? 0;

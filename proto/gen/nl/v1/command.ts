@@ -6,7 +6,7 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
-import { FireSchedule, PauseSchedule, PutSchedule, RemoveSchedule } from "./schedule_command.ts";
+import { FireSchedule, PauseSchedule, PutSchedule, RemoveSchedule, ReviewAlerts } from "./schedule_command.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -62,6 +62,7 @@ export interface Command {
     | { $case: "removeSchedule"; value: RemoveSchedule }
     | { $case: "pauseSchedule"; value: PauseSchedule }
     | { $case: "fireSchedule"; value: FireSchedule }
+    | { $case: "reviewAlerts"; value: ReviewAlerts }
     | undefined;
 }
 
@@ -470,6 +471,9 @@ export const Command: MessageFns<Command> = {
       case "fireSchedule":
         FireSchedule.encode(message.kind.value, writer.uint32(426).fork()).join();
         break;
+      case "reviewAlerts":
+        ReviewAlerts.encode(message.kind.value, writer.uint32(602).fork()).join();
+        break;
     }
     return writer;
   },
@@ -815,6 +819,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "fireSchedule", value: FireSchedule.decode(reader, reader.uint32()) };
             continue;
           }
+          case 75: {
+            if (tag !== 602) {
+              break;
+            }
+
+            message.kind = { $case: "reviewAlerts", value: ReviewAlerts.decode(reader, reader.uint32()) };
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1061,6 +1073,12 @@ export const Command: MessageFns<Command> = {
       case "fireSchedule": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "fireSchedule", value: FireSchedule.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "reviewAlerts": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "reviewAlerts", value: ReviewAlerts.fromPartial(object.kind.value) };
         }
         break;
       }

@@ -36,6 +36,9 @@ export interface PutSchedule {
     | undefined;
   /** The caller may use every secret, and change the schedules of other users. */
   mayUseAll: boolean;
+  /** The alert rules; 0 = off. Since feature level 5. */
+  noSuccessForMillis: number;
+  runningForMillis: number;
   /** JSON: the declared parameters, and the jobs with their placeholders. Empty without parameters. */
   parameters: string;
   source: string;
@@ -49,6 +52,11 @@ export interface ScheduledSpec {
   spec: Uint8Array;
   /** Names of the secrets in the spec. */
   secrets: string[];
+}
+
+/** Begins and ends the alerts of these schedules as of the time of the entry. */
+export interface ReviewAlerts {
+  names: string[];
 }
 
 export interface RemoveSchedule {
@@ -76,6 +84,10 @@ export interface FireSchedule {
   missedAt?:
     | number
     | undefined;
+  /** How many runs were missed from missed_at on; absent = 1. */
+  missedCount?:
+    | number
+    | undefined;
   /** One for each job of the schedule; empty if this run is missed as well. */
   jobIds: string[];
   mayChangeAny: boolean;
@@ -100,6 +112,8 @@ function createBasePutSchedule(): PutSchedule {
     paused: undefined,
     nextAt: undefined,
     mayUseAll: false,
+    noSuccessForMillis: 0,
+    runningForMillis: 0,
     parameters: "",
     source: "",
     takeOver: false,
@@ -146,6 +160,12 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     }
     if (message.mayUseAll !== false) {
       writer.uint32(104).bool(message.mayUseAll);
+    }
+    if (message.noSuccessForMillis !== 0) {
+      writer.uint32(400).uint64(message.noSuccessForMillis);
+    }
+    if (message.runningForMillis !== 0) {
+      writer.uint32(408).uint64(message.runningForMillis);
     }
     if (message.parameters !== "") {
       writer.uint32(162).string(message.parameters);
@@ -276,6 +296,22 @@ export const PutSchedule: MessageFns<PutSchedule> = {
             message.mayUseAll = reader.bool();
             continue;
           }
+          case 50: {
+            if (tag !== 400) {
+              break;
+            }
+
+            message.noSuccessForMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 51: {
+            if (tag !== 408) {
+              break;
+            }
+
+            message.runningForMillis = longToNumber(reader.uint64());
+            continue;
+          }
           case 20: {
             if (tag !== 162) {
               break;
@@ -330,6 +366,8 @@ export const PutSchedule: MessageFns<PutSchedule> = {
     message.paused = object.paused ?? undefined;
     message.nextAt = object.nextAt ?? undefined;
     message.mayUseAll = object.mayUseAll ?? false;
+    message.noSuccessForMillis = object.noSuccessForMillis ?? 0;
+    message.runningForMillis = object.runningForMillis ?? 0;
     message.parameters = object.parameters ?? "";
     message.source = object.source ?? "";
     message.takeOver = object.takeOver ?? false;
@@ -412,6 +450,61 @@ export const ScheduledSpec: MessageFns<ScheduledSpec> = {
     message.name = object.name ?? "";
     message.spec = object.spec ?? new Uint8Array(0);
     message.secrets = object.secrets?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseReviewAlerts(): ReviewAlerts {
+  return { names: [] };
+}
+
+export const ReviewAlerts: MessageFns<ReviewAlerts> = {
+  encode(message: ReviewAlerts, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.names) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReviewAlerts {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReviewAlerts();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.names.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ReviewAlerts>): ReviewAlerts {
+    return ReviewAlerts.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ReviewAlerts>): ReviewAlerts {
+    const message = createBaseReviewAlerts();
+    message.names = object.names?.map((e) => e) || [];
     return message;
   },
 };
@@ -570,6 +663,7 @@ function createBaseFireSchedule(): FireSchedule {
     instant: 0,
     nextAt: undefined,
     missedAt: undefined,
+    missedCount: undefined,
     jobIds: [],
     mayChangeAny: false,
     flowId: "",
@@ -596,6 +690,9 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     }
     if (message.missedAt !== undefined) {
       writer.uint32(48).uint64(message.missedAt);
+    }
+    if (message.missedCount !== undefined) {
+      writer.uint32(400).uint32(message.missedCount);
     }
     for (const v of message.jobIds) {
       writer.uint32(58).string(v!);
@@ -673,6 +770,14 @@ export const FireSchedule: MessageFns<FireSchedule> = {
             message.missedAt = longToNumber(reader.uint64());
             continue;
           }
+          case 50: {
+            if (tag !== 400) {
+              break;
+            }
+
+            message.missedCount = reader.uint32();
+            continue;
+          }
           case 7: {
             if (tag !== 58) {
               break;
@@ -728,6 +833,7 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     message.instant = object.instant ?? 0;
     message.nextAt = object.nextAt ?? undefined;
     message.missedAt = object.missedAt ?? undefined;
+    message.missedCount = object.missedCount ?? undefined;
     message.jobIds = object.jobIds?.map((e) => e) || [];
     message.mayChangeAny = object.mayChangeAny ?? false;
     message.flowId = object.flowId ?? "";

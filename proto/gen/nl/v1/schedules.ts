@@ -40,7 +40,12 @@ export interface ScheduleDefinition {
   catchUpMax?: number | undefined;
   jitterMillis: number;
   /** Absent in a request = unchanged. */
-  paused?: boolean | undefined;
+  paused?:
+    | boolean
+    | undefined;
+  /** Alert if no run succeeds, or if a run is still running, after this long; 0 = off. */
+  noSuccessForMillis: number;
+  runningForMillis: number;
   jobs: ScheduledJob[];
 }
 
@@ -98,6 +103,11 @@ export interface Schedule {
   /** Unix milliseconds; 0 = never. */
   nextAt: number;
   lastAt: number;
+  /** When a run last succeeded; 0 = none is on record. */
+  lastSuccessAt: number;
+  /** How many scheduled runs were missed, refused, or skipped behind a run that was waiting to start. */
+  missedRuns: number;
+  alerts: ScheduleAlert[];
   /** The most recent runs, oldest first. */
   history: ScheduleFiring[];
   /** Runs that are queued behind an unfinished run. */
@@ -111,6 +121,15 @@ export interface ScheduleFiring {
   /** Why the run did not start. */
   detail: string;
   jobs: FiredJob[];
+}
+
+/** An active alert. */
+export interface ScheduleAlert {
+  schedule: string;
+  /** "missed", "refused", "stuck", "no_success_for", "running_for" */
+  kind: string;
+  since: number;
+  detail: string;
 }
 
 export interface FiredJob {
@@ -162,6 +181,8 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     catchUpMax: undefined,
     jitterMillis: 0,
     paused: undefined,
+    noSuccessForMillis: 0,
+    runningForMillis: 0,
     jobs: [],
   };
 }
@@ -194,6 +215,12 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     if (message.paused !== undefined) {
       writer.uint32(72).bool(message.paused);
+    }
+    if (message.noSuccessForMillis !== 0) {
+      writer.uint32(400).uint64(message.noSuccessForMillis);
+    }
+    if (message.runningForMillis !== 0) {
+      writer.uint32(408).uint64(message.runningForMillis);
     }
     for (const v of message.jobs) {
       ScheduledJob.encode(v!, writer.uint32(82).fork()).join();
@@ -286,6 +313,22 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.paused = reader.bool();
             continue;
           }
+          case 50: {
+            if (tag !== 400) {
+              break;
+            }
+
+            message.noSuccessForMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 51: {
+            if (tag !== 408) {
+              break;
+            }
+
+            message.runningForMillis = longToNumber(reader.uint64());
+            continue;
+          }
           case 10: {
             if (tag !== 82) {
               break;
@@ -320,6 +363,8 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.catchUpMax = object.catchUpMax ?? undefined;
     message.jitterMillis = object.jitterMillis ?? 0;
     message.paused = object.paused ?? undefined;
+    message.noSuccessForMillis = object.noSuccessForMillis ?? 0;
+    message.runningForMillis = object.runningForMillis ?? 0;
     message.jobs = object.jobs?.map((e) => ScheduledJob.fromPartial(e)) || [];
     return message;
   },
@@ -837,7 +882,18 @@ export const GetScheduleResponse: MessageFns<GetScheduleResponse> = {
 };
 
 function createBaseSchedule(): Schedule {
-  return { definition: undefined, principal: "", updatedAt: 0, nextAt: 0, lastAt: 0, history: [], waiting: [] };
+  return {
+    definition: undefined,
+    principal: "",
+    updatedAt: 0,
+    nextAt: 0,
+    lastAt: 0,
+    lastSuccessAt: 0,
+    missedRuns: 0,
+    alerts: [],
+    history: [],
+    waiting: [],
+  };
 }
 
 export const Schedule: MessageFns<Schedule> = {
@@ -856,6 +912,15 @@ export const Schedule: MessageFns<Schedule> = {
     }
     if (message.lastAt !== 0) {
       writer.uint32(40).uint64(message.lastAt);
+    }
+    if (message.lastSuccessAt !== 0) {
+      writer.uint32(400).uint64(message.lastSuccessAt);
+    }
+    if (message.missedRuns !== 0) {
+      writer.uint32(408).uint64(message.missedRuns);
+    }
+    for (const v of message.alerts) {
+      ScheduleAlert.encode(v!, writer.uint32(418).fork()).join();
     }
     for (const v of message.history) {
       ScheduleFiring.encode(v!, writer.uint32(50).fork()).join();
@@ -923,6 +988,30 @@ export const Schedule: MessageFns<Schedule> = {
             message.lastAt = longToNumber(reader.uint64());
             continue;
           }
+          case 50: {
+            if (tag !== 400) {
+              break;
+            }
+
+            message.lastSuccessAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 51: {
+            if (tag !== 408) {
+              break;
+            }
+
+            message.missedRuns = longToNumber(reader.uint64());
+            continue;
+          }
+          case 52: {
+            if (tag !== 418) {
+              break;
+            }
+
+            message.alerts.push(ScheduleAlert.decode(reader, reader.uint32()));
+            continue;
+          }
           case 6: {
             if (tag !== 50) {
               break;
@@ -973,6 +1062,9 @@ export const Schedule: MessageFns<Schedule> = {
     message.updatedAt = object.updatedAt ?? 0;
     message.nextAt = object.nextAt ?? 0;
     message.lastAt = object.lastAt ?? 0;
+    message.lastSuccessAt = object.lastSuccessAt ?? 0;
+    message.missedRuns = object.missedRuns ?? 0;
+    message.alerts = object.alerts?.map((e) => ScheduleAlert.fromPartial(e)) || [];
     message.history = object.history?.map((e) => ScheduleFiring.fromPartial(e)) || [];
     message.waiting = object.waiting?.map((e) => e) || [];
     return message;
@@ -1066,6 +1158,97 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     message.outcome = object.outcome ?? "";
     message.detail = object.detail ?? "";
     message.jobs = object.jobs?.map((e) => FiredJob.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseScheduleAlert(): ScheduleAlert {
+  return { schedule: "", kind: "", since: 0, detail: "" };
+}
+
+export const ScheduleAlert: MessageFns<ScheduleAlert> = {
+  encode(message: ScheduleAlert, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.schedule !== "") {
+      writer.uint32(10).string(message.schedule);
+    }
+    if (message.kind !== "") {
+      writer.uint32(18).string(message.kind);
+    }
+    if (message.since !== 0) {
+      writer.uint32(24).uint64(message.since);
+    }
+    if (message.detail !== "") {
+      writer.uint32(34).string(message.detail);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ScheduleAlert {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseScheduleAlert();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.schedule = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.since = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ScheduleAlert>): ScheduleAlert {
+    return ScheduleAlert.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ScheduleAlert>): ScheduleAlert {
+    const message = createBaseScheduleAlert();
+    message.schedule = object.schedule ?? "";
+    message.kind = object.kind ?? "";
+    message.since = object.since ?? 0;
+    message.detail = object.detail ?? "";
     return message;
   },
 };

@@ -1,0 +1,54 @@
+import type {
+  ScheduleAlert,
+  Schedule as ScheduleMessage,
+} from "../../../proto/gen/nl/v1/schedules.ts";
+import { rejectAlertRules } from "../../documents/schedules/alert-rules.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { type AlertRules, hasAlertRules } from "../../model/schedule.ts";
+import {
+  healthOf,
+  SCHEDULE_HEALTH,
+  type ScheduleHealth,
+} from "../../state/alerts/schedule-health.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { needsLevel } from "../access/errors.ts";
+
+/** The status is polled every second, so it stays small. The list of schedules has all alerts. */
+const STATUS_ALERTS_MAX = 100;
+
+/** The validated rules of a request. */
+export function alertRulesOf(
+  view: ClusterView,
+  { noSuccessForMillis, runningForMillis }: AlertRules,
+): Result<AlertRules, NlError> {
+  const rules = { noSuccessForMillis, runningForMillis };
+  const tooOld = hasAlertRules(rules) ? needsLevel(view, "alert", SCHEDULE_HEALTH) : null;
+  if (tooOld !== null) return err(tooOld);
+  const fault = rejectAlertRules(rules);
+  return fault === null
+    ? ok(rules)
+    : err(nlError("invalid_spec", `${fault.field}: ${fault.message}`));
+}
+
+export function healthMessage(
+  view: ClusterView,
+  name: string,
+): Pick<ScheduleMessage, "lastSuccessAt" | "missedRuns" | "alerts"> {
+  const health = healthOf(view, name, view.appliedAt);
+  const { missed, refused, stuck } = health.misses;
+  return {
+    lastSuccessAt: health.lastSuccessAt ?? 0,
+    missedRuns: missed + refused + stuck,
+    alerts: alertMessages(health),
+  };
+}
+
+export const activeAlerts = (view: ClusterView): ScheduleAlert[] =>
+  [...view.records(SCHEDULE_HEALTH).values()]
+    .flatMap(alertMessages)
+    .sort((a, b) => a.since - b.since)
+    .slice(0, STATUS_ALERTS_MAX);
+
+const alertMessages = ({ id, alerts }: ScheduleHealth): ScheduleAlert[] =>
+  alerts.map((alert) => ({ schedule: id, ...alert }));

@@ -1,0 +1,47 @@
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type AlertRules, NO_ALERT_RULES } from "../../model/schedule.ts";
+import { parseDuration } from "../durations.ts";
+import { type SpecError, specError } from "../jobs/spec-error.ts";
+
+const FIELDS = new Map<string, keyof AlertRules>([
+  ["no_success_for", "noSuccessForMillis"],
+  ["running_for", "runningForMillis"],
+]);
+
+const MILLIS_MIN = 1_000;
+const MILLIS_MAX = 400 * 86_400_000;
+
+/** Parses the `alert` field of a schedule. */
+export function parseAlertRules(input: unknown): Result<AlertRules, SpecError> {
+  if (input === undefined) return ok(NO_ALERT_RULES);
+  if (typeof input !== "object" || input === null || Array.isArray(input)) {
+    return err(specError("alert", "must be a mapping", "alert: {no_success_for: 26h}"));
+  }
+  const rules = { ...NO_ALERT_RULES };
+  for (const [field, value] of Object.entries(input)) {
+    const key = FIELDS.get(field);
+    if (key === undefined) {
+      const hint = `fields: ${[...FIELDS.keys()].join(", ")}`;
+      return err(specError(`alert.${field}`, "is not a field of alert", hint));
+    }
+    const millis = parseDuration(value);
+    if (!millis.ok) return err(specError(`alert.${field}`, millis.error));
+    if (!isInRange(millis.value)) return err(outOfRange(field));
+    rules[key] = millis.value;
+  }
+  return ok(rules);
+}
+
+/** Validates rules from any source. */
+export function rejectAlertRules(rules: AlertRules): SpecError | null {
+  for (const [field, key] of FIELDS) {
+    if (rules[key] !== 0 && !isInRange(rules[key])) return outOfRange(field);
+  }
+  return null;
+}
+
+const isInRange = (millis: number): boolean =>
+  Number.isSafeInteger(millis) && millis >= MILLIS_MIN && millis <= MILLIS_MAX;
+
+const outOfRange = (field: string): SpecError =>
+  specError(`alert.${field}`, "must be from 1s to 400d", "omit the field to turn the alert off");

@@ -1,0 +1,28 @@
+import { alertChanges } from "../state/alerts/alert-changes.ts";
+import { SCHEDULE_HEALTH } from "../state/alerts/schedule-health.ts";
+import { SCHEDULE, type Schedule } from "../state/schedules/schedule.ts";
+import type { Leadership } from "./leadership.ts";
+
+const POLL_MILLIS = 1_000;
+/** The other schedules are reviewed by the next poll. */
+const NAMES_MAX = 100;
+
+/**
+ * Proposes a review of the schedules whose alerts are out of date. It continues while clocks
+ * disagree, because no schedule runs then and log time follows the majority.
+ */
+export function watchSchedules(leadership: Leadership): void {
+  const { replica } = leadership.options;
+  const needsReview = (schedule: Schedule): boolean => {
+    const { view } = replica;
+    const health = view.records(SCHEDULE_HEALTH).get(schedule.id);
+    if (health === undefined) return view.featureLevel >= SCHEDULE_HEALTH.level;
+    return alertChanges({ view, schedule, health, now: replica.time() }).length > 0;
+  };
+  leadership.after(POLL_MILLIS, () => {
+    const outdated = replica.view.records(SCHEDULE).values().filter(needsReview).take(NAMES_MAX);
+    const names = outdated.map(({ id }) => id).toArray();
+    if (names.length === 0) watchSchedules(leadership);
+    else leadership.propose({ kind: "review-alerts", names }, () => watchSchedules(leadership));
+  });
+}

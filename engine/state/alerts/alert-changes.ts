@@ -1,0 +1,124 @@
+import { formatDuration } from "../../lib/format-duration.ts";
+import { utcTime } from "../../lib/local-time.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Alert, AlertEvent, AlertKind } from "../../model/schedule.ts";
+import type { ClusterView, Job } from "../cluster-state.ts";
+import { flowById } from "../flows/flow.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import type { Schedule } from "../schedules/schedule.ts";
+import type { ScheduleHealth } from "./schedule-health.ts";
+
+/** Elements start in order, so the first few show whether an array has started. */
+const ELEMENTS_SEEN = 16;
+
+type Watched = {
+  readonly view: ClusterView;
+  readonly schedule: Schedule;
+  readonly health: ScheduleHealth;
+  readonly now: UnixMillis;
+};
+
+/**
+ * The alerts that must begin or end at `now`. The leader calls it to learn whether an entry is
+ * needed, and apply calls it again to decide, so a late or repeated proposal changes nothing.
+ */
+export function alertChanges(watched: Watched): readonly AlertEvent[] {
+  const { schedule, health, now } = watched;
+  const changes: AlertEvent[] = [];
+  for (const alert of health.alerts) {
+    const detail = resolution(watched, alert);
+    if (detail === null) continue;
+    changes.push({ ...alert, schedule: schedule.id, state: "resolved", detail });
+  }
+  for (const [kind, check] of RULES) {
+    const detail = health.alerts.some((alert) => alert.kind === kind) ? null : check(watched);
+    if (detail === null) continue;
+    changes.push({ kind, since: now, detail, schedule: schedule.id, state: "firing" });
+  }
+  return changes;
+}
+
+/** Each returns what is wrong, or null. */
+const RULES: readonly (readonly [AlertKind, (watched: Watched) => string | null])[] = [
+  ["no_success_for", noSuccess],
+  ["running_for", runningLong],
+];
+
+/** Why an active alert ends, or null if it continues. */
+function resolution(watched: Watched, { kind, since }: Alert): string | null {
+  const { view, schedule, health } = watched;
+  if (kind === "running_for") {
+    if (runningLong(watched) !== null) return null;
+    return "no run exceeds running_for any more";
+  }
+  if (schedule.paused) return "the schedule was paused";
+  if (kind === "no_success_for") {
+    if (noSuccess(watched) !== null) return null;
+    return (health.lastSuccessAt ?? 0) >= since ? "a run succeeded" : "the schedule was changed";
+  }
+  const hasStarted = jobsOf(view, schedule).some((job) => (lastStartOf(view, job) ?? 0) >= since);
+  return hasStarted ? "a run started" : null;
+}
+
+function noSuccess({ schedule, health, now }: Watched): string | null {
+  const { noSuccessForMillis: limit, paused, when } = schedule;
+  if (limit === 0 || paused) return null;
+  const { lastSuccessAt, watchedSince } = health;
+  // A one-time schedule owes one success, and none before its time.
+  const dueAt = when.kind === "at" ? when.at : 0;
+  if (when.kind === "at" && (lastSuccessAt ?? 0) >= dueAt) return null;
+  if (now - Math.max(lastSuccessAt ?? 0, watchedSince, dueAt) < limit) return null;
+  const last =
+    lastSuccessAt === null ? "none is on record" : `the last was at ${utcTime(lastSuccessAt)}`;
+  return `no successful run for ${formatDuration(limit)} (${last})`;
+}
+
+/** Counted from the start of the run's first job, so time in the queue before it is free. */
+function runningLong({ view, schedule, now }: Watched): string | null {
+  const limit = schedule.runningForMillis;
+  if (limit === 0) return null;
+  const live = jobsOf(view, schedule).filter((job) => !isJobFinished(job));
+  for (const [id, [job]] of Map.groupBy(live, ({ id, links }) => links?.flow || id)) {
+    if (job === undefined) continue;
+    const isLate = (one: Job): boolean => now - (firstStartOf(view, one) ?? now) >= limit;
+    if (submittedWith(view, job).some(isLate)) {
+      return `run ${id} has been running for more than ${formatDuration(limit)}`;
+    }
+  }
+  return null;
+}
+
+export const jobsOf = (view: ClusterView, { running }: Schedule): readonly Job[] =>
+  running.flatMap((jobId) => view.jobs.get(jobId) ?? []);
+
+/** The steps that a partial rerun keeps from an earlier run do not count towards its duration. */
+function submittedWith(view: ClusterView, job: Job): readonly Job[] {
+  const flow = flowById(view, job.links?.flow ?? "");
+  if (flow === undefined) return [job];
+  return flow.jobs
+    .flatMap(({ jobId }) => view.jobs.get(jobId) ?? [])
+    .filter(({ submittedIndex }) => submittedIndex === job.submittedIndex);
+}
+
+const firstStartOf = (view: ClusterView, job: Job): UnixMillis | null =>
+  startsOf(view, job)[0] ?? null;
+
+export const lastStartOf = (view: ClusterView, job: Job): UnixMillis | null =>
+  startsOf(view, job).at(-1) ?? null;
+
+/** Uses the time of each assignment, which is log time: the clock of a node may be wrong. */
+function startsOf(view: ClusterView, job: Job): readonly UnixMillis[] {
+  const elements = job.links?.elements;
+  if (elements == null) {
+    return view
+      .attemptsOf(job.id)
+      .filter(({ startedAt }) => startedAt !== null)
+      .map(({ assignedAt }) => assignedAt);
+  }
+  // An array is `running` as soon as it has created elements, even if no node takes them.
+  const starts = Array.from({ length: Math.min(elements.created, ELEMENTS_SEEN) })
+    .flatMap((_, index) => view.element(job.id, index) ?? [])
+    .flatMap((element) => startsOf(view, element));
+  if (starts.length > 0) return starts.sort((a, b) => a - b);
+  return elements.completed > 0 && job.run?.startedAt != null ? [job.run.startedAt] : [];
+}

@@ -1,0 +1,49 @@
+import type { AlertEvent } from "../../model/schedule.ts";
+import type { Applying } from "../applying.ts";
+import type { Outcome } from "../command.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { type LogCommand, summarize } from "../log-command.ts";
+import { addAlertNotifications } from "../notifications/add-notifications.ts";
+import { SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import { alertChanges } from "./alert-changes.ts";
+import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
+
+type ReviewAlerts = { readonly kind: "review-alerts"; readonly names: readonly string[] };
+
+export const REVIEW_ALERTS: LogCommand<ReviewAlerts, "reviewAlerts"> = {
+  kind: "review-alerts",
+  wireCase: "reviewAlerts",
+  level: PIPELINES_LEVEL,
+  encode: ({ names }) => ({ names: [...names] }),
+  decode: (message) => ({ kind: "review-alerts", ...message }),
+  describe: ({ names }) => `review the alerts of schedules ${summarize(names, String)}`,
+  apply: applyReviewAlerts,
+};
+
+function applyReviewAlerts(applying: Applying, { names }: ReviewAlerts): Outcome {
+  for (const name of names) {
+    const schedule = applying.state.records(SCHEDULE).get(name);
+    if (schedule !== undefined) reviewAlerts(applying, schedule);
+  }
+  return applying.done();
+}
+
+/** Begins and ends the alerts of a schedule as of this entry. */
+export function reviewAlerts(applying: Applying, schedule: Schedule): void {
+  const { state: view, at: now } = applying;
+  const health = healthOf(view, schedule.id, now);
+  if (!view.records(SCHEDULE_HEALTH).has(schedule.id)) applying.put(SCHEDULE_HEALTH, health);
+  for (const event of alertChanges({ view, schedule, health, now })) {
+    changeAlert(applying, schedule, event);
+  }
+}
+
+/** The change and its notifications are in one entry, so a new leader sees both or neither. */
+export function changeAlert(applying: Applying, schedule: Schedule, event: AlertEvent): void {
+  const { kind, since, detail } = event;
+  const health = healthOf(applying.state, schedule.id, applying.at);
+  const others = health.alerts.filter((alert) => alert.kind !== kind);
+  const alerts = event.state === "firing" ? [...others, { kind, since, detail }] : others;
+  applying.put(SCHEDULE_HEALTH, { ...health, alerts });
+  addAlertNotifications(applying, schedule, event);
+}

@@ -1,0 +1,52 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Alert, AlertKind, MissKind } from "../../model/schedule.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { choice, group, list, number, optional, text } from "../store/record-fields.ts";
+import { recordKind } from "../store/record-kind.ts";
+
+/** How a schedule is doing. Notifications, the API and the metrics all read this record. */
+export type ScheduleHealth = {
+  /** The name of the schedule. */
+  readonly id: string;
+  /** When the schedule was created or last resumed. Nothing before this time raises an alert. */
+  readonly watchedSince: UnixMillis;
+  readonly lastSuccessAt: UnixMillis | null;
+  /** How many scheduled times did not run, by cause. */
+  readonly misses: Readonly<Record<MissKind, number>>;
+  /** The active alerts, at most one of each kind, oldest first. */
+  readonly alerts: readonly Alert[];
+};
+
+export const ALERT_KIND_FIELD = choice<AlertKind>({
+  missed: 0,
+  refused: 1,
+  stuck: 2,
+  no_success_for: 3,
+  running_for: 4,
+});
+
+export const SCHEDULE_HEALTH = recordKind<ScheduleHealth>({
+  name: "schedule-health",
+  number: 55,
+  level: PIPELINES_LEVEL,
+  deletion: "by-command",
+  isRestored: true,
+  fields: {
+    id: text(),
+    watchedSince: number(),
+    lastSuccessAt: optional(),
+    misses: group({ missed: number(), refused: number(), stuck: number() }),
+    alerts: list(group<Alert>({ kind: ALERT_KIND_FIELD, since: number(), detail: text() })),
+  },
+});
+
+/** A schedule from below `PIPELINES_LEVEL` has no record yet, and is watched from `now` on. */
+export const healthOf = (view: ClusterView, name: string, now: UnixMillis): ScheduleHealth =>
+  view.records(SCHEDULE_HEALTH).get(name) ?? {
+    id: name,
+    watchedSince: now,
+    lastSuccessAt: null,
+    misses: { missed: 0, refused: 0, stuck: 0 },
+    alerts: [],
+  };

@@ -1,0 +1,122 @@
+import { utcTime } from "../../lib/local-time.ts";
+import type { MissKind } from "../../model/schedule.ts";
+import type { Applying } from "../applying.ts";
+import type { Job } from "../cluster-state.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { flowById } from "../flows/flow.ts";
+import { flowState } from "../flows/flow-state.ts";
+import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import type { FireSchedule } from "../schedules/fire-schedule.ts";
+import { runsAt } from "../schedules/runs.ts";
+import { type Firing, SCHEDULE, type Schedule } from "../schedules/schedule.ts";
+import { jobsOf, lastStartOf } from "./alert-changes.ts";
+import { changeAlert, reviewAlerts } from "./review-alerts.ts";
+import { healthOf, SCHEDULE_HEALTH } from "./schedule-health.ts";
+
+/** Call after a schedule was created, changed, paused, resumed or removed. */
+export function noteScheduleChange(applying: Applying, name: string, before?: Schedule): void {
+  const { state, at } = applying;
+  if (state.featureLevel < PIPELINES_LEVEL) return;
+  const schedule = state.records(SCHEDULE).get(name);
+  const health = healthOf(state, name, at);
+  if (schedule !== undefined) {
+    const isResumed = before?.paused === true && !schedule.paused;
+    if (isResumed) applying.put(SCHEDULE_HEALTH, { ...health, watchedSince: at });
+    reviewAlerts(applying, schedule);
+  } else if (before !== undefined) {
+    const detail = "the schedule was removed";
+    for (const alert of health.alerts) {
+      changeAlert(applying, before, { ...alert, schedule: name, state: "resolved", detail });
+    }
+    applying.remove(SCHEDULE_HEALTH, name);
+  }
+}
+
+/** Call when a job has finished, after its flow has advanced. */
+export function noteJobEnd(applying: Applying, job: Job): void {
+  const { state, at } = applying;
+  const { scheduled } = job;
+  const schedule = scheduled === null ? undefined : state.records(SCHEDULE).get(scheduled.schedule);
+  if (schedule === undefined || schedule.createdIndex !== scheduled?.createdIndex) return;
+  // The success of an earlier date says nothing about the current runs.
+  if (scheduled.at < schedule.lastAt && !schedule.running.includes(job.id)) return;
+  const flow = flowById(state, job.links?.flow ?? "");
+  const result =
+    flow === undefined
+      ? runsAt(state, schedule, scheduled.at).find(({ id }) => id === scheduled.runId)?.state
+      : flowState(state, flow);
+  if (result !== "completed") return;
+  applying.put(SCHEDULE_HEALTH, { ...healthOf(state, schedule.id, at), lastSuccessAt: at });
+  reviewAlerts(applying, schedule);
+}
+
+type Miss = { readonly kind: MissKind; readonly count: number; readonly detail: string };
+
+/** Call after a firing was decided. `before` is the schedule as it was before this entry. */
+export function noteFiring(applying: Applying, before: Schedule, command: FireSchedule): void {
+  const { state, at } = applying;
+  const schedule = state.records(SCHEDULE).get(before.id);
+  if (state.featureLevel < PIPELINES_LEVEL || schedule === undefined) return;
+  // The firing has dropped the finished jobs from `running`, and one of them may end an alert.
+  reviewAlerts(applying, { ...schedule, running: before.running });
+  // The caller of a manual run sees its outcome.
+  if (command.cause !== "due" && command.cause !== "waiting") return;
+  const firing = schedule.history.findLast(({ instant }) => instant === command.instant);
+  const misses = [
+    missedTimes(applying, before, command),
+    firing?.outcome === "refused" ? refusedRun(firing) : null,
+    firing !== undefined && command.cause === "due" ? stuckRun(applying, before, firing) : null,
+  ];
+  for (const { kind, count, detail } of misses.filter((miss) => miss !== null)) {
+    const health = healthOf(state, schedule.id, at);
+    const counted = { ...health.misses, [kind]: health.misses[kind] + count };
+    applying.put(SCHEDULE_HEALTH, { ...health, misses: counted });
+    if (health.alerts.some((alert) => alert.kind === kind)) continue;
+    const event = { kind, since: at, detail, schedule: schedule.id, state: "firing" } as const;
+    changeAlert(applying, schedule, event);
+  }
+}
+
+function missedTimes(
+  { state, at }: Applying,
+  { id, lastAt }: Schedule,
+  { missedAt, missedCount = 1 }: FireSchedule,
+): Miss | null {
+  if (missedAt === null || missedAt <= lastAt) return null;
+  // Times that passed while the schedule was paused were not meant to run.
+  if (missedAt < healthOf(state, id, at).watchedSince) return null;
+  const later = missedCount > 1 ? ` and ${missedCount - 1} more` : "";
+  const detail = `missed the run of ${utcTime(missedAt)}${later}: it could not be started in time`;
+  return { kind: "missed", count: missedCount, detail };
+}
+
+const refusedRun = ({ instant, detail }: Firing): Miss => ({
+  kind: "refused",
+  count: 1,
+  detail: `the run of ${utcTime(instant)} was refused: ${detail}`,
+});
+
+/** A run is due while the previous one waits for a node. Only a skipped run counts as lost. */
+function stuckRun(applying: Applying, before: Schedule, firing: Firing): Miss | null {
+  const { state, index } = applying;
+  const { instant, outcome } = firing;
+  const jobs = jobsOf(state, before);
+  // `overlap: replace` has cancelled the previous run in this entry.
+  const live = jobs.filter((job) => !isJobFinished(job) || job.updatedIndex === index);
+  const isWaiting = (job: Job): boolean =>
+    job.links?.elements == null
+      ? job.state === "cancelled" || (job.state === "pending" && job.reason !== "backoff")
+      : lastStartOf(state, job) === null;
+  const job = live.find(({ reason }) => reason !== "blocked") ?? live[0];
+  if (job === undefined || outcome === "missed" || !live.every(isWaiting)) return null;
+  const waits = `job ${job.id} of the previous run`;
+  if (outcome === "skipped") {
+    const detail = `skipped the run of ${utcTime(instant)}: ${waits} is still waiting to start`;
+    return { kind: "stuck", count: 1, detail };
+  }
+  // Runs that are caught up are submitted together, so none of them has had time to start.
+  if (job.submittedAt >= instant) return null;
+  if (outcome === "started" && jobs.some((one) => lastStartOf(state, one) !== null)) return null;
+  const detail = `the run of ${utcTime(instant)} was due, but ${waits} had not started`;
+  return { kind: "stuck", count: 0, detail };
+}
