@@ -51,6 +51,9 @@ export type AlertRules = {
   readonly runningForMillis: number;
 };
 
+/** An older server would ignore the rules, so the client checks the feature level first. */
+export const ALERT_RULES_LEVEL = 5;
+
 export const NO_ALERT_RULES: AlertRules = { noSuccessForMillis: 0, runningForMillis: 0 };
 
 export const hasAlertRules = (rules: AlertRules): boolean =>

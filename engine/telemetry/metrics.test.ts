@@ -3,6 +3,7 @@ import { NOBODY, type PeerId, type UnixMillis } from "../model/ids.ts";
 import type { Command } from "../state/command.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import { job, specWith, TestCluster } from "../state/testing/test-cluster.ts";
+import { minute, TestSchedule } from "../state/testing/test-schedule.ts";
 import type { Figures } from "./gauges.ts";
 import { Metrics } from "./metrics.ts";
 
@@ -84,6 +85,25 @@ describe("metrics", () => {
     expect(text).toContain('nl_attempts_total{cause="first"} 2\n');
     expect(text).toContain("nl_scheduling_latency_seconds_sum 1\n");
     expect(text).toContain('nl_jobs{state="completed"} 1\n');
+  });
+
+  test("show each schedule's last success, missed runs and alerts, until it is removed", async () => {
+    const nightly = new TestSchedule();
+    cluster = nightly;
+    nightly.now = minute(1);
+    nightly.fire(1);
+    nightly.exit(1);
+    nightly.wait(1);
+    for (const number of [2, 3, 4]) nightly.fire(number);
+
+    await metrics.text();
+    const text = await metrics.text();
+    nightly.run({ kind: "remove-schedule", name: "nightly", mayChangeAny: false });
+
+    expect(text).toContain('nl_schedule_last_success_timestamp_seconds{schedule="nightly"} 1060\n');
+    expect(text).toContain('nl_schedule_missed_runs_total{schedule="nightly",reason="stuck"} 2\n');
+    expect(text).toContain('nl_schedule_alert{schedule="nightly",kind="stuck"} 1\n');
+    expect(await metrics.text()).not.toContain("nightly");
   });
 
   test("are counted by the leader, so that a sum over all nodes is correct", async () => {

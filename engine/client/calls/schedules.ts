@@ -10,6 +10,7 @@ import { err, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
+import { ALERT_RULES_LEVEL } from "../../model/schedule.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 import { levelOfJobs, requireLevel } from "./require-level.ts";
@@ -33,7 +34,8 @@ export interface ScheduleCalls {
 
 export const scheduleCalls = (calls: UnaryCalls): ScheduleCalls => ({
   putSchedule: async (schedule, dryRun) => {
-    const tooOld = await requireLevel(calls, levelOfJobs(schedule.jobs));
+    const level = schedule.alert === undefined ? 0 : ALERT_RULES_LEVEL;
+    const tooOld = await requireLevel(calls, Math.max(level, levelOfJobs(schedule.jobs)));
     if (tooOld !== null) return err(tooOld);
     const request = { schedule: scheduleToMessage(schedule), dryRun };
     return calls.call(SchedulesService.putSchedule, request);

@@ -31,6 +31,23 @@ describe("a schedule in a file", () => {
     });
   });
 
+  test("has alert rules, also beside jobs", () => {
+    const alert = { no_success_for: "26h", running_for: "2m" };
+
+    const schedule = parsed({ every: "1d", alert, jobs: { build: { run: "make" } } });
+
+    expect(schedule.alert).toEqual({ noSuccessForMillis: 93_600_000, runningForMillis: 120_000 });
+  });
+
+  test.each([
+    ["26h", "alert: must be a mapping"],
+    [{ late: "1h" }, "alert.late: is not a field of alert; fields: no_success_for, running_for"],
+    [{ running_for: "0s" }, "alert.running_for: must be from 1s to 400d"],
+    [{ no_success_for: "soon" }, "alert.no_success_for: "],
+  ])("rejects alert: %j", (alert, message) => {
+    expect(faultOf({ every: "1d", run: "make", alert })).toStartWith(message);
+  });
+
   test("may have several jobs, and three kinds of timing", () => {
     const jobs = { build: { run: "make" }, check: { name: "lint", run: "make check" } };
     const several = parsed({ every: "10m", overlap: "queue", catch_up: 5, jitter: "1m", jobs });

@@ -97,6 +97,17 @@ test("schedules match their golden frame, and keys run, pause and open them", as
   expect(keys("3", "return", "escape").ui.view).toBe("schedules");
 });
 
+test("the schedules screen marks an alert, and explains that of the selected schedule", () => {
+  const model = sampleModel();
+  const alerts = [{ schedule: "backup", kind: "stuck", since: 1, detail: "skipped a run" }];
+  const schedules = sampleSchedules().map((one, i) => (i === 0 ? { ...one, alerts } : one));
+
+  const text = draw(model, { ...pressed(model, "3"), schedules }).join("\n");
+
+  expect(text).toMatch(/backup .* ! stuck/);
+  expect(text).toContain("schedule backup: skipped a run");
+});
+
 test("a wide screen shows full schedule names and the last result", () => {
   const model = sampleModel();
   const name = "report-of-what-was-sold-in-every-shop";
