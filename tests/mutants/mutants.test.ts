@@ -17,8 +17,11 @@ describe("the mutants", () => {
   });
 
   test.each(MUTANTS.map((mutant) => [mutant.id, mutant] as const))(
-    "%s finds its place",
-    async (_, { edits }) => {
+    "%s matches the source, and its test file exists",
+    async (_, { edits, noticedBy }) => {
+      if (typeof noticedBy !== "string") {
+        expect(await Bun.file(join(root, noticedBy.tests)).exists()).toBe(true);
+      }
       for (const edit of edits) {
         const source = await Bun.file(join(root, edit.file)).text();
         expect(applyEdit(source, edit)).not.toBe(source);
@@ -26,7 +29,7 @@ describe("the mutants", () => {
     },
   );
 
-  test("whose place is gone, or there twice, fail loudly", () => {
+  test("fail when their text is missing or ambiguous", () => {
     const edit = { file: "a.ts", find: "x", replace: "y" };
 
     expect(() => applyEdit("none", edit)).toThrow("0 places in a.ts");

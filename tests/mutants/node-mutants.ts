@@ -112,17 +112,22 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     find: "of this.#pendingStarts.declines())",
     replace: "of [])",
   }),
-  tested("N18", "a worker leaves a delayed start pending after its lease expires", "far-executor", {
-    file: "engine/executor/remote-executor.ts",
-    find: "if (!this.isLed) this.#withdrawStarts();",
-    replace: "",
-  }),
+  tested(
+    "N18",
+    "a worker leaves a delayed start pending after its lease expires",
+    "remote-executor",
+    {
+      file: "engine/executor/remote-executor.ts",
+      find: "if (!this.isLed) this.#withdrawStarts();",
+      replace: "",
+    },
+  ),
   tested("N19", "a decline is removed while a start is still pending", "late-calls", {
     file: "engine/executor/executor.ts",
     find: "if (this.#pendingStarts.has(attemptId)) return;",
     replace: "",
   }),
-  tested("N20", "a worker obeys a delayed order to start what it has given up", "far-executor", {
+  tested("N20", "a worker obeys a delayed order to start what it has given up", "remote-executor", {
     file: "engine/executor/remote-executor.ts",
     find: "sentAtMillis < this.#gaveUpAtMillis ? [] : starts",
     replace: "starts",

@@ -18,7 +18,8 @@ let cluster: LiveCluster;
 const clients: GrpcClient[] = [];
 
 beforeAll(async () => {
-  cluster = await LiveCluster.start(3);
+  // A leadership transfer must finish within one election timeout, new TLS handshakes included.
+  cluster = await LiveCluster.start(3, { tickMillis: 100 });
   await cluster.leader();
 }, LIMIT_MILLIS);
 afterAll(async () => {
