@@ -2,7 +2,7 @@ import { group, type NlGroup, type Synonyms } from "./cli/command.ts";
 
 /** Verbs that users expect in these groups, but that belong to other commands. */
 const SCHEDULE_WORDS: Synonyms = {
-  guesses: { add: "nl apply", apply: "nl apply", create: "nl apply", set: "nl apply" },
+  guesses: { apply: "nl apply", create: "add", set: "nl apply" },
 };
 const NODE_WORDS: Synonyms = {
   guesses: {
@@ -52,11 +52,13 @@ export const tree: NlGroup = group(
       run: async () => (await import("./jobs/run.ts")).run,
       submit: async () => (await import("./jobs/submit.ts")).submit,
       apply: async () => (await import("./apply/apply.ts")).apply,
+      validate: async () => (await import("./validate/validate.ts")).validate,
       schedule: () =>
         group(
           {
             meta: { name: "schedule", description: "Manage schedules (cron jobs)" },
             subCommands: {
+              add: async () => (await import("./schedules/schedule-add.ts")).scheduleAdd,
               ls: async () => (await import("./schedules/schedule-ls.ts")).scheduleLs,
               get: async () => (await import("./schedules/schedule-get.ts")).scheduleGet,
               next: async () => (await import("./schedules/schedule-next.ts")).scheduleNext,

@@ -387,6 +387,9 @@ paths:
                       required:
                         - key
                       additionalProperties: false
+                allow_failure:
+                  description: A failure neither fails the flow nor enters the dead-letter queue
+                  type: boolean
                 type:
                   description: Template that supplies the fields that are not set here
                   type: string
@@ -1212,15 +1215,43 @@ paths:
               properties:
                 name:
                   type: string
+                type:
+                  description: "Template that supplies the jobs; use instead of `jobs`"
+                  type: string
+                parameters:
+                  description: "With `jobs`: a list of declarations, as in a template. With `type`: the values, by name"
+                  anyOf:
+                    - type: array
+                      items:
+                        type: object
+                        properties: {}
+                        additionalProperties: {}
+                    - type: object
+                      propertyNames:
+                        type: string
+                      additionalProperties: {}
+                defaults:
+                  description: "Job fields that apply to every job in `jobs` and `finally`"
+                  type: object
+                  properties: {}
+                  additionalProperties: {}
                 jobs:
+                  description: "Jobs by name; `after` refers to these names"
                   type: object
                   propertyNames:
                     type: string
                   additionalProperties:
                     $ref: "#/components/schemas/JobDocument"
-                  description: "Jobs by name; `after` refers to these names"
-              required:
-                - jobs
+                finally:
+                  description: "Jobs that run after all others, whatever their outcome"
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties:
+                    $ref: "#/components/schemas/JobDocument"
+                timeout:
+                  description: "Maximum time until the `finally` jobs start, such as 3h"
+                  type: string
               additionalProperties: {}
       responses:
         2XX:
@@ -1318,6 +1349,10 @@ paths:
                           type: array
                           items:
                             type: string
+                        finally:
+                          type: boolean
+                        allowFailure:
+                          type: boolean
                         job:
                           anyOf:
                             - $ref: "#/components/schemas/Job"
@@ -1325,6 +1360,8 @@ paths:
                       required:
                         - name
                         - after
+                        - finally
+                        - allowFailure
                         - job
                       additionalProperties: {}
                   index:
@@ -1856,6 +1893,25 @@ paths:
                     type: array
                     items:
                       type: string
+                  alerts:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        schedule:
+                          type: string
+                        kind:
+                          type: string
+                        since:
+                          type: number
+                        detail:
+                          type: string
+                      required:
+                        - schedule
+                        - kind
+                        - since
+                        - detail
+                      additionalProperties: {}
                   firstIndex:
                     type: number
                   durableIndex:
@@ -1921,6 +1977,7 @@ paths:
                   - ready
                   - stateHash
                   - warnings
+                  - alerts
                   - firstIndex
                   - durableIndex
                   - snapshotIndex
@@ -2330,6 +2387,14 @@ paths:
                     type: number
                   jitterMillis:
                     type: number
+                  noSuccessForMillis:
+                    type:
+                      - number
+                      - "null"
+                  runningForMillis:
+                    type:
+                      - number
+                      - "null"
                   paused:
                     type: boolean
                   by:
@@ -2353,6 +2418,33 @@ paths:
                         format: date-time
                         pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
                       - type: "null"
+                  lastSuccessAt:
+                    anyOf:
+                      - type: string
+                        format: date-time
+                        pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                      - type: "null"
+                  missedRuns:
+                    type: number
+                    description: "Runs that were missed, refused, or skipped behind a waiting run"
+                  alerts:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        kind:
+                          type: string
+                        since:
+                          type: string
+                          format: date-time
+                          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                        detail:
+                          type: string
+                      required:
+                        - kind
+                        - since
+                        - detail
+                      additionalProperties: {}
                   waiting:
                     type: array
                     items:
@@ -2362,6 +2454,34 @@ paths:
                           pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
                         - type: "null"
                     description: Runs that are queued behind an unfinished run
+                  parameters:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                        type:
+                          type: string
+                        required:
+                          type: boolean
+                        default:
+                          type: string
+                        choices:
+                          type: array
+                          items:
+                            type: string
+                        description:
+                          type: string
+                      required:
+                        - name
+                        - type
+                        - required
+                        - default
+                        - choices
+                        - description
+                      additionalProperties: {}
+                    description: The parameters that a run can set
                   jobs:
                     type: array
                     items:
@@ -2424,12 +2544,18 @@ paths:
                   - overlap
                   - catchUpMax
                   - jitterMillis
+                  - noSuccessForMillis
+                  - runningForMillis
                   - paused
                   - by
                   - updatedAt
                   - nextAt
                   - lastAt
+                  - lastSuccessAt
+                  - missedRuns
+                  - alerts
                   - waiting
+                  - parameters
                   - jobs
                   - history
                   - next
@@ -2452,6 +2578,14 @@ paths:
           in: query
           required: false
           schema:
+            type:
+              - string
+              - boolean
+        - name: takeOver
+          in: query
+          required: false
+          schema:
+            description: "replace another user's schedule and become its owner"
             type:
               - string
               - boolean
@@ -2820,15 +2954,24 @@ paths:
                       required:
                         - key
                       additionalProperties: false
+                allow_failure:
+                  description: A failure neither fails the flow nor enters the dead-letter queue
+                  type: boolean
                 type:
                   description: Template that supplies the fields that are not set here
                   type: string
                 parameters:
-                  description: "Template parameter values, by name"
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties: {}
+                  description: "With `jobs`: a list of declarations, as in a template. With `type`: the values, by name"
+                  anyOf:
+                    - type: array
+                      items:
+                        type: object
+                        properties: {}
+                        additionalProperties: {}
+                    - type: object
+                      propertyNames:
+                        type: string
+                      additionalProperties: {}
                 payload:
                   description: "Input data for the template's job"
                 cron:
@@ -2856,11 +2999,36 @@ paths:
                   type:
                     - string
                     - number
+                alert:
+                  description: "When to alert: `no_success_for` (no run has succeeded for this long) and `running_for` (a run is still running after this long)"
+                  type: object
+                  properties:
+                    no_success_for:
+                      type:
+                        - string
+                        - number
+                    running_for:
+                      type:
+                        - string
+                        - number
+                  additionalProperties: false
                 paused:
                   description: "`true` or `false`; if omitted, the schedule keeps its current state"
                   type: boolean
+                defaults:
+                  description: "Job fields that apply to every job in `jobs` and `finally`"
+                  type: object
+                  properties: {}
+                  additionalProperties: {}
                 jobs:
                   description: "Several jobs, by name; for a single job, put its fields directly in the schedule"
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties:
+                    $ref: "#/components/schemas/JobDocument"
+                finally:
+                  description: "Jobs that run after all `jobs`, also after a failure, a cancellation or the `timeout`"
                   type: object
                   propertyNames:
                     type: string
@@ -2892,10 +3060,14 @@ paths:
                         format: date-time
                         pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
                       - type: "null"
+                  previousOwner:
+                    type: string
+                    description: empty unless the owner changes
                 required:
                   - change
                   - fields
                   - nextAt
+                  - previousOwner
                 additionalProperties: {}
         default:
           description: error
@@ -3001,6 +3173,20 @@ paths:
           required: false
           schema:
             type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                parameters:
+                  default: {}
+                  description: "values for this run, by name"
+                  type: object
+                  propertyNames:
+                    type: string
+                  additionalProperties: {}
+              additionalProperties: false
       responses:
         2XX:
           description: done
@@ -3363,6 +3549,9 @@ paths:
                           type: number
                         principal:
                           type: string
+                        isFlow:
+                          type: boolean
+                          description: "submit it with POST /v1/flows and `type`"
                       required:
                         - name
                         - version
@@ -3370,6 +3559,7 @@ paths:
                         - parameters
                         - updatedAt
                         - principal
+                        - isFlow
                       additionalProperties: {}
                   index:
                     type: number
@@ -3445,6 +3635,9 @@ paths:
                     type: number
                   principal:
                     type: string
+                  isFlow:
+                    type: boolean
+                    description: "submit it with POST /v1/flows and `type`"
                   definition:
                     type: object
                     properties: {}
@@ -3456,6 +3649,7 @@ paths:
                   - parameters
                   - updatedAt
                   - principal
+                  - isFlow
                   - definition
                 additionalProperties: {}
         default:
@@ -4595,6 +4789,12 @@ components:
             - key
             - overlap
           additionalProperties: {}
+        allowFailure:
+          type: boolean
+        isFinally:
+          type: boolean
+        flowTimeoutMillis:
+          type: number
       required:
         - name
         - command
@@ -4635,6 +4835,9 @@ components:
         - placement
         - notify
         - after
+        - allowFailure
+        - isFinally
+        - flowTimeoutMillis
       additionalProperties: {}
       description: "A job's fields as in the gRPC API"
     JobDefinition:
@@ -4995,6 +5198,9 @@ components:
               required:
                 - key
               additionalProperties: {}
+        allow_failure:
+          description: A failure neither fails the flow nor enters the dead-letter queue
+          type: boolean
       additionalProperties: {}
       description: "The job as a job file, without default values"
     JobWithAttempts:
@@ -5562,6 +5768,9 @@ components:
               required:
                 - key
               additionalProperties: false
+        allow_failure:
+          description: A failure neither fails the flow nor enters the dead-letter queue
+          type: boolean
         type:
           description: Template that supplies the fields that are not set here
           type: string
@@ -5597,7 +5806,16 @@ components:
             type: string
           additionalProperties:
             type: number
-          description: The number of jobs in each state
+          description: "The number of jobs in each state, or skipped"
+        failedStep:
+          type: string
+          description: "The first step that failed without allow_failure, if any"
+        timedOut:
+          type: boolean
+          description: The flow was stopped by its timeout
+        rerunOf:
+          type: string
+          description: "For a partial rerun, the flow whose other steps it keeps"
         by:
           type: string
         submittedAt:
@@ -5610,6 +5828,9 @@ components:
         - schedule
         - state
         - counts
+        - failedStep
+        - timedOut
+        - rerunOf
         - by
         - submittedAt
       additionalProperties: {}
@@ -5657,6 +5878,14 @@ components:
           type: number
         jitterMillis:
           type: number
+        noSuccessForMillis:
+          type:
+            - number
+            - "null"
+        runningForMillis:
+          type:
+            - number
+            - "null"
         paused:
           type: boolean
         by:
@@ -5680,6 +5909,33 @@ components:
               format: date-time
               pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
             - type: "null"
+        lastSuccessAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        missedRuns:
+          type: number
+          description: "Runs that were missed, refused, or skipped behind a waiting run"
+        alerts:
+          type: array
+          items:
+            type: object
+            properties:
+              kind:
+                type: string
+              since:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              detail:
+                type: string
+            required:
+              - kind
+              - since
+              - detail
+            additionalProperties: {}
         waiting:
           type: array
           items:
@@ -5689,6 +5945,34 @@ components:
                 pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
               - type: "null"
           description: Runs that are queued behind an unfinished run
+        parameters:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              type:
+                type: string
+              required:
+                type: boolean
+              default:
+                type: string
+              choices:
+                type: array
+                items:
+                  type: string
+              description:
+                type: string
+            required:
+              - name
+              - type
+              - required
+              - default
+              - choices
+              - description
+            additionalProperties: {}
+          description: The parameters that a run can set
         jobs:
           type: array
           items:
@@ -5745,12 +6029,18 @@ components:
         - overlap
         - catchUpMax
         - jitterMillis
+        - noSuccessForMillis
+        - runningForMillis
         - paused
         - by
         - updatedAt
         - nextAt
         - lastAt
+        - lastSuccessAt
+        - missedRuns
+        - alerts
         - waiting
+        - parameters
         - jobs
         - history
       additionalProperties: {}

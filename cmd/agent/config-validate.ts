@@ -1,4 +1,5 @@
 import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { counted } from "../dev-cluster/start-report.ts";
 import { nodeSettings } from "./settings/node-settings.ts";
@@ -21,14 +22,23 @@ export const configValidate = command({
   positionals: { name: "FILE", min: 1, max: 1 },
   run: async (invocation, world) => {
     const file = invocation.first();
-    const typed = invocation.with(new Map([["config", file]]));
-    const { givens, warnings } = await nodeSettings(typed, { ...world, env: othersIn(world.env) });
-    for (const warning of warnings) world.err(`warning: ${warning}\n`);
-    const count = [...givens.values()].filter(({ origin }) => origin.startsWith(file)).length;
+    const count = await validateNodeFile(file, invocation, world);
     world.err(`${file}: ${counted(count, "setting")}, no errors\n`);
     return 0;
   },
 });
+
+/** Prints the file's warnings and throws its errors. Returns the number of its settings. */
+export async function validateNodeFile(
+  file: string,
+  invocation: Invocation,
+  world: World,
+): Promise<number> {
+  const typed = invocation.with(new Map([["config", file]]));
+  const { givens, warnings } = await nodeSettings(typed, { ...world, env: othersIn(world.env) });
+  for (const warning of warnings) world.err(`warning: ${warning}\n`);
+  return [...givens.values()].filter(({ origin }) => origin.startsWith(file)).length;
+}
 
 /**
  * Validates the file alone, ignoring this shell's settings. Its values may still use any variable.

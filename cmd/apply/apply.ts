@@ -3,7 +3,7 @@ import { command } from "../cli/command.ts";
 import { UsageError } from "../cli/usage-error.ts";
 import { withClient } from "../connection/with-client.ts";
 import { formatOf, isForPeople, type Printing, printRows } from "../print/print.ts";
-import type { Change } from "./desired-resource.ts";
+import type { ApplyOptions, Change } from "./desired-resource.ts";
 import { type NamedResource, readDesiredResources } from "./read-file.ts";
 import { SECTIONS } from "./sections.ts";
 
@@ -26,6 +26,10 @@ export const apply = command({
       description: "YAML or JSON file to apply, or - for standard input (nl help schedules)",
     },
     "dry-run": { type: "boolean", description: "Show the changes without applying them" },
+    "take-over": {
+      type: "boolean",
+      description: "Replace schedules of other users and become their owner (operators)",
+    },
     prune: { type: "boolean", description: "Remove your resources that are not in the file" },
   },
   positionals: { name: "FILE", min: 0, max: 1 },
@@ -39,7 +43,7 @@ export const apply = command({
     const { resources, uploads } = await readDesiredResources(file, { invocation, world });
     return withClient({ invocation, world }, async (client) => {
       const steps = [
-        ...(await planned(client, resources)),
+        ...(await planned(client, resources, { takeOver: invocation.isSet("take-over") })),
         ...(invocation.isSet("prune") ? await pruned(client, resources) : []),
       ];
       const print = (rows: readonly Step[]) => printRows(rows, PRINTING, { invocation, world });
@@ -81,14 +85,15 @@ async function takeAll(
 async function planned(
   client: Client,
   resources: readonly NamedResource[],
+  options: ApplyOptions,
 ): Promise<readonly Step[]> {
   const steps: Step[] = [];
   for (const { section, name, resource } of resources) {
     steps.push({
-      ...(await resource.plan(client)),
+      ...(await resource.plan(client, options)),
       kind: section.noun,
       name,
-      take: resource.apply,
+      take: () => resource.apply(client, options),
     });
   }
   return steps;
@@ -122,6 +127,12 @@ const PRINTING: Printing<Step> = {
       value: ({ fields, note }) => [fields.join(" "), note].filter(Boolean).join("; "),
     },
   ],
-  data: ({ kind, name, change, fields }) => ({ kind, name, change, fields }),
+  data: ({ kind, name, change, fields, previousOwner }) => ({
+    kind,
+    name,
+    change,
+    fields,
+    ...(previousOwner && { previousOwner }),
+  }),
   name: ({ name }) => name,
 };

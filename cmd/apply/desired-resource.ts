@@ -1,6 +1,9 @@
 import type { Client } from "../../engine/client/client.ts";
 import type { Written } from "../../engine/documents/document-error.ts";
-import type { SpecError } from "../../engine/documents/jobs/spec-error.ts";
+import type {
+  FindTemplate,
+  TemplateTypeError,
+} from "../../engine/documents/templates/typed-jobs.ts";
 import type { Result } from "../../engine/lib/result.ts";
 
 export type Change = {
@@ -9,13 +12,17 @@ export type Change = {
   readonly fields: readonly string[];
   /** A human-readable consequence of the change; may be empty. */
   readonly note: string;
+  /** Set if the resource gets a new owner. */
+  readonly previousOwner?: string;
 };
+
+export type ApplyOptions = { readonly takeOver: boolean };
 
 /** One desired resource from a file. */
 export type DesiredResource = {
   /** Computes the change without applying it. */
-  readonly plan: (client: Client) => Promise<Change>;
-  readonly apply: (client: Client) => Promise<void>;
+  readonly plan: (client: Client, options: ApplyOptions) => Promise<Change>;
+  readonly apply: (client: Client, options: ApplyOptions) => Promise<void>;
 };
 
 /** One section of a file: resources of one kind, by name. */
@@ -25,8 +32,8 @@ export type Section = {
   readonly read: (
     name: string,
     value: unknown,
-    written: Written,
-  ) => Promise<Result<DesiredResource, SpecError>>;
+    reading: { readonly written: Written; readonly find: FindTemplate },
+  ) => Promise<Result<DesiredResource, TemplateTypeError>>;
   /** Names of the caller's own resources in the cluster: the candidates for `--prune`. */
   readonly ownNames: (client: Client) => Promise<readonly string[]>;
   readonly remove: (client: Client, name: string) => Promise<void>;

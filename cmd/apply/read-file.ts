@@ -1,16 +1,19 @@
-import { JOB_PARTS } from "../../engine/documents/flows/each-job.ts";
+import type { SpecDocument } from "../../engine/documents/document-error.ts";
+import { JOB_PARTS, mapping } from "../../engine/documents/flows/each-job.ts";
 import { FIELD_DESCRIPTIONS } from "../../engine/documents/jobs/field-descriptions.ts";
+import type { FindTemplate } from "../../engine/documents/templates/typed-jobs.ts";
 import { nearest } from "../../engine/lib/nearest.ts";
+import { ok } from "../../engine/lib/result.ts";
 import { type NlError, nlError } from "../../engine/model/error-code.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
-import { locateError } from "../jobs/submit/locate-error.ts";
 import { nameOf, readDocumentFile } from "../jobs/submit/spec-file.ts";
-import { withTypes } from "../templates/typed-jobs.ts";
+import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import type { DesiredResource, Section } from "./desired-resource.ts";
 import { SECTIONS } from "./sections.ts";
+import { parseTemplateIn } from "./templates.ts";
 
 export type NamedResource = {
   readonly section: Section;
@@ -29,11 +32,29 @@ export async function readDesiredResources(
   file: string,
   asked: { readonly invocation: Invocation; readonly world: World },
 ): Promise<DesiredResources> {
-  const where = nameOf(file);
   const uploads = new Uploads(asked, "fixed-times");
   const read = await readDocumentFile(file, asked.world);
-  const packed = await uploads.packDocument(read, file, ["templates", ...JOB_PARTS]);
-  const document = await withTypes(packed, { ...asked, where });
+  const document = await uploads.packDocument(read, file, APPLY_PARTS);
+  return { resources: await resourcesIn(document, file, clusterTemplates(asked)), uploads };
+}
+
+export const APPLY_PARTS = ["templates", ...JOB_PARTS];
+
+/** `others` finds the templates that the document does not define. */
+export async function resourcesIn(
+  document: SpecDocument,
+  file: string,
+  others: FindTemplate,
+): Promise<readonly NamedResource[]> {
+  const where = nameOf(file);
+  const find: FindTemplate = async (name) => {
+    // A template in the document overrides the cluster's, which may be older.
+    const own = mapping(mapping(document.value)["templates"]);
+    if (!Object.hasOwn(own, name)) return others(name);
+    const place = ["templates", name];
+    const read = await parseTemplateIn(own[name], (path) => document.written([...place, ...path]));
+    return ok({ template: orLocate(read, document, { where, place }), version: "" });
+  };
   const resources: NamedResource[] = [];
   const parts = entriesOf(document.value, where, "schedules:");
   if (parts.some(([part]) => part === "jobs")) throw new NlFailure(aFlow(file, where));
@@ -47,12 +68,12 @@ export async function readDesiredResources(
     );
     for (const [name, value] of things) {
       const written = (path: readonly string[]) => document.written([part, name, ...path]);
-      const resource = await section.read(name, value, written);
-      if (!resource.ok) throw locateError(document, [part, name], { where, fault: resource.error });
-      resources.push({ section, name, resource: resource.value });
+      const read = await section.read(name, value, { written, find });
+      const resource = orLocate(read, document, { where, place: [part, name] });
+      resources.push({ section, name, resource });
     }
   }
-  return { resources, uploads };
+  return resources;
 }
 
 function entriesOf(value: unknown, where: string, example: string): [string, unknown][] {

@@ -1,15 +1,17 @@
 import { ok } from "../../engine/lib/result.ts";
 import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { rejectDependencies } from "../flows/reject-dependencies.ts";
 import { zonedTime } from "../print/zoned-time.ts";
 import type { Change, DesiredResource, Section } from "./desired-resource.ts";
 
 export const schedules: Section = {
   noun: "schedule",
-  read: async (name, value, written) => {
-    const { parseSchedule } = await import("../../engine/documents/schedules/schedule-document.ts");
-    const parsed = parseSchedule(name, value, written);
-    return parsed.ok ? ok(desiredFor(parsed.value)) : parsed;
+  read: async (name, value, reading) => {
+    const { readSchedule } = await import("../../engine/documents/schedules/read-schedule.ts");
+    const read = await readSchedule(name, value, reading);
+    if (!read.ok) return read;
+    return (await rejectDependencies(read.value)) ?? ok(desiredFor(read.value));
   },
   ownNames: async (client) => {
     const [me, { schedules: known }] = [
@@ -26,12 +28,17 @@ export const schedules: Section = {
 };
 
 const desiredFor = (schedule: ScheduleDefinition): DesiredResource => ({
-  plan: async (client) => {
-    const { change, fields, nextAt } = orFail(await client.putSchedule(schedule, true));
+  plan: async (client, options) => {
+    const planned = orFail(await client.putSchedule(schedule, true, options));
+    const { fields, nextAt, previousOwner } = planned;
+    const change = planned.change as Change["change"];
     const next = nextAt === 0 ? "no future runs" : `next ${zonedTime(nextAt, schedule.timezone)}`;
-    return { change: change as Change["change"], fields, note: next };
+    if (change === "same" || previousOwner === "") return { change, fields, note: next };
+    const { user } = orFail(await client.whoAmI());
+    const note = `from ${previousOwner.replace(/^user\//, "")} to ${user}; ${next}`;
+    return { change, fields, note: `passes ${note}`, previousOwner };
   },
-  apply: async (client) => {
-    orFail(await client.putSchedule(schedule, false));
+  apply: async (client, options) => {
+    orFail(await client.putSchedule(schedule, false, options));
   },
 });

@@ -1,19 +1,24 @@
 import type { Client } from "../../engine/client/client.ts";
+import type { Written } from "../../engine/documents/document-error.ts";
+import { isMapping, mapping } from "../../engine/documents/flows/each-job.ts";
 import { specError } from "../../engine/documents/jobs/spec-error.ts";
-import { err, ok } from "../../engine/lib/result.ts";
+import type { Template } from "../../engine/documents/templates/template.ts";
+import type { TemplateTypeError } from "../../engine/documents/templates/typed-jobs.ts";
+import { err, ok, type Result } from "../../engine/lib/result.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { rejectDependencies } from "../flows/reject-dependencies.ts";
 import type { DesiredResource, Section } from "./desired-resource.ts";
 
 /** Job files with parameters. They are applied before the resources that may use them. */
 export const templates: Section = {
   noun: "template",
-  read: async (name, value, written) => {
-    if (typeof value !== "object" || value === null || Array.isArray(value)) {
-      return err(specError("", "must be a mapping of fields", "run: echo hello"));
-    }
-    const { parseTemplate } = await import("../../engine/documents/templates/template.ts");
-    const parsed = parseTemplate(value as Readonly<Record<string, unknown>>, written);
-    return parsed.ok ? ok(desiredFor(name, value)) : parsed;
+  read: async (name, value, { written, find }) => {
+    const { checkTemplate } = await import("../../engine/documents/templates/check-template.ts");
+    const parsed = await parseTemplateIn(value, written);
+    if (!parsed.ok) return parsed;
+    const sample = await checkTemplate(parsed.value, find);
+    if (!sample.ok) return sample;
+    return (await rejectDependencies(sample.value)) ?? ok(desiredFor(name, mapping(value)));
   },
   ownNames: async (client) => {
     const [me, { templates: known }] = [
@@ -26,6 +31,17 @@ export const templates: Section = {
     orFail(await client.removeTemplate(name));
   },
 };
+
+export async function parseTemplateIn(
+  value: unknown,
+  written: Written,
+): Promise<Result<Template, TemplateTypeError>> {
+  const { parseTemplate } = await import("../../engine/documents/templates/template.ts");
+  const parsed = isMapping(value)
+    ? parseTemplate(value, written)
+    : err(specError("", "must be a mapping of fields", "run: echo hello"));
+  return parsed.ok ? parsed : err({ kind: "written", path: [], fault: parsed.error });
+}
 
 function desiredFor(name: string, document: object): DesiredResource {
   const request = { name, definition: JSON.stringify(document) };

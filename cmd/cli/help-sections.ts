@@ -1,7 +1,17 @@
 /** The titled groups of `nl --help`. Commands that are not listed appear under "Other commands". */
 export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "Getting started": ["up", "down", "status", "top", "ui", "doctor"],
-  "Run jobs": ["run", "submit", "wait", "rerun", "flow", "schedule", "template", "apply"],
+  "Run jobs": [
+    "run",
+    "submit",
+    "wait",
+    "rerun",
+    "flow",
+    "schedule",
+    "template",
+    "apply",
+    "validate",
+  ],
   "Inspect jobs": ["ps", "queue", "explain", "inspect", "logs", "result", "cp"],
   "Control jobs": ["cancel", "signal", "hold", "release", "exec", "rm", "dlq"],
   "Manage the cluster": [

@@ -1,22 +1,41 @@
+import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import type { FlowDocument } from "../../engine/documents/flows/flow-document.ts";
 import type { Invocation } from "../cli/invocation.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import type { World } from "../cli/world.ts";
-import { locateError } from "../jobs/submit/locate-error.ts";
 import { nameOf, readDocumentFile, rejectOtherKind } from "../jobs/submit/spec-file.ts";
-import { withTypes } from "../templates/typed-jobs.ts";
+import { readParameters } from "../templates/type-flags.ts";
+import { clusterTemplates, orLocate } from "../templates/typed-jobs.ts";
 import type { Uploads } from "../uploads/uploads.ts";
 
-/** Reads a flow's jobs from a file or standard input. */
-export async function readFlowFile(
-  file: string,
-  asked: { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads },
-): Promise<FlowDocument> {
-  const read = await readDocumentFile(file, asked.world);
+type Asked = { readonly invocation: Invocation; readonly world: World; readonly uploads: Uploads };
+
+/** Reads a flow from its file, standard input or `--type`, with the values of `-p`. */
+export async function readFlowFile(asked: Asked): Promise<FlowDocument> {
+  const given = readParameters(asked.invocation.list("param"));
+  const { document, where } = await documentOf(asked);
+  const { readFlow } = await import("../../engine/documents/flows/read-flow.ts");
+  const { value, written } = document;
+  const flow = await readFlow(value, { written, given, find: clusterTemplates(asked) });
+  return orLocate(flow, document, { where });
+}
+
+async function documentOf({
+  invocation,
+  world,
+  uploads,
+}: Asked): Promise<{ readonly document: SpecDocument; readonly where: string }> {
+  const [file] = invocation.positionals;
+  const type = invocation.text("type");
+  if (file === undefined) {
+    if (type === null)
+      throw new UsageError("no flow specified", "nl flow run FILE, or --type NAME");
+    const document = { value: { type }, written: () => null, lineOf: () => 0 };
+    return { document, where: `template ${type}` };
+  }
+  if (type !== null) throw new UsageError("--type cannot be used with a file", "use one of them");
+  const read = await readDocumentFile(file, world);
   rejectOtherKind(read.value, file, ["schedules", "templates", "run", "command"]);
-  const typed = await withTypes(read, { ...asked, where: nameOf(file) });
-  const document = await asked.uploads.packDocument(typed, file);
-  const { parseFlow } = await import("../../engine/documents/flows/flow-document.ts");
-  const flow = parseFlow(document.value, document.written);
-  if (flow.ok) return flow.value;
-  throw locateError(document, [], { where: nameOf(file), fault: flow.error });
+  // Before templates and values are applied: neither may name a directory of this machine.
+  return { document: await uploads.packDocument(read, file), where: nameOf(file) };
 }

@@ -9,6 +9,7 @@ import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import { chosenId, printId } from "../jobs/submit/run-job.ts";
 import { formatOf, isForPeople, type Printing, printRows } from "../print/print.ts";
 import { printData } from "../print/print-data.ts";
+import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { readFlowFile } from "./flow-file.ts";
 import { flowLine, flowLines } from "./flow-lines.ts";
@@ -20,20 +21,27 @@ const WAIT = {
 
 export const flowRun = command({
   name: "run",
-  summary: "Submit a flow from a file and print its id",
-  examples: ["nl flow run build.yaml", "nl flow run --wait build.yaml"],
+  summary: "Submit a flow from a file or template and print its id",
+  examples: [
+    "nl flow run build.yaml",
+    "nl flow run --wait etl.yaml -p region=us",
+    "nl flow run --type etl -p region=us",
+  ],
   args: {
     ...WAIT,
+    type: { ...TYPE_ARGS.type, description: "Run this template instead of a file" },
+    param: { ...TYPE_ARGS.param, description: "Set a parameter; may be repeated" },
     id: {
       type: "string",
       valueHint: "ID",
       description: "Flow id; reuse it to retry the same submission safely",
     },
   },
-  positionals: { name: "FILE", min: 1, max: 1 },
+  repeat: TYPE_REPEAT,
+  positionals: { name: "FILE", min: 0, max: 1 },
   run: async (invocation, world) => {
     const uploads = new Uploads({ invocation, world });
-    const { name, jobs } = await readFlowFile(invocation.first(), { invocation, world, uploads });
+    const { name, jobs } = await readFlowFile({ invocation, world, uploads });
     return withClient({ invocation, world }, async (client) => {
       const flowId = chosenId(invocation);
       await uploads.send(client);

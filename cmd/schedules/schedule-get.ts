@@ -32,6 +32,7 @@ export const scheduleGet = command({
         ["alert rules", alertRulesText(schedule) || "-"],
         ...schedule.alerts.map(({ detail }) => ["alert", detail] as const),
         ["overlap", waiting.length === 0 ? overlap : `${overlap}, ${waiting.length} waiting`],
+        ...schedule.parameters.map((one) => ["parameter", `${one.name}=${one.default}`] as const),
         ["jobs", jobs.map((job) => job.name).join(", ")],
         ["by", principal.replace("user/", "")],
       ] as const;

@@ -4,17 +4,27 @@ import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { asTyped } from "../cli/program-name.ts";
 import { withClient } from "../connection/with-client.ts";
+import { readParameters, TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
 
 export const scheduleRun = command({
   name: "run",
   summary: "Run a schedule now and print the job ids; regular runs are unaffected",
-  examples: ["nl schedule run nightly", "nl wait $(nl schedule run nightly)"],
+  examples: [
+    "nl schedule run nightly",
+    "nl schedule run etl -p region=us",
+    "nl wait $(nl schedule run nightly)",
+  ],
+  args: {
+    param: { ...TYPE_ARGS.param, description: "Set a parameter for this run; may be repeated" },
+  },
+  repeat: TYPE_REPEAT,
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
       const name = invocation.first();
       const jobId = mintJobId((n) => bunRandom().below(n));
-      const { jobIds } = orFail(await client.runSchedule(name, jobId));
+      const parameters = readParameters(invocation.list("param"));
+      const { jobIds } = orFail(await client.runSchedule(name, jobId, parameters));
       for (const id of jobIds) world.out(`${id}\n`);
       if (jobIds.length === 0) {
         const history = asTyped(`nl schedule history ${name}`, world.env);

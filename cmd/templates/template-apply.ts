@@ -1,4 +1,5 @@
 import { basename } from "node:path";
+import { mapping } from "../../engine/documents/flows/each-job.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { programName } from "../cli/program-name.ts";
@@ -9,7 +10,7 @@ import { Uploads } from "../uploads/uploads.ts";
 
 export const templateApply = command({
   name: "apply",
-  summary: "Create or update templates from job files with parameters",
+  summary: "Create or update templates from job or flow files with parameters",
   examples: [
     "nl template apply resize.yaml",
     "nl template apply templates/*.yaml",
@@ -45,7 +46,8 @@ export const templateApply = command({
         await uploads.send(client);
         const put = orFail(await client.putTemplate({ name: called, definition }));
         const change = put.unchanged ? "is unchanged" : `has version ${put.version}`;
-        const use = `${programName(world.env)} submit --type ${called}`;
+        const verb = mapping(document.value)["jobs"] === undefined ? "submit" : "flow run";
+        const use = `${programName(world.env)} ${verb} --type ${called}`;
         world.err(`template ${called} ${change}: ${use}\n`);
       }
       return 0;

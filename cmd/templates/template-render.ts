@@ -2,17 +2,19 @@ import { plainSpec } from "../../engine/documents/jobs/plain-spec.ts";
 import { specToMessage } from "../../engine/model/wire/spec-message.ts";
 import { definitionOf } from "../../engine/records/definition.ts";
 import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
 import { formatOf, isJsonFormat } from "../print/print.ts";
 import { yamlText } from "../print/yaml-text.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { renderedFlow } from "./rendered-flow.ts";
 import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "./type-flags.ts";
 
 const { param, payload } = TYPE_ARGS;
 
 export const templateRender = command({
   name: "render",
-  summary: "Print the job file that a template produces, without submitting it",
+  summary: "Print the job or flow file that a template produces, without submitting it",
   examples: ["nl template render test_sleep -p seconds=5 > job.yaml"],
   args: { param, payload },
   repeat: TYPE_REPEAT,
@@ -23,7 +25,10 @@ export const templateRender = command({
     const uploads = new Uploads({ invocation, world });
     const wanted = await wantedSpec({ invocation: typed, world, uploads, own });
     return withClient({ invocation, world }, async (client) => {
-      const job = definitionOf(specToMessage(await wanted(client)));
+      const { isFlow } = orFail(await client.getTemplate(invocation.first()));
+      const job = isFlow
+        ? await renderedFlow({ invocation, world })
+        : definitionOf(specToMessage(await wanted(client)));
       // The printed file names a large payload by its hash.
       await uploads.send(client);
       const isJson = isJsonFormat(formatOf(invocation));

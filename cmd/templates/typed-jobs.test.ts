@@ -1,8 +1,9 @@
 import { expect, test } from "bun:test";
+import type { Client } from "../../engine/client/client.ts";
 import { parseSpecDocument } from "../../engine/documents/jobs/spec-document.ts";
-import type { Invocation } from "../cli/invocation.ts";
-import type { World } from "../cli/world.ts";
-import { withTypes } from "./typed-jobs.ts";
+import { ok } from "../../engine/lib/result.ts";
+import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
+import { resourcesIn } from "../apply/read-file.ts";
 
 const TEMPLATES = `
 templates:
@@ -14,15 +15,20 @@ schedules:
 `;
 
 /** The schedules of a file that defines its own templates, so no cluster is needed. */
-async function schedulesOf(text: string): Promise<unknown> {
-  return ((await typed(`${TEMPLATES}${text}`)) as { schedules: unknown }).schedules;
-}
+const schedulesOf = (text: string): Promise<unknown> => typed(`${TEMPLATES}${text}`);
 
+/** The jobs of the file's last schedule. */
 async function typed(text: string): Promise<unknown> {
   const document = await parseSpecDocument(text);
   if (!document.ok) throw new Error(document.error.sentence);
-  const asked = { invocation: {} as Invocation, world: {} as World, where: "f.yaml" };
-  return (await withTypes(document.value, asked)).value;
+  const resources = await resourcesIn(document.value, "f.yaml", () => Promise.reject(new Error()));
+  let jobs: unknown;
+  const putSchedule = (schedule: ScheduleDefinition) => {
+    jobs = schedule.jobs;
+    return Promise.resolve(ok({}));
+  };
+  await resources.at(-1)?.resource.apply({ putSchedule } as unknown as Client, { takeOver: false });
+  return jobs;
 }
 
 const GIVEN = { NL_PARAM_who: "it's", NL_PARAM_version: "3.10" };
@@ -32,18 +38,19 @@ test("a job gets its template's fields, and its own take precedence", async () =
 
   expect(
     await schedulesOf(`  a: {every: 1h, type: greet, ${parameters}, env: {B: c}, timeout: 1m}`),
-  ).toEqual({
-    a: {
-      every: "1h",
-      command: ["echo", "it's", "3.10"],
-      timeout: "1m",
-      env: { ...GIVEN, A: "a", B: "c" },
-      labels: { "nl.template": "greet" },
+  ).toMatchObject([
+    {
+      spec: {
+        command: ["echo", "it's", "3.10"],
+        timeoutMillis: 60_000,
+        env: { ...GIVEN, A: "a", B: "c" },
+        labels: { "nl.template": "greet" },
+      },
     },
-  });
+  ]);
   expect(
     await schedulesOf(`  a: {every: 1h, jobs: {b: {type: greet, ${parameters}, run: date}}}`),
-  ).toMatchObject({ a: { jobs: { b: { run: "date", env: GIVEN } } } });
+  ).toMatchObject([{ spec: { command: ["sh", "-ec", "date"], env: GIVEN } }]);
 });
 
 test("an error in a file's template is reported at the template's line", async () => {

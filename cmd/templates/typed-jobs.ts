@@ -1,7 +1,13 @@
 import type { Client } from "../../engine/client/client.ts";
 import type { SpecDocument } from "../../engine/documents/document-error.ts";
 import type { SpecError } from "../../engine/documents/jobs/spec-error.ts";
-import { templatesBy, withTypes as typed } from "../../engine/documents/templates/typed-jobs.ts";
+import {
+  type FindTemplate,
+  type TemplateTypeError,
+  templatesBy,
+  withTypes as typed,
+} from "../../engine/documents/templates/typed-jobs.ts";
+import type { Result } from "../../engine/lib/result.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import { NlFailure } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
@@ -11,14 +17,21 @@ import { rejection } from "../jobs/submit/spec-values.ts";
 
 type Asked = { readonly invocation: Invocation; readonly world: World; readonly where: string };
 
-/** Applies the template to each job of the document that has `type: NAME`. */
+export const clusterTemplates = (asked: Omit<Asked, "where">): FindTemplate =>
+  templatesBy((name) => withClient(asked, (client) => client.getTemplate(name)));
+
+/** Applies the template of a job file that has `type: NAME`. */
 export async function withTypes(document: SpecDocument, asked: Asked): Promise<SpecDocument> {
-  const find = templatesBy((name) => withClient(asked, (client) => client.getTemplate(name)));
-  const { where } = asked;
-  return orThrow(await typed(document, find), (path, fault) =>
-    locateError(document, path, { where, fault }),
-  );
+  return orLocate(await typed(document, clusterTemplates(asked)), document, asked);
 }
+
+/** Throws an error with its line. `place` is the path of the part of the document that was read. */
+export const orLocate = <T>(
+  read: Result<T, TemplateTypeError>,
+  document: Pick<SpecDocument, "lineOf">,
+  { where, place = [] }: { readonly where: string; readonly place?: readonly string[] },
+): T =>
+  orThrow(read, (path, fault) => locateError(document, [...place, ...path], { where, fault }));
 
 /** Like `withTypes` for the lines of a file; each template is fetched once. */
 export function typesOfLines(
@@ -28,10 +41,10 @@ export function typesOfLines(
   return async (document) => orThrow(await typed(document, find), (_, fault) => rejection(fault));
 }
 
-function orThrow(
-  whole: Awaited<ReturnType<typeof typed>>,
+function orThrow<T>(
+  whole: Result<T, TemplateTypeError>,
   failureOf: (path: readonly string[], fault: SpecError) => NlFailure,
-): SpecDocument {
+): T {
   if (whole.ok) return whole.value;
   const { error } = whole;
   throw error.kind === "refused" ? new NlFailure(error.error) : failureOf(error.path, error.fault);

@@ -20,9 +20,14 @@ export const jobDocument = jobFields.extend({
   id: z.string().optional().describe("Job id; reuse it to retry the same submission safely"),
 });
 
+const flowParameters = z.union([z.array(z.looseObject({})), z.record(z.string(), z.unknown())]);
+
 export const flowDocument = z.looseObject({
   name: z.string().optional(),
-  jobs: namedJobs.describe("Jobs by name; `after` refers to these names"),
+  type: z.string().optional().describe("Template that supplies the jobs; use instead of `jobs`"),
+  parameters: flowParameters.optional().describe(SCHEDULE_DESCRIPTIONS.parameters),
+  defaults: z.looseObject({}).optional().describe(SCHEDULE_DESCRIPTIONS.defaults),
+  jobs: namedJobs.optional().describe("Jobs by name; `after` refers to these names"),
   finally: namedJobs.optional().describe("Jobs that run after all others, whatever their outcome"),
   timeout: z
     .string()
@@ -42,6 +47,8 @@ const SCHEDULE_TYPES: Readonly<Record<keyof typeof SCHEDULE_DESCRIPTIONS, z.ZodT
   jitter: textOrNumber,
   alert: z.strictObject({ no_success_for: textOrNumber, running_for: textOrNumber }).partial(),
   paused: z.boolean(),
+  parameters: flowParameters,
+  defaults: z.looseObject({}),
   jobs: namedJobs,
   finally: namedJobs,
 };

@@ -97,7 +97,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   // An administrator may change the times of another user's schedule, but not its jobs.
   "Schedules.PutSchedule": { roles: OWNERS_OR_ADMINS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/schedules/{id}"], limitBytes: SCHEDULE_BYTES },
   "Schedules.ListSchedules": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/schedules"] },
-  "Schedules.GetSchedule": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/schedules/{id}"] },
+  "Schedules.GetSchedule": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/schedules/{id}", "POST /v1/schedules/{id}/run"] },
   "Schedules.RemoveSchedule": { roles: OWNERS, runsOn: "leader", retry: "never", rest: ["DELETE /v1/schedules/{id}"] },
   "Schedules.PauseSchedule": { roles: OWNERS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/schedules/{id}/pause", "POST /v1/schedules/{id}/resume"] },
   "Schedules.RunSchedule": { roles: OWNERS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/schedules/{id}/run"] },

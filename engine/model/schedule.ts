@@ -36,6 +36,8 @@ export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> & {
   /** Null leaves it unchanged. */
   readonly paused: boolean | null;
   readonly jobs: readonly { readonly name: string; readonly spec: JobSpec }[];
+  /** With parameters: what the server renders the jobs from (`readSchedule`). */
+  readonly source?: string;
 };
 
 export const SCHEDULE_DEFAULTS = {
@@ -50,9 +52,6 @@ export type AlertRules = {
   readonly noSuccessForMillis: number;
   readonly runningForMillis: number;
 };
-
-/** An older server would ignore the rules, so the client checks the feature level first. */
-export const ALERT_RULES_LEVEL = 5;
 
 export const NO_ALERT_RULES: AlertRules = { noSuccessForMillis: 0, runningForMillis: 0 };
 

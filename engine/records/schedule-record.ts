@@ -29,6 +29,7 @@ export function scheduleRecord(schedule: Schedule): ScheduleRecord {
       detail,
     })),
     waiting: schedule.waiting.map(timeOrNull),
+    parameters: schedule.parameters.map((one) => ({ ...one })),
     jobs: (definition?.jobs ?? []).map(({ name, spec }) => ({ name, spec: spec ?? null })),
     history: schedule.history.map(firingRecord),
   };

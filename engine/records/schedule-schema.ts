@@ -9,6 +9,15 @@ const firing = z.strictObject({
   jobs: z.array(z.strictObject({ id: text, state: text })),
 });
 
+const parameter = z.strictObject({
+  name: text,
+  type: text,
+  required: boolean,
+  default: text,
+  choices: z.array(text),
+  description: text,
+});
+
 const scheduleFields = z.strictObject({
   name: text,
   cron: text.nullable(),
@@ -29,6 +38,7 @@ const scheduleFields = z.strictObject({
   missedRuns: number.describe("Runs that were missed, refused, or skipped behind a waiting run"),
   alerts: z.array(z.strictObject({ kind: text, since: time, detail: text })),
   waiting: z.array(time.nullable()).describe("Runs that are queued behind an unfinished run"),
+  parameters: z.array(parameter).describe("The parameters that a run can set"),
   jobs: z.array(z.strictObject({ name: text, spec: spec.nullable() })),
   history: z.array(firing),
 });

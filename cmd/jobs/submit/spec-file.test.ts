@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { Invocation } from "../../cli/invocation.ts";
+import { Invocation } from "../../cli/invocation.ts";
 import type { World } from "../../cli/world.ts";
 import { readFlowFile } from "../../flows/flow-file.ts";
 import { Uploads } from "../../uploads/uploads.ts";
@@ -15,7 +15,8 @@ const job = async (text: string) => {
   const { fields, written, faultOf } = await readSpecFile("-", asked(text));
   return parseSpec(fields, written, faultOf);
 };
-const flow = (text: string) => readFlowFile("-", asked(text));
+const invocation = new Invocation({ flags: new Map(), positionals: ["-"], command: [] });
+const flow = (text: string) => readFlowFile({ ...asked(text), invocation });
 
 test.each([
   [job, "run: echo\ntimeout: 2:15\n", "standard input, line 2: timeout: must be a duration"],

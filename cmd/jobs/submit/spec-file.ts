@@ -49,7 +49,7 @@ export async function readSpecFile(
   throw new NlFailure(nlError("invalid_spec", `${name}: a job spec must be a mapping of fields`));
 }
 
-function batchFields(
+export function batchFields(
   text: string,
   file: string,
   { invocation, world }: { readonly invocation: Invocation; readonly world: World },
@@ -93,7 +93,7 @@ export async function readDocumentFile(
   return readDocument(text.trim() === "" ? empty : text, nameOf(file));
 }
 
-async function readDocument(text: string, name: string): Promise<SpecDocument> {
+export async function readDocument(text: string, name: string): Promise<SpecDocument> {
   const { parseSpecDocument } = await import("../../../engine/documents/jobs/spec-document.ts");
   const parsed = await parseSpecDocument(text);
   if (parsed.ok) return parsed.value;

@@ -29,7 +29,7 @@ const VALUE_HINTS: Readonly<Partial<Record<Field["type"], string>>> = {
   mapping: "KEY=VALUE",
 };
 
-const FIELD_ARGS: ArgsDef = {};
+export const FIELD_ARGS: ArgsDef = {};
 const REPEATABLE: string[] = [];
 for (const { field } of ALL_FIELDS) {
   for (const flag of field.flag === undefined ? (field.customFlags ?? []) : [field.flag]) {

@@ -251,13 +251,17 @@ function requestFor(method: string, target: Target): Uint8Array {
       return RemoveSecretRequest.encode({ name: target }).finish();
     case SchedulesService.putSchedule.path: {
       const schedule = scheduleToMessage(scheduleOf(target));
-      return PutScheduleRequest.encode({ schedule, dryRun: false }).finish();
+      return PutScheduleRequest.encode({ schedule, dryRun: false, takeOver: false }).finish();
     }
     case SchedulesService.removeSchedule.path:
       return RemoveScheduleRequest.encode({ name: removed(target) }).finish();
     case SchedulesService.pauseSchedule.path:
     case SchedulesService.runSchedule.path:
-      return RunScheduleRequest.encode({ name: target, jobId: newJobId() }).finish();
+      return RunScheduleRequest.encode({
+        name: target,
+        jobId: newJobId(),
+        parameters: {},
+      }).finish();
     case ProgramsService.exchange.path:
       return GetJobRequest.encode({ jobId: lasting[target], stale: false }).finish();
     default:

@@ -60,7 +60,9 @@ function machine() {
       return fake.settle(putSchedule(context, as(role), request));
     },
     start: (role: Role) =>
-      fake.settle(runSchedule(context, as(role), { name: "nightly", jobId: id(9) })),
+      fake.settle(
+        runSchedule(context, as(role), { name: "nightly", jobId: id(9), parameters: {} }),
+      ),
   };
 }
 

@@ -41,11 +41,9 @@ import { rejectionError } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
+import { rejectJobCount } from "./dependency-error.ts";
 import { flowRejection } from "./flow-rejection.ts";
 import { planRerun, wholeOf } from "./plan-rerun.ts";
-
-/** All jobs of a flow are submitted in one log entry. */
-const FLOW_JOBS_MAX = 256;
 
 type Submitting = Promise<Result<SubmitFlowResponse, NlError>>;
 
@@ -278,8 +276,5 @@ function findFlow(view: ClusterView, text: string): Result<Flow, NlError> {
 }
 
 function rejectSize({ flowId, jobs }: SubmitFlowRequest): NlError | null {
-  if (!isJobId(flowId)) return notAnId(flowId);
-  if (jobs.length > 0 && jobs.length <= FLOW_JOBS_MAX) return null;
-  const words = `a flow must have 1 to ${FLOW_JOBS_MAX} jobs, but this one has ${jobs.length}`;
-  return nlError("invalid_argument", words, "for many similar jobs, use an array: array: 200");
+  return isJobId(flowId) ? rejectJobCount(jobs.length) : notAnId(flowId);
 }

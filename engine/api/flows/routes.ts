@@ -1,13 +1,13 @@
 import { z } from "zod";
 import { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
-import { parseFlow } from "../../documents/flows/flow-document.ts";
+import { readFlow } from "../../documents/flows/read-flow.ts";
 import { flowDocument } from "../../documents/published-schemas.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { flowRecord, stepRecord } from "../../records/flow-record.ts";
 import { type FlowDetail, flow, flowWithSteps } from "../../records/flow-schema.ts";
 import { chosenId } from "../http/chosen-id.ts";
-import { badSpec, flag, ownId, readSpecDocument } from "../http/input.ts";
+import { flag, ownId, queryOf, readSpecDocument } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import {
   type Call,
@@ -19,7 +19,7 @@ import {
   routeOf,
   translated,
 } from "../http/route.ts";
-import { templatesFor, typedDocument } from "../templates/typed-document.ts";
+import { documentError, templatesFor } from "../templates/typed-document.ts";
 
 const FLOW_BYTES_MAX = 1024 * 1024;
 
@@ -33,7 +33,7 @@ export const FLOW_ROUTES: readonly Route[] = [
     ...routeOf(FlowsService.submitFlow),
     summary: "Submit a flow of jobs with dependencies",
     header: IDEMPOTENCY_KEY,
-    query: NOTHING,
+    query: z.looseObject({}).describe("parameter values, by name"),
     body: { "application/json": flowDocument },
     answer: { "application/json": made },
     handle: submit,
@@ -100,10 +100,10 @@ async function cancel(call: Call): Promise<Response> {
 async function submit(call: Call): Promise<Response> {
   const document = await readSpecDocument(call.request, FLOW_BYTES_MAX);
   if (!document.ok) return problemResponse(document.error);
-  const typed = await typedDocument(document.value, templatesFor(call));
-  if (!typed.ok) return problemResponse(typed.error);
-  const parsed = parseFlow(typed.value.value, typed.value.written);
-  if (!parsed.ok) return problemResponse(badSpec(parsed.error));
+  const { value, written } = document.value;
+  const given = queryOf(call.request.url);
+  const parsed = await readFlow(value, { written, given, find: templatesFor(call) });
+  if (!parsed.ok) return problemResponse(documentError(parsed.error));
   const flowId = chosenId(call, "");
   if (!flowId.ok) return problemResponse(flowId.error);
   const jobs = parsed.value.jobs.map(({ name, spec }) => ({ name, spec: specToMessage(spec) }));

@@ -150,7 +150,7 @@ export function translated<
 }
 
 /** A missing body is treated as an empty object. */
-async function readBody(
+export async function readBody(
   request: Request,
   schema: z.ZodObject | undefined,
 ): Promise<Result<unknown, NlError>> {

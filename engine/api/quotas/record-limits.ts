@@ -33,7 +33,11 @@ const TABLES = {
   },
 } as const satisfies Partial<Record<CommandBody["kind"], Table>>;
 
-type Addition = { readonly kind: keyof typeof TABLES; readonly name: string };
+type Addition = {
+  readonly kind: keyof typeof TABLES;
+  readonly name: string;
+  readonly takeOver?: boolean;
+};
 
 /**
  * Administrators are exempt: they can remove anyone's records, so a limit would protect nothing.
@@ -44,14 +48,14 @@ export const hasLimits = ({ principal }: Caller): boolean =>
 export const isAddition = (body: CommandBody): body is CommandBody & Addition =>
   Object.hasOwn(TABLES, body.kind);
 
-/** Null if the record already exists, or the caller is below the limit. */
+/** Null if the record exists and keeps its owner, or the caller is below the limit. */
 export function rejectOverLimit(
   view: ClusterView,
   caller: Caller,
-  { kind, name }: Addition,
+  { kind, name, takeOver = false }: Addition,
 ): NlError | null {
   const { noun, limit, records }: Table = TABLES[kind];
-  if (!hasLimits(caller) || records(view).has(name)) return null;
+  if (!hasLimits(caller) || (records(view).has(name) && !takeOver)) return null;
   const actor = { principal: authorOf(caller.principal) };
   // NAME@VERSION is an earlier version of a template.
   const own = [...records(view)].filter(([id, one]) => !id.includes("@") && mayAccess(actor, one));

@@ -21,6 +21,7 @@ import type { ApiContext } from "../pipeline/context.ts";
 import { rejectionError } from "../pipeline/errors.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { unknownSchedule } from "./errors.ts";
+import { jobsWithValues } from "./jobs-with-values.ts";
 
 export async function removeSchedule(
   context: ApiContext,
@@ -54,7 +55,7 @@ export async function pauseSchedule(
 export async function runSchedule(
   context: ApiContext,
   caller: Caller,
-  { name, jobId }: RunScheduleRequest,
+  { name, jobId, parameters }: RunScheduleRequest,
 ): Promise<Result<RunScheduleResponse, NlError>> {
   const { replica } = context;
   const schedule = replica.view.records(SCHEDULE).get(name);
@@ -62,7 +63,9 @@ export async function runSchedule(
   if (!isJobId(jobId)) return err(notAnId(jobId));
   const actor = actorOf(caller, SchedulesService.runSchedule.path);
   if (!mayAccess(actor, schedule)) return err(rejectionError({ kind: "not-your-schedule", name }));
-  const specs = schedule.jobs.map(({ spec }) => spec);
+  const jobs = await jobsWithValues(context, caller, { schedule, given: parameters });
+  if (!jobs.ok) return jobs;
+  const specs = (jobs.value ?? schedule.jobs).map(({ spec }) => spec);
   const work = { subject: `schedule ${name}`, principal: schedule.principal, specs };
   const needsAdmin = rejectStart(caller, replica.view, work);
   if (needsAdmin !== null) return err(needsAdmin);
@@ -82,6 +85,7 @@ export async function runSchedule(
       flowId: jobId,
       jobIds,
       mayChangeAny: actor.anyOwner,
+      ...(jobs.value && { jobs: jobs.value }),
     },
     subject: `starting schedule ${name}`,
   });

@@ -17,6 +17,7 @@ import { mayAccess } from "../../security/ownership.ts";
 import { ownerRights } from "../../state/access/owner-rights.ts";
 import { isRestrictedSpec } from "../../state/access/restricted-spec.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { PIPELINES_LEVEL } from "../../state/feature-level.ts";
 import { bindFlow, type NamedSpec } from "../../state/flows/bind-flow.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
@@ -27,7 +28,7 @@ import { needsLevel } from "../access/errors.ts";
 import { isSameWork, restrictFor } from "../access/node-account.ts";
 import { flowRejection } from "../flows/flow-rejection.ts";
 import { admitSpec } from "../jobs/submit/admit-spec.ts";
-import { rejectNotified } from "../jobs/submit/submit-job.ts";
+import { ENTRY_SPEC_BYTES_MAX, rejectNotified } from "../jobs/submit/submit-job.ts";
 import { actorOf, authorOf, type Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { rejectionError } from "../pipeline/errors.ts";
@@ -36,6 +37,7 @@ import { rejectOverLimit } from "../quotas/record-limits.ts";
 import { mayUseAll } from "../secrets/secrets.ts";
 import { alertRulesOf } from "./alerts.ts";
 import { whenOf, withDefaults } from "./schedule-message.ts";
+import { renderJobs } from "./schedule-parameters.ts";
 
 /**
  * Runs on the leader, which computes the first run time. An unchanged schedule creates no entry.
@@ -43,36 +45,113 @@ import { whenOf, withDefaults } from "./schedule-message.ts";
 export async function putSchedule(
   context: ApiContext,
   caller: Caller,
-  { schedule, dryRun }: PutScheduleRequest,
+  { schedule, dryRun, takeOver }: PutScheduleRequest,
 ): Promise<Result<PutScheduleResponse, NlError>> {
   const { view } = context.replica;
   const tooOld = needsLevel(view, "scheduling jobs");
   if (tooOld !== null) return err(tooOld);
   if (schedule === undefined)
     return err(nlError("invalid_argument", "the request contains no schedule"));
-  const actor = actorOf(caller, SchedulesService.putSchedule.path);
+  const rendered = await withRenderedJobs(view, withDefaults(schedule));
+  if (!rendered.ok) return rendered;
   const known = view.records(SCHEDULE).get(schedule.name);
-  if (known !== undefined && !mayAccess(actor, known)) {
-    return err(rejectionError({ kind: "not-your-schedule", name: schedule.name }));
-  }
-  const ordered = orderOf(context, withDefaults(schedule), known);
-  if (!ordered.ok) return ordered;
-  const { order } = ordered.value;
-  const owned = ownedAfter(view, caller, { known, jobs: order.jobs });
-  if (!owned.ok) return owned;
-  const { owner, jobs } = owned.value;
-  const body = { ...ordered.value, order: { ...order, jobs }, mayUseAll: mayUseAll(owner) };
+  const planned = commandFor(context, caller, { ...rendered.value, known, takeOver });
+  if (!planned.ok) return planned;
+  const { owner, body } = planned.value;
   // Also for a dry run, which proposes nothing.
-  const rejection = rejectOverLimit(view, owner, body) ?? rejectTheirSecrets(view, owner, body);
+  const rejection =
+    rejectSize(body) ?? rejectOverLimit(view, owner, body) ?? rejectTheirSecrets(view, owner, body);
   if (rejection !== null) return err(rejection);
   const principal = authorOf(owner.principal);
-  const answer = { ...compared(known, body, principal), nextAt: body.nextAt ?? 0 };
+  const { change, fields } = compared(known, body, principal);
+  const previousOwner = change === "same" ? "" : previousOwnerOf(known, principal);
+  const answer = { change, fields, previousOwner, nextAt: body.nextAt ?? 0 };
   if (answer.change === "same" || dryRun) return ok({ index: view.appliedIndex, ...answer });
   const subject = `setting schedule ${body.name}`;
   const put = await proposeOne(context, owner, { body, subject });
   if (!put.ok) return put;
   auditOnBehalf(context, caller, { owner: { principal }, what: `change schedule ${body.name}` });
   return ok({ index: put.value.index, ...answer });
+}
+
+const previousOwnerOf = (known: Schedule | undefined, owner: string): string =>
+  known === undefined || known.principal === owner ? "" : known.principal;
+
+type Wanted = {
+  readonly message: DefinitionMessage;
+  readonly parameters: string;
+  readonly known: Schedule | undefined;
+  readonly takeOver: boolean;
+};
+
+/** The log command, and the user in whose name it is proposed. */
+function commandFor(
+  context: ApiContext,
+  caller: Caller,
+  { message, parameters, known, takeOver }: Wanted,
+): Result<{ readonly owner: Caller; readonly body: PutSchedule }, NlError> {
+  const { view } = context.replica;
+  const isTakeOver = takeOver && known !== undefined && !isOwner(caller, known);
+  const denied = known === undefined ? null : rejectChange(view, caller, { known, isTakeOver });
+  if (denied !== null) return err(denied);
+  const ordered = orderOf(context, message, known);
+  if (!ordered.ok) return ordered;
+  const { order } = ordered.value;
+  const { source } = message;
+  const kept = isTakeOver ? undefined : known;
+  const owned = ownedAfter(view, caller, { known: kept, jobs: order.jobs, source });
+  if (!owned.ok) return owned;
+  const { owner, jobs } = owned.value;
+  const body: PutSchedule = {
+    ...ordered.value,
+    order: { ...order, jobs },
+    mayUseAll: mayUseAll(owner),
+    parameters,
+    source,
+    takeOver: isTakeOver,
+  };
+  return ok({ owner, body });
+}
+
+/** The source is the only definition of the jobs, so a run with values cannot differ from it. */
+async function withRenderedJobs(
+  view: ClusterView,
+  message: DefinitionMessage,
+): Promise<Result<{ readonly message: DefinitionMessage; readonly parameters: string }, NlError>> {
+  if (message.source === "") return ok({ message, parameters: "" });
+  const tooOld = needsLevel(view, "a schedule with parameters", { level: PIPELINES_LEVEL });
+  if (tooOld !== null) return err(tooOld);
+  const rendered = await renderJobs(message, {});
+  if (!rendered.ok) return rendered;
+  const { jobs, parameters } = rendered.value;
+  return ok({ message: { ...message, jobs }, parameters });
+}
+
+/** A caller that may remove a schedule may take it over: both leave it without its owner's rights. */
+function rejectChange(
+  view: ClusterView,
+  caller: Caller,
+  { known, isTakeOver }: { readonly known: Schedule; readonly isTakeOver: boolean },
+): NlError | null {
+  const mayTakeOver = mayAccess(actorOf(caller, SchedulesService.removeSchedule.path), known);
+  if (isTakeOver && mayTakeOver) {
+    return needsLevel(view, "taking over a schedule", { level: PIPELINES_LEVEL });
+  }
+  if (mayAccess(actorOf(caller, SchedulesService.putSchedule.path), known)) return null;
+  const error = rejectionError({ kind: "not-your-schedule", name: known.id });
+  return mayTakeOver ? nlError(error.code, error.message, TAKE_OVER_HINT) : error;
+}
+
+const TAKE_OVER_HINT = "to replace it and become its owner: nl apply --take-over";
+
+/** Rendered jobs can be much larger than the request, because every step has the defaults. */
+function rejectSize({ name, order, source = "", parameters = "" }: PutSchedule): NlError | null {
+  if (source === "") return null;
+  const specBytes = order.jobs.reduce((sum, { spec }) => sum + spec.length, 0);
+  const bytes = specBytes + Buffer.byteLength(source) + Buffer.byteLength(parameters);
+  if (bytes <= ENTRY_SPEC_BYTES_MAX) return null;
+  const message = `schedule ${name} is too large: ${bytes} bytes (limit: ${ENTRY_SPEC_BYTES_MAX})`;
+  return nlError("too_large", message, "move large scripts to an upload");
 }
 
 /** Returns the rejection that apply would produce. */
@@ -92,21 +171,24 @@ function rejectTheirSecrets(view: ClusterView, owner: Caller, body: PutSchedule)
 function ownedAfter(
   view: ClusterView,
   caller: Caller,
-  { known, jobs }: { readonly known: Schedule | undefined; readonly jobs: readonly ScheduledJob[] },
+  {
+    known,
+    jobs,
+    source,
+  }: Pick<Schedule, "jobs" | "source"> & { readonly known: Schedule | undefined },
 ): Result<{ readonly owner: Caller; readonly jobs: readonly ScheduledJob[] }, NlError> {
   const marked = jobs.map((job) => ({ ...job, spec: restrictFor(caller, job.spec) }));
   const own = ok({ owner: caller, jobs: marked });
   if (known === undefined || isOwner(caller, known)) return own;
   const isSame = ({ name, spec }: ScheduledJob): boolean =>
     known.jobs.some((job) => job.name === name && isSameWork(job.spec, spec));
-  if (jobs.length === known.jobs.length && jobs.every(isSame)) {
+  if (source === known.source && jobs.length === known.jobs.length && jobs.every(isSame)) {
     return ok({ owner: inNameOf(caller, known, known.mayUseAll), jobs: known.jobs });
   }
   // A change by one administrator to another administrator's schedule grants no new rights.
   if (known.mayUseAll && ownerRights(view, known.principal).mayBeAdmin) return own;
   const message = `schedule ${known.id} belongs to ${nameOf(known)}: only its owner can change its jobs`;
-  const hint = `to replace it with your own, remove it first: nl schedule rm ${known.id}`;
-  return err(nlError("forbidden", message, hint));
+  return err(nlError("forbidden", message, TAKE_OVER_HINT));
 }
 
 function compared(
@@ -121,6 +203,10 @@ function compared(
   // Its owner lifts the restriction by setting it again with the admin role.
   const isLifted = known.principal === author && hasMark(known.jobs) && !hasMark(body.order.jobs);
   if (fields.length === 0 && isLifted) fields.push("role");
+  if (known.parameters !== body.parameters) fields.push("parameters");
+  // A placeholder can move without changing the jobs that the defaults produce.
+  if (fields.length === 0 && known.source !== body.source) fields.push("jobs");
+  if (body.takeOver) fields.unshift("owner");
   return { change: fields.length > 0 ? "changed" : "same", fields };
 }
 
@@ -136,7 +222,7 @@ function orderOf(
   const when = whenOf(message);
   const alert = alertRulesOf(context.replica.view, message);
   if (!alert.ok) return alert;
-  const jobs = jobsOf(context, message);
+  const jobs = admitJobs(context, message);
   if (!jobs.ok) return jobs;
   const rules = { name, when, timezone, overlap, catchUpMax, jitterMillis, paused };
   const fault = rejectSchedule({ ...rules, jobs: jobs.value });
@@ -150,9 +236,9 @@ function orderOf(
   return ok({ kind: "put-schedule", name, order, paused, nextAt, alert: alert.value });
 }
 
-function jobsOf(
+export function admitJobs(
   { replica, notifications }: ApiContext,
-  { name: flowId, jobs }: DefinitionMessage,
+  { name: flowId, jobs }: Pick<DefinitionMessage, "name" | "jobs">,
 ): Result<readonly ScheduledJob[], NlError> {
   const admitted: ScheduledJob[] = [];
   const specs: NamedSpec[] = [];

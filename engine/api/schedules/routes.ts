@@ -1,34 +1,51 @@
 import { z } from "zod";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
 import { scheduleDocument } from "../../documents/published-schemas.ts";
-import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
+import { readSchedule } from "../../documents/schedules/read-schedule.ts";
+import { givenTexts } from "../../documents/templates/typed-jobs.ts";
+import { ok, type Result } from "../../lib/result.ts";
+import type { NlError } from "../../model/error-code.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import { done } from "../../records/cluster-schema.ts";
 import { scheduleRecord } from "../../records/schedule-record.ts";
 import { schedule, scheduleWithNextRuns } from "../../records/schedule-schema.ts";
 import { time } from "../../records/schema-parts.ts";
-import { badSpec, count, flag, queryOf, readSpecDocument, validate } from "../http/input.ts";
+import { chosenId } from "../http/chosen-id.ts";
+import { count, flag, queryOf, readSpecDocument, validate } from "../http/input.ts";
 import { problemResponse } from "../http/problem.ts";
 import {
   type Call,
   callApi,
   IDEMPOTENCY_KEY,
   json,
+  NOTHING,
   type Route,
+  readBody,
   routeOf,
   translated,
 } from "../http/route.ts";
-import { templatesFor, typedDocument } from "../templates/typed-document.ts";
+import { documentError, templatesFor } from "../templates/typed-document.ts";
 
 const DOCUMENT_BYTES_MAX = 256 * 1024;
 const NEXT_MAX = 1_000;
 
-const putQuery = z.strictObject({ dryRun: flag.default(false) });
+const putQuery = z.strictObject({
+  dryRun: flag.default(false),
+  takeOver: flag.default(false).describe("replace another user's schedule and become its owner"),
+});
 
 const put = z.looseObject({
   change: z.enum(["created", "changed", "same"]),
   fields: z.array(z.string()).describe("names of the changed fields, as in the schedule file"),
   nextAt: time.nullable(),
+  previousOwner: z.string().describe("empty unless the owner changes"),
+});
+
+const runBody = z.strictObject({
+  parameters: z
+    .record(z.string(), z.unknown())
+    .default({})
+    .describe("values for this run, by name"),
 });
 
 export const SCHEDULE_ROUTES: readonly Route[] = [
@@ -74,13 +91,15 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
       show: (response) => response,
     }),
   ),
-  translated(SchedulesService.runSchedule, {
+  {
+    ...routeOf(SchedulesService.runSchedule),
     summary: "Start a run of a schedule now",
     header: IDEMPOTENCY_KEY,
-    request: ({ id, newId }) => ({ name: id, jobId: newId }),
-    answer: done.extend({ jobIds: z.array(z.string()) }),
-    show: (response) => response,
-  }),
+    query: NOTHING,
+    body: { "application/json": runBody },
+    answer: { "application/json": done.extend({ jobIds: z.array(z.string()) }) },
+    handle: runSchedule,
+  },
 ];
 
 async function putSchedule(call: Call): Promise<Response> {
@@ -88,13 +107,34 @@ async function putSchedule(call: Call): Promise<Response> {
   if (!query.ok) return problemResponse(query.error);
   const document = await readSpecDocument(call.request, DOCUMENT_BYTES_MAX);
   if (!document.ok) return problemResponse(document.error);
-  const typed = await typedDocument(document.value, templatesFor(call), { hasName: true });
-  if (!typed.ok) return problemResponse(typed.error);
-  const parsed = parseSchedule(call.id, typed.value.value, typed.value.written);
-  if (!parsed.ok) return problemResponse(badSpec(parsed.error));
-  const request = { schedule: scheduleToMessage(parsed.value), dryRun: query.value.dryRun };
+  const { value, written } = document.value;
+  const parsed = await readSchedule(call.id, value, { written, find: templatesFor(call) });
+  if (!parsed.ok) return problemResponse(documentError(parsed.error));
+  const request = { schedule: scheduleToMessage(parsed.value), ...query.value };
   const answer = await callApi(call, SchedulesService.putSchedule, request);
   if (!answer.ok) return problemResponse(answer.error);
   const { nextAt, ...rest } = answer.value;
   return json({ ...rest, nextAt: nextAt === 0 ? null : new Date(nextAt).toISOString() });
+}
+
+async function runSchedule(call: Call): Promise<Response> {
+  const query = validate(NOTHING, queryOf(call.request.url));
+  if (!query.ok) return problemResponse(query.error);
+  const parameters = await valuesInBody(call);
+  if (!parameters.ok) return problemResponse(parameters.error);
+  const jobId = chosenId(call, `${routeOf(SchedulesService.runSchedule).path}/${call.id}`);
+  if (!jobId.ok) return problemResponse(jobId.error);
+  const request = { name: call.id, jobId: jobId.value, parameters: parameters.value };
+  const answer = await callApi(call, SchedulesService.runSchedule, request);
+  return answer.ok ? json(answer.value) : problemResponse(answer.error);
+}
+
+/** A schedule without parameters ignores any other body, because webhooks send their own. */
+async function valuesInBody(call: Call): Promise<Result<Record<string, string>, NlError>> {
+  const body = await readBody(call.request, runBody);
+  if (body.ok) return ok(givenTexts(runBody.parse(body.value).parameters, () => null));
+  const request = { name: call.id, nextCount: 0, after: 0 };
+  const found = await callApi(call, SchedulesService.getSchedule, request);
+  if (!found.ok) return found;
+  return found.value.schedule?.parameters.length === 0 ? ok({}) : body;
 }

@@ -9,7 +9,9 @@ import { SCHEDULE_DEFAULTS, type When } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import type { Firing, Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
 import { specWithoutSecrets } from "../jobs/job-message.ts";
+import { withoutDefault } from "../templates/template-values.ts";
 import { healthMessage } from "./alerts.ts";
+import { declaredParameters } from "./schedule-parameters.ts";
 
 /** The number of recent runs included for each schedule in a list. */
 const LISTED_MAX = 8;
@@ -34,6 +36,9 @@ export const scheduleMessage = (
     .slice(detail === "names" ? -LISTED_MAX : 0)
     .map((one) => firingMessage(one, view)),
   waiting: [...schedule.waiting],
+  parameters: declaredParameters(schedule).map((one) =>
+    detail === "all" ? one : withoutDefault(one),
+  ),
 });
 
 function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessage {
@@ -47,6 +52,7 @@ function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessag
     noSuccessForMillis: schedule.noSuccessForMillis,
     runningForMillis: schedule.runningForMillis,
     paused,
+    source: "",
     cron: when.kind === "cron" ? when.cron : "",
     everyMillis: when.kind === "every" ? when.everyMillis : 0,
     at: when.kind === "at" ? when.at : 0,

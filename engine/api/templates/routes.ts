@@ -34,6 +34,7 @@ const template = z.looseObject({
   parameters: z.array(parameter),
   updatedAt: z.number(),
   principal: z.string(),
+  isFlow: z.boolean().describe("submit it with POST /v1/flows and `type`"),
 });
 
 const DOCUMENT_BYTES_MAX = 256 * 1024;

@@ -1,4 +1,8 @@
-import type { Template as TemplateMessage } from "../../../proto/gen/nl/v1/templates.ts";
+import type {
+  Template as TemplateMessage,
+  TemplateParameter,
+} from "../../../proto/gen/nl/v1/templates.ts";
+import type { Parameter } from "../../documents/templates/template.ts";
 import { REDACTED } from "../../model/redacted.ts";
 import { hideAddress } from "../jobs/job-message.ts";
 
@@ -10,13 +14,32 @@ type Fields = Readonly<Record<string, unknown>>;
  */
 export function templateWithoutValues(template: TemplateMessage): TemplateMessage {
   const definition: unknown = JSON.parse(template.definition);
-  const hidden = mapFields(definition, (name, value) => HIDE.get(name)?.(value) ?? value);
   return {
     ...template,
-    definition: JSON.stringify(hidden),
-    parameters: template.parameters.map((one) => ({ ...one, default: one.default && REDACTED })),
+    definition: JSON.stringify(hideJob(definition)),
+    parameters: template.parameters.map(withoutDefault),
   };
 }
+
+export const parameterMessage = (one: Parameter): TemplateParameter => ({
+  ...one,
+  default: one.default ?? "",
+  choices: [...one.choices],
+});
+
+export const withoutDefault = (one: TemplateParameter): TemplateParameter => ({
+  ...one,
+  default: one.default && REDACTED,
+});
+
+const hideJob = (job: unknown): unknown =>
+  mapFields(job, (name, value) => HIDE.get(name)?.(value) ?? value);
+
+/** The `payload` of a step is data; that of a template only says where data goes. */
+const hideStep = (step: unknown): unknown =>
+  mapFields(hideJob(step), (name, value) => (name === "payload" ? REDACTED : value));
+
+const hideSteps = (steps: unknown): unknown => mapFields(steps, (_, step) => hideStep(step));
 
 const hideValues = (value: unknown): unknown => mapFields(value, () => REDACTED);
 
@@ -36,6 +59,9 @@ const HIDE = new Map<string, (value: unknown) => unknown>([
   ["stdin", () => REDACTED],
   ["upload", () => REDACTED],
   ["notify", hideNotify],
+  ["defaults", hideStep],
+  ["jobs", hideSteps],
+  ["finally", hideSteps],
   ["parameters", (list) => (Array.isArray(list) ? list.map(hideParameter) : REDACTED)],
 ]);
 

@@ -14,6 +14,7 @@ import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import type { SpecError } from "../../documents/jobs/spec-error.ts";
 import { BUILT_IN_TEMPLATES } from "../../documents/templates/built-in-templates.ts";
 import type { Template } from "../../documents/templates/template.ts";
+import { placedError, templatesBy } from "../../documents/templates/typed-jobs.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
@@ -23,13 +24,14 @@ import { mayCall } from "../../security/roles.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { TEMPLATE, type TemplateRecord, versionId } from "../../state/templates/template.ts";
 import { needsLevel } from "../access/errors.ts";
+import { dependencyError } from "../flows/dependency-error.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { proposeOne } from "../pipeline/propose.ts";
 import { readView } from "../pipeline/read.ts";
 import { rejectOverLimit } from "../quotas/record-limits.ts";
 import { unknownTemplate } from "./errors.ts";
-import { templateWithoutValues } from "./template-values.ts";
+import { parameterMessage, templateWithoutValues } from "./template-values.ts";
 
 const NAME = /^[a-z0-9](?:[a-z0-9_.-]{0,61}[a-z0-9])?$/;
 const DEFINITION_BYTES_MAX = 64 * 1024;
@@ -43,7 +45,7 @@ export async function putTemplate(
   const rejection =
     needsLevel(context.replica.view, `template ${name}`, TEMPLATE) ??
     rejectOverLimit(context.replica.view, caller, { kind: "put-template", name }) ??
-    (await rejectPut(name, definition));
+    (await rejectPut(context.replica.view, name, definition));
   if (rejection !== null) return err(rejection);
   if (onlyCheck) return ok(changeOf(context.replica.view, name, definition));
   const put = await proposeOne(context, caller, {
@@ -64,7 +66,11 @@ function changeOf(view: ClusterView, name: string, definition: string): PutTempl
   return { index: view.appliedIndex, version, unchanged };
 }
 
-async function rejectPut(name: string, definition: string): Promise<NlError | null> {
+async function rejectPut(
+  view: ClusterView,
+  name: string,
+  definition: string,
+): Promise<NlError | null> {
   if (!NAME.test(name)) {
     const sentence = `invalid template name "${name}"`;
     return nlError("invalid_argument", sentence, "use at most 63 characters from a-z 0-9 _ . -");
@@ -79,9 +85,17 @@ async function rejectPut(name: string, definition: string): Promise<NlError | nu
   }
   const template = await read(definition);
   if (!template.ok) return wrong(name, template.error);
-  const { templateError } = await import("../../documents/templates/render-template.ts");
-  const fault = templateError(template.value);
-  return fault === null ? null : wrong(name, fault);
+  const { checkTemplate } = await import("../../documents/templates/check-template.ts");
+  const templates = templatesBy((type) => {
+    const record = find(view, type);
+    return Promise.resolve(record === undefined ? err(unknownTemplate(type)) : ok(record));
+  });
+  const sample = await checkTemplate(template.value, templates);
+  if (sample.ok) return sample.value === null ? null : dependencyError(sample.value);
+  const { error } = sample;
+  if (error.kind === "written") return wrong(name, placedError(error));
+  // A step's template may be applied later, and is looked up again whenever the flow is run.
+  return error.error.code === "not_found" ? null : error.error;
 }
 
 export async function getTemplate(
@@ -206,11 +220,8 @@ async function messageOf(record: TemplateRecord): Promise<TemplateMessage> {
     updatedAt,
     principal,
     description,
-    parameters: parameters.map((one) => ({
-      ...one,
-      default: one.default ?? "",
-      choices: [...one.choices],
-    })),
+    parameters: parameters.map(parameterMessage),
+    isFlow: template.ok && template.value.job["jobs"] !== undefined,
   };
 }
 

@@ -27,7 +27,8 @@ function namedBy(view: ClusterView, body: CommandBody): readonly string[] {
   if (body.kind === "submit-flow") return body.flow.jobs.map((job) => newUploadOf(view, job));
   if (body.kind === "put-template") return uploadsOfTemplate(body.definition);
   if (body.kind !== "put-schedule") return [];
-  const before = view.records(SCHEDULE).get(body.name)?.jobs ?? [];
+  // A new owner needs its own permission for every upload.
+  const before = body.takeOver ? [] : (view.records(SCHEDULE).get(body.name)?.jobs ?? []);
   const kept = new Set(before.map(({ spec }) => uploadOf(spec)));
   return body.order.jobs.map(({ spec }) => uploadOf(spec)).filter((hash) => !kept.has(hash));
 }

@@ -10,16 +10,25 @@ import { err, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { JobId } from "../../model/ids.ts";
 import type { ScheduleDefinition } from "../../model/schedule.ts";
-import { ALERT_RULES_LEVEL } from "../../model/schedule.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 import { levelOfJobs, requireLevel } from "./require-level.ts";
 
 type Answer<T> = Promise<Result<T, NlError>>;
 
+/** The feature level of alert rules, parameters and `takeOver`. */
+const PIPELINES_LEVEL = 5;
+
 export interface ScheduleCalls {
   /** Creates or updates a schedule. `dryRun` only reports what would change. */
-  putSchedule(schedule: ScheduleDefinition, dryRun: boolean): Answer<PutScheduleResponse>;
+  putSchedule(
+    schedule: ScheduleDefinition,
+    dryRun: boolean,
+    options?: {
+      /** Replaces another user's schedule and makes the caller its owner. */
+      readonly takeOver?: boolean;
+    },
+  ): Answer<PutScheduleResponse>;
   listSchedules(): Answer<ListSchedulesResponse>;
   /** Includes the next `nextCount` run times after `after` (Unix milliseconds; 0 means now). */
   getSchedule(
@@ -29,15 +38,20 @@ export interface ScheduleCalls {
   removeSchedule(name: string): Answer<{ readonly index: number }>;
   pauseSchedule(name: string, paused: boolean): Answer<PauseScheduleResponse>;
   /** Runs a schedule now. Its first job gets `jobId`, which makes the call idempotent. */
-  runSchedule(name: string, jobId: JobId): Answer<RunScheduleResponse>;
+  runSchedule(
+    name: string,
+    jobId: JobId,
+    parameters?: Readonly<Record<string, string>>,
+  ): Answer<RunScheduleResponse>;
 }
 
 export const scheduleCalls = (calls: UnaryCalls): ScheduleCalls => ({
-  putSchedule: async (schedule, dryRun) => {
-    const level = schedule.alert === undefined ? 0 : ALERT_RULES_LEVEL;
+  putSchedule: async (schedule, dryRun, { takeOver = false } = {}) => {
+    const isNewer = takeOver || schedule.source !== undefined || schedule.alert !== undefined;
+    const level = isNewer ? PIPELINES_LEVEL : 0;
     const tooOld = await requireLevel(calls, Math.max(level, levelOfJobs(schedule.jobs)));
     if (tooOld !== null) return err(tooOld);
-    const request = { schedule: scheduleToMessage(schedule), dryRun };
+    const request = { schedule: scheduleToMessage(schedule), dryRun, takeOver };
     return calls.call(SchedulesService.putSchedule, request);
   },
   listSchedules: () => calls.call(SchedulesService.listSchedules, {}),
@@ -45,5 +59,10 @@ export const scheduleCalls = (calls: UnaryCalls): ScheduleCalls => ({
     calls.call(SchedulesService.getSchedule, { name, ...next }),
   removeSchedule: (name) => calls.call(SchedulesService.removeSchedule, { name }),
   pauseSchedule: (name, paused) => calls.call(SchedulesService.pauseSchedule, { name, paused }),
-  runSchedule: (name, jobId) => calls.call(SchedulesService.runSchedule, { name, jobId }),
+  runSchedule: async (name, jobId, parameters = {}) => {
+    const level = Object.keys(parameters).length > 0 ? PIPELINES_LEVEL : 0;
+    const tooOld = await requireLevel(calls, level);
+    if (tooOld !== null) return err(tooOld);
+    return calls.call(SchedulesService.runSchedule, { name, jobId, parameters: { ...parameters } });
+  },
 });

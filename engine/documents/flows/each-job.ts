@@ -3,10 +3,13 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Transforms one job of a document, given its fields and its path. */
 type Change = (job: Fields, path: readonly string[]) => unknown;
 
-/** The parts of a document that contain jobs by name. */
-export const JOB_PARTS = ["schedules", "jobs", "finally"] as const;
+/** The parts of a flow that contain steps by name. */
+export const STEP_PARTS: readonly string[] = ["jobs", "finally"];
 
-/** Transforms each job of a document in turn. The document may itself be a single job. */
+/** The parts of a document that contain jobs by name. */
+export const JOB_PARTS: readonly string[] = ["schedules", ...STEP_PARTS];
+
+/** Transforms each job of a document in turn, and its `defaults`. The document may itself be a job. */
 export async function eachJob(
   value: unknown,
   change: Change,
@@ -14,6 +17,8 @@ export async function eachJob(
 ): Promise<unknown> {
   if (!isMapping(value)) return value;
   const whole = { ...value };
+  const { defaults } = value;
+  if (isMapping(defaults)) whole["defaults"] = await change(defaults, [...path, "defaults"]);
   for (const part of parts) {
     const jobs = value[part];
     if (!isMapping(jobs)) continue;
@@ -30,3 +35,6 @@ type DocumentPath = { readonly path?: readonly string[]; readonly parts?: readon
 
 export const isMapping = (value: unknown): value is Fields =>
   typeof value === "object" && value !== null && !Array.isArray(value);
+
+/** Anything but a mapping counts as an empty one. */
+export const mapping = (value: unknown): Fields => (isMapping(value) ? value : {});

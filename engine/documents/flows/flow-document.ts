@@ -21,16 +21,24 @@ const FLOW_NAME = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_. -]{0,127}$/u;
 const NAME_RULE = "digits, spaces, _ . and -, starting with a letter, a digit or _";
 const EXAMPLE = "jobs: {build: {run: make}, test: {run: make test, after: build}}";
 
+export const NOT_A_FLOW = specError("", "a flow must be a mapping", EXAMPLE);
+
 /** The error names the first invalid field, by its path from the document's root. */
 export function parseFlow(
   input: unknown,
   written: Written = () => null,
 ): Result<FlowDocument, SpecError> {
-  if (!isMapping(input)) return err(specError("", "a flow must be a mapping", EXAMPLE));
+  if (!isMapping(input)) return err(NOT_A_FLOW);
   const { name = "flow" } = input;
   const unknown = Object.keys(input).find((field) => !FIELDS.includes(field));
   if (unknown !== undefined) {
-    return err(specError(unknown, "is not a field of a flow", `fields: ${FIELDS.join(", ")}`));
+    return err(
+      specError(
+        unknown,
+        "is not a field of a flow",
+        `fields: ${FIELDS.join(", ")}, parameters, defaults`,
+      ),
+    );
   }
   if (typeof name !== "string" || !FLOW_NAME.test(name)) {
     return err(specError("name", `must be 1 to 128 letters, ${NAME_RULE}`, "name: nightly"));

@@ -12,6 +12,9 @@ export const SCHEDULE_DESCRIPTIONS = {
   alert:
     "When to alert: `no_success_for` (no run has succeeded for this long) and `running_for` (a run is still running after this long)",
   paused: "`true` or `false`; if omitted, the schedule keeps its current state",
+  parameters:
+    "With `jobs`: a list of declarations, as in a template. With `type`: the values, by name",
+  defaults: "Job fields that apply to every job in `jobs` and `finally`",
   jobs: "Several jobs, by name; for a single job, put its fields directly in the schedule",
   finally: "Jobs that run after all `jobs`, also after a failure, a cancellation or the `timeout`",
 } as const;

@@ -123,6 +123,8 @@ describe("a schedule-level notify", () => {
     const jobs = { build: { run: "make" } };
 
     expect(faultOf({ cron: "@daily", notify: "nobody", jobs })).toStartWith("notify: ");
-    expect(faultOf({ cron: "@daily", image: "a", jobs })).toContain("set it in each job instead");
+    expect(faultOf({ cron: "@daily", image: "a", jobs })).toContain(
+      "set it in defaults, or in each job",
+    );
   });
 });

@@ -20,7 +20,10 @@ import { parseAlertRules } from "./alert-rules.ts";
 import { SCHEDULE_DESCRIPTIONS } from "./field-descriptions.ts";
 import { rejectSchedule } from "./schedule-rules.ts";
 
-const FIELDS = Object.keys(SCHEDULE_DESCRIPTIONS);
+/** `readSchedule` resolves the other two, so here they are unknown fields. */
+const FIELDS = Object.keys(SCHEDULE_DESCRIPTIONS).filter(
+  (field) => field !== "parameters" && field !== "defaults",
+);
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -70,7 +73,9 @@ function jobsOf(name: string, input: Fields, written: Written): Result<Jobs, Spe
   if (input["jobs"] === undefined) return jobOf(name, Object.fromEntries(own), written);
   const beside = own.find(([field]) => field !== "notify" && field !== "timeout");
   if (beside !== undefined) {
-    return err(specError(beside[0], "cannot be combined with jobs", "set it in each job instead"));
+    return err(
+      specError(beside[0], "cannot be combined with jobs", "set it in defaults, or in each job"),
+    );
   }
   return parseSteps(input, written);
 }
@@ -84,7 +89,7 @@ function jobOf(name: string, fields: unknown, written: Written): Result<Jobs, Sp
 /** Job fields are validated by the job schema. */
 function misspelt(field: string): SpecError | null {
   if (Object.hasOwn(FIELD_DESCRIPTIONS, field)) return null;
-  const meant = nearest(field, FIELDS);
+  const meant = nearest(field, Object.keys(SCHEDULE_DESCRIPTIONS));
   return meant === null
     ? null
     : specError(field, "is not a field of a schedule", `did you mean ${meant}?`);

@@ -12,6 +12,8 @@ export type Filling = {
   readonly numbers: ReadonlySet<string>;
   /** Parameters whose type allows arbitrary text. */
   readonly freeTexts: ReadonlySet<string>;
+  /** The whole job, if the fields to fill are only a part of it. */
+  readonly whole?: Readonly<Record<string, unknown>>;
 };
 
 /** An exception, because placeholders are deeply nested. It never leaves this directory. */
@@ -33,7 +35,7 @@ export function fillPlaceholders(
   job: Readonly<Record<string, unknown>>,
   filling: Filling,
 ): Readonly<Record<string, unknown>> {
-  const code = codeAt(job);
+  const code = codeAt(filling.whole ?? job);
   const fill = (value: unknown, path: readonly string[]): unknown => {
     if (typeof value === "string") return fillText(value, { path, code, ...filling });
     if (typeof value !== "object" || value === null) return value;
@@ -87,7 +89,7 @@ const rejected = (field: string, { parameter, where }: Hazard): BadPlaceholder =
   new BadPlaceholder(specError(field, `has \${${parameter}} ${where}`, wayOut(parameter)));
 
 const hasOwnPlaceholders = ([first]: readonly string[]): boolean =>
-  first === "files" || first === "stdin";
+  first === "files" || first === "stdin" || first === "payload";
 
 function valueAt(place: string, name: string, { path, values }: Here): string {
   const field = path.join(".");

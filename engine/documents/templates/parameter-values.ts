@@ -11,10 +11,11 @@ export type Values = ReadonlyMap<string, string>;
 export function valuesOf(
   parameters: readonly Parameter[],
   given: Readonly<Record<string, string>>,
+  noun = "template",
 ): Result<Values, SpecError> {
   const names = parameters.map(({ name }) => name);
   const strange = Object.keys(given).find((name) => !names.includes(name));
-  if (strange !== undefined) return err(unknownParameter(strange, names));
+  if (strange !== undefined) return err(unknownParameter(strange, names, noun));
   const values = new Map<string, string>();
   for (const parameter of parameters) {
     const { name, required } = parameter;
@@ -32,16 +33,20 @@ export function valuesOf(
   return ok(values);
 }
 
-function unknownParameter(name: string, names: readonly string[]): SpecError {
+function unknownParameter(name: string, names: readonly string[], noun: string): SpecError {
   const close = nearest(name, names);
   const known =
-    names.length === 0 ? "the template has no parameters" : `known parameters: ${names.join(", ")}`;
+    names.length === 0 ? `the ${noun} has no parameters` : `known parameters: ${names.join(", ")}`;
   return specError(
     name,
-    "is not a parameter of this template",
+    `is not a parameter of this ${noun}`,
     close === null ? known : `did you mean ${close}?`,
   );
 }
+
+/** Converts a value to a string, the only form that a command line can supply. */
+export const textOf = (value: unknown): string =>
+  typeof value === "string" ? value : JSON.stringify(value);
 
 /** Null if the value is valid for the parameter. */
 export function valueError(parameter: Parameter, value: string): string | null {

@@ -7,7 +7,7 @@ import { validateSpec } from "../jobs/spec-rules.ts";
 import { BadPlaceholder, fillPlaceholders } from "./fill-placeholders.ts";
 import { type Values, valuesOf } from "./parameter-values.ts";
 import { variableOf } from "./placeholder.ts";
-import type { Parameter, Template } from "./template.ts";
+import { isFlowTemplate, type Parameter, type Template } from "./template.ts";
 
 export type Given = {
   readonly parameters: Readonly<Record<string, string>>;
@@ -19,6 +19,9 @@ export type Given = {
  * Renders a template to a job spec. An error in a parameter has the parameter's name as its field.
  */
 export function renderTemplate(template: Template, given: Given): Result<JobSpec, SpecError> {
+  if (isFlowTemplate(template)) {
+    return err(specError("", "is a flow, not a single job", "nl flow run --type NAME"));
+  }
   const { parameters } = template;
   const named = { ...parametersIn(given.payload, parameters), ...given.parameters };
   const values = valuesOf(parameters, named);
@@ -44,7 +47,7 @@ export function templateError(template: Template): SpecError | null {
   return hasPlace && !spec.error.message.includes("${") ? null : spec.error;
 }
 
-function sampleOf({ type, choices, default: value }: Parameter): string {
+export function sampleOf({ type, choices, default: value }: Parameter): string {
   if (value !== null) return value;
   if (type === "boolean") return "true";
   return type === "string" ? "text" : (choices[0] ?? "1");
@@ -55,13 +58,28 @@ const isFreeText = ({ type, choices }: Parameter): boolean =>
   type === "string" || type === "json" || choices.some((choice) => /[^\w.,:/@+=-]/.test(choice));
 
 function jobWith({ job, parameters }: Template, values: Values): Result<JobSpec, SpecError> {
+  const filled = fillJob(job, { parameters, values, whole: job });
+  return filled.ok ? parseJobSpec(filled.value) : filled;
+}
+
+type Fields = Template["job"];
+
+/** Fills the placeholders in some fields of the job `whole`. */
+export function fillJob(
+  fields: Fields,
+  scope: {
+    readonly parameters: readonly Parameter[];
+    readonly values: Values;
+    readonly whole: Fields;
+  },
+): Result<Fields, SpecError> {
+  const { parameters, values, whole } = scope;
   const freeTexts = new Set(parameters.filter(isFreeText).map(({ name }) => name));
+  const filling = { values, freeTexts, whole };
   try {
     // Every value starts as a string, and becomes a number where the schema requires one.
-    const numbers = pathsOfNumbers(
-      fillPlaceholders(job, { values, freeTexts, numbers: new Set() }),
-    );
-    return parseJobSpec(fillPlaceholders(job, { values, freeTexts, numbers }));
+    const numbers = pathsOfNumbers(fillPlaceholders(fields, { ...filling, numbers: new Set() }));
+    return ok(fillPlaceholders(fields, { ...filling, numbers }));
   } catch (error) {
     if (error instanceof BadPlaceholder) return err(error.fault);
     throw error;

@@ -3,7 +3,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { Written } from "../document-error.ts";
 import { firstIssue } from "../jobs/parse-job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
-import { valueError } from "./parameter-values.ts";
+import { textOf, valueError } from "./parameter-values.ts";
 
 /** Imports zod, as `parse-job-spec.ts` does: load it lazily. */
 
@@ -20,13 +20,13 @@ export type Parameter = {
   readonly description: string;
 };
 
-/** A job file with parameters. */
+/** A job file or a flow file with parameters. */
 export type Template = {
   readonly description: string;
   readonly parameters: readonly Parameter[];
   /** Where the bytes of a payload go: `stdin`, or the path of a file. */
   readonly payload: string;
-  /** The fields of a job, with placeholders in their values. */
+  /** The fields of a job or a flow, with placeholders in their values. */
   readonly job: Readonly<Record<string, unknown>>;
 };
 
@@ -71,7 +71,35 @@ export function parseTemplate(
   const parameters = parametersOf(result.data.parameters);
   if (!parameters.ok) return parameters;
   const { description: _, parameters: __, payload: ___, ...job } = input;
-  return ok({ description, payload, parameters: parameters.value, job });
+  const template = { description, payload, parameters: parameters.value, job };
+  return isFlowTemplate(template) && payload !== "stdin"
+    ? err(specError("payload", "cannot be combined with jobs", "use a parameter instead"))
+    : ok(template);
+}
+
+export const isFlowTemplate = ({ job }: Template): boolean => job["jobs"] !== undefined;
+
+/** Parses the `parameters` of a flow or schedule, which are declared as in a template. */
+export function parseParameters(
+  input: unknown,
+  written: Written,
+): Result<readonly Parameter[], SpecError> {
+  if (!Array.isArray(input)) {
+    const example = "parameters: [{name: region, default: eu}]";
+    return err(specError("parameters", "must be a list of declarations next to jobs", example));
+  }
+  const template = parseTemplate({ parameters: input }, written);
+  return template.ok ? ok(template.value.parameters) : template;
+}
+
+/** A parameter as a file declares it. */
+export const declarationOf = ({ default: value, ...rest }: Parameter): object =>
+  value === null ? rest : { ...rest, default: value };
+
+/** A document that `parseTemplate` reads as this template. */
+export function definitionOfTemplate(template: Template): Record<string, unknown> {
+  const { job, payload, parameters } = template;
+  return { ...job, payload, parameters: parameters.map(declarationOf) };
 }
 
 /** YAML reads `3.10` and `007` as numbers, which would reach the job as 3.1 and 7. */
@@ -136,10 +164,6 @@ function faultOf(one: Parameter, before: readonly Parameter[]): SpecError | null
   const fault = valueError(one, one.default);
   return fault === null ? null : specError("default", fault);
 }
-
-/** Converts a value to a string, the only form that a command line can supply. */
-export const textOf = (value: unknown): string =>
-  typeof value === "string" ? value : JSON.stringify(value);
 
 /** Parses the stored JSON of a template. */
 export function readTemplate(definition: string): Result<Template, SpecError> {

@@ -3,9 +3,10 @@ import { type NlError, nlError } from "../../model/error-code.ts";
 import { TYPE_LABEL, VERSION_LABEL } from "../../model/template-labels.ts";
 import { specToMessage } from "../../model/wire/spec-message.ts";
 import { definitionOf } from "../../records/definition.ts";
-import type { SpecDocument } from "../document-error.ts";
-import { eachJob, isMapping } from "../flows/each-job.ts";
+import type { SpecDocument, Written } from "../document-error.ts";
+import { isMapping, mapping } from "../flows/each-job.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { textOf } from "./parameter-values.ts";
 import type { Template } from "./template.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -24,6 +25,15 @@ export type TemplateTypeError =
   | { readonly kind: "written"; readonly path: readonly string[]; readonly fault: SpecError }
   /** An error returned by the cluster. */
   | { readonly kind: "refused"; readonly error: NlError };
+
+/** The error with its whole path as its field. */
+export const placedError = ({
+  path,
+  fault,
+}: TemplateTypeError & { kind: "written" }): SpecError => ({
+  ...fault,
+  field: [...path, fault.field].filter(Boolean).join("."),
+});
 
 /** Fetches each template once: thousands of jobs may have the same type. */
 export function templatesBy(ask: FetchTemplate): FindTemplate {
@@ -47,46 +57,32 @@ export function templatesBy(ask: FetchTemplate): FindTemplate {
 const unreadable = (name: string, { field, message, suggestion }: SpecError): NlError =>
   nlError("invalid_spec", `template ${name}: ${field} ${message}`, suggestion);
 
-/**
- * Expands each job that has `type: NAME` by rendering that template with the job's `parameters`
- * and `payload`. The job's own fields override the template's.
- */
+/** Expands a job file that has `type: NAME`. Any other document is returned unchanged. */
 export async function withTypes(
   document: SpecDocument,
   find: FindTemplate,
-  {
-    hasName = false,
-  }: {
-    /** True if the document's single job is named outside the document. */
-    readonly hasName?: boolean;
-  } = {},
 ): Promise<Result<SpecDocument, TemplateTypeError>> {
-  let fault: TemplateTypeError | null = null;
-  const value = await eachJob(document.value, async (job, path) => {
-    if (job["type"] === undefined || fault !== null) return job;
-    const typed = await typedJob(job, {
-      document,
-      path,
-      find,
-      hasName: hasName || path.length > 0,
-    });
-    if (typed.ok) return typed.value;
-    fault = typed.error;
-    return job;
-  });
-  return fault === null ? ok({ ...document, value }) : err(fault);
+  const { value, written } = document;
+  if (!isMapping(value) || value["type"] === undefined) return ok(document);
+  const typed = await typedJob(value, { written, path: [], find, hasName: false });
+  return typed.ok ? ok({ ...document, value: typed.value }) : typed;
 }
 
 type TypedJobContext = {
-  readonly document: SpecDocument;
+  readonly written: Written;
   readonly path: readonly string[];
   readonly find: FindTemplate;
+  /** In a flow or a schedule, a job is named by its key. */
   readonly hasName: boolean;
 };
 
-async function typedJob(
+/**
+ * Renders the job's template with its `parameters` and `payload`. The job's own fields override
+ * the template's.
+ */
+export async function typedJob(
   { type, parameters = {}, payload, ...own }: Fields,
-  { document, path, find, hasName }: TypedJobContext,
+  { written, path, find, hasName }: TypedJobContext,
 ): Promise<Result<Fields, TemplateTypeError>> {
   const wrong = (fault: SpecError): Result<never, TemplateTypeError> =>
     err({ kind: "written", path, fault });
@@ -99,46 +95,42 @@ async function typedJob(
       specError("payload", "is not valid UTF-8", "send binary data with --payload FILE"),
     );
   }
-  const found = (await ownTemplate(document, type)) ?? (await find(type));
+  const found = await find(type);
   if (!found.ok) return found;
-  const [{ textOf }, { renderTemplate }] = await Promise.all([
+  const [{ isFlowTemplate }, { renderTemplate }] = await Promise.all([
     import("./template.ts"),
     import("./render-template.ts"),
   ]);
-  const texts = Object.entries(parameters).map(([name, value]) => {
-    const text = typeof value === "number" ? document.written([...path, "parameters", name]) : null;
-    return [name, text ?? textOf(value)];
-  });
   const { template, version } = found.value;
+  if (isFlowTemplate(template)) {
+    const message = `template ${type} is a flow, not a single job`;
+    return wrong(specError("type", message, `nl flow run --type ${type}`));
+  }
   const spec = renderTemplate(template, {
-    parameters: Object.fromEntries(texts),
+    parameters: givenTexts(parameters, (inner) => written([...path, ...inner])),
     payload: payload === undefined ? null : Buffer.from(textOf(payload)),
   });
   if (!spec.ok) return wrong(inDocument(spec.error, template, parameters));
   const fields = definitionOf(specToMessage(spec.value));
-  const [plainType] = type.split("@");
-  const from = { [TYPE_LABEL]: plainType, ...(version && { [VERSION_LABEL]: version }) };
-  const labels = { ...mapping(fields["labels"]), ...from };
-  // In a flow or a schedule, a job is named by its key.
-  const called = template.job["name"] === undefined ? plainType : fields["name"];
+  const labels = { ...mapping(fields["labels"]), ...labelsOfType(type, version) };
+  const called = template.job["name"] === undefined ? type.split("@")[0] : fields["name"];
   const name = hasName ? {} : { name: called };
   return ok({ ...name, ...overlaid({ ...fields, labels }, own) });
 }
 
-/**
- * A template in the document overrides the cluster's, which may be older. Null if there is none.
- */
-async function ownTemplate(
-  document: SpecDocument,
-  name: string,
-): Promise<Result<Found, TemplateTypeError> | null> {
-  const own = mapping(mapping(document.value)["templates"])[name];
-  if (!isMapping(own)) return null;
-  const { parseTemplate } = await import("./template.ts");
-  const template = parseTemplate(own);
-  if (template.ok) return ok({ template: template.value, version: "" });
-  return err({ kind: "written", path: ["templates", name], fault: template.error });
-}
+/** The values in a `parameters` mapping, as they were written. */
+export const givenTexts = (parameters: Fields, written: Written): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(parameters).map(([name, value]) => {
+      const text = typeof value === "number" ? written(["parameters", name]) : null;
+      return [name, text ?? textOf(value)];
+    }),
+  );
+
+export const labelsOfType = (type: string, version: string): Fields => ({
+  [TYPE_LABEL]: type.split("@")[0],
+  ...(version && { [VERSION_LABEL]: version }),
+});
 
 /** `command` and `run` are alternatives, so either one overrides both. */
 function overlaid({ name: _, run, command, ...given }: Fields, own: Fields): Fields {
@@ -165,5 +157,3 @@ function inDocument(fault: SpecError, { parameters }: Template, given: Fields): 
     message: `does not produce a valid job: ${fault.field}: ${fault.message}`,
   };
 }
-
-const mapping = (value: unknown): Fields => (isMapping(value) ? value : {});

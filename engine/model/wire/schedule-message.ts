@@ -18,6 +18,7 @@ export function scheduleToMessage(schedule: ScheduleDefinition) {
     everyMillis: when.kind === "every" ? when.everyMillis : 0,
     at: when.kind === "at" ? when.at : 0,
     paused: paused ?? undefined,
+    source: schedule.source ?? "",
     jobs: jobs.map((job) => ({ name: job.name, spec: specToMessage(job.spec) })),
   };
 }

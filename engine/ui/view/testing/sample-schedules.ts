@@ -35,6 +35,7 @@ function schedule(
       runningForMillis: 0,
       paused: false,
       jobs: [],
+      source: "",
       ...when,
     },
     principal: "user/alice",
@@ -44,6 +45,7 @@ function schedule(
     lastSuccessAt: 0,
     missedRuns: 0,
     alerts: [],
+    parameters: [],
     history,
     waiting: [],
   };

@@ -5,6 +5,7 @@ import type { Model } from "../../view/model.ts";
 import { alertKinds, firingMark, firingText, shortestSpan } from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
 import { Link } from "../parts/link.tsx";
+import { RunSchedule } from "../parts/run-schedule.tsx";
 import { sentenceOf } from "../request.ts";
 import { relativeTime } from "../times.ts";
 import { useRequest } from "../use-request.ts";
@@ -14,6 +15,8 @@ type SchedulesPageProps = { readonly model: Model; readonly now: number };
 /** The schedules page: each schedule's next run and recent results. */
 export function SchedulesPage({ model, now }: SchedulesPageProps) {
   const [acts, setActs] = useState(0);
+  const [formFor, setFormFor] = useState<string | null>(null);
+  const refresh = (): void => setActs((count) => count + 1);
   const [dueAt, setDueAt] = useState(Number.POSITIVE_INFINITY);
   const late = Math.max(0, Math.ceil((now - dueAt) / LATE_MILLIS));
   const path = "/v1/schedules";
@@ -47,11 +50,22 @@ export function SchedulesPage({ model, now }: SchedulesPageProps) {
             jobs={model.jobs}
             now={now}
             onChange={(change) =>
-              void changeSchedule(schedule.name, change).then(() => setActs((count) => count + 1))
+              change === "run" && schedule.parameters.length > 0
+                ? setFormFor(schedule.name)
+                : void changeSchedule(schedule.name, change).then(refresh)
             }
           />
         ))}
       </ul>
+      {formFor === null ? null : (
+        <RunSchedule
+          name={formFor}
+          onClose={() => {
+            setFormFor(null);
+            refresh();
+          }}
+        />
+      )}
     </>
   );
 }

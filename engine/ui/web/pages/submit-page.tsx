@@ -8,6 +8,7 @@ import {
   yamlOf,
 } from "../job-draft.ts";
 import { Copied } from "../parts/copied.tsx";
+import { FlowTemplates } from "../parts/flow-templates.tsx";
 import { request, sentenceOf } from "../request.ts";
 import { go } from "../route.ts";
 import { toasts } from "../toasts.ts";
@@ -74,6 +75,7 @@ export function SubmitPage() {
         </form>
         <SameThing draft={draft} />
       </div>
+      <FlowTemplates />
     </>
   );
 }

@@ -19,6 +19,7 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { JobSpec } from "./spec.ts";
+import { TemplateParameter } from "./templates.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -47,6 +48,11 @@ export interface ScheduleDefinition {
   noSuccessForMillis: number;
   runningForMillis: number;
   jobs: ScheduledJob[];
+  /**
+   * For a schedule with parameters: JSON from which the server renders the jobs, in place of
+   * `jobs`. Empty in responses. Requires feature level 5.
+   */
+  source: string;
 }
 
 export interface ScheduledJob {
@@ -60,6 +66,8 @@ export interface PutScheduleRequest {
     | undefined;
   /** Only report what would change. */
   dryRun: boolean;
+  /** Replace another user's schedule and become its owner. Requires feature level 5. */
+  takeOver: boolean;
 }
 
 export interface PutScheduleResponse {
@@ -70,6 +78,8 @@ export interface PutScheduleResponse {
   fields: string[];
   /** Unix milliseconds; 0 = never. */
   nextAt: number;
+  /** Set if the owner changes, such as "user/alice". */
+  previousOwner: string;
 }
 
 export interface ListSchedulesRequest {
@@ -112,6 +122,8 @@ export interface Schedule {
   history: ScheduleFiring[];
   /** Runs that are queued behind an unfinished run. */
   waiting: number[];
+  /** The parameters that a run can set. */
+  parameters: TemplateParameter[];
 }
 
 export interface ScheduleFiring {
@@ -162,6 +174,13 @@ export interface RunScheduleRequest {
   name: string;
   /** The id of the first job, chosen by the caller. A retry with the same id starts nothing twice. */
   jobId: string;
+  /** Values for this run only. Only the owner and administrators may set them. */
+  parameters: { [key: string]: string };
+}
+
+export interface RunScheduleRequest_ParametersEntry {
+  key: string;
+  value: string;
 }
 
 export interface RunScheduleResponse {
@@ -184,6 +203,7 @@ function createBaseScheduleDefinition(): ScheduleDefinition {
     noSuccessForMillis: 0,
     runningForMillis: 0,
     jobs: [],
+    source: "",
   };
 }
 
@@ -224,6 +244,9 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     }
     for (const v of message.jobs) {
       ScheduledJob.encode(v!, writer.uint32(82).fork()).join();
+    }
+    if (message.source !== "") {
+      writer.uint32(162).string(message.source);
     }
     return writer;
   },
@@ -337,6 +360,14 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
             message.jobs.push(ScheduledJob.decode(reader, reader.uint32()));
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.source = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -366,6 +397,7 @@ export const ScheduleDefinition: MessageFns<ScheduleDefinition> = {
     message.noSuccessForMillis = object.noSuccessForMillis ?? 0;
     message.runningForMillis = object.runningForMillis ?? 0;
     message.jobs = object.jobs?.map((e) => ScheduledJob.fromPartial(e)) || [];
+    message.source = object.source ?? "";
     return message;
   },
 };
@@ -438,7 +470,7 @@ export const ScheduledJob: MessageFns<ScheduledJob> = {
 };
 
 function createBasePutScheduleRequest(): PutScheduleRequest {
-  return { schedule: undefined, dryRun: false };
+  return { schedule: undefined, dryRun: false, takeOver: false };
 }
 
 export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
@@ -448,6 +480,9 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
     }
     if (message.dryRun !== false) {
       writer.uint32(16).bool(message.dryRun);
+    }
+    if (message.takeOver !== false) {
+      writer.uint32(24).bool(message.takeOver);
     }
     return writer;
   },
@@ -481,6 +516,14 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
             message.dryRun = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.takeOver = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -502,12 +545,13 @@ export const PutScheduleRequest: MessageFns<PutScheduleRequest> = {
       ? ScheduleDefinition.fromPartial(object.schedule)
       : undefined;
     message.dryRun = object.dryRun ?? false;
+    message.takeOver = object.takeOver ?? false;
     return message;
   },
 };
 
 function createBasePutScheduleResponse(): PutScheduleResponse {
-  return { index: 0, change: "", fields: [], nextAt: 0 };
+  return { index: 0, change: "", fields: [], nextAt: 0, previousOwner: "" };
 }
 
 export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
@@ -523,6 +567,9 @@ export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
     }
     if (message.nextAt !== 0) {
       writer.uint32(32).uint64(message.nextAt);
+    }
+    if (message.previousOwner !== "") {
+      writer.uint32(42).string(message.previousOwner);
     }
     return writer;
   },
@@ -572,6 +619,14 @@ export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
             message.nextAt = longToNumber(reader.uint64());
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.previousOwner = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -593,6 +648,7 @@ export const PutScheduleResponse: MessageFns<PutScheduleResponse> = {
     message.change = object.change ?? "";
     message.fields = object.fields?.map((e) => e) || [];
     message.nextAt = object.nextAt ?? 0;
+    message.previousOwner = object.previousOwner ?? "";
     return message;
   },
 };
@@ -893,6 +949,7 @@ function createBaseSchedule(): Schedule {
     alerts: [],
     history: [],
     waiting: [],
+    parameters: [],
   };
 }
 
@@ -931,6 +988,9 @@ export const Schedule: MessageFns<Schedule> = {
         writer.uint64(v);
       }
       writer.join();
+    }
+    for (const v of message.parameters) {
+      TemplateParameter.encode(v!, writer.uint32(162).fork()).join();
     }
     return writer;
   },
@@ -1038,6 +1098,14 @@ export const Schedule: MessageFns<Schedule> = {
 
             break;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.parameters.push(TemplateParameter.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1067,6 +1135,7 @@ export const Schedule: MessageFns<Schedule> = {
     message.alerts = object.alerts?.map((e) => ScheduleAlert.fromPartial(e)) || [];
     message.history = object.history?.map((e) => ScheduleFiring.fromPartial(e)) || [];
     message.waiting = object.waiting?.map((e) => e) || [];
+    message.parameters = object.parameters?.map((e) => TemplateParameter.fromPartial(e)) || [];
     return message;
   },
 };
@@ -1565,7 +1634,7 @@ export const PauseScheduleResponse: MessageFns<PauseScheduleResponse> = {
 };
 
 function createBaseRunScheduleRequest(): RunScheduleRequest {
-  return { name: "", jobId: "" };
+  return { name: "", jobId: "", parameters: {} };
 }
 
 export const RunScheduleRequest: MessageFns<RunScheduleRequest> = {
@@ -1576,6 +1645,9 @@ export const RunScheduleRequest: MessageFns<RunScheduleRequest> = {
     if (message.jobId !== "") {
       writer.uint32(18).string(message.jobId);
     }
+    globalThis.Object.entries(message.parameters).forEach(([key, value]: [string, string]) => {
+      RunScheduleRequest_ParametersEntry.encode({ key: key as any, value }, writer.uint32(26).fork()).join();
+    });
     return writer;
   },
 
@@ -1608,6 +1680,17 @@ export const RunScheduleRequest: MessageFns<RunScheduleRequest> = {
             message.jobId = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            const entry3 = RunScheduleRequest_ParametersEntry.decode(reader, reader.uint32());
+            if (entry3.value !== undefined) {
+              message.parameters[entry3.key] = entry3.value;
+            }
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1627,6 +1710,82 @@ export const RunScheduleRequest: MessageFns<RunScheduleRequest> = {
     const message = createBaseRunScheduleRequest();
     message.name = object.name ?? "";
     message.jobId = object.jobId ?? "";
+    message.parameters = (globalThis.Object.entries(object.parameters ?? {}) as [string, string][]).reduce(
+      (acc: { [key: string]: string }, [key, value]: [string, string]) => {
+        if (value !== undefined) {
+          acc[key] = globalThis.String(value);
+        }
+        return acc;
+      },
+      {},
+    );
+    return message;
+  },
+};
+
+function createBaseRunScheduleRequest_ParametersEntry(): RunScheduleRequest_ParametersEntry {
+  return { key: "", value: "" };
+}
+
+export const RunScheduleRequest_ParametersEntry: MessageFns<RunScheduleRequest_ParametersEntry> = {
+  encode(message: RunScheduleRequest_ParametersEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RunScheduleRequest_ParametersEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRunScheduleRequest_ParametersEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RunScheduleRequest_ParametersEntry>): RunScheduleRequest_ParametersEntry {
+    return RunScheduleRequest_ParametersEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RunScheduleRequest_ParametersEntry>): RunScheduleRequest_ParametersEntry {
+    const message = createBaseRunScheduleRequest_ParametersEntry();
+    message.key = object.key ?? "";
+    message.value = object.value ?? "";
     return message;
   },
 };

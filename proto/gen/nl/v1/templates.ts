@@ -56,6 +56,8 @@ export interface Template {
   updatedAt: number;
   /** The user who wrote this version, such as "user/alice". */
   principal: string;
+  /** True if it has several jobs and is submitted as a flow. */
+  isFlow: boolean;
 }
 
 export interface TemplateParameter {
@@ -319,7 +321,16 @@ export const GetTemplateRequest: MessageFns<GetTemplateRequest> = {
 };
 
 function createBaseTemplate(): Template {
-  return { name: "", version: 0, definition: "", description: "", parameters: [], updatedAt: 0, principal: "" };
+  return {
+    name: "",
+    version: 0,
+    definition: "",
+    description: "",
+    parameters: [],
+    updatedAt: 0,
+    principal: "",
+    isFlow: false,
+  };
 }
 
 export const Template: MessageFns<Template> = {
@@ -344,6 +355,9 @@ export const Template: MessageFns<Template> = {
     }
     if (message.principal !== "") {
       writer.uint32(58).string(message.principal);
+    }
+    if (message.isFlow !== false) {
+      writer.uint32(64).bool(message.isFlow);
     }
     return writer;
   },
@@ -417,6 +431,14 @@ export const Template: MessageFns<Template> = {
             message.principal = reader.string();
             continue;
           }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.isFlow = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -441,6 +463,7 @@ export const Template: MessageFns<Template> = {
     message.parameters = object.parameters?.map((e) => TemplateParameter.fromPartial(e)) || [];
     message.updatedAt = object.updatedAt ?? 0;
     message.principal = object.principal ?? "";
+    message.isFlow = object.isFlow ?? false;
     return message;
   },
 };

@@ -1,0 +1,29 @@
+import { tree } from "../../tree.ts";
+import { dispatch } from "../dispatch.ts";
+import { report } from "../report-error.ts";
+import type { World } from "../world.ts";
+
+export type Ran = { readonly code: number; readonly out: string; readonly err: string };
+
+/** Runs a command line without starting a process. `input` is its standard input. */
+export async function runInProcess(words: readonly string[], input = ""): Promise<Ran> {
+  const printed = { out: "", err: "" };
+  const world = {
+    out: (text: string) => {
+      printed.out += text;
+    },
+    err: (text: string) => {
+      printed.err += text;
+    },
+    env: {},
+    now: () => Date.now(),
+    readInput: () => Promise.resolve(input),
+    interrupted: new AbortController().signal,
+  } as unknown as World;
+  const found = await dispatch(tree, words);
+  if (found.kind !== "run") throw new Error(`not a command: ${words.join(" ")}`);
+  const code = await Promise.resolve(found.command.start(found.invocation, world)).catch(
+    (error: unknown) => report(error, world, { exitsAsJob: false, format: null }),
+  );
+  return { code, ...printed };
+}

@@ -1,0 +1,124 @@
+import type { ArgsDef } from "citty";
+import { SCHEDULE_DESCRIPTIONS } from "../../engine/documents/schedules/field-descriptions.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import type { JobSpec } from "../../engine/model/job-spec.ts";
+import type { ScheduleDefinition } from "../../engine/model/schedule.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import { withClient } from "../connection/with-client.ts";
+import { completeSpec } from "../jobs/submit/run-job.ts";
+import { FIELD_ARGS, SPEC_REPEAT } from "../jobs/submit/spec-flags.ts";
+import { rejection } from "../jobs/submit/spec-values.ts";
+import { printRows } from "../print/print.ts";
+import { zonedTime } from "../print/zoned-time.ts";
+import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
+import { typedSpec } from "../templates/typed-spec.ts";
+import { Uploads } from "../uploads/uploads.ts";
+
+/** The schedule fields that have a flag, with the hint for its value. */
+const TIMING = {
+  cron: "EXPRESSION",
+  every: "TIME",
+  at: "TIME",
+  timezone: "ZONE",
+  overlap: "POLICY",
+  catch_up: "WHICH",
+  jitter: "TIME",
+} as const;
+
+const TIMING_FIELDS = Object.keys(TIMING) as (keyof typeof TIMING)[];
+
+const flagOf = (field: string): string => field.replaceAll("_", "-");
+
+const TIMING_ARGS: ArgsDef = Object.fromEntries(
+  TIMING_FIELDS.map((field) => {
+    const description = SCHEDULE_DESCRIPTIONS[field].replaceAll("`", "");
+    return [flagOf(field), { type: "string", valueHint: TIMING[field], description }];
+  }),
+);
+
+export const scheduleAdd = command({
+  name: "add",
+  summary: "Create a schedule that runs one command",
+  examples: [
+    "nl schedule add backup --cron '15 2 * * *' -- ./backup.sh",
+    "nl schedule add ping --every 5m --image curlimages/curl -- curl -f https://example.com",
+  ],
+  args: {
+    ...TIMING_ARGS,
+    notify: {
+      type: "string",
+      valueHint: "URL",
+      description: "Webhook to call when a run fails; may be repeated",
+    },
+    replace: { type: "boolean", description: "Replace the schedule if it already exists" },
+    ...FIELD_ARGS,
+    ...TYPE_ARGS,
+  },
+  repeat: [...SPEC_REPEAT, ...TYPE_REPEAT, "notify"],
+  positionals: { name: "NAME", min: 1, max: 1 },
+  takesCommand: true,
+  run: async (invocation, world) => {
+    const name = invocation.first();
+    const { schedule, notify } = await timingOf(name, invocation);
+    const uploads = new Uploads({ invocation, world }, "fixed-times");
+    const own = () => commandOf(invocation);
+    const wanted = await wantedSpec({ invocation, world, uploads, own });
+    return withClient({ invocation, world }, async (client) => {
+      const job = await completeSpec(await wanted(client), client, { invocation, uploads });
+      const spec = {
+        ...job,
+        name: invocation.text("name") ?? name,
+        notify: [...job.notify, ...notify],
+      };
+      const whole = { ...schedule, jobs: [{ name, spec }] };
+      const planned = orFail(await client.putSchedule(whole, true));
+      if (planned.change === "changed" && !invocation.isSet("replace")) {
+        const message = `schedule ${name} already exists, and differs in ${planned.fields.join(", ")}`;
+        throw new NlFailure(nlError("wrong_state", message, "to replace it, add --replace"));
+      }
+      await uploads.send(client);
+      const { change, nextAt } = orFail(await client.putSchedule(whole, false));
+      const next = nextAt === 0 ? "never" : zonedTime(nextAt, schedule.timezone);
+      const columns = [
+        { title: "CHANGE", value: () => (change === "same" ? "-" : change) },
+        { title: "NAME", value: () => name },
+        { title: "NEXT", value: () => next },
+      ];
+      const data = { name, change, nextAt: nextAt === 0 ? null : new Date(nextAt).toISOString() };
+      printRows([data], { columns, data: () => data, name: () => name }, { invocation, world });
+      return 0;
+    });
+  },
+});
+
+function commandOf({ command: words }: Invocation): JobSpec {
+  if (words.length > 0) return typedSpec(words);
+  throw new UsageError("no command specified", "nl schedule add NAME --cron @daily -- COMMAND");
+}
+
+/** The flags are read as the fields of a schedule file, so both have the same rules. */
+async function timingOf(
+  name: string,
+  invocation: Invocation,
+): Promise<{ readonly schedule: ScheduleDefinition; readonly notify: JobSpec["notify"] }> {
+  if (!["cron", "every", "at"].some((flag) => invocation.isGiven(flag))) {
+    throw new UsageError("one of --cron, --every and --at is required", "--cron '15 2 * * *'");
+  }
+  const fields = TIMING_FIELDS.flatMap((field) => {
+    const text = invocation.text(flagOf(field));
+    if (text === null) return [];
+    return [[field, field === "catch_up" && /^\d+$/.test(text) ? Number(text) : text]];
+  });
+  const document = {
+    ...Object.fromEntries(fields),
+    notify: invocation.list("notify"),
+    run: "true",
+  };
+  const { parseSchedule } = await import("../../engine/documents/schedules/schedule-document.ts");
+  const parsed = parseSchedule(name, document);
+  if (!parsed.ok) throw rejection(parsed.error);
+  return { schedule: parsed.value, notify: parsed.value.jobs.flatMap(({ spec }) => spec.notify) };
+}

@@ -1,0 +1,258 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { LiveCluster, value } from "../../engine/api/testing/live-cluster.ts";
+import type { GrpcClient } from "../../engine/client/grpc-client.ts";
+import type { UnixMillis } from "../../engine/model/ids.ts";
+import { saveIdentity } from "../../engine/security/certificates/certificate-files.ts";
+import { issueClientCertificate } from "../../engine/security/certificates/certificates.ts";
+import type { Role } from "../../engine/security/identity.ts";
+import { runInProcess } from "../cli/testing/run-in-process.ts";
+
+/** Parameters, take-over and `schedule add`, from the command line to the stored jobs. */
+
+const directory = mkdtempSync(join(tmpdir(), "nl-parameters-"));
+let cluster: LiveCluster;
+let admin: GrpcClient;
+
+type Nl = (line: string, document?: object) => ReturnType<typeof runInProcess>;
+
+async function login(user: string, role: Role, at = cluster): Promise<Nl> {
+  const data = mkdtempSync(join(directory, user));
+  const now = Date.now() as UnixMillis;
+  const leaf = value(await issueClientCertificate(at.authority, { user, role, now }));
+  const identity = { ...leaf, caPem: at.authority.certificatePem };
+  value(await saveIdentity(join(data, "client"), "client", identity));
+  const flags = ["-a", at.addresses.join(), "--data", data];
+  return (line, document) => runInProcess([...flags, ...line.split(" ")], JSON.stringify(document));
+}
+
+let sam: Nl;
+let olga: Nl;
+let alice: Nl;
+
+beforeAll(async () => {
+  cluster = await LiveCluster.start(1);
+  await cluster.leader();
+  admin = await cluster.client();
+  sam = await login("sam", "submitter");
+  olga = await login("olga", "operator");
+  alice = await login("alice", "admin");
+}, 60_000);
+
+afterAll(async () => {
+  await cluster.stop();
+  rmSync(directory, { recursive: true });
+});
+
+const FLOW = {
+  parameters: [{ name: "region", type: "choice", choices: ["eu", "us"], default: "eu" }],
+  jobs: { a: { command: ["echo", "${region}"] }, b: { command: ["echo"], after: "a" } },
+};
+
+const file = (name: string, fields: object = FLOW) => ({
+  schedules: { [name]: { every: "24h", overlap: "allow", ...fields } },
+});
+
+async function firstJob(ids: string) {
+  return value(await admin.getJob(ids.split("\n")[0] ?? "")).job;
+}
+
+async function firstStep(flow: string) {
+  return value(await admin.getFlow(flow.trim())).steps[0]?.job?.spec;
+}
+
+async function post(path: string, body: object): Promise<Response> {
+  const { token } = value(await admin.createToken({ user: "", role: "", lifetimeMillis: 0 }));
+  const { webAddress } = value(await admin.getStatus());
+  const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
+  return fetch(`${webAddress}${path}`, { method: "POST", headers, body: JSON.stringify(body) });
+}
+
+test("-p changes one run of a schedule, for its owner or an administrator", async () => {
+  await sam("apply -", file("etl"));
+
+  const runs = [
+    await sam("schedule run etl -p region=us"),
+    await alice("schedule run etl -p region=us"),
+    await olga("schedule run etl"),
+  ];
+  const jobs = await Promise.all(runs.map(({ out }) => firstJob(out)));
+
+  expect(jobs.map((job) => job?.spec?.command[1])).toEqual(["us", "us", "eu"]);
+  expect(jobs.map((job) => job?.principal)).toEqual(["user/sam", "user/sam", "user/sam"]);
+  expect((await olga("schedule run etl -p region=us")).err).toContain("only its owner");
+  expect((await sam("schedule run etl -p region=asia")).err).toContain("must be one of eu, us");
+  expect((await sam("schedule run etl -p regin=us")).err).toContain("did you mean region?");
+  expect((await sam("apply -", file("etl"))).err).toContain("nothing to change");
+});
+
+test("only those who may read a schedule's values see its defaults", async () => {
+  await sam("apply -", file("shy"));
+  const viewer = await cluster.client({ user: "vic", role: "viewer" });
+
+  const seen = value(await viewer.getSchedule("shy")).schedule?.parameters;
+
+  expect(seen).toMatchObject([{ name: "region", default: "(hidden)" }]);
+  expect((await sam("schedule get shy")).out).toContain("region=eu");
+});
+
+test("a run with values is rejected instead of queued without them", async () => {
+  const held = { ...FLOW, overlap: "replace", jobs: { a: { command: ["hold"] } } };
+  await sam("apply -", file("busy", held));
+  const first = await sam("schedule run busy");
+
+  const second = await sam("schedule run busy -p region=us");
+
+  expect(second.err).toContain("is still running");
+  value(await admin.cancelJob(first.out.trim()));
+});
+
+test("a value cannot select a secret or an upload that the owner may not use", async () => {
+  const bytes = Uint8Array.of(1);
+  value(await admin.setSecret({ name: "shared", value: bytes, users: ["sam"] }));
+  value(await admin.setSecret({ name: "private", value: bytes, users: [] }));
+  const parameters = [{ name: "key", default: "shared" }];
+  await sam(
+    "apply -",
+    file("keyed", { parameters, jobs: { a: { run: "x", secrets: ["${key}"] } } }),
+  );
+  const jobs = { a: { run: "x", upload: "${hash}" } };
+  await post("/v1/schedules/packed", {
+    every: "24h",
+    parameters: [{ name: "hash", default: "" }],
+    jobs,
+  });
+
+  const secret = await sam("schedule run keyed -p key=private");
+  const upload = await alice(`schedule run packed -p hash=${"0".repeat(64)}`);
+
+  expect(secret).toMatchObject({ out: "", err: expect.stringContaining("secret private") });
+  expect(upload).toMatchObject({ out: "", err: expect.stringContaining("not uploaded") });
+});
+
+test("a template with jobs runs as a flow, and hides its values from viewers", async () => {
+  const template = { ...FLOW, defaults: { env: { TOKEN: "s3cret" } } };
+  await olga("template apply --name report -", template);
+  const viewer = await cluster.client({ user: "vic", role: "viewer" });
+
+  const flow = await sam("flow run --type report -p region=us");
+  const rendered = await sam("template render report -p region=us -o json");
+
+  expect(await firstStep(flow.out)).toMatchObject({ command: ["echo", "us"] });
+  expect(JSON.parse(rendered.out)).toMatchObject({ jobs: { a: { command: ["echo", "us"] } } });
+  expect(value(await viewer.getTemplate("report")).definition).not.toContain("s3cret");
+  expect((await sam("submit --type report")).err).toContain("flow run --type");
+  const broken = { jobs: { a: { run: "x", after: "b" } } };
+  expect((await olga("template apply --name broken -", broken)).err).toContain("refers to b");
+});
+
+test("REST takes values for a flow and for a run of a schedule", async () => {
+  await post("/v1/schedules/rest", file("rest").schedules["rest"] ?? {});
+
+  const flow = (await (await post("/v1/flows?region=us", FLOW)).json()) as { id: string };
+  const run = await post("/v1/schedules/rest/run", { parameters: { region: "us" } });
+  const { jobIds } = (await run.json()) as { jobIds: string[] };
+
+  expect((await firstStep(flow.id))?.command).toEqual(["echo", "us"]);
+  expect((await firstJob(jobIds[0] ?? ""))?.spec?.command).toEqual(["echo", "us"]);
+  expect((await post("/v1/flows?regin=us", FLOW)).ok).toBe(false);
+});
+
+test("REST ignores a foreign body only for a schedule without parameters", async () => {
+  await sam("apply -", {
+    schedules: { ...file("hook", { run: "x" }).schedules, ...file("typo").schedules },
+  });
+
+  const hook = await post("/v1/schedules/hook/run", { event: "push" });
+  const typo = await post("/v1/schedules/typo/run", { parameter: { region: "us" } });
+
+  expect([hook.ok, typo.ok]).toEqual([true, false]);
+});
+
+const ownerOf = async (name: string) => value(await admin.getSchedule(name)).schedule?.principal;
+
+test("an operator takes over a schedule, after a preview of the change of owner", async () => {
+  await sam("apply -", file("team"));
+  const other = await login("sue", "submitter");
+
+  const denied = [
+    await olga("apply -", file("team")),
+    await other("apply - --take-over", file("team")),
+  ];
+  const preview = await olga("apply - --take-over --dry-run", file("team"));
+  const before = await ownerOf("team");
+  await olga("apply - --take-over", file("team"));
+
+  expect(denied.map(({ err }) => err.includes("belongs to another user"))).toEqual([true, true]);
+  expect(denied[0]?.err).toContain("--take-over");
+  expect(preview.out).toContain("owner; passes from sam to olga");
+  expect([before, await ownerOf("team")]).toEqual(["user/sam", "user/olga"]);
+  expect((await firstJob((await olga("schedule run team")).out))?.principal).toBe("user/olga");
+});
+
+test("a take-over needs the new owner's access to secrets and uploads", async () => {
+  value(await admin.setSecret({ name: "sams", value: Uint8Array.of(1), users: ["sam"] }));
+  const source = join(directory, "source");
+  mkdirSync(source);
+  writeFileSync(join(source, "a.txt"), "a");
+  const withSecret = file("secret", { run: "x", secrets: ["sams"] });
+  await sam("apply -", withSecret);
+  await sam("apply -", file("upload", { run: "x", upload: source }));
+  const { upload } =
+    value(await admin.getSchedule("upload")).schedule?.definition?.jobs[0]?.spec ?? {};
+
+  const secret = await olga("apply - --take-over --dry-run", withSecret);
+  const byHash = await olga("apply - --take-over", file("upload", { run: "x", upload }));
+  const byFiles = await olga("apply - --take-over", file("upload", { run: "x", upload: source }));
+
+  expect(secret.err).toContain("secret sams");
+  expect(byHash.err).toContain("not uploaded");
+  expect([byFiles.code, await ownerOf("upload")]).toEqual([0, "user/olga"]);
+});
+
+test("an administrator cannot change what another user's parameters do", async () => {
+  await sam("apply -", file("fixed"));
+  const widened = { ...FLOW, parameters: [{ name: "region", default: "eu" }] };
+
+  const jobs = await alice("apply -", file("fixed", widened));
+  const timing = await alice("apply -", file("fixed", { ...FLOW, every: "12h" }));
+
+  expect(jobs.err).toContain("only its owner can change its jobs");
+  expect([timing.code, await ownerOf("fixed")]).toEqual([0, "user/sam"]);
+});
+
+test("schedule add creates a schedule, and replaces one only when asked to", async () => {
+  const line = "schedule add tidy --cron @daily --timezone Europe/Paris --retries 2";
+
+  const results = [
+    await sam(`${line} -- echo a`),
+    await sam(`${line} -- echo a`),
+    await sam(`${line} -- echo b`),
+    await sam(`${line} --replace -- echo c`),
+  ];
+
+  expect(results.map(({ code }) => code === 0)).toEqual([true, true, false, true]);
+  expect(value(await admin.getSchedule("tidy")).schedule?.definition).toMatchObject({
+    cron: "@daily",
+    timezone: "Europe/Paris",
+    jobs: [{ spec: { name: "tidy", command: ["echo", "c"], retries: { count: 2 } } }],
+  });
+  expect((await sam("schedule run tidy -p a=b")).err).toContain("has no parameters");
+  expect((await sam("schedule add x -- true")).err).toContain("--cron");
+  expect((await sam("schedule add x --cron nope -- true")).err).toContain("cron");
+});
+
+test("below feature level 5, a schedule with parameters is rejected", async () => {
+  const older = await LiveCluster.start(1, { node: { holdLevel: 4 } });
+  try {
+    await older.leader();
+    const nl = await login("sam", "submitter", older);
+
+    expect((await nl("apply -", file("etl"))).err).toContain("feature level 5");
+    expect((await nl("flow run - -p region=us", FLOW)).code).toBe(0);
+  } finally {
+    await older.stop();
+  }
+});

@@ -1,0 +1,126 @@
+import { existsSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import type { SpecDocument } from "../../engine/documents/document-error.ts";
+import { eachJob, mapping } from "../../engine/documents/flows/each-job.ts";
+import { readSampleFlow } from "../../engine/documents/flows/read-flow.ts";
+import { BUILT_IN_TEMPLATES } from "../../engine/documents/templates/built-in-templates.ts";
+import { templatesBy, withTypes } from "../../engine/documents/templates/typed-jobs.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { err, ok } from "../../engine/lib/result.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { validateNodeFile } from "../agent/config-validate.ts";
+import { APPLY_PARTS, resourcesIn } from "../apply/read-file.ts";
+import { templates } from "../apply/templates.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import type { World } from "../cli/world.ts";
+import { rejectDependencies } from "../flows/reject-dependencies.ts";
+import { isBatchScript } from "../jobs/submit/batch-script.ts";
+import { locateError } from "../jobs/submit/locate-error.ts";
+import {
+  batchFields,
+  nameOf,
+  parseSpec,
+  readDocument,
+  readText,
+} from "../jobs/submit/spec-file.ts";
+import { orLocate } from "../templates/typed-jobs.ts";
+import { type FileKind, kindOf } from "./file-kind.ts";
+
+type Asked = { readonly invocation: Invocation; readonly world: World };
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Reads a file with the code of the command that takes it, and throws the same errors. */
+export async function checkFile(
+  file: string,
+  given: FileKind | null,
+  asked: Asked,
+): Promise<FileKind> {
+  const where = nameOf(file);
+  const text = await readText(file, asked.world);
+  if ((given ?? "job") === "job" && isBatchScript(text)) {
+    const { fields, written, faultOf } = batchFields(text, file, asked);
+    await parseSpec(fields, written, faultOf);
+    return "job";
+  }
+  const read = given === "node" ? null : await readDocument(text, where);
+  const kind = given ?? kindOf(read?.value);
+  if (read === null || kind === "node") {
+    // Standard input can be read only once.
+    const world = { ...asked.world, readInput: () => Promise.resolve(text) };
+    await validateNodeFile(file, asked.invocation, world);
+    return "node";
+  }
+  const warn = (sentence: string) =>
+    asked.world.err(`warning: ${cleanLine(`${where}: ${sentence}`)}\n`);
+  await CHECKS[kind](await withoutCluster(read, { file, kind, warn }), file);
+  return kind;
+}
+
+const find = templatesBy((name) => {
+  const definition = builtIn(name);
+  const unknown = nlError("not_found", `template ${name} not found`, "");
+  return Promise.resolve(definition === undefined ? err(unknown) : ok({ definition, version: 0 }));
+});
+
+const builtIn = (name: string): string | undefined =>
+  Object.hasOwn(BUILT_IN_TEMPLATES, name) ? BUILT_IN_TEMPLATES[name] : undefined;
+
+type Check = (document: SpecDocument, file: string) => Promise<unknown>;
+
+const CHECKS: Readonly<Record<Exclude<FileKind, "node">, Check>> = {
+  job: async (document, file) => {
+    const where = nameOf(file);
+    const { value, written } = orLocate(await withTypes(document, find), document, { where });
+    await parseSpec(value, written, (fault) => locateError(document, [], { where, fault }));
+  },
+  flow: async (document, file) => {
+    const { value, written } = document;
+    const sample = await readSampleFlow(value, { written, find });
+    const checked = sample.ok ? ((await rejectDependencies(sample.value)) ?? sample) : sample;
+    orLocate(checked, document, { where: nameOf(file) });
+  },
+  template: async (document, file) => {
+    const read = await templates.read("", document.value, { written: document.written, find });
+    orLocate(read, document, { where: nameOf(file) });
+  },
+  apply: (document, file) => resourcesIn(document, file, find),
+};
+
+const HASH = /^[0-9a-f]{64}$/;
+
+type Offline = {
+  readonly file: string;
+  readonly kind: FileKind;
+  readonly warn: (sentence: string) => void;
+};
+
+/** Replaces what needs a cluster or a build: uploads, and the templates that the cluster stores. */
+async function withoutCluster(document: SpecDocument, offline: Offline): Promise<SpecDocument> {
+  const { file, kind, warn } = offline;
+  const own = mapping(mapping(document.value)["templates"]);
+  const change = (job: Fields, path: readonly string[]): Fields => {
+    const { upload, type } = job;
+    const isPath = typeof upload === "string" && upload !== "" && !HASH.test(upload);
+    if (isPath && !existsSync(resolve(dirname(file), upload))) {
+      warn(`${[...path, "upload"].join(".")}: ${upload} does not exist`);
+    }
+    const packed = isPath ? { ...job, upload: "0".repeat(64) } : job;
+    if (typeof type !== "string" || Object.hasOwn(own, type) || builtIn(type)) return packed;
+    warn(
+      `${[...path, "type"].join(".")}: template ${type} is not in this file and was not checked`,
+    );
+    return withoutType(packed, kind === "flow" && path.length === 0);
+  };
+  return { ...document, value: await eachJob(document.value, change, { parts: APPLY_PARTS }) };
+}
+
+function withoutType(typed: Fields, isFlow: boolean): Fields {
+  const { type: _, parameters: __, payload: ___, ...own } = typed;
+  if (own["jobs"] !== undefined) return typed;
+  if (isFlow || own["defaults"] !== undefined || own["finally"] !== undefined) {
+    const { defaults: _defaults, finally: _finally, ...rest } = own;
+    // Both may use parameters and steps that only the template has.
+    return { ...rest, jobs: { step: { run: "true" } } };
+  }
+  return (own["run"] ?? own["command"]) === undefined ? { ...own, run: "true" } : own;
+}

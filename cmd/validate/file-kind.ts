@@ -1,0 +1,23 @@
+import { mapping } from "../../engine/documents/flows/each-job.ts";
+import { FIELD_DESCRIPTIONS } from "../../engine/documents/jobs/field-descriptions.ts";
+import { SETTINGS } from "../agent/settings/settings.ts";
+
+export const KINDS = ["job", "flow", "apply", "template", "node"] as const;
+export type FileKind = (typeof KINDS)[number];
+
+/** Decides by the fields that only one kind of file has. A file without any is read as a job. */
+export function kindOf(document: unknown): FileKind {
+  const fields = mapping(document);
+  const has = (...names: readonly string[]) => names.some((name) => Object.hasOwn(fields, name));
+  if (has("schedules", "templates")) return "apply";
+  if (has("jobs", "finally", "defaults")) return has("description") ? "template" : "flow";
+  if (has("type")) return "job";
+  if (has("parameters", "description", "payload")) return "template";
+  if (has("run", "command")) return "job";
+  const names = Object.keys(fields);
+  const isSetting = (name: string): boolean => Object.hasOwn(SETTINGS, name);
+  const hasOwnSetting = names.some(
+    (one) => isSetting(one) && !Object.hasOwn(FIELD_DESCRIPTIONS, one),
+  );
+  return hasOwnSetting ? "node" : "job";
+}

@@ -1,0 +1,65 @@
+import { expect, test } from "bun:test";
+import { runInProcess } from "../cli/testing/run-in-process.ts";
+
+const validate = (text: string, ...words: readonly string[]) =>
+  runInProcess(["validate", "-", ...words], text);
+
+test.each([
+  ["job", "run: make"],
+  ["job", "{type: test_sleep, parameters: {seconds: 1}}"],
+  ["job", "#!/bin/sh\n#SBATCH --time=10\necho hi\n"],
+  ["flow", "jobs: {a: {run: x, upload: .}, b: {run: y, after: a}}"],
+  ["flow", "parameters: [{name: t}]\njobs: {a: {run: x, timeout: '${t}'}}"],
+  ["template", "{parameters: [{name: who}], run: 'echo ${who}'}"],
+  ["template", "{description: d, jobs: {a: {run: x}}}"],
+  ["apply", "templates: {t: {jobs: {a: {run: x}}}}\nschedules: {s: {every: 1h, type: t}}"],
+  ["node", "slots: 4"],
+])("accepts a %s file: %s", async (kind, text) => {
+  expect(await validate(text)).toMatchObject({
+    code: 0,
+    out: `standard input: valid ${kind} file\n`,
+  });
+});
+
+test.each([
+  ["run: make\nimge: x", "line 2: imge: is not a field"],
+  ["jobs:\n  a: {run: x, after: b}\n  b: {run: x, after: a}", "dependency cycle"],
+  ["jobs: {a: {run: x, after: nope}}", "after refers to nope"],
+  ["parameters: [{name: t}]\njobs: {a: {run: x, imge: '${t}'}}", "jobs.a.imge: is not a field"],
+  [
+    "parameters: [{name: t}]\njobs: {a: {run: x, timeout: '${t}'}, b: {run: x, after: c}}",
+    "after refers to c",
+  ],
+  ["parameters: [{name: x}]\nrun: eval ${x}", "line 2: run: has ${x}"],
+  ["schedules:\n  s: {cron: '61 * * * *', run: x}", "line 2: schedules.s.cron"],
+  ["schedules:\n  s: {every: 1h, jobs: {a: {run: x, after: a}}}", "dependency cycle"],
+  ["templates:\n  t: {jobs: {a: {rnu: x}}}", "line 2: templates.t.jobs.a.rnu"],
+  ["slots: many", "line 1"],
+  ["run: [", "standard input"],
+  ["", "standard input"],
+])("rejects %j", async (text, sentence) => {
+  const { code, out, err } = await validate(text);
+
+  expect(err).toContain(sentence);
+  expect(out).toBe("");
+  expect(code).not.toBe(0);
+});
+
+test("warns about a template that only a cluster has, and checks the other fields", async () => {
+  const valid = await validate("schedules: {s: {every: 1h, type: theirs}}");
+  const invalid = await validate("schedules: {s: {every: 1h, type: theirs, timeout: soon}}");
+
+  expect(valid).toMatchObject({ code: 0, err: expect.stringContaining("theirs is not in this") });
+  expect(invalid.err).toContain("schedules.s.timeout");
+});
+
+test("checks every file, and fails if any is invalid", async () => {
+  const { code, out, err } = await runInProcess(["validate", "missing.yaml", "-"], "run: x");
+
+  expect([code === 0, out]).toEqual([false, "standard input: valid job file\n"]);
+  expect(err).toContain("cannot read missing.yaml");
+});
+
+test("--kind decides for a file whose fields fit several kinds", async () => {
+  expect((await validate("driver: process", "--kind", "node")).code).toBe(0);
+});

@@ -1,0 +1,67 @@
+import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import { isRestrictedSpec, restrictSpec } from "../../state/access/restricted-spec.ts";
+import { rejectSecrets } from "../../state/jobs/submit-jobs.ts";
+import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
+import { uploadOf } from "../../state/uploads/pinned-uploads.ts";
+import { nameOf } from "../access/as-owner.ts";
+import { isAdmin } from "../access/node-account.ts";
+import { ENTRY_SPEC_BYTES_MAX } from "../jobs/submit/submit-job.ts";
+import { actorOf, type Caller } from "../pipeline/caller.ts";
+import type { ApiContext } from "../pipeline/context.ts";
+import { notYourUpload, rejectionError } from "../pipeline/errors.ts";
+import { admitJobs } from "./put-schedule.ts";
+import { renderJobs } from "./schedule-parameters.ts";
+
+type Request = { readonly schedule: Schedule; readonly given: Readonly<Record<string, string>> };
+
+/**
+ * The jobs of a run with its own parameter values; undefined if none are given. Values change what
+ * runs under the owner's name, so they need the same permission as changing the schedule, and the
+ * jobs get no right that either the schedule or the caller lacks.
+ */
+export async function jobsWithValues(
+  context: ApiContext,
+  caller: Caller,
+  { schedule, given }: Request,
+): Promise<Result<readonly ScheduledJob[] | undefined, NlError>> {
+  if (Object.keys(given).length === 0) return ok(undefined);
+  const { id: name, source, principal } = schedule;
+  if (!mayAccess(actorOf(caller, SchedulesService.putSchedule.path), schedule)) {
+    const message = `schedule ${name} belongs to ${nameOf(schedule)}: only its owner or an administrator can set parameters`;
+    return err(nlError("forbidden", message, "omit -p to use the defaults"));
+  }
+  if (source === "") {
+    const hint = "declare them next to jobs: nl help schedules";
+    return err(nlError("invalid_argument", `schedule ${name} has no parameters`, hint));
+  }
+  const rendered = await renderJobs({ name, source }, given);
+  if (!rendered.ok) return rendered;
+  const admitted = admitJobs(context, { name, jobs: rendered.value.jobs });
+  if (!admitted.ok) return admitted;
+  const jobs = admitted.value;
+  const rejection = rejectSize(name, jobs) ?? rejectNewUpload(schedule, jobs);
+  if (rejection !== null) return err(rejection);
+  const secrets = jobs.flatMap((job) => job.secrets);
+  const author = { state: context.replica.view, principal };
+  const denied = rejectSecrets(author, { secrets }, schedule.mayUseAll && isAdmin(caller));
+  if (denied !== null) return err(rejectionError(denied));
+  const isRestricted = !isAdmin(caller) || schedule.jobs.some(({ spec }) => isRestrictedSpec(spec));
+  return ok(isRestricted ? jobs.map((job) => ({ ...job, spec: restrictSpec(job.spec) })) : jobs);
+}
+
+function rejectSize(name: string, jobs: readonly ScheduledJob[]): NlError | null {
+  const bytes = jobs.reduce((sum, { spec }) => sum + spec.length, 0);
+  if (bytes <= ENTRY_SPEC_BYTES_MAX) return null;
+  const message = `the run of ${name} is too large: ${bytes} bytes (limit: ${ENTRY_SPEC_BYTES_MAX})`;
+  return nlError("too_large", message, "use shorter values: every step gets a copy");
+}
+
+/** Only the uploads of the stored jobs were checked against the owner, and only those are kept. */
+function rejectNewUpload(schedule: Schedule, jobs: readonly ScheduledJob[]): NlError | null {
+  const known = new Set(["", ...schedule.jobs.map(({ spec }) => uploadOf(spec))]);
+  const other = jobs.map(({ spec }) => uploadOf(spec)).find((hash) => !known.has(hash));
+  return other === undefined ? null : notYourUpload(other);
+}

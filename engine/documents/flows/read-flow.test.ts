@@ -1,0 +1,205 @@
+import { expect, test } from "bun:test";
+import { err, ok } from "../../lib/result.ts";
+import { nlError } from "../../model/error-code.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { parametersOf } from "../../model/run-parameters.ts";
+import { parseSpecDocument } from "../jobs/spec-document.ts";
+import { readSchedule, renderSource } from "../schedules/read-schedule.ts";
+import { placedError, type TemplateTypeError, templatesBy } from "../templates/typed-jobs.ts";
+import { readFlow } from "./read-flow.ts";
+
+const TEMPLATES: Readonly<Record<string, object>> = {
+  greet: {
+    parameters: [{ name: "who" }, { name: "times", type: "integer", default: 1 }],
+    image: "greeter",
+    run: "greet ${who} ${times}",
+  },
+  shell: { entrypoint: ["sh", "-c"], command: ["true"] },
+  release: {
+    parameters: [{ name: "tag" }, { name: "channel", default: "beta" }],
+    defaults: { retries: 1 },
+    jobs: { build: { command: ["build", "${tag}", "${channel}"] } },
+  },
+};
+
+const find = templatesBy((name) => {
+  const template = TEMPLATES[name];
+  return Promise.resolve(
+    template === undefined
+      ? err(nlError("not_found", `template ${name} not found`))
+      : ok({ definition: JSON.stringify(template), version: 3 }),
+  );
+});
+
+async function parse(text: string) {
+  const document = await parseSpecDocument(text);
+  if (!document.ok) throw new Error(document.error.sentence);
+  return document.value;
+}
+
+function failure(error: TemplateTypeError): Error {
+  if (error.kind === "refused") return new Error(error.error.message);
+  const { field, message } = placedError(error);
+  return new Error(`${field}: ${message}`);
+}
+
+type Jobs = readonly { readonly name: string; readonly spec: JobSpec }[];
+
+const byName = (jobs: Jobs) => Object.fromEntries(jobs.map(({ name, spec }) => [name, spec]));
+
+async function steps(text: string, given: Record<string, string> = {}) {
+  const { value, written } = await parse(text);
+  const flow = await readFlow(value, { written, find, given });
+  if (!flow.ok) throw failure(flow.error);
+  return byName(flow.value.jobs);
+}
+
+async function schedule(text: string) {
+  const { value, written } = await parse(text);
+  const read = await readSchedule("s", value, { written, find });
+  if (!read.ok) throw failure(read.error);
+  return read.value;
+}
+
+test("a value is data in every step, and a number where the field needs one", async () => {
+  const text = `
+parameters: [{name: region}, {name: tries, type: integer, default: 2}]
+defaults: {image: "etl:\${tries}", retries: "\${tries}"}
+jobs: {load: {run: "load \${region} \${HOME}"}}
+finally: {clean: {command: [rm, "\${region}"]}}`;
+  const region = "a'; reboot ${tries}";
+
+  const { load, clean } = await steps(text, { region });
+
+  expect(load?.command.at(-1)).toBe('load "${NL_PARAM_region}" ${HOME}');
+  expect(clean).toMatchObject({ command: ["rm", region], image: "etl:2", retries: { count: 2 } });
+  expect([load, clean].map((spec) => spec && parametersOf(spec))).toEqual([
+    { region, tries: "2" },
+    { region, tries: "2" },
+  ]);
+});
+
+test("without parameters, ${…} is ordinary text", async () => {
+  const { a } = await steps("jobs: {a: {command: [echo, '${x}']}}");
+
+  expect(a?.command).toEqual(["echo", "${x}"]);
+  expect(a?.env).toEqual({});
+});
+
+test("a step overrides its template, which overrides the defaults", async () => {
+  const { own, typed } = await steps(`
+defaults:
+  image: base
+  run: "true"
+  env: {A: a, B: b}
+  resources: {cpu: 2}
+  retries: {count: 1, backoff: 7s}
+jobs:
+  own: {command: [x], env: {B: c}, resources: {memory: 1Gi}, retries: 3}
+  typed: {type: greet, parameters: {who: you}}`);
+
+  expect(own).toMatchObject({
+    image: "base",
+    command: ["x"],
+    env: { A: "a", B: "c" },
+    resources: { cpuMillis: 2_000, memoryBytes: 2 ** 30 },
+    retries: { count: 3, backoffMillis: 7_000 },
+  });
+  expect(typed).toMatchObject({ image: "greeter", env: { A: "a" }, retries: { count: 1 } });
+});
+
+test("a step passes a parameter on to its template", async () => {
+  const text = `
+parameters: [{name: who}, {name: n, type: integer}]
+jobs: {a: {type: greet, parameters: {who: "dear \${who}", times: "\${n}"}}}`;
+
+  const { a } = await steps(text, { who: "${n}", n: "4" });
+
+  expect(a?.env).toMatchObject({ NL_PARAM_who: "dear ${n}", NL_PARAM_times: "4" });
+});
+
+test("a flow names a template with jobs, whose values can still be overridden", async () => {
+  const text = "{type: release, parameters: {tag: 3.10, channel: rc}, defaults: {image: b}}";
+
+  const { build } = await steps(text, { channel: "stable" });
+
+  expect(build).toMatchObject({
+    command: ["build", "3.10", "stable"],
+    image: "b",
+    retries: { count: 1 },
+    labels: { "nl.template": "release", "nl.template-version": "3" },
+  });
+});
+
+const X = "parameters: [{name: x, default: a}]\n";
+
+test.each([
+  [`${X}jobs: {a: {run: "sh -c \${x}"}}`, "jobs.a.run: has ${x} where sh would evaluate"],
+  [
+    `${X}defaults: {entrypoint: [sh, -c]}\njobs: {a: {command: ["\${x}"], entrypoint: [perl, -e]}}`,
+    "jobs.a.command.0: has ${x} where perl would evaluate",
+  ],
+  [
+    `${X}defaults: {entrypoint: [perl, -e]}\njobs: {a: {command: ["\${x}"]}}`,
+    "jobs.a.command.0: has ${x} where perl would evaluate",
+  ],
+  [`${X}jobs: {a: {type: shell, command: ["eval \${x}"]}}`, "jobs.a.command.0: has ${x} where"],
+  [`${X}jobs: {a: {type: greet, payload: "echo \${x}"}}`, "jobs.a.payload: has ${x} inside"],
+  [`${X}jobs: {a: {run: x, image: "\${y}"}}`, "jobs.a.image: uses the undefined parameter"],
+  ["parameters: [{name: x}]\njobs: {a: {run: x}}", "x: is required"],
+  ["parameters: {x: 1}\njobs: {a: {run: x}}", "parameters: must be a list of declarations"],
+  ["defaults: {imge: x}\njobs: {a.b: {run: x}}", "defaults.imge: is not a field"],
+  ["defaults: {timeout: 1m}\njobs: {a: {run: x, timeout: soon}}", "jobs.a.timeout: "],
+  ["defaults: {after: a}\njobs: {a: {run: x}}", "defaults.after: cannot be the same"],
+  ["defaults: [x]\njobs: {a: {run: x}}", "defaults: must be a mapping"],
+  ["jobs: {a: {type: release}}", "jobs.a.type: template release is a flow"],
+  ["type: greet", "type: template greet has a single job"],
+  ["{type: release, parameters: {tga: 1}}", "parameters.tga: is not a parameter"],
+])("rejects %s", async (text, sentence) => {
+  expect(await steps(text).catch(String)).toContain(sentence);
+});
+
+test("rejects a value for a flow that declares no parameters", async () => {
+  const rejection = await steps("jobs: {a: {run: x}}", { x: "1" }).catch(String);
+
+  expect(rejection).toContain("x: is not a parameter of this flow");
+});
+
+test("a schedule's source renders the same jobs, and others with other values", async () => {
+  const { source = "", jobs } = await schedule(`
+every: 1h
+timeout: 3h
+parameters: [{name: who, default: me}]
+jobs:
+  a: {type: greet, parameters: {who: 3.10}}
+  b: {command: [echo, "\${who}"]}
+finally: {c: {run: "true"}}`);
+
+  const same = await renderSource({ name: "s", source }, {});
+  const other = await renderSource({ name: "s", source }, { who: "you" });
+
+  expect(same.ok && same.value.schedule.jobs).toEqual(jobs);
+  expect(other.ok && byName(other.value.schedule.jobs)).toMatchObject({
+    a: { env: { NL_PARAM_who: "3.10" } },
+    b: { command: ["echo", "you"] },
+  });
+});
+
+test("without jobs, parameters and timeout belong to the schedule's only job", async () => {
+  const read = await schedule("{every: 1h, type: greet, parameters: {who: you}, timeout: 1m}");
+
+  expect(read.source).toBeUndefined();
+  expect(read.jobs).toMatchObject([
+    { spec: { timeoutMillis: 60_000, flowTimeoutMillis: 0, env: { NL_PARAM_who: "you" } } },
+  ]);
+});
+
+test.each([
+  ["parameters: [{name: x}], jobs: {a: {run: x}}", "parameters: x has no value for scheduled runs"],
+  ["type: release", "parameters: tag has no value for scheduled runs"],
+  ["parameters: [{name: x}], run: x", "parameters: can be declared only next to jobs"],
+  ["parameters: {x: 1}, run: x", "parameters: requires type or jobs"],
+  ["defaults: {image: x}, run: x", "defaults: requires jobs"],
+])("rejects a schedule with %s", async (fields, sentence) => {
+  expect(await schedule(`{every: 1h, ${fields}}`).catch(String)).toContain(sentence);
+});

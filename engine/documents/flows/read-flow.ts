@@ -1,0 +1,87 @@
+import { ok, type Result } from "../../lib/result.ts";
+import { FIELD_DESCRIPTIONS } from "../jobs/field-descriptions.ts";
+import { specError } from "../jobs/spec-error.ts";
+import { sampleOf } from "../templates/render-template.ts";
+import { parseParameters } from "../templates/template.ts";
+import { placedError, type TemplateTypeError } from "../templates/typed-jobs.ts";
+import { isMapping, mapping, STEP_PARTS } from "./each-job.ts";
+import { type ExpandedFlow, expandFlow, type FlowReading, invalid } from "./expand-flow.ts";
+import { type FlowDocument, NOT_A_FLOW, parseFlow } from "./flow-document.ts";
+import { withFlowTemplate } from "./flow-template.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+type Reading = Omit<FlowReading, "noun">;
+
+/** Reads a flow file, with its parameters, defaults and templates. */
+export async function readFlow(
+  document: unknown,
+  reading: Reading,
+): Promise<Result<FlowDocument & Pick<ExpandedFlow, "fields">, TemplateTypeError>> {
+  if (!isMapping(document)) return invalid(NOT_A_FLOW);
+  const whole = await withFlowTemplate(document, { ...reading, noun: "flow" });
+  if (!whole.ok) return whole;
+  const { type, jobs } = whole.value;
+  if (typeof type === "string" && jobs === undefined) {
+    const message = `template ${type} has a single job, not a flow`;
+    return invalid(specError("type", message, `nl submit --type ${type}`));
+  }
+  const expanded = await expandFlow(whole.value, { ...reading, noun: "flow" });
+  if (!expanded.ok) return expanded;
+  const { fields, written, locate } = expanded.value;
+  const parsed = parseFlow(fields, written);
+  return parsed.ok ? ok({ ...parsed.value, fields }) : invalid(locate(parsed.error));
+}
+
+/** Other fields depend on these, so the flow cannot be checked without them. */
+const ESSENTIAL = ["run", "command", "parameters", "result"];
+
+/**
+ * Reads a flow with a sample value for each parameter that has none, to find the errors that no
+ * value can fix. A field that rejects its sample is left out. Null if that is not possible.
+ */
+export async function readSampleFlow(
+  document: unknown,
+  reading: Omit<Reading, "given">,
+): Promise<Result<FlowDocument | null, TemplateTypeError>> {
+  if (!isMapping(document)) return invalid(NOT_A_FLOW);
+  const whole = await withFlowTemplate(document, { ...reading, noun: "flow" });
+  if (!whole.ok) return whole;
+  const declared = parseParameters(whole.value["parameters"] ?? [], reading.written);
+  const open = (declared.ok ? declared.value : []).filter((one) => one.default === null);
+  const given = Object.fromEntries(open.map((one) => [one.name, sampleOf(one)]));
+  // Each turn removes a field that has a placeholder, so the loop ends.
+  for (let fields = whole.value; ; ) {
+    const flow = await readFlow(fields, { ...reading, given });
+    const path = flow.ok ? null : fieldWithSample(fields, flow.error, Object.keys(given));
+    if (path === null) return flow;
+    if (ESSENTIAL.includes(path.at(-1) ?? "")) return ok(null);
+    fields = without(fields, path);
+  }
+}
+
+/** The path of the job field that the error is in, if a sample may have caused the error. */
+function fieldWithSample(
+  fields: Fields,
+  error: TemplateTypeError,
+  samples: readonly string[],
+): readonly string[] | null {
+  // An error that quotes a placeholder is about its position, not about its value.
+  if (error.kind !== "written" || error.fault.message.includes("${")) return null;
+  const parts = placedError(error).field.split(".");
+  const [first = ""] = parts;
+  const length = STEP_PARTS.includes(first) ? 3 : first === "defaults" ? 2 : 1;
+  const path = parts.slice(0, length);
+  const name = path.at(-1) ?? "";
+  if (!Object.hasOwn(FIELD_DESCRIPTIONS, name) && !ESSENTIAL.includes(name)) return null;
+  const value = parts.reduce<unknown>(
+    (inner, key) => (isMapping(inner) ? inner[key] : inner),
+    fields,
+  );
+  const text = JSON.stringify(value ?? null);
+  return samples.some((sample) => text.includes(`\${${sample}}`)) ? path : null;
+}
+
+function without(fields: Fields, [key = "", ...rest]: readonly string[]): Fields {
+  const { [key]: value, ...others } = fields;
+  return rest.length === 0 ? others : { ...fields, [key]: without(mapping(value), rest) };
+}

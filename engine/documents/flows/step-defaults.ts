@@ -1,0 +1,33 @@
+import { type SpecError, specError } from "../jobs/spec-error.ts";
+import { isMapping } from "./each-job.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Merged key by key. In any other field, a step's value replaces the default. */
+const MERGED = ["env", "labels", "resources", "retries", "parameters"];
+
+export function withStepDefaults(defaults: Fields, step: Fields): Fields {
+  const { run: _, command: __, ...withoutProgram } = defaults;
+  const hasProgram = step["run"] !== undefined || step["command"] !== undefined;
+  const merged = MERGED.flatMap((field) => {
+    const [shared, own] = [defaults[field], step[field]];
+    if (!isMapping(shared) && !isMapping(own)) return [];
+    const [under, over] = [longForm(field, shared), longForm(field, own)];
+    return isMapping(under) && isMapping(over) ? [[field, { ...under, ...over }]] : [];
+  });
+  return { ...(hasProgram ? withoutProgram : defaults), ...step, ...Object.fromEntries(merged) };
+}
+
+/** `retries: 2` is short for `retries: {count: 2}`. */
+const longForm = (field: string, value: unknown): unknown =>
+  field === "retries" && typeof value === "number" ? { count: value } : value;
+
+export function defaultsError(defaults: unknown): SpecError | null {
+  if (!isMapping(defaults)) {
+    return specError("defaults", "must be a mapping of job fields", "defaults: {retries: 2}");
+  }
+  const own = ["name", "after"].find((field) => Object.hasOwn(defaults, field));
+  return own === undefined
+    ? null
+    : specError(`defaults.${own}`, "cannot be the same for every step", "set it in each step");
+}

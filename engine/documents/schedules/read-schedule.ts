@@ -1,0 +1,164 @@
+import { z } from "zod";
+import { err, ok, type Result } from "../../lib/result.ts";
+import type { ScheduleDefinition } from "../../model/schedule.ts";
+import type { Written } from "../document-error.ts";
+import { isMapping, STEP_PARTS } from "../flows/each-job.ts";
+import { expandFlow, type FlowReading, invalid, pick } from "../flows/expand-flow.ts";
+import { withFlowTemplate } from "../flows/flow-template.ts";
+import { specError } from "../jobs/spec-error.ts";
+import {
+  definitionOfTemplate,
+  type Parameter,
+  parseParameters,
+  parseTemplate,
+} from "../templates/template.ts";
+import { type FindTemplate, type TemplateTypeError, typedJob } from "../templates/typed-jobs.ts";
+import { parseSchedule } from "./schedule-document.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+type Reading = Pick<FlowReading, "written" | "find">;
+type Read<T> = Promise<Result<T, TemplateTypeError>>;
+
+/** The fields that the jobs of a run are rendered from. */
+const RUN_FIELDS = ["parameters", "defaults", "notify", "timeout", ...STEP_PARTS];
+
+/** Everything that a server needs to render the jobs again with other values. */
+const sourceSchema = z.strictObject({
+  fields: z.record(z.string(), z.unknown()),
+  /** The templates of the steps, as they were when the schedule was applied. */
+  templates: z.record(
+    z.string(),
+    z.strictObject({ definition: z.record(z.string(), z.unknown()), version: z.string() }),
+  ),
+  /** Numbers that JSON spells differently, such as 3.10, by their path. */
+  numbers: z.record(z.string(), z.string()),
+});
+
+type Source = z.infer<typeof sourceSchema>;
+
+/** Reads one schedule of a file, with its parameters, defaults and templates. */
+export async function readSchedule(
+  name: string,
+  document: unknown,
+  reading: Reading,
+): Read<ScheduleDefinition> {
+  if (!isMapping(document)) return parsed(name, document, reading.written);
+  const whole = await withFlowTemplate(document, { ...reading, noun: "schedule" });
+  if (!whole.ok) return whole;
+  if (whole.value["jobs"] === undefined) return readSingleJob(name, document, reading);
+  const missing = missingDefault(whole.value, reading.written);
+  if (missing !== null) return missing;
+  const templates: Source["templates"] = {};
+  const find: FindTemplate = async (type) => {
+    const found = await reading.find(type);
+    if (!found.ok) return found;
+    const { template, version } = found.value;
+    templates[type] = { definition: definitionOfTemplate(template), version };
+    return found;
+  };
+  const read = await render(name, whole.value, { ...reading, find, given: {} });
+  if (!read.ok) return read;
+  const { schedule, parameters } = read.value;
+  if (parameters.length === 0) return ok(schedule);
+  const fields = pick(whole.value, RUN_FIELDS);
+  const numbers = Object.fromEntries(respelled(fields, [], reading.written));
+  return ok({ ...schedule, source: JSON.stringify({ fields, templates, numbers }) });
+}
+
+type Rendered = {
+  readonly schedule: ScheduleDefinition;
+  readonly parameters: readonly Parameter[];
+};
+
+/** Renders the `source` of a schedule with the given values. Only its jobs are meaningful. */
+export async function renderSource(
+  { name, source }: { readonly name: string; readonly source: string },
+  given: FlowReading["given"],
+): Read<Rendered> {
+  const stored = parseSource(source);
+  if (stored === null) return invalid(specError("source", "is not the source of a schedule"));
+  const { fields, templates, numbers } = stored;
+  const find: FindTemplate = (type) => {
+    const one = Object.hasOwn(templates, type) ? templates[type] : undefined;
+    const template = one === undefined ? null : parseTemplate(one.definition);
+    return Promise.resolve(
+      one !== undefined && template?.ok === true
+        ? ok({ template: template.value, version: one.version })
+        : invalid(specError("source", `lacks the template ${type}`)),
+    );
+  };
+  const written: Written = (path) => numbers[JSON.stringify(path)] ?? null;
+  return render(name, { ...pick(fields, RUN_FIELDS), every: "1h" }, { written, find, given });
+}
+
+function parseSource(source: string): Source | null {
+  try {
+    return sourceSchema.safeParse(JSON.parse(source)).data ?? null;
+  } catch {
+    // Any client can send a source, so invalid JSON is an expected result.
+    return null;
+  }
+}
+
+async function render(
+  name: string,
+  document: Fields,
+  reading: Omit<FlowReading, "noun">,
+): Read<Rendered> {
+  const expanded = await expandFlow(document, { ...reading, noun: "schedule" });
+  if (!expanded.ok) return expanded;
+  const { fields, written, locate, parameters } = expanded.value;
+  const schedule = parseSchedule(name, fields, written);
+  return schedule.ok
+    ? ok({ schedule: schedule.value, parameters })
+    : invalid(locate(schedule.error));
+}
+
+async function readSingleJob(
+  name: string,
+  job: Fields,
+  reading: Reading,
+): Read<ScheduleDefinition> {
+  const example = "jobs: {main: {run: …}}";
+  if (Array.isArray(job["parameters"]) && job["type"] === undefined) {
+    return invalid(specError("parameters", "can be declared only next to jobs", example));
+  }
+  if (job["parameters"] !== undefined && job["type"] === undefined) {
+    return invalid(specError("parameters", "requires type or jobs", "type: NAME"));
+  }
+  if (job["defaults"] !== undefined)
+    return invalid(specError("defaults", "requires jobs", example));
+  const typed =
+    job["type"] === undefined
+      ? ok(job)
+      : await typedJob(job, { ...reading, path: [], hasName: true });
+  return typed.ok ? parsed(name, typed.value, reading.written) : typed;
+}
+
+function parsed(
+  name: string,
+  document: unknown,
+  written: Written,
+): Result<ScheduleDefinition, TemplateTypeError> {
+  const schedule = parseSchedule(name, document, written);
+  return schedule.ok ? schedule : err({ kind: "written", path: [], fault: schedule.error });
+}
+
+function missingDefault(fields: Fields, written: Written): Result<never, TemplateTypeError> | null {
+  const declared = parseParameters(fields["parameters"] ?? [], written);
+  const open = declared.ok && declared.value.find((one) => one.required && one.default === null);
+  if (!open) return null;
+  const message = `${open.name} has no value for scheduled runs`;
+  const hint = `give it a default, or next to type: parameters: {${open.name}: …}`;
+  return invalid(specError("parameters", message, hint));
+}
+
+function respelled(value: unknown, path: readonly string[], written: Written): [string, string][] {
+  if (typeof value === "object" && value !== null) {
+    return Object.entries(value).flatMap(([key, inner]) =>
+      respelled(inner, [...path, key], written),
+    );
+  }
+  const text = typeof value === "number" ? written(path) : null;
+  return text === null || text === `${value}` ? [] : [[JSON.stringify(path), text]];
+}

@@ -1,0 +1,46 @@
+import { useState } from "react";
+import type { Template } from "../../../client/client.ts";
+import { request, sentenceOf } from "../request.ts";
+import { go } from "../route.ts";
+import { useRequest } from "../use-request.ts";
+import { ParameterForm, type Values } from "./parameter-form.tsx";
+
+/** The templates that hold a flow, each with a form to run it. */
+export function FlowTemplates() {
+  const listed = useRequest<{ readonly templates: readonly Template[] }>("/v1/templates", "");
+  const [chosen, setChosen] = useState<Template | null>(null);
+  const flows = (listed.value?.templates ?? []).filter(({ isFlow }) => isFlow);
+  if (flows.length === 0) return null;
+  return (
+    <section aria-label="Flow templates">
+      <h2>Run a flow</h2>
+      <ul className="flow-templates">
+        {flows.map((template) => (
+          <li key={template.name}>
+            <button type="button" onClick={() => setChosen(template)}>
+              {template.name}
+            </button>{" "}
+            <span className="muted">{template.description}</span>
+          </li>
+        ))}
+      </ul>
+      {chosen === null ? null : (
+        <ParameterForm
+          title={`Run ${chosen.name}`}
+          parameters={chosen.parameters}
+          command={`nl flow run --type ${chosen.name}`}
+          onRun={(parameters, key) => runFlow(chosen.name, parameters, key)}
+          onClose={() => setChosen(null)}
+        />
+      )}
+    </section>
+  );
+}
+
+async function runFlow(type: string, parameters: Values, key: string): Promise<string> {
+  const body = { type, parameters };
+  const answer = await request<{ readonly id: string }>("POST", "/v1/flows", { body, key });
+  if (!answer.ok) return sentenceOf(answer.error);
+  go({ view: "flow", id: answer.value.id });
+  return "";
+}

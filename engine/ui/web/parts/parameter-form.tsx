@@ -1,0 +1,105 @@
+import {
+  type ChangeEvent,
+  type SubmitEvent,
+  useEffect,
+  useId,
+  useMemo,
+  useRef,
+  useState,
+} from "react";
+import type { ScheduleRecord } from "../../../records/schedule-schema.ts";
+import { quoted } from "../job-draft.ts";
+
+export type Parameter = ScheduleRecord["parameters"][number];
+export type Values = Readonly<Record<string, string>>;
+
+type FormProps = {
+  readonly title: string;
+  readonly parameters: readonly Parameter[];
+  /** The equivalent CLI command, without its `-p` flags. */
+  readonly command: string;
+  /** Gets the changed values and an idempotency key. Resolves to an error, or to "" on success. */
+  readonly onRun: (values: Values, key: string) => Promise<string>;
+  readonly onClose: () => void;
+};
+
+/** A dialog that starts a run with parameter values. The server validates them. */
+export function ParameterForm({ title, parameters, command, onRun, onClose }: FormProps) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const heading = useId();
+  const [typed, setTyped] = useState<ReadonlyMap<string, string>>(new Map());
+  const [error, setError] = useState("");
+  // biome-ignore lint/correctness/useExhaustiveDependencies: other values are another run
+  const key = useMemo(() => crypto.randomUUID(), [typed]);
+  useEffect(() => dialog.current?.showModal(), []);
+  const changed = parameters.flatMap(({ name, default: initial }) => {
+    const value = typed.get(name) ?? initial;
+    return value === initial ? [] : [[name, value] as const];
+  });
+  const flags = changed.map(([name, value]) => ` -p ${quoted(`${name}=${value}`)}`);
+  const submit = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault();
+    const problem = await onRun(Object.fromEntries(changed), key);
+    if (problem === "") dialog.current?.close();
+    else setError(problem);
+  };
+  return (
+    <dialog ref={dialog} onClose={onClose} aria-labelledby={heading}>
+      <h2 id={heading}>{title}</h2>
+      <form className="parameters" onSubmit={(event) => void submit(event)}>
+        {parameters.map((parameter) => (
+          <Field
+            key={parameter.name}
+            parameter={parameter}
+            value={typed.get(parameter.name) ?? parameter.default}
+            onChange={({ target }) => setTyped(new Map(typed).set(parameter.name, target.value))}
+          />
+        ))}
+        <p>
+          <code>{command + flags.join("")}</code>
+        </p>
+        <p className="tone-error" role="alert">
+          {error}
+        </p>
+        <div className="actions">
+          <button type="button" onClick={() => dialog.current?.close()}>
+            Cancel
+          </button>
+          <button type="submit" className="strong">
+            Run
+          </button>
+        </div>
+      </form>
+    </dialog>
+  );
+}
+
+type FieldProps = {
+  readonly parameter: Parameter;
+  readonly value: string;
+  readonly onChange: (event: ChangeEvent<HTMLInputElement | HTMLSelectElement>) => void;
+};
+
+function Field({ parameter, value, onChange }: FieldProps) {
+  const { name, type, required, description } = parameter;
+  const id = useId();
+  const choices = type === "boolean" ? ["true", "false"] : parameter.choices;
+  const control = { id, value, required, onChange, "aria-describedby": `${id}-help` };
+  return (
+    <div>
+      <label htmlFor={id}>{name}</label>
+      {choices.length === 0 ? (
+        <input {...control} placeholder={type === "string" ? "" : type} />
+      ) : (
+        <select {...control}>
+          {[...new Set([...choices, parameter.default])].map((choice) => (
+            <option key={choice}>{choice}</option>
+          ))}
+        </select>
+      )}
+      <small id={`${id}-help`} className="muted">
+        {description}
+      </small>
+    </div>
+  );
+}
