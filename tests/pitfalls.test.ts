@@ -2,10 +2,9 @@ import { describe, expect, test } from "bun:test";
 import { join } from "node:path";
 
 /**
- * The known traps of Raft, each with the tests that would notice it. What
- * each is, says the test. Left out is P51, a trap of leases, which are not built; so is the half of
- * P5 that speaks of them. Beside these the checkers of the simulator watch for P1, P6–P10, P24–P27,
- * P36, P43, P44 and P49 in every run, and `tests/mutants` shows that they see them.
+ * The known pitfalls of Raft, each with the tests that describe and detect it. P51 and half of P5
+ * concern leader leases, which nl does not use. The simulator's checkers also watch for P1, P6–P10,
+ * P24–P27, P36, P43, P44 and P49 in every run, as `tests/mutants` verifies.
  */
 type TestReference = { readonly file: string; readonly title: string };
 

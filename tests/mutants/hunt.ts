@@ -1,6 +1,6 @@
 import { createWorld } from "../sim/layers.ts";
 
-/** What became of one range of seeds: the first that failed, and how many it took to find it. */
+/** The result of one range of seeds: the first that failed, and how many were run to find it. */
 export type Catch = {
   readonly from: number;
   readonly tried: number;

@@ -1,9 +1,9 @@
-/** One place of the source, and what stands there instead. */
+/** A text replacement in one source file. */
 export type Edit = { readonly file: string; readonly find: string; readonly replace: string };
 
 /**
- * A deliberate bug, and what must notice it: a layer of the simulator, or the unit tests of one
- * file where the simulator has no property for it yet, or meets its conditions too seldom.
+ * A deliberate bug and its detector: a simulator layer, or the unit tests of one file if the
+ * simulator has no checker for it or rarely triggers it.
  */
 export type Mutant = {
   readonly id: string;
@@ -15,7 +15,7 @@ export type Mutant = {
 /** A file of the core, by its name. */
 export const raft = (name: string): string => `engine/raft/${name}.ts`;
 
-/** A bug of the core in one place. */
+/** A bug in the Raft core, made by one edit. */
 export const one = (id: string, what: string, edit: Edit): Mutant => ({
   id,
   what,
@@ -29,7 +29,7 @@ export const inUnits = (tests: string, ...mutant: Parameters<typeof one>): Mutan
   noticedBy: { tests: raft(`${tests}.test`) },
 });
 
-/** The bug in a copy of one file's text. A place that is gone or not the only one is an error. */
+/** Applies the edit to a file's text. Throws unless it matches exactly once. */
 export function applyEdit(source: string, { file, find, replace }: Edit): string {
   const places = source.split(find).length - 1;
   if (places !== 1) throw new Error(`${places} places in ${file} match: ${find}`);

@@ -5,8 +5,8 @@ import { OWN_MUTANTS } from "./own-mutants.ts";
 import { TABLE_MUTANTS } from "./table-mutants.ts";
 
 /**
- * Deliberate bugs: each replaces chunks of the source. A mutant whose chunk is gone fails loudly:
- * then the source has moved on, and the mutant must follow.
+ * Deliberate bugs, as text replacements. A mutant that no longer matches the source fails a test,
+ * and must be updated.
  */
 export const MUTANTS: readonly Mutant[] = [
   ...TABLE_MUTANTS,

@@ -13,7 +13,7 @@ const tested = (id: string, what: string, tests: string, edit: Edit): Mutant => 
   noticedBy: { tests: `engine/executor/${tests}.test.ts` },
 });
 
-/** Bugs of what stands on Raft: leases, reports, reads, acknowledgements and members. */
+/** Bugs in the layers above Raft: leases, reports, reads, acknowledgements and membership. */
 export const NODE_MUTANTS: readonly Mutant[] = [
   node("N2", "leases are renewed without a quorum round", {
     file: "engine/leader/heartbeats.ts",

@@ -7,7 +7,9 @@ const order = (id: string, what: string, edit: Edit): Mutant => ({
   edits: [edit],
 });
 
-/** Left to the unit tests: what they need stands a few entries apart in the log, or not at all. */
+/**
+ * Left to unit tests, because the simulator rarely or never produces the entries that they need.
+ */
 const inUnits = (...mutant: Parameters<typeof order>): Mutant => ({
   ...order(...mutant),
   noticedBy: { tests: "engine/state/flows/related-jobs.test.ts" },

@@ -1,6 +1,6 @@
 import { type Edit, type Mutant, one, raft } from "./mutant.ts";
 
-/** A probe that goes back one place further than it needs to, with one entry a message. */
+/** A probe that backs up one index further than necessary, with one entry per message. */
 const CAUTIOUS_PROBES: readonly Edit[] = [
   {
     file: raft("progress"),
@@ -118,9 +118,9 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     id: "M7",
     what: "a follower commits as far as the leader has, in its own log, not in what was verified",
     noticedBy: "core",
-    // Alone it cannot be told from the real one: hints never take this leader's probes below the
-    // place where the logs part, so what an append carries replaces a divergent tail at once. A
-    // leader that probes one place lower, and one entry at a time, is as legal.
+    // Undetectable on its own: hints never take this leader's probes below the index where the logs
+    // diverge, so an append replaces a divergent tail at once. A leader that probes one index
+    // lower, one entry at a time, is equally correct.
     edits: [...CAUTIOUS_PROBES, LOOSE_COMMIT],
   },
   one("M17", "while joint, the outgoing half alone elects", {

@@ -8,12 +8,12 @@ const CHUNK_SEEDS = 5;
 const FAILURES_MAX = 20;
 /** So many seeds are run once more at the end: the same seed is the same run (property 21). */
 const REPEATED_SEEDS = 20;
-/** Fewer seeds are done before what the last tier of the compiler makes of them has paid for itself. */
+/** With fewer seeds, the run ends before the JIT's top tier has paid for itself. */
 const COMPILED_WELL_SEEDS = 1_000;
 
 /**
- * Runs seeds of a layer on every core. The order of the results is that of the seeds, whoever ran
- * them; chunks that began are finished when too many have failed.
+ * Runs seeds of a layer on every core and returns the results in seed order. After too many
+ * failures, only the chunks that have started are finished.
  */
 export async function runInParallel(
   all: Chunk,
@@ -70,14 +70,14 @@ function chunksOf(all: Chunk): readonly Chunk[] {
   return chunks;
 }
 
-/** A process of its own: what it leaves behind, and what its compiler thinks, ends with it. */
+/** A separate process, so that its heap and JIT state are discarded with it. */
 class BatchWorker {
   readonly #process: Bun.Subprocess;
   #asked: PromiseWithResolvers<Batch> = Promise.withResolvers();
 
   constructor(seedCount: number) {
     const env = {
-      // Every core has a worker: a collector beside it would only take turns with one of them.
+      // Every core has a worker, so a concurrent collector would only compete with them.
       BUN_JSC_useConcurrentGC: "0",
       ...(seedCount < COMPILED_WELL_SEEDS ? { BUN_JSC_useFTLJIT: "0" } : {}),
     };

@@ -11,7 +11,7 @@ export type Member = {
   readonly nodeId: NodeId;
   /** Another one after the machine lost it whole. */
   readonly disk: SimDisk;
-  /** Which disk this is: what a handshake shows. */
+  /** The store id, as presented in a handshake. */
   readonly store: number;
   /** Its disk was lost while it voted: it must be removed, and its id never comes back. */
   readonly isLost: boolean;
@@ -30,8 +30,8 @@ export type TaskEvent = {
 };
 
 /**
- * One property of Raft or promise about jobs, as hooks that are called while the run
- * goes on. A hook throws `PropertyViolated`; it costs O(1), or O(nodes) where that is said.
+ * A Raft property or job guarantee, as hooks that are called during the run. A hook throws
+ * `PropertyViolated`, and costs O(1) unless noted otherwise.
  */
 export type Checker = {
   readonly name: string;
@@ -47,21 +47,21 @@ export type Checker = {
   /** The state machine was swapped for the one of a snapshot. */
   readonly onRestored?: (member: Member, snapshot: SnapshotMeta) => void;
   readonly onStateHash?: (member: Member, index: Index, hash: string) => void;
-  /** Once for every change, in the order of the log; `job`: as it is by now, unless it has gone. */
+  /** Called for every change in log order. `job` is the current record, unless it was deleted. */
   readonly onJobState?: (jobId: JobId, state: JobState, job: Job | undefined) => void;
   readonly onAttemptState?: (attemptId: AttemptId, state: AttemptState) => void;
-  /** The cluster's feature level has risen; `understood`: what each node has recorded. */
+  /** The cluster's feature level has risen. `understood` is the level that each node registered. */
   readonly onLevelRaised?: (level: number, understood: readonly number[]) => void;
   /** A schedule as it is after a change. */
   readonly onSchedule?: (schedule: Schedule) => void;
   readonly onTaskStarted?: (task: TaskEvent) => void;
   /** The task has exited, or its node was removed from the cluster and no promise covers it. */
   readonly onTaskEnded?: (task: TaskEvent) => void;
-  /** A client was told that what it proposed is committed at `index`. */
+  /** A client received an acknowledgement that its proposal is committed at `index`. */
   readonly onAcked?: (index: Index, what: Acked) => void;
   /** A client is about to release a job that it holds. */
   readonly onReleasing?: (jobId: JobId) => void;
-  /** The node that proposed this entry says that another one was committed in its place. */
+  /** The node that proposed this entry reports that another entry was committed at its index. */
   readonly onDropped?: (index: Index, term: Term) => void;
   /** A linearizable read that began at `begun` acked was answered as of `index`. */
   readonly onRead?: (acked: Index, index: Index) => void;
@@ -107,7 +107,7 @@ export function broadcast<K extends Hook>(checkers: readonly Checker[], hook: K)
   return all as (...args: Parameters<Call>) => void;
 }
 
-/** Everybody there ever was, by peer id from 1 on; it grows while the run goes on. */
+/** Every member so far, by peer id from 1. The list grows during the run. */
 export type Membership = readonly Member[];
 
 /** A disk that is known to be lost or damaged is a loss that a quorum can bear: it does not lead. */
@@ -132,7 +132,7 @@ export const isOnQuorum = (
     return copies * 2 > half.length;
   });
 
-/** Whether those who do not hold it durably could elect a leader on their own. O(nodes) */
+/** Whether the members that lack the entry durably could elect a leader on their own. O(nodes) */
 export const canElectWithout = (
   members: Membership,
   conf: ConfState,

@@ -31,7 +31,7 @@ import { stateMachineSafety } from "./checkers/raft/state-machine-safety.ts";
 import { transfersEnd } from "./checkers/raft/transfers-end.ts";
 import { truncationAboveCommit } from "./checkers/raft/truncation-above-commit.ts";
 
-/** What Raft alone has to show. */
+/** The safety properties of Raft. */
 export function raftCheckers(
   members: Membership,
   bootstrap: ConfState,
@@ -60,7 +60,7 @@ export function raftCheckers(
   ];
 }
 
-/** What is promised about jobs and their attempts; `now`: what right clocks show. */
+/** The guarantees about jobs and attempts. `now` is the true time. */
 export const jobCheckers = (now: () => UnixMillis): readonly Checker[] => [
   schedulesFireOnce(now),
   attemptsStartOnce(),

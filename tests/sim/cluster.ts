@@ -6,9 +6,9 @@ import type { SimNetwork } from "./world/network.ts";
 import { SimProcess } from "./world/sim-process.ts";
 import type { VirtualTime } from "./world/virtual-time.ts";
 
-/** What runs inside one life of a node's process. */
+/** The code that runs in one life of a node's process. */
 export type Driver = {
-  /** Raft's status; null before it has booted, and when Raft had no turn since it was last asked. */
+  /** Raft's status; null before boot, and when Raft has had no turn since the last call. */
   news(): Status | null;
 };
 
@@ -42,7 +42,7 @@ export class SimCluster<D extends Driver> {
     for (const member of options.observer.members) this.enlist(member);
   }
 
-  /** Who is in service; retired nodes are not. */
+  /** The nodes in service, without retired ones. */
   get peers(): readonly PeerId[] {
     return this.#slots.filter(({ retired }) => !retired).map(({ member }) => member.peerId);
   }
@@ -51,7 +51,7 @@ export class SimCluster<D extends Driver> {
     this.#slots.push({ member, retired: false, process: null, driver: null });
   }
 
-  /** Gone for good: nobody starts it again. */
+  /** Removes the node permanently: it is never restarted. */
   retire(peer: PeerId): void {
     this.crash(peer, "process");
     this.#slot(peer).retired = true;

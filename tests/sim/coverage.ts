@@ -1,6 +1,6 @@
 import { FAULTS, type Fault } from "./fault.ts";
 
-/** What one run has exercised, how often each fault struck; too little fails a batch. */
+/** How often each fault and situation occurred in one run. Too little coverage fails a batch. */
 export type Coverage = Record<Fault, number> & {
   elections: number;
   crashes: number;

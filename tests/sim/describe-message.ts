@@ -1,6 +1,6 @@
 import type { ConfState, Message } from "../../engine/raft/types.ts";
 
-/** One line of the trace: who sends what to whom. */
+/** One line of the trace: sender, receiver and message. */
 export function describeMessage(message: Message): string {
   const head = `n${message.from} > n${message.to} ${message.kind} t${message.term}`;
   switch (message.kind) {

@@ -41,7 +41,7 @@ const peersTo = (nodeCount: number): readonly PeerId[] =>
 
 const bytesByCount = new Map<string, Uint8Array>();
 
-/** What that snapshot says. Never written to, so that all runs share it. */
+/** The bytes of that snapshot. They are never modified, so all runs share them. */
 export function bootstrapBytes(nodeCount: number, featureLevel = FEATURE_LEVEL_FIRST): Uint8Array {
   const key = `${nodeCount} ${featureLevel}`;
   const known = bytesByCount.get(key);

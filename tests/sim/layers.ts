@@ -8,7 +8,7 @@ const LYING_DISKS = { lostSyncChance: 0.05 };
 const LAYERS: Readonly<Record<string, CreateWorld>> = {
   core: (seed, trace, limits) => new CoreSimulation(seed, trace, limits),
   node: (seed, trace, limits) => new NodeSimulation(seed, trace, limits),
-  // Must fail: it shows that the checkers notice what a disk does not do.
+  // Must fail: it shows that the checkers detect lost fsyncs.
   lying: (seed, trace, limits) => new CoreSimulation(seed, trace, { ...limits, ...LYING_DISKS }),
   sqlite: (seed, trace, limits) => new SqliteSimulation(seed, trace, limits),
 };

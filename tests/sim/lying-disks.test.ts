@@ -3,7 +3,7 @@ import { createWorld } from "./layers.ts";
 import { runBatch, seedsFrom } from "./run.ts";
 
 const SEEDS = 20;
-/** In one seed of ten no disk loses what anybody misses. */
+/** In one seed of ten, no disk loses an entry that matters. */
 const SHOWN_MIN = 14;
 
 /** Virtual time is quick; a machine with other things to do is not. */

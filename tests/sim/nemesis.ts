@@ -18,14 +18,14 @@ export type NemesisOptions = {
   /** Share of outages that last long enough for a node to be called lost, and how long they last. */
   readonly longOutageChance: number;
   readonly longOutageMillis: readonly [number, number];
-  /** Whether the cluster can bear that these nodes lose what is on their disks, all at once. */
+  /** Whether the cluster tolerates these nodes losing their disks at the same time. */
   readonly canLose: (victims: readonly PeerId[]) => boolean;
   /** The faults that this world knows better than the nemesis does. */
   readonly act: (fault: Fault, victim: PeerId) => void;
   readonly limits: Limits;
 };
 
-/** What all faults have at hand. */
+/** The context that every fault can use. */
 export type Nature = {
   readonly cluster: AnyCluster;
   readonly random: SimRandom;
@@ -75,8 +75,8 @@ export class Nemesis {
   }
 
   /**
-   * Everything is repaired: what is broken from now on is a bug. Half of the time no process starts
-   * anew, as that would set right what it had wrong.
+   * Repairs all faults; any later failure is a bug. In half of the runs no process restarts,
+   * because a restart would hide corrupted in-memory state.
    */
   stop(): void {
     this.#isOver = true;
@@ -99,7 +99,7 @@ export class Nemesis {
     this.#cluster.time.after(millis, () => {
       if (this.#isOver) return;
       this.#strikes += 1;
-      // One that is left out leaves the others what they were: only so can a failure be shrunk.
+      // Skipping one fault must not change the others, or failures could not be shrunk.
       this.#random.goTo(this.#strikes);
       const fault = this.#random.pick(this.#menu);
       const pause = this.#random.between(50, this.#options.pauseMillisMax);

@@ -33,8 +33,8 @@ import type { VirtualTime } from "./world/virtual-time.ts";
 type Watched = { -readonly [K in keyof Member]: Member[K] };
 
 /**
- * Sees everything Raft does at the ports of every node, tells the checkers, and folds it into the
- * hash that says whether two runs were the same.
+ * Observes Raft at the ports of every node, calls the checkers, and computes the hash that shows
+ * whether two runs were identical.
  */
 export class Observer {
   readonly members: Membership;
@@ -102,7 +102,7 @@ export class Observer {
     return this.#hash;
   }
 
-  /** The highest index a client was told to be committed. */
+  /** The highest index that was acknowledged to a client. */
   get ackedIndex(): Index {
     return this.#ackedIndex;
   }
@@ -170,7 +170,7 @@ export class Observer {
     this.#call.onRestored(this.#of(peer), snapshot);
   }
 
-  /** What the state machine of a node is, as a hash. */
+  /** The hash of a node's state machine. */
   stateHash(peer: PeerId, index: Index, hash: string): void {
     this.#call.onStateHash(this.#of(peer), index, hash);
   }
@@ -186,7 +186,9 @@ export class Observer {
     this.#call.onReleasing(jobId);
   }
 
-  /** A node has applied a batch. What it means is told once, by the first node to get there. */
+  /**
+   * A node has applied a batch. Its facts are reported once, for the first node that applies it.
+   */
   facts(peer: PeerId, facts: readonly Fact[], view: ClusterView): void {
     this.stateHash(peer, view.appliedIndex, view.stateHash());
     const seenTo = this.#factsSeenTo;
@@ -228,7 +230,7 @@ export class Observer {
     this.coverage[what] += 1;
   }
 
-  /** One line of the readable trace, built only when somebody reads it. */
+  /** One line of the readable trace, built only if tracing is on. */
   say(line: () => string): void {
     this.#trace?.(`${this.#time.now.toFixed(1).padStart(9)} ${line()}`);
   }

@@ -5,7 +5,9 @@ import type { ConfState } from "../../engine/raft/types.ts";
 import type { Member, Membership } from "./checker.ts";
 import type { AnyCluster } from "./cluster.ts";
 
-/** What the logs in service say the members are or may become, and what that group can bear. */
+/**
+ * The current and possible configurations according to the nodes' logs, and their fault tolerance.
+ */
 export class Quorums {
   readonly #cluster: AnyCluster;
 
@@ -25,8 +27,8 @@ export class Quorums {
   }
 
   /**
-   * Whether `victims` can all lose their disks: every half that they vote in keeps a quorum, also
-   * without those who are about to leave.
+   * Whether `victims` can all lose their disks: each half in which they vote keeps a quorum, even
+   * without the members that are about to leave.
    */
   canLose(victims: readonly PeerId[], leaving: ReadonlySet<PeerId> = new Set()): boolean {
     const { members } = this.#cluster.observer;
@@ -58,7 +60,7 @@ const isUnwell = (members: Membership, id: PeerId): boolean => {
   return member === undefined || member.isLost || member.disk.isDamaged;
 };
 
-/** What a node's log says the members are: every stage of it that may be or become active. */
+/** Every configuration in a node's log that is or may become active. */
 function configurationsOf({ disk: { written } }: Member): readonly ConfState[] {
   let conf = written.snapshot?.conf;
   if (conf === undefined) return [];

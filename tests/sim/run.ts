@@ -2,7 +2,7 @@ import type { Coverage } from "./coverage.ts";
 import type { Fault } from "./fault.ts";
 import type { Observer } from "./observer.ts";
 
-/** What one seed did, when nothing was found. */
+/** The report of a seed that passed. */
 export type RunReport = {
   readonly seed: number;
   /** Equal for equal runs: folds every event, message and time. */
@@ -12,7 +12,7 @@ export type RunReport = {
   readonly coverage: Coverage;
 };
 
-/** What a run leaves out, so that what remains is all that a failure needs. */
+/** The parts that a run omits, to reduce a failure to its minimum. */
 export type Limits = {
   readonly without: readonly Fault[];
   /** Single strikes of the nemesis, by number. */
@@ -30,7 +30,7 @@ export interface World {
   readonly observer: Observer;
   /** Virtual milliseconds since its start. */
   readonly now: number;
-  /** Throws what it finds. */
+  /** Throws if a property is violated. */
   run(): RunReport;
 }
 
@@ -58,7 +58,7 @@ export function runBatch(create: (seed: number) => World, seeds: readonly number
 export const seedsFrom = (from: number, count: number): readonly number[] =>
   Array.from({ length: count }, (_, i) => from + i);
 
-/** The value in the middle: what a typical seed saw. */
+/** The median: the value of a typical seed. */
 export function median(reports: readonly RunReport[], what: keyof Coverage): number {
   const values = reports.map(({ coverage }) => coverage[what]).sort((a, b) => a - b);
   return values[values.length >> 1] ?? 0;

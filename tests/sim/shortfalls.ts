@@ -3,7 +3,7 @@ import type { Coverage } from "./coverage.ts";
 import { FAULTS, type Fault } from "./fault.ts";
 import { median, type RunReport, total } from "./run.ts";
 
-/** What the totals below are for. */
+/** The batch size that the totals below assume. */
 export const FULL_BATCH_SEEDS = 200;
 /** A real disk takes its time. */
 const SQLITE_SEEDS = 40;
@@ -13,12 +13,12 @@ export const isTelling = (layer: string, seeds: number): boolean =>
   seeds >= (layer === "sqlite" ? SQLITE_SEEDS : FULL_BATCH_SEEDS);
 
 type Minima = {
-  /** What every seed lasts, in virtual time. */
+  /** The minimum duration of a seed, in virtual time. */
   readonly seedMillis: number;
   readonly medians: Partial<Coverage>;
-  /** Over two hundred seeds. */
+  /** Minimum totals over 200 seeds. */
   readonly totals: Partial<Coverage>;
-  /** Over two hundred seeds: more would mean that the checkers looked away. */
+  /** Maximum totals over 200 seeds. More would mean that the checkers skipped too much. */
   readonly excuses?: Partial<Coverage>;
 };
 

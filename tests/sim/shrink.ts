@@ -29,8 +29,8 @@ export function failureOf(layer: string, seed: number, limits: Limits = NO_LIMIT
 }
 
 /**
- * The smallest part of a failing run that still violates the same property, found greedily: calm
- * comes right after the failing event, then kinds of faults go, then single faults.
+ * The smallest part of a failing run that violates the same property, found greedily: end the
+ * faults right after the failing event, then remove kinds of faults, then single faults.
  */
 export function shrink(failure: Failure, run: (limits: Limits) => Failure | null): Shrunk {
   let best: Shrunk = { limits: NO_LIMITS, failure, runs: 0 };

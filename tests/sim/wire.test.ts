@@ -8,7 +8,7 @@ import { createWorld } from "./layers.ts";
 
 const NAME = "survives the wire";
 const SEEDS = 4;
-/** Snapshots have frames of their own, and a hand-over is rare and says nothing. */
+/** Snapshots have their own frames, and a leadership transfer is rare and has no payload. */
 const EXPECTED: readonly Message["kind"][] = [
   ...(["append", "append-reply", "heartbeat", "heartbeat-reply"] as const),
   ...(["vote", "vote-reply", "read-index", "read-index-reply"] as const),

@@ -1,6 +1,6 @@
 import type { Draw } from "./seeded.ts";
 
-/** What a disk, a memory or a hand does to a file. Null bytes = the file is gone. */
+/** Damage to a file from a disk, memory or operator error. Null bytes: the file is deleted. */
 export type Harm = { readonly what: string; readonly bytes: Uint8Array | null };
 
 const SECTOR_BYTES = 512;

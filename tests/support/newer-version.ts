@@ -6,7 +6,7 @@ export type MessageFields = { readonly [field: number]: MessageFields };
 /** Higher than any that nl uses. */
 const LATER_FIELD = 1_000;
 
-/** The same message as a later version may write it: every part of it has fields that this one does not know. */
+/** The same message as a later version may write it, with unknown fields in every part. */
 export function fromNewerVersion(bytes: Uint8Array, fields: MessageFields): Uint8Array {
   const reader = new BinaryReader(bytes);
   const writer = new BinaryWriter();

@@ -1,7 +1,7 @@
 /**
- * What a test needs from the machine. `scripts/test` looks once and names what is missing in
- * NL_TEST_MISSING; then, and only then, the tests that need it are skipped (in CI that is a failure
- * before they start). Run by hand, a test assumes that everything is there.
+ * A tool or privilege that a test needs. `scripts/test` lists the missing ones in NL_TEST_MISSING,
+ * and only then are their tests skipped (in CI that is a failure). Run by hand, a test assumes that
+ * everything is installed.
  */
 export type Requirement =
   | "docker"

@@ -1,6 +1,6 @@
 /**
- * Puts a file system in memory over `directory`, small enough to be filled. Throws where that is not
- * allowed, as to root in most containers: the test would fill the disk of the machine instead.
+ * Mounts a small tmpfs on `directory`. Throws where that is not allowed, as in most containers,
+ * because the test would otherwise fill the machine's disk.
  */
 export function mountSmallDisk(directory: string, options: string): void {
   const mounted = Bun.spawnSync(["mount", "-t", "tmpfs", "-o", options, "nl-test", directory]);

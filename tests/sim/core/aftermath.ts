@@ -15,13 +15,15 @@ const STEADY_ATTEMPTS_MAX = 5;
 const REST_MILLIS_MAX = 90_000;
 
 type SteadyTiming = {
-  /** How late a packet from before the calm may come: on a stream it holds up all after it. */
+  /**
+   * The maximum delay of a packet from before the calm phase. On a stream it delays all later ones.
+   */
   readonly latestMillis: number;
   /** The longest election timeout of any node, but for its random part. */
   readonly electionMillis: number;
 };
 
-/** What must hold once the faults are over. (Properties 17, 19 and 20) */
+/** The properties that must hold after the faults have stopped. (Properties 17, 19 and 20) */
 export class Aftermath {
   readonly #cluster: SimCluster<CoreDriver>;
   readonly #random: SimRandom;
@@ -31,7 +33,7 @@ export class Aftermath {
     this.#random = random;
   }
 
-  /** Somebody leads before `deadline`. */
+  /** A leader is elected before `deadline`. */
   mustElect(deadline: number): void {
     const { time } = this.#cluster;
     const healedAt = time.now;
@@ -57,7 +59,7 @@ export class Aftermath {
     const newer = members.find((each) => (each.status?.term ?? 0) > term);
     if (newer !== undefined) return `${newer.nodeId} knows a later term than ${term}`;
     if (isJoint(conf)) return "the configuration is joint";
-    // It may remove the leader: then another term begins, and rightly so.
+    // A membership change may remove the leader, which correctly starts a new term.
     const isChanging = leader.disk.written.confsBetween(commit, Number.POSITIVE_INFINITY) > 0;
     if (isChanging) return "a change of membership is not committed";
     const lost = this.#membersOf(status).find(({ isLost }) => isLost);
@@ -69,8 +71,8 @@ export class Aftermath {
   }
 
   /**
-   * A follower that comes and goes, and whoever was removed or wiped, start no election: a quorum
-   * hears its leader all the time. Nothing where there are not enough voters to spare one.
+   * A flapping follower, or a removed or wiped node, starts no election while a quorum hears from
+   * its leader. Skipped if there are too few voters to spare one.
    */
   mustNotDisrupt(timing: SteadyTiming): void {
     const leader = this.#steadyLeader(timing);
@@ -91,8 +93,8 @@ export class Aftermath {
   }
 
   /**
-   * Only now does a quorum hear its leader: packets that were late when the faults ended have come,
-   * and the leader has counted who answers since. Without a disturbance it must soon be steady.
+   * Waits until delayed packets have arrived and the leader has counted its responses. From then on
+   * a quorum hears from the leader, which must soon be stable.
    */
   #steadyLeader({ latestMillis, electionMillis }: SteadyTiming): Status | null {
     const { time } = this.#cluster;
@@ -116,7 +118,7 @@ export class Aftermath {
     }
   }
 
-  /** Nothing is under way any more, nobody waits, and everybody has the same state. */
+  /** Nothing is in flight, no caller waits, and all nodes have the same state. */
   mustComeToRest(): void {
     const { time } = this.#cluster;
     const end = time.now + REST_MILLIS_MAX;
@@ -139,7 +141,7 @@ export class Aftermath {
     return hashes.size === 1 ? "" : "members disagree";
   }
 
-  /** A change may still be under way: then both configurations must do without it. */
+  /** If a change is in progress, both configurations must be able to spare the voter. */
   #spareVoter({ conf, id }: Status): PeerId | null {
     const spare = conf.voters.filter((voter) => voter !== id);
     const outgoing = isJoint(conf) ? conf.votersOutgoing.length : Number.POSITIVE_INFINITY;

@@ -2,7 +2,7 @@ import type { PeerId } from "../../../engine/model/ids.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import type { Op } from "./register.ts";
 
-/** What a client asks for; a repetition has the same `seq`. */
+/** A client's request. A retry has the same `seq`. */
 export type Command = {
   readonly client: number;
   readonly seq: number;

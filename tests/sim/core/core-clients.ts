@@ -17,8 +17,8 @@ const TRIES_MAX = 6;
 const CALM_PAUSES = 5;
 
 /**
- * Clients, each with one command open at a time, at any node; what is not answered they repeat,
- * sometimes at two nodes at once, and after a few times they go on without knowing.
+ * Clients with one open command each, at any node. They retry unanswered commands, sometimes at two
+ * nodes at once, and give up after a few tries with the outcome unknown.
  */
 export class CoreClients {
   readonly #cluster: SimCluster<CoreDriver>;
@@ -39,7 +39,7 @@ export class CoreClients {
     this.#profile = profile;
   }
 
-  /** What they did and were told, so far. */
+  /** The operations and responses so far. */
   get history(): readonly Operation[] {
     return this.#operations;
   }
@@ -59,7 +59,7 @@ export class CoreClients {
     this.#pauseFactor = CALM_PAUSES;
   }
 
-  /** Nobody begins anything new. */
+  /** Stops starting new operations. */
   fallSilent(): void {
     this.#isSilent = true;
   }
@@ -159,7 +159,7 @@ export class CoreClients {
     });
   }
 
-  /** Repeats until an answer settles it, or patience ends. */
+  /** Retries until a response is definite or the tries run out. */
   #until<A>(
     call: {
       readonly ask: (answer: (answer: A) => void) => void;
@@ -241,7 +241,7 @@ export class CoreClients {
     this.#cluster.time.after(this.#random.between(1, millisMax) * this.#pauseFactor, then);
   }
 
-  /** Entries that nobody waits for: bursts, and large ones. */
+  /** Entries that no client waits for: bursts, and large entries. */
   #fillLater(): void {
     this.#after(this.#profile.proposalMillisMax, () => {
       if (this.#isSilent) return;
@@ -261,5 +261,5 @@ export class CoreClients {
   }
 }
 
-/** Clients above ask until they are answered. */
+/** Clients above this id retry until they get a response. */
 export const PROBE_CLIENT = 1_000;

@@ -42,7 +42,7 @@ export type CoreDriverOptions = {
   /** The chain of the written log at an index. */
   readonly chainAt: (index: Index) => number;
   readonly onApplied: (index: Index, chain: number) => void;
-  /** Another entry was committed in place of one that this node proposed. */
+  /** Another entry was committed at the index of one that this node proposed. */
   readonly onDropped: (index: Index, term: Term) => void;
   readonly onState: (index: Index, hash: number) => void;
   readonly onRestoring: () => void;
@@ -130,7 +130,7 @@ export class CoreDriver {
     this.#pumpSoon();
   }
 
-  /** A chunk of a snapshot has come; the last one makes it whole, and Raft hears of it. */
+  /** Receives a snapshot chunk. After the last one, the snapshot is passed to Raft. */
   receive(message: SnapshotMessage, state: Registers, chunk: number): void {
     const isWhole = this.#snapshots?.receive(message.snapshot, state, chunk) ?? false;
     if (isWhole) this.input({ kind: "message", message });
@@ -203,7 +203,10 @@ export class CoreDriver {
     }
   }
 
-  /** Contract 17: the leader's process is gone, so nobody waits for the election timer. */
+  /**
+   * Contract 17: the leader's process has died, so the election starts without waiting for the
+   * timer.
+   */
   #onRefused(peer: PeerId): void {
     const leader = this.#raft?.status().leader ?? NOBODY;
     if (leader === peer) {
@@ -312,7 +315,7 @@ export class CoreDriver {
     this.#waiters.applied(entry, answer?.result ?? 0);
   }
 
-  /** A barrier: what was handed out before is applied before, or is part of the snapshot. */
+  /** A barrier: entries handed out earlier are applied first, or are part of the snapshot. */
   #restore(snapshot: SnapshotMeta): void {
     this.#isRestoring = true;
     this.#inTurn(RESTORE_MILLIS_MAX, () => {

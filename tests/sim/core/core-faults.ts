@@ -16,13 +16,13 @@ export const CORE_MENU: readonly Fault[] = [
   "orphan-tail",
 ];
 
-/** What only the model of a disk can suffer, not a real store. */
+/** Faults that only the simulated disk supports, not the real store. */
 export const MODEL_FAULTS: readonly Fault[] = ["damage", "damage-minority", "wipe"];
 
 const ROLLING_MILLIS = 400;
 const LAST_BREAKS = 8;
 const LAST_BREAKS_MILLIS = 2_000;
-/** More entries than those who go on without their leader commit until it is back. */
+/** More entries than the other nodes commit before their old leader returns. */
 const ORPHANS = 100;
 
 /** What can go wrong with a Raft core beyond its process, network and disk. */
@@ -50,8 +50,8 @@ export class CoreFaults {
   }
 
   /**
-   * Whoever dies from now on has a reason of its own. Only snapshots on their way still break for a
-   * moment: no new leader comes any more who would send them anew.
+   * Stops injecting crashes. Snapshot transfers still fail briefly, because no new leader will come
+   * to restart them.
    */
   calm(): void {
     this.#isCalm = true;
@@ -144,7 +144,10 @@ export class CoreFaults {
     });
   }
 
-  /** The machine comes back with an empty disk and the old id: nobody may take it for who it was. */
+  /**
+   * The machine returns with an empty disk and its old id. Peers must not mistake it for the old
+   * node.
+   */
   #wipe(victim: PeerId): void {
     const { observer } = this.#cluster;
     const member = observer.members[victim - 1];
@@ -154,7 +157,7 @@ export class CoreFaults {
     this.#cluster.time.after(this.#random.between(1, 1_000), () => this.#cluster.start(victim));
   }
 
-  /** One after the other, the leader only after it has handed over. */
+  /** Restarts the nodes one at a time, the leader after it has transferred leadership. */
   #rollingRestart(peers: readonly PeerId[]): void {
     const [first, ...rest] = peers;
     if (first === undefined) return;

@@ -16,16 +16,15 @@ export type CoreOperatorOptions = {
   readonly cluster: SimCluster<CoreDriver>;
   readonly quorums: Quorums;
   readonly random: SimRandom;
-  /** Null: changes nothing, except what must be repaired. */
+  /** Null: make only the changes that repairs require. */
   readonly changeMillisMax: number | null;
   /** A machine with an empty disk, running. */
   readonly addMachine: () => Member;
 };
 
 /**
- * Who adds, promotes, demotes and removes members, one change after the other and sometimes two at
- * once; who replaces a voter that lost its disk by a machine with another id, and brings removed
- * ones back, wiped or not.
+ * Adds, promotes, demotes and removes members, usually one at a time and sometimes two at once.
+ * Replaces a voter that lost its disk with a new id, and brings removed nodes back, wiped or not.
  */
 export class CoreOperator {
   readonly #options: CoreOperatorOptions;
@@ -33,7 +32,7 @@ export class CoreOperator {
   readonly #random: SimRandom;
   /** Members of the newest configuration under which a later entry is known to have committed. */
   #settled: readonly PeerId[] | null = null;
-  /** Whose store a change has named: it may still be on its way when no log shows it. */
+  /** Peers whose store a change has named. The change may be in flight although no log shows it. */
   readonly #named = new Set<PeerId>();
   #isCalm = false;
 
@@ -47,7 +46,7 @@ export class CoreOperator {
     this.#later();
   }
 
-  /** From now on only what has to be: joint configurations are left, lost voters removed. */
+  /** From now on, only leaves joint configurations and removes lost voters. */
   calm(): void {
     this.#isCalm = true;
   }
@@ -109,7 +108,9 @@ export class CoreOperator {
     for (const op of change.changes) this.#count(op, conf, leader);
   }
 
-  /** A frozen leader is asked when it thaws: by then whom to add may have lost its disk. */
+  /**
+   * A frozen leader gets the request when it thaws. By then the new member may have lost its disk.
+   */
   #standsForStores({ context }: ConfChange): boolean {
     const { members } = this.#cluster.observer;
     return decodeStores(context).every(([id, store]) => members[id - 1]?.store === store);
@@ -135,7 +136,9 @@ export class CoreOperator {
     });
   }
 
-  /** Whom nobody needs any more: stopped, left running, or wiped to come back. */
+  /**
+   * Disposes of nodes that are no longer needed: stops them, leaves them running, or wipes them.
+   */
   #dismiss(conf: ConfState): void {
     const { observer } = this.#cluster;
     for (const peer of this.#outside(conf)) {
@@ -152,7 +155,7 @@ export class CoreOperator {
     this.#cluster.start(peerId);
   }
 
-  /** In service, and in no configuration that anybody may still go back to. */
+  /** Nodes in service that are in no configuration to which any node may still revert. */
   #outside(conf: ConfState): readonly PeerId[] {
     const members = new Set([...allMembers(conf), ...(this.#settled ?? allMembers(conf))]);
     for (const known of this.#options.quorums.configurations()) {
@@ -161,7 +164,7 @@ export class CoreOperator {
     return this.#cluster.peers.filter((peer) => !members.has(peer));
   }
 
-  /** What must not stay as it is; null = nothing. */
+  /** The change that repairs the configuration, or null if none is needed. */
   #repairOf(conf: ConfState): ConfChange | null {
     const { members } = this.#cluster.observer;
     if (isJoint(conf)) {
@@ -185,7 +188,7 @@ export class CoreOperator {
     return this.#legal(conf, randomChange({ conf, random: this.#random, leader, spare }));
   }
 
-  /** Null unless every half keeps a quorum of those who are well. */
+  /** Null unless each half keeps a quorum of healthy nodes. */
   #legal(conf: ConfState, changes: readonly ConfOp[]): ConfChange | null {
     const { members } = this.#cluster.observer;
     const transition = this.#random.pick(TRANSITIONS);

@@ -13,7 +13,7 @@ export type CoreProfile = {
   readonly keyCount: number;
   /** Half of the seeds fall silent before the end: then only the leaders themselves can commit. */
   readonly isSilentAtEnd: boolean;
-  /** Whether, in the calm, one follower goes on coming and going. */
+  /** Whether one follower keeps flapping during the calm phase. */
   readonly isDisturbedAtEnd: boolean;
   readonly maxMsgBytes: number;
   readonly maxInflightMsgs: number;
@@ -24,7 +24,10 @@ export type CoreProfile = {
   readonly learnerPromoteLag: number;
   /** How long the operator waits between two changes of membership; null = none are made. */
   readonly changeMillisMax: number | null;
-  /** Who never campaigns; nobody has this id where members change: who is new knows nothing yet. */
+  /**
+   * The peer that never campaigns. Unused when membership changes, since a new node has no such
+   * setting yet.
+   */
   readonly reluctant: number;
   /** That a node makes a snapshot after a batch. */
   readonly snapshotChance: number;

@@ -29,9 +29,9 @@ import { CoreTransfers } from "./core-transfers.ts";
 import { Registers } from "./registers.ts";
 
 const FAULTY_MILLIS = 7_000;
-/** How long clients go on in the calm. */
+/** How long clients keep working in the calm phase. */
 const LOUD_MILLIS = 4_000;
-/** Election timeouts within which somebody leads. */
+/** A leader must be elected within this many election timeouts. */
 const ELECTIONS_MAX = 10;
 /** Messages of one entry on a slow network may need this long to repair a whole log. */
 const CALM_MILLIS_MAX = 120_000;
@@ -275,7 +275,7 @@ export class CoreSimulation implements World {
   }
 }
 
-/** What may be on its way while the workload goes on. */
+/** The maximum number of entries in flight during the workload. */
 const LAG_MAX = 64;
 /** A small window on a slow network takes long to work off what was proposed before. */
 const SERVE_MILLIS_MAX = 90_000;

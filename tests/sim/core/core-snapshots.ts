@@ -20,7 +20,7 @@ export class SnapshotShelf {
   readonly #received = new Map<string, number>();
   readonly #empty: Registers;
 
-  /** `empty`: what a node without a snapshot starts from. */
+  /** `empty` is the initial state of a node without a snapshot. */
   constructor(empty: Registers) {
     this.#empty = empty;
   }

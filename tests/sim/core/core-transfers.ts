@@ -19,7 +19,7 @@ type Transfer = {
   readonly epoch: number;
 };
 
-/** Ships snapshots outside of Raft's stream, in chunks; what has arrived is not sent again. */
+/** Sends snapshots in chunks outside the Raft stream. Received chunks are not sent again. */
 export class CoreTransfers {
   readonly #options: CoreTransfersOptions;
   /** Grows when every transfer under way is cut. */
@@ -57,7 +57,7 @@ export class CoreTransfers {
     });
   }
 
-  /** The receiver's word travels back; a lost one is a failed transfer to the sender. */
+  /** Sends the receiver's response. If it is lost, the sender sees a failed transfer. */
   #answer({ message, done }: Transfer): void {
     const { network } = this.#options;
     network.reply(message.to, message.from, (isHeard) => done(isHeard));

@@ -1,12 +1,12 @@
 import type { Index, Term } from "../../../engine/model/ids.ts";
 import type { Entry } from "../../../engine/raft/types.ts";
 
-/** What became of a proposal. Only `done` and `refused` are certain. */
+/** The outcome of a proposal. Only `done` and `refused` are certain. */
 export type Answer =
   | { readonly kind: "done"; readonly index: Index; readonly result: number }
   /** Never entered the log. */
   | { readonly kind: "refused" }
-  /** Another entry is committed in its place. */
+  /** Another entry is committed at its index. */
   | { readonly kind: "dropped" }
   /** A snapshot has overtaken it. */
   | { readonly kind: "unknown" };
@@ -19,13 +19,18 @@ type Waiter = {
 
 type Reader = (index: Index | null) => void;
 
-/** Who waits, in one life of a process, for an entry to be applied or for a read to be confirmed. */
+/**
+ * The callers that wait, in one process life, for an entry to be applied or a read to be confirmed.
+ */
 export class CoreWaiters {
   #waiters: Waiter[] = [];
   readonly #asked = new Map<number, Reader>();
   #confirmed: { readonly index: Index; readonly reader: Reader }[] = [];
 
-  /** Who could have been answered by now; an entry that was cut off may have no successor yet. */
+  /**
+   * Counts waiters that could have been answered by now. A truncated entry may have no successor
+   * yet.
+   */
   countDue(applied: Index): number {
     const due = this.#waiters.filter(({ index }) => index <= applied);
     return due.length + this.#confirmed.length;

@@ -14,8 +14,8 @@ const NO_STORE = 0;
 type Session = { readonly seq: number; readonly result: number };
 
 /**
- * The state machine of the core layer: registers by key, the last answer to each client, who is a
- * member, and which store a member's id stands for (contract 15). A snapshot is a copy of it.
+ * The state machine of the core layer: registers by key, the last response to each client, the
+ * members, and the store behind each member's id (contract 15). A snapshot is a copy of it.
  */
 export class Registers {
   #index: Index;
@@ -66,8 +66,8 @@ export class Registers {
   }
 
   /**
-   * A known id must show its store; who is not known yet is let in, and so is who was removed: until
-   * a later entry is committed its log may be needed (contract 18).
+   * A known id must present its store. Unknown peers are accepted, and so are removed ones, whose
+   * log may be needed until a later entry is committed (contract 18).
    */
   accepts(peer: PeerId, store: number): boolean {
     const known = this.#stores.get(peer) ?? NO_STORE;

@@ -48,7 +48,7 @@ export class DiskFaults {
     return others.length < 4 ? [victim] : [victim, random.pick(others)];
   }
 
-  /** One record does not match its checksum any more: all from there on is gone. */
+  /** One record fails its checksum, so it and all later records are lost. */
   #damage(victim: PeerId): void {
     const { cluster, random } = this.#nature;
     const { members, coverage } = cluster.observer;

@@ -66,7 +66,7 @@ export class NetworkFaults {
     }
   }
 
-  /** Two sides that only `middle` hears both of. */
+  /** Partitions the network into two sides that only `middle` can both reach. */
   #bridge(middle: PeerId, others: readonly PeerId[]): void {
     const { network } = this.#nature.cluster;
     const left = others.filter((_, place) => place % 2 === 0);

@@ -72,7 +72,7 @@ export class ProcessFaults {
     this.#nature.cluster.crash(victim, what);
   }
 
-  /** Often at once, before anybody has noticed. */
+  /** Often immediately, before any peer has noticed. */
   restartLater(victim: PeerId): void {
     const { cluster, random, later, outageMillis } = this.#nature;
     later(random.chance(0.25) ? 5 : outageMillis(), () => cluster.start(victim));
@@ -95,7 +95,7 @@ export class ProcessFaults {
     });
   }
 
-  /** Silent for so long that the leader calls it lost; its tasks may live on, fenced. */
+  /** Unreachable for so long that the leader marks it lost. Its tasks may keep running, fenced. */
   #lose(victim: PeerId): void {
     const { cluster, random, options, later } = this.#nature;
     const leader = cluster.leader();
@@ -130,7 +130,7 @@ export class ProcessFaults {
     });
   }
 
-  /** It wakes to an answer that came long ago, and then hears no more. */
+  /** It wakes to a long-delayed response, and is then cut off. */
   #wakeAndCut(victim: PeerId, millis: number): void {
     const { cluster, random, later } = this.#nature;
     const process = cluster.process(victim);

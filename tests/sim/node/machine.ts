@@ -7,7 +7,7 @@ import {
 import { SimClock } from "../world/sim-process.ts";
 import { SimTaskHost, type SimTaskHostOptions } from "./sim-task-host.ts";
 
-/** What of a node outlives its agent: clocks, snapshots, and the process that holds its tasks. */
+/** The parts of a node that outlive its agent: clocks, snapshots and the task host. */
 export class Machine {
   readonly nodeId: NodeId;
   readonly clock: SimClock;

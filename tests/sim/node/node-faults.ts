@@ -9,12 +9,12 @@ import type { NodeOperator } from "./node-operator.ts";
 import type { SimNode } from "./sim-node.ts";
 
 const UNDRAIN_MILLIS = 300;
-/** Longer than it takes to hear that one's lease is gone. */
+/** Longer than a node takes to learn that its lease has expired. */
 const CALM_PROGRAM_MILLIS = 1_000;
 
 /** How far the clocks of most machines are off at most. */
 export const CLOCK_JUMP_MILLIS_MAX = 2_000;
-/** And that of one: hours. Of more than one nobody could tell what time it is. */
+/** The one clock that may jump by hours. With more than one, the true time would be undecidable. */
 const STRAY: PeerId = 2 as PeerId;
 const STRAY_MILLIS_MAX = 5 * 3_600_000;
 
@@ -28,7 +28,7 @@ export function nodeFaults({
   readonly cluster: SimCluster<SimNode>;
   readonly machines: readonly Machine[];
   readonly random: SimRandom;
-  /** Null: nobody would bring a new machine for one that is gone. */
+  /** Null: lost machines are not replaced. */
   readonly operator: NodeOperator | null;
 }) {
   const ask = (body: CommandBody): void => {
@@ -102,7 +102,7 @@ function transferTo(cluster: SimCluster<SimNode>, to: PeerId): void {
   cluster.within(leader, ({ replica }) => replica.transferLeader(to, () => {}));
 }
 
-/** Until no node drains any more, whoever leads. */
+/** Undrains until no node is draining, across leader changes. */
 function undrainAll(cluster: SimCluster<SimNode>, ask: (body: CommandBody) => void): void {
   const leader = cluster.leader();
   const view = leader === null ? undefined : cluster.driver(leader)?.replica.view;

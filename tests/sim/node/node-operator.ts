@@ -26,13 +26,13 @@ export type NodeOperatorOptions = {
   readonly addMachine: () => PeerId;
 };
 
-/** Who lets nodes join, vote and leave, by the commands that `nl cluster` has for it. */
+/** Joins, promotes and removes nodes with the commands behind `nl cluster`. */
 export class NodeOperator {
   readonly #options: NodeOperatorOptions;
   readonly #cluster: SimCluster<SimNode>;
   readonly #random: SimRandom;
   readonly #commands: RepeatedCommands;
-  /** Who was told to leave, from the moment somebody meant to. */
+  /** Nodes that are being removed, from the moment that was decided. */
   readonly leaving = new Set<PeerId>();
   #isOver = false;
 
@@ -48,7 +48,7 @@ export class NodeOperator {
     this.#commands.until({ kind: "create-join-token", ...TOKEN, ...wish }, () => this.#later());
   }
 
-  /** A machine is gone for good, disk and all; false: not now, the quorum could not bear it. */
+  /** Destroys a machine and its disk. Returns false if the quorum could not tolerate that now. */
   lose({ nodeId, peerId }: Member): boolean {
     if (!this.#options.quorums.canLose([peerId], this.leaving)) return false;
     this.#cluster.retire(peerId);
@@ -57,12 +57,12 @@ export class NodeOperator {
     return true;
   }
 
-  /** What was asked for until now still has to happen. */
+  /** Starts no more changes. Those already requested must still complete. */
   stop(): void {
     this.#isOver = true;
   }
 
-  /** Empty when the group is what the node table asks for. */
+  /** Empty when the Raft configuration matches the node table. */
   trouble({ nodes }: ClusterView): string {
     if (this.#commands.unanswered > 0) return "a change of the members has no answer";
     const leaving = [...nodes.values()].find(({ seat }) => seat === "leaving");
@@ -118,7 +118,7 @@ export class NodeOperator {
     this.#commands.until({ kind: "redeem-join-token", ...TOKEN, node }, (outcome) => {
       must(outcome.kind === "ok", "joining", () => `${nodeId} is refused`);
       observer.coverage.joins += 1;
-      // Some machines start late, some never before they are told to leave again.
+      // Some machines start late, and some are removed before they ever start.
       const peer = this.#options.addMachine();
       this.#cluster.time.after(this.#random.between(1, 500), () => this.#cluster.start(peer));
       this.#later();

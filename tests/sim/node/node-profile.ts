@@ -10,7 +10,7 @@ import type { Fault } from "../fault.ts";
 import type { SimRandom } from "../world/sim-random.ts";
 import type { JobMix } from "./workload.ts";
 
-/** What a seed is about: which faults, at which pace, and which jobs they meet. */
+/** The theme of a seed: its faults, their rate, and its jobs. */
 type Theme = {
   readonly menu: readonly Fault[];
   /** Share of the menu that a seed enables. */
@@ -30,7 +30,7 @@ export type NodeProfile = Pick<CoreProfile, "disk" | "network"> & {
   readonly nodeCount: number;
   readonly tickMillis: number;
   readonly heartbeatTicks: number;
-  /** Who never campaigns; mostly nobody. */
+  /** The peer that never campaigns; usually none. */
   readonly reluctant: number;
   readonly jobCount: number;
   readonly relatedShare: number;
@@ -54,7 +54,7 @@ const EVERYTHING: Theme = {
   jobs: { longShare: 0.35, veryLongShare: 0, stubbornShare: 0.2, gracesMillis: [50, 200, 1_000] },
 };
 
-/** Nodes that are called lost while their tasks live on: what fencing is for. */
+/** Nodes that are marked lost while their tasks keep running, to test fencing. */
 const LOSSES: Theme = {
   menu: [
     ...(["lose-node", "lose-node", "lose-node", "lose-leader"] as const),
@@ -66,7 +66,7 @@ const LOSSES: Theme = {
   jobs: { longShare: 0.8, veryLongShare: 0.4, stubbornShare: 0.8, gracesMillis: [200, 1_000] },
 };
 
-/** Slow elections and a leader that is cut off, tasks and all: who may renew its own lease? */
+/** Slow elections and a partitioned leader with tasks, which must not renew its own lease. */
 const DEPOSED: Theme = {
   menu: ["lose-leader", "lose-leader", "kill"],
   menuShare: 1,

@@ -31,7 +31,7 @@ import { isKnown, Workload } from "./workload.ts";
 
 const FAULTY_MILLIS = 8_000;
 const CALM_MILLIS_MIN = 2_000;
-/** By then every job must be over and every node must know it. */
+/** By then every job must be finished on every node. */
 const CALM_MILLIS_MAX = 25_000;
 const STEP_MILLIS = 250;
 const RAISE_MILLIS = 700;
@@ -56,7 +56,7 @@ export class NodeSimulation implements World {
   readonly #onHalted: (peer: PeerId) => void;
   readonly #faultyMillis: number;
   readonly #applied = new Map<PeerId, Index>();
-  /** Who has left, as soon as one node has applied it. */
+  /** Nodes that have left, as soon as one node has applied that. */
   readonly #former = new Set<NodeId>();
 
   constructor(seed: number, trace: Trace, limits: Limits) {
@@ -154,7 +154,7 @@ export class NodeSimulation implements World {
     return observer;
   }
 
-  /** Beside the Raft stream: slower, in chunks, and cut where the network is cut. */
+  /** The link for snapshots: slower than the Raft stream, chunked, and subject to partitions. */
   #snapshots(random: SimRandom): FakeSnapshotNetwork {
     const { network } = this.#cluster;
     return new FakeSnapshotNetwork({
@@ -233,21 +233,21 @@ export class NodeSimulation implements World {
     });
   }
 
-  /** It was told that it is no member any more, which only a former one may be. */
+  /** The node was notified of its removal, which must happen only to a former member. */
   #dismiss({ nodeId, peerId }: Member, reason: string): void {
     must(this.#former.has(nodeId), "members stay", () => `${nodeId} has stopped: ${reason}`);
     this.observer.coverage.expulsions += 1;
     this.#time.after(0, () => this.#cluster.retire(peerId));
   }
 
-  /** In a rolling upgrade whoever starts again says that it is of the next version. */
+  /** In a rolling upgrade, a node that restarts reports the next version. */
   #levelOf(peer: PeerId, life: number): number {
     const isNewer = life > 1 || peer > this.#profile.nodeCount;
     const isNext = this.#profile.isUpgraded && isNewer;
     return this.#profile.featureLevel + (isNext ? 1 : 0);
   }
 
-  /** Somebody who would like the next level, which not everybody understands. */
+  /** Proposes the next feature level, which not every node supports. */
   #raiseLater(): void {
     this.#time.after(RAISE_MILLIS, () => {
       const body = { kind: "raise-feature-level", featureLevel: FEATURE_LEVEL_FIRST + 1 } as const;
@@ -291,7 +291,7 @@ export class NodeSimulation implements World {
     };
   }
 
-  /** Empty when every job is over, its tasks are gone, and all nodes agree. */
+  /** Empty when every job is finished, its tasks have stopped, and all nodes agree. */
   #trouble(): string {
     const views = this.#views();
     const first = views[0];
@@ -317,7 +317,7 @@ export class NodeSimulation implements World {
     }
   }
 
-  /** Asked once, of every node: nothing is wrong any more that could excuse a refusal. */
+  /** Reads once from every node. No fault remains that could excuse an error. */
   #mustAnswerReads(): void {
     const unanswered = new Set(this.#cluster.peers);
     for (const peer of this.#cluster.peers) {

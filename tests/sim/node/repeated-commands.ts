@@ -13,7 +13,7 @@ type Call = {
 const CALL_MILLIS_MAX = 1_200;
 const CALL_LOSS = 0.03;
 
-/** Commands of people and programs outside, at whoever may lead, over a network that loses some. */
+/** Commands from outside clients, sent to any possible leader over a lossy network. */
 export class RepeatedCommands {
   readonly #cluster: SimCluster<SimNode>;
   readonly #random: SimRandom;

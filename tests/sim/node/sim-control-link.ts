@@ -11,7 +11,7 @@ import type { SimNode } from "./sim-node.ts";
 
 const CALL_MILLIS_MAX = 1_200;
 
-/** Calls of a node's executor to whoever this node believes to lead, over the bad network. */
+/** Calls from a node's executor to its presumed leader, over the faulty network. */
 export function simControlLink(
   cluster: SimCluster<SimNode>,
   self: PeerId,

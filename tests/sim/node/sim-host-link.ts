@@ -40,7 +40,7 @@ type Hop = {
   readonly self: PeerId;
 };
 
-/** The relay passes it on to whom it believes to lead. */
+/** The relay forwards the call to its presumed leader. */
 function ask(
   { cluster, relay, self }: Hop,
   beat: HostBeat,

@@ -33,7 +33,7 @@ export type SimNodeOptions = {
   readonly tickMillis: number;
   readonly heartbeatTicks: number;
   readonly campaigns: boolean;
-  /** Of the nl that this life runs. */
+  /** The feature level of the nl version that this process runs. */
   readonly featureLevel: number;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -177,7 +177,7 @@ const VERSION = "sim";
 /** Still three heartbeats within a lease, and fewer that show nothing new. */
 const LESS_OFTEN = { heartbeatMillis: 400, lookMillis: 400 };
 
-/** Jobs go while the world is still unkind to those who may submit them once more. */
+/** Jobs expire while faults are still active, so that retried submissions meet deleted jobs. */
 const SOON_GONE = { jobsKeptMillis: 2_000, endedMillisMin: 1_000, collectMillis: 250 };
 
 /** Lease, lost and all other times at a tenth (issue 3), so that ten seconds hold a whole story. */

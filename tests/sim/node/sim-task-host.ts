@@ -224,7 +224,7 @@ export class SimTaskHost {
     });
   }
 
-  /** Only what the cluster may run again elsewhere is bound to the lease. */
+  /** Only tasks that the cluster may rerun elsewhere are bound to the lease. */
   #fenced(): readonly SimTask[] {
     return [...this.#tasks.values()].filter((task) => task.request.spec.onLost === "rerun");
   }

@@ -106,7 +106,7 @@ export class SimTask {
     this.#world.time.after(answer, () => this.kill(reason));
   }
 
-  /** Whatever it is doing: gone at once. */
+  /** Kills the task immediately. */
   kill(reason: StopReason | "timeout"): void {
     if (this.isOver) return;
     const signal = this.#script.obeysTerm ? "SIGTERM" : "SIGKILL";

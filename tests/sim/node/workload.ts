@@ -31,7 +31,7 @@ const SCHEDULE_NAME = "again";
 const LONG_JOBS_UNTIL_MILLIS = 4_000;
 const LATE_ORDERS_MILLIS = [3_000, 8_000];
 
-/** Clients that submit, cancel and read, at any node, and repeat what was not answered. */
+/** Clients that submit, cancel and read at any node, and retry unanswered requests. */
 export class Workload {
   readonly #cluster: SimCluster<SimNode>;
   readonly #random: SimRandom;
@@ -75,7 +75,7 @@ export class Workload {
     this.#isOver = true;
     if (!this.#isScheduled) return;
     this.#unschedule();
-    // The order that made it was repeated while it was not answered: it may come in again.
+    // Its submission was retried while unanswered, so a duplicate may still arrive.
     for (const millis of LATE_ORDERS_MILLIS) {
       this.#cluster.time.after(millis, () => this.#unschedule());
     }
@@ -210,7 +210,7 @@ export class Workload {
   }
 }
 
-/** It is there, or has ended and gone since. */
+/** Whether the job exists, or has finished and been deleted. */
 export const isKnown = (view: ClusterView, jobId: JobId): boolean =>
   view.jobs.has(jobId) || view.expired(jobId) !== undefined;
 

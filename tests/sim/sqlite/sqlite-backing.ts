@@ -35,9 +35,8 @@ export class SqliteDirectories {
 }
 
 /**
- * A node's log on the real store. A process that dies leaves its files as they are: the next life
- * opens a copy of them. What only a power failure can do is tried where the store is
- * (`engine/storage/crash-image.test.ts`).
+ * A node's log on the real store. A crashed process leaves its files as they are, and the next one
+ * opens a copy. Power failures are tested in `engine/storage/crash-image.test.ts`.
  */
 export class SqliteBacking implements DiskBacking {
   readonly #root: string;
@@ -105,7 +104,7 @@ export class SqliteBacking implements DiskBacking {
     return this.#done(this.#log.entries(lo, hi, maxBytes));
   }
 
-  /** The process is gone; the next one finds a copy of what it had written. */
+  /** The process has died. The next one finds a copy of its files. */
   crash(): void {
     if (this.#log === null) return;
     const left = this.#directory;

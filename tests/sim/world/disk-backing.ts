@@ -3,12 +3,12 @@ import type { Boot, Entry, SnapshotMeta } from "../../../engine/raft/types.ts";
 import { must } from "../checker.ts";
 import type { ChainedJob } from "./log-image.ts";
 
-/** What the disk does in order: a job of Raft, or the name of a snapshot that this node made. */
+/** An ordered disk operation: a Raft persist job, or recording a snapshot that this node made. */
 export type DiskOp =
   | { readonly kind: "job"; readonly job: ChainedJob }
   | { readonly kind: "record"; readonly snapshot: SnapshotMeta };
 
-/** A real log behind a simulated disk: told what becomes durable, asked for all that is read. */
+/** A real log behind a simulated disk. It receives every durable write and serves all reads. */
 export interface DiskBacking {
   boot(): Boot;
   perform(ops: readonly DiskOp[]): void;
@@ -19,7 +19,7 @@ export interface DiskBacking {
 
 const NAME = "the store is what it should be";
 
-/** A real store must find what the model of it has; a commit index alone may come late. */
+/** The real store must agree with the model. Only the commit index may lag. */
 export function mustAgree(real: Boot, model: Boot): void {
   // A directory is made with a hard state, the image of a founder without one.
   const [term, votedFor] = [model.hardState?.term, model.hardState?.votedFor];

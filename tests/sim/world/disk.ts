@@ -16,7 +16,9 @@ export type DiskProfile = {
   /** Share of fsyncs that stall, and for how long at most. */
   readonly stallChance: number;
   readonly stallMillisMax: number;
-  /** Share of fsyncs that only say that they are done: Raft does not promise to bear any. */
+  /**
+   * The share of fsyncs that report success without syncing. Raft is not expected to tolerate any.
+   */
   readonly lostSyncChance: number;
 };
 
@@ -25,7 +27,7 @@ export type DiskListener = {
   readonly onWrite: (job: ChainedJob) => void;
   /** The durable image has changed: by an fsync, or by what a crash left. */
   readonly onDurable: () => void;
-  /** What is rare enough to be counted. */
+  /** Counts a rare event. */
   readonly count: (what: "snapshots" | "truncations" | "abas" | "repaired") => void;
 };
 
@@ -44,9 +46,9 @@ export class SimDisk {
   readonly durable: LogImage;
   /** How many crashes cut off jobs that were under way. */
   tornCount = 0;
-  /** Durable entries are gone, and are not known to be back. */
+  /** Durable entries were lost and are not known to be restored. */
   isDamaged = false;
-  /** How far the log went before it was damaged: what it acknowledged since then, it must hold. */
+  /** The last index before the damage. The node must hold everything that it acknowledged since. */
   #hadUpTo = 0 as Index;
   readonly #time: VirtualTime;
   readonly #random: SimRandom;
@@ -70,7 +72,7 @@ export class SimDisk {
     /** Null: the empty disk of a node that is to join. */
     readonly bootstrap: SnapshotMeta | null;
     readonly chains: SnapshotChains;
-    /** Null: what is durable is known to the image alone. */
+    /** Null: only the in-memory image holds the durable state. */
     readonly backing: DiskBacking | null;
     readonly listener: DiskListener;
   }) {
@@ -89,7 +91,7 @@ export class SimDisk {
     return new SimLogStore(this, process);
   }
 
-  /** What is on the disk once the process that wrote it is gone. */
+  /** Reduces the disk to what survives the crash of its process. */
   crash(): void {
     this.#life += 1;
     const open = [...this.#lazy, ...[...this.#syncing, ...this.#waiting].map(({ op }) => op)];
@@ -106,7 +108,7 @@ export class SimDisk {
     this.#listener.onDurable();
   }
 
-  /** Durable entries are gone; the mark outside the log remembers term, vote, and that they were. */
+  /** Loses durable entries. The mark file keeps the term, the vote and the fact of the loss. */
   damage(count: number): void {
     if (this.durable.lastIndex > this.#hadUpTo) this.#hadUpTo = this.durable.lastIndex;
     this.durable.lose(count);
@@ -115,7 +117,7 @@ export class SimDisk {
     this.#listener.onDurable();
   }
 
-  /** Whether the entry at `index` may be one that damage took, and that is not back. */
+  /** Whether the entry at `index` may have been lost to damage and not yet restored. */
   mayHaveLost(index: Index): boolean {
     return this.isDamaged && index <= this.#hadUpTo;
   }
@@ -125,12 +127,12 @@ export class SimDisk {
     this.#stalledUntil = this.#time.now + millis;
   }
 
-  /** The next fsync fails, once: what it was to make durable may be on the disk or not. */
+  /** The next fsync fails once. Its data may or may not be on the disk. */
   failNextSync(kind: StorageError["kind"]): void {
     this.#failure = kind;
   }
 
-  /** No more stalls: what remains is the usual latency. */
+  /** Stops stalls, leaving only the usual latency. */
   calm(): void {
     this.#failure = null;
     this.#stalledUntil = 0;
@@ -237,13 +239,13 @@ export class SimDisk {
     for (const { done } of synced) done(ok(undefined));
   }
 
-  /** What it should have made durable goes along with the next one, or is lost in a crash. */
+  /** The unsynced data becomes durable with the next fsync, or is lost in a crash. */
   #losesSync(): boolean {
     const { lostSyncChance } = this.#profile;
     return lostSyncChance > 0 && this.#random.chance(lostSyncChance);
   }
 
-  /** Fail-stop: nothing is written any more, and everybody who waits hears why. */
+  /** Fail-stop: nothing more is written, and every waiter gets the error. */
   #fail(failure: StorageError): void {
     const failed = [...this.#syncing, ...this.#waiting];
     this.#waiting = [];

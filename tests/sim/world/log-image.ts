@@ -50,7 +50,7 @@ export class LogImage {
     this.#base = bootstrap === null ? EMPTY : this.#positionOf(bootstrap);
   }
 
-  /** What a process that starts here recovers its state machine from. */
+  /** The snapshot from which a starting process recovers its state machine. */
   get snapshot(): SnapshotMeta | null {
     return this.#snapshot;
   }
@@ -86,7 +86,7 @@ export class LogImage {
     return this.at(index)?.entry.term ?? null;
   }
 
-  /** True also for what was compacted away: a snapshot, checked when it was made, stands for it. */
+  /** Also true for compacted entries, which a snapshot covers that was checked when it was made. */
   holds(index: number, chain: number | null): boolean {
     return index < this.#base.index || this.chainAt(index) === chain;
   }
@@ -122,12 +122,12 @@ export class LogImage {
     }
   }
 
-  /** A snapshot of its own; it may be at the index of one that was installed, and takes its place. */
+  /** Records a local snapshot. It replaces an installed one at the same index. */
   record(snapshot: SnapshotMeta): void {
     if (snapshot.index >= this.snapshotIndex) this.#snapshot = snapshot;
   }
 
-  /** Forgets what a snapshot here stands for. */
+  /** Discards the entries that a local snapshot covers. */
   truncateBefore(index: Index): void {
     if (index <= this.firstIndex || index > this.lastIndex + 1) return;
     assert(index <= this.snapshotIndex + 1, "only what a snapshot stands for is truncated");
@@ -139,7 +139,7 @@ export class LogImage {
     this.#confs = this.#confs.filter((conf) => conf >= index);
   }
 
-  /** Loses its last entries: what a broken disk does, and a crash alone never. */
+  /** Loses the last entries, as a damaged disk does and a crash alone never does. */
   lose(count: number): void {
     this.#cutFrom((Math.max(this.#base.index, this.lastIndex - count) + 1) as Index);
     // What remains lies below the snapshot, which is of more use alone.
@@ -166,7 +166,7 @@ export class LogImage {
     return this.#entries.slice(lo - firstIndex, hi - firstIndex).map(({ entry }) => entry);
   }
 
-  /** What a store finds here when it opens; `tailLength` entries come along for the cache. */
+  /** The state that a store finds when it opens, with `tailLength` entries for the cache. */
   boot(tailLength: number, damaged: boolean): Boot {
     const entries = this.#entries.map(({ entry }) => entry);
     const termRuns: { from: Index; term: Term }[] = [];

@@ -31,7 +31,7 @@ export function latestMillisOf(profile: NetworkProfile): number {
   );
 }
 
-/** What a handshake shows and checks: the store behind a peer's id (contract 15). */
+/** The identity that a handshake presents and checks: the store behind a peer id (contract 15). */
 export type Identity = {
   readonly store: number;
   readonly accepts: (peer: PeerId, store: number) => boolean;
@@ -42,7 +42,7 @@ type Endpoint = {
   readonly identity: Identity | null;
   readonly clock: Pick<Clock, "now"> | null;
   readonly life: number;
-  /** To whom it has a stream, and to which life. */
+  /** The open streams, by peer, with the process life at the other end. */
   readonly open: Map<PeerId, number>;
   readonly onEvent: (event: TransportEvent) => void;
 };
@@ -69,9 +69,9 @@ export class SimNetwork {
   /** Bytes a millisecond of links that are slow. */
   readonly #slow = new Map<number, number>();
   readonly #lastArrival = new Map<number, number>();
-  /** By who says so: whose ids were given out, and are not in the table any more. */
+  /** For each node, the ids that it knows to have been issued and removed. */
   readonly #removed = new Map<PeerId, (peer: PeerId) => boolean>();
-  /** Who dials on, and is told each time that it was removed. */
+  /** Removed nodes that keep dialling and are rejected each time. */
   readonly #refused = new Set<number>();
   readonly #onSend: (message: Message) => void;
   readonly #count: (what: Mishap) => void;
@@ -125,7 +125,7 @@ export class SimNetwork {
     };
   }
 
-  /** A process or its whole machine is gone: the others notice only the former. */
+  /** A process or its whole machine has died. Peers notice only the former. */
   detach(peer: PeerId, what: "process" | "machine"): void {
     const life = this.#endpoints.get(peer)?.life;
     if (!this.#endpoints.delete(peer) || life === undefined || what === "machine") return;
@@ -147,12 +147,12 @@ export class SimNetwork {
 
   heal(): void {
     this.#cut.clear();
-    // What was waiting its turn on a slow link holds up nobody any more.
+    // Packets that were queued on a slow link no longer delay others.
     if (this.#slow.size > 0) this.#lastArrival.clear();
     this.#slow.clear();
   }
 
-  /** No more loss, duplicates and spikes: what remains is delay. */
+  /** Stops losses, duplicates and latency spikes, leaving only delay. */
   calm(): void {
     this.heal();
     this.#isCalm = true;
@@ -172,8 +172,8 @@ export class SimNetwork {
   }
 
   /**
-   * One chunk of a transfer outside of Raft's stream: `arrive` runs at the receiver, or `fail`
-   * later at the sender. Both processes must live on, in the lives they have now.
+   * One chunk of a transfer outside the Raft stream: `arrive` runs at the receiver, or `fail` later
+   * at the sender. Both processes must still be in their current lives.
    */
   chunk(from: PeerId, to: PeerId, then: { arrive: () => void; fail: () => void }): void {
     const [sender, receiver] = [this.#endpoints.get(from), this.#endpoints.get(to)];
@@ -203,7 +203,7 @@ export class SimNetwork {
     look();
   }
 
-  /** The answer to a transfer: `heard` runs at the one who waits for it, if it lives on. */
+  /** The response to a transfer: `heard` runs at the waiting process, if it is still alive. */
   reply(from: PeerId, to: PeerId, heard: (isWell: boolean) => void): void {
     const receiver = this.#endpoints.get(to);
     const isLost = this.#random.chance(this.#profile.dropChance) || this.isCut(from, to);
@@ -279,7 +279,7 @@ export class SimNetwork {
     return this.#removed.get(by)?.(peer) ?? false;
   }
 
-  /** Who was removed and does not know it dials, and hears of it, as long as both are there. */
+  /** A removed node that does not know it keeps dialling and is rejected, while both are alive. */
   #reject(by: PeerId, peer: PeerId): void {
     const dials = (): boolean => this.#hasRemoved(by, peer) && !this.#hasRemoved(peer, by);
     const link = linkKey(by, peer);
@@ -289,7 +289,7 @@ export class SimNetwork {
       this.#refused.delete(link);
       const dialer = this.#endpoints.get(peer);
       if (dialer === undefined || !this.#endpoints.has(by) || !dials()) return;
-      // Whom it does not know says nothing of members to it.
+      // A node ignores membership claims from a peer that it does not know.
       if (!this.isCut(by, peer) && !this.isCut(peer, by) && this.#isKnown(by, peer)) {
         const event = { kind: "removed-by", peer: by, detail: `peer ${peer} was removed` } as const;
         dialer.process.run(() => dialer.onEvent(event));

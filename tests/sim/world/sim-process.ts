@@ -8,8 +8,8 @@ import type { VirtualTime } from "./virtual-time.ts";
 class ProcessDied extends Error {}
 
 /**
- * One machine's clocks: all its processes share them, and they survive a crash of the machine. What
- * two machines' monotonic clocks show has nothing in common, and one is a little quicker.
+ * One machine's clocks, which its processes share and which survive a crash. The monotonic clocks
+ * of two machines are unrelated and drift apart.
  */
 export class SimClock implements Clock {
   readonly #time: VirtualTime;
@@ -29,7 +29,7 @@ export class SimClock implements Clock {
     return millis / this.#rate;
   }
 
-  /** Timers go by the clock of their machine. */
+  /** Timers follow the clock of their machine. */
   timersOf(process: Timers): Timers {
     return {
       after: (millis, callback) => process.after(this.trueMillis(millis), callback),
@@ -49,12 +49,12 @@ export class SimClock implements Clock {
 /** When every run begins, on a clock that is right. */
 export const EPOCH_MILLIS = 1_700_000_000_000;
 const MONOTONIC_START_MILLIS = [5_000, 5_000_000] as const;
-/** A hundred times what a quartz does; leases leave a tenth. */
+/** A hundred times the drift of a quartz clock. Leases allow for 10%. */
 const DRIFT_MAX = 0.02;
 
 /**
- * One life of an operating-system process. Everything that happens inside it goes through `run`:
- * what reaches a dead process is dropped, what reaches a frozen one waits for it to thaw.
+ * One life of an operating-system process. All of its work passes through `run`: events for a dead
+ * process are dropped, and those for a frozen one wait until it thaws.
  */
 export class SimProcess implements Timers {
   readonly #time: VirtualTime;
@@ -90,8 +90,8 @@ export class SimProcess implements Timers {
   }
 
   /**
-   * What arrives from outside is only put into an inbox (platform/completion.ts): the turn that
-   * takes it out is the one to be looked at.
+   * External events only enter an inbox (platform/completion.ts), so the turn to observe is the one
+   * that processes them.
    */
   arrive(turn: () => void): void {
     this.#enter(turn);
@@ -144,7 +144,7 @@ export class SimProcess implements Timers {
     for (const turn of waiting) this.#time.soon(() => this.run(turn));
   }
 
-  /** Calls once, right after this process has asked its leader for a lease. */
+  /** Calls `then` once, right after this process has requested a lease from its leader. */
   afterNextBeat(then: () => void): void {
     this.#onBeat = then;
   }

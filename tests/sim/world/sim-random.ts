@@ -13,7 +13,7 @@ export class SimRandom implements Random {
     this.#state = this.#start;
   }
 
-  /** Goes on with the `n`-th part of the stream, however much of the parts before was drawn. */
+  /** Continues with the `n`-th part of the stream, however much of the earlier parts was drawn. */
   goTo(n: number): void {
     this.#state = mixInto(this.#start, n);
   }

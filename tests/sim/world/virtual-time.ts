@@ -8,10 +8,10 @@ type SimEvent = {
 /** More than this waiting, or happening at one moment: the run feeds itself and would never end. */
 const EVENTS_MAX = 1_000_000;
 
-/** Virtual time: a binary heap keyed (time, order). Nothing here ever looks at a real clock. */
+/** Virtual time: a binary heap keyed by time and order. It never reads a real clock. */
 export class VirtualTime {
   #heap: SimEvent[] = [];
-  /** What happens at this very moment: most of what there is, and already in its order. */
+  /** Events at the current instant. They are the majority, and are already in order. */
   #soon: SimEvent[] = [];
   #soonTaken = 0;
   #now = 0;

@@ -16,8 +16,8 @@ type Elements = {
 };
 
 /**
- * An array has no more elements under way than it may. It is over after the last of them, and every
- * index has come to an end once by then, unless somebody has cancelled it.
+ * An array never exceeds `max_parallel`. It finishes after its last element, and unless it was
+ * cancelled, every index has finished exactly once by then.
  */
 export function arraysKeepTheirLimit(): Checker {
   const arrays = new Map<JobId, Elements>();

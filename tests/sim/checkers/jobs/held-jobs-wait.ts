@@ -3,7 +3,7 @@ import { type Checker, must } from "../../checker.ts";
 
 const NAME = "held jobs wait";
 
-/** Once a hold was acknowledged, no later entry starts the job until somebody asks to release it. */
+/** After a hold is acknowledged, no later entry starts the job until it is released. */
 export function heldJobsWait(): Checker {
   const held = new Map<JobId, Index>();
   const fences = new Map<JobId, number>();

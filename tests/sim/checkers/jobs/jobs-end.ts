@@ -2,8 +2,8 @@ import type { ClusterView } from "../../../../engine/state/cluster-state.ts";
 import { isJobFinished } from "../../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
 
 /**
- * Once the cluster is well every job comes to its end: those of a flow, the elements of an array, and
- * what nobody was told of. Names one that has not; empty = there is none.
+ * In a healthy cluster every job finishes, including flow steps, array elements and unacknowledged
+ * submissions. Returns an unfinished job, or an empty string.
  */
 export function whatStays({ counts, jobs }: ClusterView): string {
   if (counts.pending + counts.assigned + counts.running === 0) return "";

@@ -4,10 +4,7 @@ import { type Checker, must } from "../../checker.ts";
 
 const NAME = "results are final";
 
-/**
- * A job that is over stays as it ended, and after an acknowledged cancel it can
- * only end cancelled.
- */
+/** A finished job never changes, and after an acknowledged cancel it can only end as cancelled. */
 export function resultsFinal(): Checker {
   const ended = new Map<JobId, JobState>();
   const cancelled = new Set<JobId>();

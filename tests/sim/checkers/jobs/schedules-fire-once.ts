@@ -7,8 +7,8 @@ const NAME = "schedules fire once";
 const AHEAD_MILLIS_MAX = 13_000;
 
 /**
- * An instant of a schedule starts one set of jobs for ever, whoever led and proposed it, and none
- * starts long before its time because one clock was wrong.
+ * Each scheduled time starts exactly one set of jobs, whichever leader proposed it, and none starts
+ * much too early because one clock was wrong.
  */
 export function schedulesFireOnce(now: () => UnixMillis): Checker {
   const started = new Map<UnixMillis, string>();

@@ -13,8 +13,8 @@ export const PROJECT_QUOTA = { project: "limited", running: 1 } as const;
 type Limit = { readonly name: string; readonly max: number };
 
 /**
- * `max_parallel`, quotas and a schedule's `overlap` hold for the tasks that really run, whatever the
- * log says about their jobs. O(running tasks)
+ * `max_parallel`, quotas and a schedule's `overlap` hold for the tasks that actually run,
+ * regardless of the job states in the log. O(running tasks)
  */
 export function tasksKeepLimits(): Checker {
   const limits = new Map<JobId, Limit>();

@@ -5,9 +5,8 @@ import type { CommittedLog } from "./committed-log.ts";
 const NAME = "acked entries are durable";
 
 /**
- * What a client was told to be committed outlives every crash: nobody can be elected by disks that
- * lack it. Watching the highest acked index is enough: chains cover the
- * rest. O(nodes)
+ * An acknowledged entry survives every crash: the disks that lack it cannot elect a leader.
+ * Checking the highest acknowledged index is enough, because hash chains cover the rest. O(nodes)
  */
 export function ackedEntriesDurable(members: Membership, committed: CommittedLog): Checker {
   let acked = 0 as Index;

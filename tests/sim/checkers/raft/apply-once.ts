@@ -4,7 +4,7 @@ import { type Checker, must } from "../../checker.ts";
 const NAME = "applied once, durable, with one result";
 
 /**
- * A life applies every index once and in order, and only what is durable here; equal applied
+ * A process applies every index once, in order, and only when it is durable locally. Equal applied
  * indices have equal state hashes.
  */
 export function applyOnce(): Checker {

@@ -9,8 +9,8 @@ const NAME = "one committed log";
 export type CommittedConf = { readonly index: Index; readonly conf: ConfState };
 
 /**
- * What is committed, by index: the truth that other checkers compare with. Learnt from leaders,
- * and from whoever applies what a leader committed in the very turn in which it died.
+ * The committed log, which other checkers compare against. It is learned from leaders, and from any
+ * node that applies an entry which a leader committed in the turn in which it died.
  */
 export class CommittedLog implements Checker {
   readonly name = NAME;
@@ -23,7 +23,7 @@ export class CommittedLog implements Checker {
     this.#confs = [{ index: 1 as Index, conf: bootstrap }];
   }
 
-  /** Undefined while nobody is known to have committed that index. */
+  /** Undefined until that index is known to be committed. */
   chainAt(index: Index): number | undefined {
     return this.#chains.get(index);
   }
@@ -70,7 +70,7 @@ export class CommittedLog implements Checker {
     this.#learnConfs(member);
   };
 
-  /** Goes on from the last known index, through what `member` has. */
+  /** Continues from the last known index through the log of `member`. */
   #learnConfs({ disk }: Member): void {
     for (; this.#chains.has(this.#last + 1); this.#last++) {
       const entry = disk.written.at(this.#last + 1)?.entry;

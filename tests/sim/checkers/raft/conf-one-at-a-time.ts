@@ -6,10 +6,10 @@ import type { CommittedLog } from "./committed-log.ts";
 const NAME = "one change of membership at a time";
 
 /**
- * No log holds two changes of the configuration of which it does not know the first to be
- * committed, and a new leader adds none before all that it found in its log is; a joint configuration
- * is only left, never entered from another; and what is active on a node is what the committed log
- * says. (thesis §4; property 12)
+ * A log never holds a second configuration change before the first is known to be committed, and a
+ * new leader adds none before its inherited entries are committed. A joint configuration is never
+ * entered from another. A node's active configuration matches the committed log. (thesis §4;
+ * property 12)
  */
 export function confOneAtATime(committed: CommittedLog): Checker {
   const agreed = new WeakMap<ConfState, ConfState>();
@@ -37,7 +37,7 @@ export function confOneAtATime(committed: CommittedLog): Checker {
 /** The first entry of a leader's term stands behind all that it found. */
 function mustKnowItsLog({ nodeId, disk }: Member, status: Status, job: ChainedJob): void {
   const { term } = status;
-  // What it has committed in this turn is in its log, and shown by its status only afterwards.
+  // Entries committed in this turn are in the log already, but appear in the status only later.
   const commit = Math.max(status.commit, knownCommit(disk.written, job));
   const changes = job.entries.some(({ entry }) => entry.kind === "conf" && entry.term === term);
   if (!changes) return;
@@ -62,7 +62,7 @@ function openConfs(written: LogImage, job: ChainedJob): number {
   return kept + fresh.length;
 }
 
-/** Said again, in other words than the core's. */
+/** The rule, restated independently of the core. */
 function mustBeLegal(committed: CommittedLog, index: number): void {
   const { conf: before } = committed.confAt(index - 1);
   const { conf: after } = committed.confAt(index);

@@ -5,11 +5,11 @@ import type { CommittedLog } from "./committed-log.ts";
 
 const NAME = "damaged nodes hold back";
 
-/** What one node has said with the log that it had. */
+/** The promises that one node made with its earlier log. */
 type Said = {
   /** The chain of its log at each index that it acknowledged. */
   readonly acked: Map<Index, number | null>;
-  /** The life in which it first answered in a leader's session as one whose log is whole. */
+  /** The process life in which it first responded to a leader's session as undamaged. */
   readonly sessions: Map<string, number>;
 };
 
@@ -21,10 +21,10 @@ type Suspicion = {
 };
 
 /**
- * Who starts with less than it had made durable gives no vote, confirms no read, and tells every
- * leader that counts on the log of before. It is whole again once it holds all that is committed of
- * what it ever acknowledged. A turn may repair it before it
- * answers, which shows in its status at its end: so an answer is judged after that.
+ * A node that starts with less than it had made durable grants no vote, confirms no read, and
+ * informs every leader that relies on its earlier log. It is repaired once it holds every committed
+ * entry that it ever acknowledged. A turn may repair it before it responds, which its status shows
+ * only at the end of the turn, so responses are checked then.
  */
 export function damagedHoldBack(committed: CommittedLog, now: () => number): Checker {
   const all = new Map<Member, Said>();
@@ -57,7 +57,10 @@ export function damagedHoldBack(committed: CommittedLog, now: () => number): Che
 
 const isDamaged = ({ status }: Member): boolean => status?.damaged === true;
 
-/** What only a node may say whose log is whole; null = anybody may. Remembers what was said. */
+/**
+ * Describes a message that only an undamaged node may send, and records it. Null for other
+ * messages.
+ */
 function promiseOfWhole(member: Member, message: Message, said: Said): string | null {
   const { to } = message;
   if (message.kind === "vote-reply") return message.granted ? `votes for n${to}` : null;

@@ -4,8 +4,7 @@ const NAME = "dropped is gone";
 const TERMS_MAX = 2 ** 20;
 
 /**
- * A proposal that its node calls overwritten is never committed: whoever proposed it may do so
- * again.
+ * A proposal that its node reports as overwritten is never committed, so the client may retry it.
  */
 export function droppedIsGone(): Checker {
   const dropped = new Set<number>();

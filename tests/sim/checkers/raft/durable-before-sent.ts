@@ -4,7 +4,7 @@ import { type Checker, type Member, must } from "../../checker.ts";
 const NAME = "durable before sent";
 
 /**
- * No vote, ack or leadership leaves a node before what it rests on is durable there.
+ * A node sends no vote, acknowledgement or leader's message before the state behind it is durable.
  */
 export function durableBeforeSent(): Checker {
   return {

@@ -3,7 +3,7 @@ import { type Checker, type Member, must } from "../../checker.ts";
 
 const NAME = "election safety";
 
-/** At most one leader in a term, and it leads in one life only. (Raft §5.2; property 1) */
+/** A term has at most one leader, in one process life. (Raft §5.2; property 1) */
 export function electionSafety(): Checker {
   const leaderOf = new Map<Term, { readonly member: Member; readonly life: number }>();
   const leads = (member: Member, term: Term): void => {

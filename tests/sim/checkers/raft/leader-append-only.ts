@@ -3,7 +3,7 @@ import { type Checker, must } from "../../checker.ts";
 
 const NAME = "leader append-only";
 
-/** Who has led a term never overwrites anything under that term. (Raft §5.3; property 2) */
+/** A leader never overwrites entries in its own term. (Raft §5.3; property 2) */
 export function leaderAppendOnly(): Checker {
   const ledTerm = new Map<PeerId, Term>();
   return {

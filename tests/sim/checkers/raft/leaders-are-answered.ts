@@ -4,7 +4,7 @@ import { type Checker, type Member, must } from "../../checker.ts";
 
 const NAME = "leaders are answered";
 
-/** Check-quorum takes two election timeouts at most; one more for what it was busy with. */
+/** Check-quorum takes at most two election timeouts; the third allows for a busy node. */
 const TIMEOUTS_MAX = 3;
 /** Timers are not exact. */
 const NEARLY = 0.9;
@@ -15,7 +15,7 @@ export type LeaderTiming = {
   readonly heartbeatTicks: number;
   /** Of the slowest node. */
   readonly tickMillis: number;
-  /** How late an answer may come that was sent long ago. */
+  /** The maximum delay of a response. */
   readonly latestMillis: number;
 };
 
@@ -28,9 +28,9 @@ type Leadership = {
 };
 
 /**
- * A leader that no quorum answers does not go on: it lets clients look elsewhere. (thesis §6.2;
- * property 18.) Counted in its own heartbeats, so that a frozen process, which does not tick, is
- * not blamed; those between two rounds, for reads, are no sign of time that has passed. O(nodes) a heartbeat
+ * A leader without responses from a quorum steps down, so that clients try another node. (thesis
+ * §6.2; property 18.) Time is counted in its own periodic heartbeats, so a frozen process is not
+ * blamed; extra heartbeats for reads do not count. O(nodes) per heartbeat
  */
 export function leadersAreAnswered(timing: LeaderTiming): Checker {
   const ticksMax = TIMEOUTS_MAX * timing.electionTicks;
@@ -45,7 +45,7 @@ export function leadersAreAnswered(timing: LeaderTiming): Checker {
     const known = leaderships.get(key);
     const leadership = known ?? { answeredAt: new Map(), quorumAt: now, beats: 0, beatAt: now };
     if (known === undefined) leaderships.set(key, leadership);
-    // One round goes to everybody: it is counted with the first of them.
+    // A round is sent to all peers, and is counted at the first of them.
     if (conf === undefined || to !== firstOther(conf, member.peerId)) return;
     if (now - leadership.beatAt >= beatMillis) {
       leadership.beats += 1;

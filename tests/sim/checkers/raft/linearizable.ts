@@ -3,24 +3,29 @@ import { ABSENT, type Op, outcomeOf } from "../../core/register.ts";
 
 const NAME = "linearizable";
 
-/** What a client did to one register. Times are places in one order of all calls and answers. */
+/**
+ * A client's operation on one register. Times are positions in a total order of calls and
+ * responses.
+ */
 export type Operation = {
   readonly client: number;
   readonly key: number;
   readonly op: Op;
   readonly calledAt: number;
-  /** Null: never answered, so it may have taken effect at any time until `closedAt`, or never. */
+  /**
+   * Null if never answered: it may have taken effect at any time until `closedAt`, or not at all.
+   */
   answeredAt: number | null;
   result: number;
   /** From here on its session refuses it: a later command of the client was answered. */
   closedAt: number;
 };
 
-/** One way in which what has happened so far can have happened. */
+/** One possible linearization of the history so far. */
 type World = { readonly value: number; readonly done: number };
 
 const OPEN_MAX = 30;
-/** More ways than this are not looked into: the history counts as undecided. */
+/** With more candidates than this, the history counts as undecided. */
 const WORLDS_MAX = 20_000;
 
 /**

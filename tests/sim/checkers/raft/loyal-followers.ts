@@ -12,9 +12,9 @@ type Grant = {
 };
 
 /**
- * Who hears its leader helps nobody to replace it, so that no election begins while a quorum is
- * well. (thesis §4.2.3; property 19.) A turn that takes several inputs may forget the leader before
- * it votes, which shows in its status at its end: so a grant is judged after that.
+ * A follower that hears from its leader grants no vote, so no election starts while a quorum is
+ * healthy. (thesis §4.2.3; property 19.) A turn with several inputs may forget the leader before it
+ * votes, which its status shows only at the end of the turn, so grants are checked then.
  */
 export function loyalFollowers(timing: {
   readonly now: () => number;

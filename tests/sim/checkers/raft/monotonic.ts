@@ -8,8 +8,9 @@ const NAME = "monotonic";
 type Durable = { readonly hardState: HardState | null; readonly lastIndex: Index };
 
 /**
- * Term, commit and applied never fall within a life, the durable term and its vote never on
- * one disk, and the durable log only by a truncation above commit. (Property 8)
+ * Term, commit index and applied index never decrease within a process life. The durable term and
+ * vote never regress on one disk, and the durable log shrinks only above the commit index.
+ * (Property 8)
  */
 export function monotonic(): Checker {
   const seen = new Map<SimDisk, Durable>();

@@ -24,7 +24,7 @@ export function progressSane(members: Membership): Checker {
         mustBeSane(member, status, progress);
         if (before?.term === status.term) mustNotFall(member, before, { at, progress });
       }
-      // Of members that come and go, a leader of the past knows nothing.
+      // A former leader does not know about later membership changes.
       if (status.term === newest) mustAllBeDurable(members, member, status);
     },
     onDurable: (member) => {

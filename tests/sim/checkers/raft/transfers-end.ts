@@ -4,8 +4,8 @@ import { type Checker, must } from "../../checker.ts";
 const NAME = "transfers end";
 
 /**
- * While a leader hands over it refuses proposals: that ends with its leadership, or the next one of
- * this node would refuse them all. (thesis §3.10; property 18)
+ * A leader rejects proposals during a transfer. That state must end with its leadership, or the
+ * node would reject everything in its next term. (thesis §3.10; property 18)
  */
 export const transfersEnd = (): Checker => ({
   name: NAME,
