@@ -76,9 +76,9 @@ test("drains on exit and undrains at the next start, whatever the setting is the
 test("without the setting no request is made, on exit or at startup", async () => {
   const { own } = createNode("off");
   let asked = 0;
-  const connect: OwnNode["connect"] = (patience) => {
+  const connect: OwnNode["connect"] = (timeout) => {
     asked += 1;
-    return own.connect(patience);
+    return own.connect(timeout);
   };
 
   await live({ ...own, connect }, null);

@@ -337,9 +337,9 @@ class RunningExecutor implements Executor {
     const { clock, settings } = this.#options;
     const now = clock.monotonicMillis();
     const { attemptId, phase, detail } = report;
-    const [what, patience] =
+    const [what, timeout] =
       phase === "starting" ? [`${phase} ${detail}`, settings.slowStartMillis] : [phase, 0];
-    if (this.#reportPace.takeDue(attemptId, what, now, patience)) reports.push(report);
+    if (this.#reportPace.takeDue(attemptId, what, now, timeout)) reports.push(report);
   }
 
   /** A report is repeated until the local replica shows it. A response alone is no proof. */

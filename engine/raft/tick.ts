@@ -41,19 +41,19 @@ export function quietTicks(core: Core): number {
 
 /** The minimum; the random part is drawn when it is needed. */
 const ticksToElection = (core: Core): number =>
-  Math.max(1, thresholdFactorOf(core) + (core.electionJitter ?? 0) - core.electionElapsed);
+  Math.max(1, electionTimeoutOf(core) + (core.electionJitter ?? 0) - core.electionElapsed);
 
-function thresholdFactorOf(core: Core): number {
+function electionTimeoutOf(core: Core): number {
   const { electionTicks } = core.options;
   return isVoter(core.conf, core.id) ? electionTicks : LAST_RESORT * electionTicks;
 }
 
 function tickElection(core: Core): void {
   const { electionTicks, rng, campaigns } = core.options;
-  const patience = thresholdFactorOf(core);
-  if (core.electionElapsed < patience) return;
+  const timeout = electionTimeoutOf(core);
+  if (core.electionElapsed < timeout) return;
   core.electionJitter ??= rng.below(electionTicks);
-  if (core.electionElapsed < patience + core.electionJitter) return;
+  if (core.electionElapsed < timeout + core.electionJitter) return;
   restartElectionTimer(core);
   // Even a node that does not or cannot campaign must become free to vote for others.
   setLeader(core, NOBODY);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** What `bun run scenarios FILE` prints and how it ends. */
+/** The output and exit code of `bun run scenarios FILE`. */
 
 const blocksFor = (role: string) => [
   { cmd: "add-nodes 1 voters=(1) index=3" },

@@ -8,7 +8,7 @@ export type Command = {
 
 type OptionKind = "number" | "numbers" | "flag" | "word" | readonly string[];
 type Shape = {
-  /** What the arguments are: node numbers, unless said otherwise. */
+  /** The kind of arguments: node numbers by default. */
   readonly args: "ids" | "id-and-text" | "words";
   /** How many arguments at least. */
   readonly least: number;
@@ -17,7 +17,7 @@ type Shape = {
 
 const IDS: Shape = { args: "ids", least: 1 };
 
-/** How Go spells truth. */
+/** The spellings of true in Go. */
 const YES: ReadonlySet<string> = new Set(["true", "True", "TRUE", "t", "T", "1"]);
 const NO: ReadonlySet<string> = new Set(["false", "False", "FALSE", "f", "F", "0"]);
 
@@ -86,8 +86,8 @@ const LANGUAGE: Readonly<Record<string, Shape>> = {
 export const COMMANDS: readonly string[] = Object.keys(LANGUAGE);
 
 /**
- * Throws for a command or a value that is not in the language. An option that its command does not
- * know is passed over, as etcd does: what was printed tells whether that was right.
+ * Throws for an unknown command or value. Unknown options are ignored, as in etcd; the expected
+ * output shows whether that was right.
  */
 export function parseCommand(cmd: string): Command {
   const lines = cmd.replaceAll("\\\n", " ").split("\n");
@@ -95,7 +95,7 @@ export function parseCommand(cmd: string): Command {
   const [name = "", ...words] = line.match(/[^\s=]+=\([^)]*\)|\([^)]*\)|\S+/g) ?? [];
   const shape = LANGUAGE[name];
   if (shape === undefined) throw new Error(`unknown command: ${name}`);
-  // What is proposed is text, whatever it looks like.
+  // A proposal is always text, whatever it looks like.
   const textFrom = shape.args === "id-and-text" ? 1 : words.length;
   const isOption = (word: string, place: number): boolean =>
     place < textFrom && (word.includes("=") || shape.options?.[word] === "flag");

@@ -1,12 +1,15 @@
 import type { Entry, PersistJob } from "../../engine/raft/types.ts";
 
-/** A log after a write: a snapshot replaces it, entries what follows from the first of them. */
+/**
+ * The log after a write. A snapshot replaces it; entries replace everything from their first index
+ * on.
+ */
 export function logAfter(log: readonly Entry[], job: PersistJob): readonly Entry[] {
   const from = job.snapshot !== null ? 0 : (job.entries[0]?.index ?? Number.POSITIVE_INFINITY);
   return [...log.filter(({ index }) => index < from), ...job.entries];
 }
 
-/** What etcd calls one Ready is one chunk of work, however often we took. */
+/** Merges jobs, because one Ready of etcd may correspond to several of our takes. */
 export function mergeJobs(first: PersistJob | null, second: PersistJob): PersistJob {
   if (first === null) return second;
   return {

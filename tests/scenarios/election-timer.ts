@@ -11,20 +11,20 @@ type Timer = {
   readonly hasConfToApply: boolean;
 };
 
-/** Of etcd's nodes, who does not vote or has a snapshot to install lets every timeout pass. */
+/** In etcd, a non-voter or a node with a pending snapshot ignores election timeouts. */
 export const onlyCounts = ({ role, id, apply }: CoreImage, conf: ConfState): boolean =>
   role !== "leader" && (!isVoter(conf, id) || apply.restoring > 0);
 
-/** How long our core is to believe that it has waited, so that the next tick does what etcd's would. */
+/** The elapsed time to set in our core, so that the next tick does what etcd's would. */
 export function elapsedBeforeTick(
   { role, electionElapsed }: CoreImage,
   { electionTicks, timeout, checkQuorum, hasConfToApply }: Timer,
 ): number {
-  // A leader that checks no quorum never counts anew whom it hears.
+  // A leader without check-quorum never resets peer activity.
   if (role === "leader") return checkQuorum ? electionElapsed : 0;
   const isDue = electionElapsed + 1 >= (timeout ?? 2 * electionTicks - 1);
   if (!isDue) return electionElapsed;
-  // Who may not stand now waits for a whole timeout again; a voter may be told to stand sooner than
-  // our core would.
+  // A node that may not campaign now waits another full timeout. A voter may be made to campaign
+  // sooner than our core would.
   return hasConfToApply ? -1 : Math.max(electionElapsed, electionTicks - 1);
 }

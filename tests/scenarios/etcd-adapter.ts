@@ -58,7 +58,7 @@ export class Scenario {
     "raft-log": ({ args: [id] }) => void this.#node(id),
     "raft-state": () => undefined,
     status: ({ args: [id] }) => void this.#node(id),
-    // About what etcd prints.
+    // Affects only what etcd prints.
     "log-level": () => undefined,
     _breakpoint: () => undefined,
   };
@@ -72,7 +72,7 @@ export class Scenario {
     action(command);
   }
 
-  /** What the last command did, beside what `block` expects. */
+  /** Compares the effects of the last command with what `block` expects. */
   compare(block: Block): readonly Difference[] {
     return differences(block, (id) => this.#node(id), this.#isDropped);
   }
@@ -140,7 +140,7 @@ export class Scenario {
     if (change !== null) this.#propose(this.#node(command.args[0]), { kind: "conf", change });
   }
 
-  /** A follower of etcd's passes on to its leader what only that one can do. */
+  /** An etcd follower forwards proposals to its leader. */
   #propose(node: ScenarioNode, proposal: Proposal): void {
     const { role, leader, term } = node.core.status;
     if (role === "follower" && leader > 0) {
@@ -160,7 +160,7 @@ export class Scenario {
     for (const each of mail) this.#mail.post(each);
   }
 
-  /** Another's replies leave; what the node itself is told, is delivered like a message. */
+  /** Replies to peers are sent; notifications to the node itself are delivered like messages. */
   #finish(node: ScenarioNode, done: Done | null): void {
     if (done === null) return;
     this.#send(done.replies.map(letter));

@@ -49,8 +49,8 @@ const NEVER = Number.MAX_SAFE_INTEGER as Index;
 const LEAVE: ConfChange = { changes: [], transition: "auto", context: new Uint8Array(0) };
 
 /**
- * Our core, made to act where etcd's would: what ours does earlier, later or better is held back,
- * told ahead or refused here, each with its reason.
+ * Our core, adapted to act when etcd's would. What ours does earlier, later or better is delayed,
+ * anticipated or rejected here, each with its reason.
  */
 export class EtcdCore {
   readonly id: PeerId;
@@ -62,18 +62,24 @@ export class EtcdCore {
   readonly #log: KnownLog;
   #persisted: Seq = 0;
   #applied: SnapshotMeta;
-  /** What it ships: made of the entries it has applied, without any snapshot it was sent. */
+  /**
+   * The snapshot that it sends: built from the entries it applied, without any snapshot it
+   * received.
+   */
   #history: SnapshotMeta;
   /** Before this leader's own first entry: until this is applied it changes no membership. */
   #ledFrom = 0 as Index;
   #timeout: number | null = null;
   #ticksSinceLeader = 0;
   /**
-   * Members to ask once there is something to say: unreachable ones, of which the core does not know
-   * yet, the newcomers of a leader without a vote, and who was sent a probe without entries.
+   * Members to probe when there is something to send: unreachable ones that the core does not know
+   * about yet, new members of a non-voting leader, and those that got an empty probe.
    */
   readonly #unreachable = new Set<PeerId>();
-  /** Who has acknowledged something since it was last written to: it hears more, be its window full. */
+  /**
+   * Members that acknowledged something since the last send. They get more even if their window is
+   * full.
+   */
   readonly #heard = new Set<PeerId>();
 
   constructor(options: CoreOptions) {
@@ -122,7 +128,7 @@ export class EtcdCore {
     return firstIndex - 1 > this.#applied.index ? conf : this.#applied.conf;
   }
 
-  /** With storage threads, only what the core was told is on disk may be handed out. */
+  /** With storage threads, only entries that the core knows to be on disk may be applied. */
   get applicable(): Index {
     const { commit } = this.#raft.status();
     const { stable } = this.#log;
@@ -197,8 +203,8 @@ export class EtcdCore {
   }
 
   /**
-   * The only voter of etcd's asks itself for a pre-vote and stands once it is counted; ours stands at
-   * once, unless it believes that there is somebody else to ask.
+   * A sole voter in etcd counts its own pre-vote before it campaigns. Ours campaigns at once,
+   * unless it believes that there are other voters.
    */
   #imagineOthers(): void {
     const isAsking = this.#config.preVote && this.#isAlone && this.status.role !== "leader";
@@ -210,15 +216,15 @@ export class EtcdCore {
   }
 
   /**
-   * etcd's leader notes this and sends nothing until it has a reason to; ours would ask at once. So
-   * it hears of it when etcd would send.
+   * etcd's leader records this and sends nothing until it has a reason to, while ours would probe
+   * at once. So our core learns of it when etcd would send.
    */
   reportUnreachable(peer: PeerId): void {
     const member = this.status.progress.find(({ id }) => id === peer);
     if (member?.state === "replicate") this.#unreachable.add(peer);
   }
 
-  /** Proposes to this node's log; null: there is nothing to say about it. */
+  /** Proposes to this node's log. Null: there is nothing to report. */
   propose(proposal: Proposal): ProposeResult | null {
     if (proposal.kind === "transfer") return this.#transfer(proposal);
     return this.#input((raft) => {
@@ -254,7 +260,7 @@ export class EtcdCore {
     });
   }
 
-  /** etcd's leader counts each of its own entries by itself, and tells the others in between. */
+  /** etcd's leader counts its own entries one by one, and sends to its peers in between. */
   persisted({ seq, entries, snapshot }: PersistJob): void {
     if (seq > this.#persisted) {
       for (const entry of entries.slice(0, -1)) this.#countOwn(entry);
@@ -275,7 +281,7 @@ export class EtcdCore {
     this.#log.accept(proof, this.#raft.status().term);
   }
 
-  /** The state machine has applied an entry; the core hears of it by `reportApplied`. */
+  /** The state machine has applied an entry. `reportApplied` passes that to the core. */
   noteApplied(entry: Entry): void {
     const conf = confAfter(this.#applied.conf, entry);
     this.#applied = { ...snapshotMeta(entry.index, conf), term: entry.term };
@@ -285,8 +291,8 @@ export class EtcdCore {
   }
 
   /**
-   * A change of membership is applied. A leader that has no vote (any more) counts nothing by it,
-   * and writes to newcomers once there is something to say.
+   * Applies a membership change. A non-voting leader commits nothing because of it, and contacts
+   * new members only when it has something to send.
    */
   #enter(core: Core, conf: ConfState): void {
     const known = new Set(core.progress.keys());
@@ -312,7 +318,7 @@ export class EtcdCore {
     this.#input((raft) => raft.applied(last.index));
   }
 
-  /** Drops the log up to and including `index`, whatever members ask for next: ours would wait. */
+  /** Drops the log up to and including `index`, even if members still need it; ours would wait. */
   compact(index: Index): void {
     const { firstIndex, commit } = this.#raft.status();
     if (index < firstIndex || index > commit) return;
@@ -331,7 +337,7 @@ export class EtcdCore {
     return voters.length === 1 && voters[0] === this.id;
   }
 
-  /** etcd's leader sends as soon as it is asked, not when somebody takes: a message an input. */
+  /** etcd's leader sends one message per input, immediately, instead of at the next take. */
   #input<Result>(action: (raft: Raft) => Result): Result {
     const before = this.#raft.status();
     const result = action(this.#raft);
@@ -348,13 +354,13 @@ export class EtcdCore {
   }
 
   /**
-   * etcd's membership changes once the change is applied, and until then no other may follow: ours
-   * would do both with the commit. And etcd's candidate may lead before its own vote is on disk.
+   * In etcd a membership change takes effect, and allows the next one, when it is applied; in ours,
+   * when it is committed. etcd's candidate may also lead before its own vote is on disk.
    */
   #holdMembership(applied: Index): void {
     const { conf } = this;
     const snapshot = this.#applied;
-    // Who is no member proposes nothing, not even to leave a joint configuration.
+    // A non-member proposes nothing, not even leaving a joint configuration.
     const isStranger = !isMember(conf, this.id);
     const isHeld = isStranger || applied < this.#ledFrom || this.#log.hasConfWithin(applied, NEVER);
     const pendingConfs = isHeld ? [{ index: NEVER, change: LEAVE }] : [];
@@ -370,8 +376,8 @@ export class EtcdCore {
   }
 
   /**
-   * What a follower owes for a write leaves with that write in any case, so the core may hear ahead
-   * that it is done: then its replies outlive a change of term, as in etcd.
+   * A follower's replies leave with their write in any case, so the core may learn early that the
+   * write is done. Its replies then outlive a change of term, as in etcd.
    */
   #tellAhead(): void {
     this.#poll();
@@ -390,22 +396,22 @@ export class EtcdCore {
     });
   }
 
-  /** The same core, but for what our core has no switch for. */
+  /** Replaces the core with a modified copy, for differences that it has no option for. */
   #mend(change: (image: CoreImage) => CoreImage): void {
     this.#raft = restoreRaft(this.#config, change(this.#raft.image()));
   }
 
-  /** Lets our core do something of its own at another moment. */
+  /** Triggers one of the core's own actions at another moment. */
   #operate(action: (core: Core) => void): void {
     this.#mend((image) => operate(this.#config, image, action));
   }
 
   /**
-   * etcd replaces a change of membership that it refuses by an empty entry: one that comes before
-   * the last was applied, and one that cannot follow. Told not to look, it appends them all.
+   * etcd replaces a rejected membership change with an empty entry: one proposed before the last
+   * was applied, or an invalid one. With validation disabled, it appends them all.
    */
   #proposeConf(change: ConfChange): ProposeResult {
-    // Without operations it asks to leave a joint configuration, whatever the transition.
+    // A change without operations leaves the joint configuration, whatever the transition.
     const isLeave = this.#options.validatesConf && change.changes.length === 0;
     const result = this.#raft.proposeConf(isLeave ? { ...change, transition: "auto" } : change);
     if (result.ok || !["conf-pending", "conf-invalid"].includes(result.reason)) return result;
@@ -416,7 +422,7 @@ export class EtcdCore {
   }
 
   #isIgnored(message: Message): boolean {
-    // Only an append or a heartbeat makes etcd tell an old leader the term.
+    // etcd sends its term to a stale leader only in reply to an append or a heartbeat.
     if (message.kind === "snapshot") return message.term < this.status.term;
     if (message.kind === "timeout-now") {
       return this.status.role !== "follower" || this.#hasConfToApply();
@@ -481,7 +487,7 @@ export class EtcdCore {
     if (isProbed && entries.length === 0) this.#unreachable.add(to);
   }
 
-  /** etcd's candidate counts all it has, ours only what is on its disk. */
+  /** etcd's candidate counts its whole log, ours only the part on disk. */
   #boasting(message: Message): Message {
     const { last } = this.#log;
     if (message.kind !== "vote" || last === undefined) return message;

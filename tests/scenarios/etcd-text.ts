@@ -25,7 +25,7 @@ const PROGRESS_STATES = {
 
 /** etcd keeps a change made of one old-style operation in an entry type of its own. */
 const V1_MARK = "v1:";
-/** `u4` (update) and `v0` mean nothing to a core without node contexts: nobody has this number. */
+/** `u4` (update) and `v0` mean nothing to a core without node contexts. No node has this id. */
 export const NOBODY_AT_ALL = Number.MAX_SAFE_INTEGER as ConfOp["id"];
 
 export const roleText = (role: Role): string => ROLES[role];
@@ -43,8 +43,8 @@ export function entryText(entry: Entry): EntryText {
 }
 
 /**
- * `v1 l2 r3` → a change that carries its own words as context, for `entryText`. Null: etcd has no
- * old-style entry for it, says so and proposes nothing.
+ * Parses `v1 l2 r3` into a change that keeps the text as context, for `entryText`. Null: etcd has
+ * no old-style entry for it, and proposes nothing.
  */
 export function parseConfChange(
   body: string,
@@ -79,7 +79,7 @@ function parseOp(word: string): ConfOp {
 export function wireBytes({ index, term, kind, data }: Entry): number {
   const change = kind === "conf" ? decodeConfChange(data) : null;
   const payload = change === null ? data.length : changeBytes(change);
-  // An ordinary entry does not say its type; one that replaces a refused change does.
+  // An ordinary entry does not print its type; one that replaces a rejected change does.
   const isTyped = kind === "conf" || (kind === "normal" && data.length === 0);
   const head = (isTyped ? 2 : 0) + (1 + varintBytes(term)) + (1 + varintBytes(index));
   return payload === 0 ? head : head + 1 + varintBytes(payload) + payload;

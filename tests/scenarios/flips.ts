@@ -11,8 +11,8 @@ export const expectationCount = (blocks: readonly Block[]): number =>
   blocks.flatMap((block) => leavesOf(block)).length;
 
 /**
- * Changes each expected value in turn, to something else of its kind: the places where the adapter
- * did not notice. Empty, unless it compares less than it says.
+ * Changes each expected value in turn, and returns those whose change the adapter missed. Empty
+ * unless the adapter compares less than it claims.
  */
 export function unnoticed(blocks: readonly Block[]): readonly string[] {
   const scenario = new Scenario();

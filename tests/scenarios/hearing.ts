@@ -17,7 +17,7 @@ export function isRejectionOfOldAppend({ progress, term }: Status, message: Mess
   return progress.some(({ id, match }) => id === message.from && match !== message.index);
 }
 
-/** A follower of etcd's does not vote for the very leader it still hears; ours does (P21). */
+/** An etcd follower does not vote for its current leader; ours does (P21). */
 export function isVoteForLeader({ leader, term, role }: Status, message: Message): boolean {
   if (message.kind !== "vote" || message.transfer || message.term <= term) return false;
   return role === "follower" && leader !== NOBODY && message.from === leader;

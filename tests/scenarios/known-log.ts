@@ -5,7 +5,7 @@ import { logAfter } from "./disk-log.ts";
 /** A log that ended with `last` in `term` is on disk. */
 export type Proof = { readonly term: Term; readonly last: Entry };
 
-/** The log as a core has it, and how far the core was told that this is on disk. */
+/** A core's log, and how much of it the core knows to be on disk. */
 export class KnownLog {
   #entries: readonly Entry[] = [];
   #stable: Index;

@@ -14,14 +14,16 @@ export type Mail =
   | {
       readonly kind: "proposal";
       readonly to: PeerId;
-      /** The follower's. Older than the receiver's, it ends a wish to transfer. */
+      /**
+       * The follower's term. If it is older than the receiver's, the transfer request is dropped.
+       */
       readonly term: Term;
       readonly proposal: Proposal;
     }
-  /** A thread of a node tells the node itself what it has finished. Never lost. */
+  /** A notification from one of the node's own threads. It is never lost. */
   | ({ readonly kind: "notice"; readonly to: PeerId } & Notification);
 
-/** With the name etcd gives the message that says so. */
+/** Carries the name of the corresponding etcd message. */
 export type Notification = { readonly type: string; readonly tell: () => void };
 
 export type Meant = { readonly id: number; readonly type: string | null; readonly drop: boolean };
@@ -31,7 +33,7 @@ export const letter = (message: Message): Mail => ({ kind: "message", to: messag
 export const isAnswer = ({ kind }: Message): boolean =>
   kind === "append-reply" || kind === "heartbeat-reply";
 
-/** The member that is to take over first hears what is committed. */
+/** The transfer target learns the commit index first. */
 export const byHaste = (left: Message, right: Message): number =>
   Number(left.kind === "timeout-now") - Number(right.kind === "timeout-now");
 
@@ -65,7 +67,7 @@ function isMeant(mail: Mail, { id, type, drop }: Meant): boolean {
   return type === null || typeOf(mail) === type;
 }
 
-/** A wish to transfer goes out in the name of who is to lead. */
+/** A transfer request is sent in the name of its target. */
 function isToItself(mail: Mail): boolean {
   if (mail.kind !== "proposal") return mail.kind === "notice";
   return mail.proposal.kind === "transfer" && mail.proposal.to === mail.to;

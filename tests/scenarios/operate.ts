@@ -21,7 +21,7 @@ export function operate(
   return imageOf(core);
 }
 
-/** Looks where the log of an unreachable member ends. */
+/** Probes for the end of an unreachable member's log. */
 export function ask(core: Core, peer: PeerId): void {
   const progress = core.progress.get(peer);
   if (progress === undefined) return;
@@ -31,7 +31,7 @@ export function ask(core: Core, peer: PeerId): void {
   progress.paused = false;
 }
 
-/** Asks those of `peers` who miss entries, and takes them out. */
+/** Probes those of `peers` that lack entries, and removes them from the set. */
 export function askWhoLags(core: Core, peers: Set<PeerId>): void {
   for (const peer of peers) {
     const match = core.progress.get(peer)?.match ?? core.log.lastIndex;
@@ -40,8 +40,8 @@ export function askWhoLags(core: Core, peers: Set<PeerId>): void {
 }
 
 /**
- * A full window keeps entries back, but not what is committed: whoever has acknowledged something is
- * told once, when there is `news` or when it has missed some.
+ * A full window holds back entries, but not the commit index. A member that acknowledged something
+ * gets it once, when there is `news` or when it missed an update.
  */
 export function hearOnce(core: Core, peers: Iterable<PeerId>, news: boolean): void {
   for (const peer of peers) {
@@ -52,7 +52,9 @@ export function hearOnce(core: Core, peers: Iterable<PeerId>, news: boolean): vo
   }
 }
 
-/** A snapshot tells what is committed: ours says it once more, for members that had lost their log. */
+/**
+ * A snapshot implies the commit index. Ours sends it again, for members that had lost their log.
+ */
 export function trustSnapshot(core: Core, to: PeerId): void {
   const progress = core.progress.get(to);
   if (progress === undefined) return;

@@ -5,7 +5,7 @@ import { unnoticed } from "./flips.ts";
 import { ELECTIONS } from "./own/election.ts";
 import { MEMBERSHIP } from "./own/membership.ts";
 import { MOMENTS } from "./own/moments.ts";
-import { CAPABILITIES } from "./own/peer-behaviour.ts";
+import { PEER_BEHAVIOUR } from "./own/peer-behaviour.ts";
 import { REPLICATION } from "./own/replication.ts";
 import { SNAPSHOTS } from "./own/snapshots.ts";
 import { STORAGE } from "./own/storage.ts";
@@ -17,7 +17,7 @@ const FAMILIES: Readonly<Record<string, Readonly<Record<string, readonly Block[]
   snapshots: SNAPSHOTS,
   membership: MEMBERSHIP,
   storage: STORAGE,
-  "where etcd acts otherwise": CAPABILITIES,
+  "where etcd acts otherwise": PEER_BEHAVIOUR,
   "when etcd acts": MOMENTS,
 };
 

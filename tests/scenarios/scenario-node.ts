@@ -7,7 +7,7 @@ import type { Proof } from "./known-log.ts";
 import { letter, type Mail, type Notification } from "./mail.ts";
 import type { EntryText, HardStateText, SoftState } from "./scenario.ts";
 
-/** What a node did during one command, in etcd's words. */
+/** What a node did during one command, in etcd's format. */
 export type Observed = {
   soft: SoftState | null;
   hs: HardStateText | null;
@@ -15,7 +15,7 @@ export type Observed = {
   readonly committed: EntryText[];
 };
 
-/** What a thread did: what leaves now, and what the node itself is told when mail is delivered. */
+/** The result of a thread's work: messages sent now, and notifications for the node itself. */
 export type Done = {
   readonly replies: readonly Message[];
   readonly notifications: readonly Notification[];
@@ -25,13 +25,13 @@ type AppendWork = {
   readonly job: PersistJob | null;
   readonly replies: readonly Message[];
   readonly proof: Proof | null;
-  /** What the node answers itself. */
+  /** The node's response to itself. */
   readonly own: "MsgAppResp" | "MsgVoteResp" | "MsgPreVoteResp";
 };
 
 /**
- * A core with a disk and a state machine that act only when a scenario says so. In synchronous mode
- * a `process-ready` runs both, and the replies that waited for the disk leave with it.
+ * A core with a disk and a state machine that act only on a scenario's command. In synchronous mode
+ * `process-ready` runs both, and sends the replies that waited for the disk.
  */
 export class ScenarioNode {
   readonly core: EtcdCore;
@@ -90,7 +90,9 @@ export class ScenarioNode {
     return this.#async ? leaving : [...leaving, ...this.#finish().map(letter)];
   }
 
-  /** The replies leave with the write; what concerns the node itself it learns when it is told. */
+  /**
+   * Replies leave with the write. The node itself learns of it when the notification is delivered.
+   */
   processAppendThread(): Done | null {
     const work = this.#appendWork.shift();
     if (work === undefined) return null;
@@ -120,7 +122,7 @@ export class ScenarioNode {
     this.core.compact(index);
   }
 
-  /** Runs disk and state machine; then the node is told. */
+  /** Runs the disk and the state machine, then notifies the node. */
   #finish(): readonly Message[] {
     const written = this.processAppendThread();
     const applied = this.processApplyThread();
@@ -129,7 +131,7 @@ export class ScenarioNode {
     return written?.replies ?? [];
   }
 
-  /** What need not wait for the disk, the proposals for the leader among it. */
+  /** Messages that need not wait for the disk, including proposals for the leader. */
   #inTurn(messages: readonly Message[]): readonly Mail[] {
     const forwarded = this.#forwarded;
     this.#forwarded = [];

@@ -25,12 +25,12 @@ async function newUser(role: "admin" | "operator" | "submitter" | "viewer" = "su
   return { name, principal: `user/${name}`, client: await cluster.client({ user: name, role }) };
 }
 
-const patience = (): AbortSignal => AbortSignal.timeout(50_000);
+const timeoutSignal = (): AbortSignal => AbortSignal.timeout(50_000);
 
 async function finished(client: GrpcClient, spec: JobSpec = FAILS): Promise<JobId> {
   const jobId = newJobId();
   value(await client.submitJob({ jobId, spec }));
-  value(await client.waitJob(jobId, patience()));
+  value(await client.waitJob(jobId, timeoutSignal()));
   return jobId;
 }
 
@@ -64,7 +64,7 @@ async function running(client: GrpcClient, spec: JobSpec = specOf("hold")) {
   value(await client.submitJob({ jobId, spec }));
   // Input is taken once the task runs, and the fake task writes it to its output.
   const chunk = { jobId, offset: 0, data: Buffer.from("first"), end: false };
-  while (value(await client.writeInput(chunk, patience())).waits);
+  while (value(await client.writeInput(chunk, timeoutSignal())).waits);
   const tasks = cluster.nodes[0]?.tasks;
   const attemptId = tasks?.running.find((id) => id.startsWith(jobId));
   if (tasks === undefined || attemptId === undefined) throw new Error("the job is not running");
@@ -263,7 +263,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
       const array = { count: 2, maxParallel: 0, items: [], only: [] };
 
       value(await alice.client.submitJob({ jobId, spec: { ...specOf("exit", "0"), array } }));
-      const { state } = value(await alice.client.waitJob(jobId, patience()));
+      const { state } = value(await alice.client.waitJob(jobId, timeoutSignal()));
 
       const element = await alice.client.getJob(`${jobId}/1`);
       expect([state, element.ok && element.value.job?.principal]).toEqual(
@@ -277,7 +277,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
       const [alice, olga] = [await newUser(), await newUser("operator")];
       const jobs = [await running(alice.client), await running(olga.client)];
       const streams = jobs.map(({ jobId }) =>
-        olga.client.readOutput({ jobId, follow: true }, patience())[Symbol.asyncIterator](),
+        olga.client.readOutput({ jobId, follow: true }, timeoutSignal())[Symbol.asyncIterator](),
       );
       for (const stream of streams) await stream.next();
 
@@ -299,7 +299,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
         terminal: null,
         input: new ReadableStream<Uint8Array>(),
         onOutput: () => started.resolve(),
-        signal: patience(),
+        signal: timeoutSignal(),
       });
       await started.promise;
 
@@ -314,7 +314,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
       const spec = { ...specOf("hold"), env: { PASSWORD: "hunter2" } };
       const { jobId, tasks, attemptId } = await running(alice.client, spec);
       value(await olga.client.whoAmI());
-      const waiting = olga.client.waitJob(jobId, patience());
+      const waiting = olga.client.waitJob(jobId, timeoutSignal());
       // On the same connection: the wait has arrived when this is answered.
       value(await olga.client.getJob(jobId));
 
@@ -334,7 +334,7 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (level) =
 
     value(await root.setUser({ name: ada.name, role: "submitter" }));
     first.tasks.exit(first.attemptId, 0);
-    value(await root.waitJob(jobId, patience()));
+    value(await root.waitJob(jobId, timeoutSignal()));
 
     expect(cluster.nodes[0]?.tasks.secretsOf(jobId)).toMatchObject([{ kind: "refused" }]);
   });

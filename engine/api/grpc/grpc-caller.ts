@@ -23,7 +23,7 @@ export type IdentifyingNode = {
 export function callerOf(call: AnyCall, node: IdentifyingNode): Result<Caller, NlError> {
   const identified = identityOf(call, node);
   if (!identified.ok) return identified;
-  const deadlineMillis = node.clock.monotonicMillis() + patience(call, node.clock);
+  const deadlineMillis = node.clock.monotonicMillis() + timeoutOf(call, node.clock);
   return ok({ ...identified.value, deadlineMillis, signal: null, forwarded: false });
 }
 
@@ -41,7 +41,7 @@ function identityOf(
   return ok({ principal, shown: isUser ? presentedCertificate(raw, principal.role) : null });
 }
 
-function patience(call: AnyCall, clock: Clock): number {
+function timeoutOf(call: AnyCall, clock: Clock): number {
   const deadline = call.getDeadline();
   const at = typeof deadline === "number" ? deadline : deadline.getTime();
   if (!Number.isFinite(at)) return DEADLINE_MILLIS_DEFAULT;

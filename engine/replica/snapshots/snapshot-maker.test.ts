@@ -29,8 +29,8 @@ describe("a snapshot is due", () => {
 
   test("at different times on each member, so that a quorum is never busy at once", () => {
     const dueAt = [1, 2, 3].map((peerId) => {
-      const patience = thresholdFactorOf(peerId as PeerId);
-      return until((entries) => isSnapshotDue({ entries, bytes: MIB }, 0, unsaid, patience));
+      const factor = thresholdFactorOf(peerId as PeerId);
+      return until((entries) => isSnapshotDue({ entries, bytes: MIB }, 0, unsaid, factor));
     });
 
     expect(dueAt).toEqual([162_000, 124_000, 186_000]);

@@ -38,12 +38,12 @@ export function isSnapshotDue(
   applied: AppliedLog,
   lastBytes: number,
   said: Pick<SnapshotPolicy, "entries" | "logBytes">,
-  patience = 1,
+  factor = 1,
 ): boolean {
   if (applied.entries === 0) return false;
   const isReached = (count: number, limit: number | null, usual: number): boolean =>
     limit === null
-      ? count >= usual * patience && applied.bytes >= lastBytes * patience
+      ? count >= usual * factor && applied.bytes >= lastBytes * factor
       : count >= limit;
   return (
     isReached(applied.entries, said.entries, USUAL.entries) ||

@@ -105,7 +105,7 @@ export const ELECTIONS: Scenarios = {
     { cmd: "tick-heartbeat 1" },
     { cmd: "stabilize", soft: { "1": follows(0) }, hs: { "1": hard(2, 0, 11) } },
     { cmd: "raft-state", raftstate: { "1": state(follows(0), 2), "2": state(follows(1), 1) } },
-    // Two do not hear a leader any more: enough.
+    // Two nodes no longer hear from a leader, which is a quorum.
     { cmd: "campaign 3" },
     { cmd: "stabilize", soft: { "1": follows(3), "2": follows(3), "3": leads(3) } },
   ],
@@ -149,7 +149,7 @@ export const ELECTIONS: Scenarios = {
     { cmd: "raft-state", raftstate: { "1": state(leads(1), 1), "2": state(asks, 1) } },
     { cmd: "tick-heartbeat 1" },
     { cmd: "stabilize", soft: { "2": follows(1) } },
-    // Nobody has heard the leader for a timeout: 3 agrees, then even the leader must.
+    // No node has heard from the leader for a timeout: 3 agrees, and then the leader must too.
     { cmd: "set-randomized-election-timeout 3 timeout=5" },
     { cmd: "tick-election 3" },
     { cmd: "campaign 2" },

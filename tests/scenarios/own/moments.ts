@@ -14,7 +14,7 @@ import {
   v2,
 } from "./words.ts";
 
-/** When etcd does what ours does at another moment. */
+/** Scenarios in which etcd does the same as our core, but at another moment. */
 export const MOMENTS: Readonly<Record<string, readonly Block[]>> = {
   "until a change is applied, the old quorum commits what follows it": [
     ...elected(3),

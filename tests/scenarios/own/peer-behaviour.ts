@@ -14,8 +14,8 @@ import {
   v2,
 } from "./words.ts";
 
-/** Where etcd acts otherwise than our core, or ours has learnt from it: what etcd prints then. */
-export const CAPABILITIES: Readonly<Record<string, readonly Block[]>> = {
+/** Scenarios in which etcd behaves differently from our core, with etcd's output. */
+export const PEER_BEHAVIOUR: Readonly<Record<string, readonly Block[]>> = {
   "a follower's proposal leaves with its next step, so a later one may come first": [
     ...elected(3),
     { cmd: "propose 3 a" },

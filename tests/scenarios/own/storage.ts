@@ -29,7 +29,7 @@ export const STORAGE: Scenarios = {
     { cmd: "process-append-thread 2" },
     { cmd: "deliver-msgs 1" },
     { cmd: "raft-state", raftstate: { "1": state(stands, 1) } },
-    // So does the own vote, which counts only once the node is told.
+    // So does the node's own vote, which counts only once the node is notified.
     { cmd: "process-append-thread 1" },
     { cmd: "raft-state", raftstate: { "1": state(stands, 1) } },
     { cmd: "deliver-msgs 1 drop=(3)" },
@@ -153,7 +153,7 @@ export const STORAGE: Scenarios = {
     },
     { cmd: "process-ready 1", committed: {} },
     { cmd: "process-apply-thread 1" },
-    // Nothing follows before the node was told.
+    // Nothing follows until the node is notified.
     { cmd: "process-ready 1", committed: {} },
     { cmd: "deliver-msgs 1" },
     { cmd: "process-ready 1", committed: { "1": [data(1, 13, "bbbb")] } },

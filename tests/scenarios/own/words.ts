@@ -1,6 +1,6 @@
 import type { Block, EntryText, HardStateText, RaftStateText, SoftState } from "../scenario.ts";
 
-/** Shorthand in which our own scenarios say what etcd would print. */
+/** Shorthand for etcd's output in our own scenarios. */
 
 export const noop = (term: number, index: number): EntryText => [term, index, "EntryNormal", '""'];
 
