@@ -31,7 +31,13 @@ class Scheduled extends FakeCluster {
       };
       const leaderLink = { greet: (_: unknown, done: () => void) => timers.soon(done) };
       const isDiskLow = () => false;
-      createLeaderDuties({ ...options, isDiskLow, leaderLink, settings: LEADER_DEFAULTS });
+      createLeaderDuties({
+        ...options,
+        isDiskLow,
+        results: { read: () => {} },
+        leaderLink,
+        settings: LEADER_DEFAULTS,
+      });
     }
     this.start();
     for (const number of [1, 2, 3]) {

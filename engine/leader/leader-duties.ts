@@ -21,6 +21,8 @@ import { ReconcileMembers } from "./reconcile-members.ts";
 import { ReportBatcher } from "./report-batcher.ts";
 import { startFlowTimeouts } from "./time-out-flows.ts";
 import { unreachablePeers } from "./unreachable-peers.ts";
+import { FanOutArrays } from "./waits/fan-out-arrays.ts";
+import { TimeOutPendingJobs } from "./waits/time-out-pending-jobs.ts";
 import { WatchNodes } from "./watch-nodes.ts";
 import { watchSchedules } from "./watch-schedules.ts";
 import { type Orders, WorkerSessions } from "./worker-sessions.ts";
@@ -69,6 +71,7 @@ type Duties = {
   readonly reports: ReportBatcher;
   readonly workerSessions: WorkerSessions;
   readonly placing: AssignJobs;
+  readonly fanOut: FanOutArrays;
   readonly handOver: HandOver;
   readonly members: ReconcileMembers;
   readonly level: RaiseLevel;
@@ -171,6 +174,10 @@ class RunningDuties implements LeaderDuties {
       unanswering: unreachablePeers(this.#options.replica),
       lowOnDisk: lowOnDisk(),
     }));
+    const fanOut = new FanOutArrays(leadership);
+    fanOut.checkSoon();
+    const health = () => ({ suspects: nodes.suspects, lowOnDisk: lowOnDisk() });
+    new TimeOutPendingJobs(leadership, health).start();
     const heartbeats = new Heartbeats(leadership, nodes);
     const reports = new ReportBatcher(leadership);
     const handOver = new HandOver(leadership, nodes, disks);
@@ -184,7 +191,7 @@ class RunningDuties implements LeaderDuties {
     const workerSessions = new WorkerSessions(leadership, heartbeats, reports);
     const watching = { nodes, disks, lowOnDisk, heartbeats, reports, workerSessions };
     const others = { handOver, members, level, telling, schedules };
-    this.#duties = { leadership, ...watching, placing, ...others };
+    this.#duties = { leadership, ...watching, placing, fanOut, ...others };
     schedules.start();
     watchSchedules(leadership);
   }
@@ -203,6 +210,7 @@ class RunningDuties implements LeaderDuties {
     const duties = this.#duties;
     if (duties === null || facts.length === 0) return;
     duties.placing.onFacts(facts);
+    duties.fanOut.checkSoon();
     duties.workerSessions.onFacts(facts);
     duties.members.onFacts(facts);
     duties.level.onFacts(facts);

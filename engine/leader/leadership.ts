@@ -5,6 +5,7 @@ import type { LeaderLink } from "../platform/leader-link.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { Notifier } from "../platform/notifier.ts";
 import type { Random } from "../platform/random.ts";
+import type { ResultReader } from "../platform/result-reader.ts";
 import type { Timers } from "../platform/timers.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { CommandBody } from "../state/command.ts";
@@ -22,6 +23,7 @@ export type LeaderDutiesOptions = {
   readonly leaderLink: Pick<LeaderLink, "greet">;
   readonly settings: LeaderSettings;
   readonly notifier: Notifier;
+  readonly results: ResultReader;
   /** The default strategy for choosing among nodes with capacity. If absent, the least loaded. */
   readonly placement?: Placement;
   /** Whether this node is low on disk space, so that it leads only if no other node can. */

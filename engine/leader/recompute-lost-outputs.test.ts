@@ -42,7 +42,12 @@ function waiting(): FakeCluster {
   const { clock, timers, random } = cluster.world;
   const world = { clock, timers, random, logger: { log: () => {} }, notifier: { send: () => {} } };
   const leaderLink = { greet: () => {} };
-  const others = { version: "test", isDiskLow: () => false, leaderLink };
+  const others = {
+    version: "test",
+    isDiskLow: () => false,
+    results: { read: () => {} },
+    leaderLink,
+  };
   const options = { nodeId, replica, ...world, ...others, settings: LEADER_DEFAULTS };
   const suspects: ReadonlySet<NodeId> = new Set([node(1)]);
   new RecomputeLostOutputs(new Leadership(1 as Term, options), () => suspects).start();

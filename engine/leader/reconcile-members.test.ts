@@ -19,6 +19,7 @@ class MembersCluster extends FakeCluster {
         ...platform,
         notifier: { send: () => {} },
         isDiskLow: () => false,
+        results: { read: () => {} },
       };
       const leaderLink = { greet: (_: unknown, done: () => void) => timers.soon(done) };
       createLeaderDuties({ ...options, leaderLink, settings: LEADER_DEFAULTS });

@@ -25,3 +25,17 @@ export const artifactPattern = (glob: string, workdir: string): string =>
 /** Returns null if a job cannot leave artifacts at that path. */
 export const artifactPath = (pattern: string): ArtifactPath | null =>
   ARTIFACT_ROOTS.find((place) => pattern.startsWith(`${place}/`)) ?? null;
+
+/** The name under which a file is stored: relative if it is below the working directory. */
+export function artifactName(path: string, workdir: string): string {
+  const start = `${plainPath(workdir || WORK_DIRECTORY)}/`;
+  return path.startsWith(start) ? path.slice(start.length) : path;
+}
+
+/** The name of the result file among the artifacts; empty if the job has no result. */
+export const resultName = ({ result, workdir }: Pick<JobSpec, "result" | "workdir">): string =>
+  result === "" ? "" : artifactName(artifactPattern(result, workdir), workdir);
+
+/** Whether the job leaves artifacts or a result. */
+export const leavesFiles = ({ artifacts, result }: JobSpec): boolean =>
+  artifacts.length > 0 || result !== "";

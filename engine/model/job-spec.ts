@@ -13,6 +13,8 @@ export type JobSpec = {
   readonly timeoutMillis: number;
   /** Covers queueing on the node and image preparation, which `timeoutMillis` does not charge. */
   readonly startTimeoutMillis: number;
+  /** How long the job may wait for a node, before each attempt; 0 = no limit. */
+  readonly pendingTimeoutMillis: number;
   /** Between TERM and KILL. */
   readonly killGraceMillis: number;
   readonly retries: RetryPolicy;
@@ -110,6 +112,8 @@ export type ArraySpec = {
   readonly items: readonly string[];
   /** Only these indexes; empty = all. */
   readonly only: readonly number[];
+  /** The job in `after` whose result lists the items. `count` is 0 until it has been read. */
+  readonly itemsFrom?: string | undefined;
 };
 
 /** What a job does if its key is held: wait, replace the holder, or be rejected. */
@@ -184,3 +188,5 @@ export const SPEC_FILES_BYTES_MAX = 64 * 1024;
 export const SECRET_BYTES_MAX = 64 * 1024;
 export const ARRAY_COUNT_MAX = 100_000;
 export const DEPENDENCIES_MAX = 256;
+/** A result up to this size is also passed in the environment. */
+export const RESULT_VARIABLE_BYTES_MAX = 64 * 1024;

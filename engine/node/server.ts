@@ -24,6 +24,7 @@ import type { DiskSpace } from "../platform/disk-space.ts";
 import type { LogStore, StorageError } from "../platform/log-store.ts";
 import type { Logger } from "../platform/logger.ts";
 import type { ReloadSettings } from "../platform/reload-settings.ts";
+import type { ResultReader } from "../platform/result-reader.ts";
 import type { SnapshotStore } from "../platform/snapshot-store.ts";
 import type { TaskHost, TaskRequest } from "../platform/task-host.ts";
 import { recordedRaft } from "../raft/recorded-raft.ts";
@@ -238,7 +239,10 @@ const onBugOf = (logger: Logger) => (bug: unknown) =>
 
 type Leading = Pick<Serving, "parts" | "platform" | "replica" | "links" | "listeners" | "metrics">;
 
-function dutiesOf({ parts, platform, replica, links, listeners, metrics }: Leading) {
+function dutiesOf(
+  { parts, platform, replica, links, listeners, metrics }: Leading,
+  results: ResultReader,
+) {
   const { identity, logger, config } = parts;
   const { suspectMillis, lostMillis } = config;
   return createLeaderDuties({
@@ -258,6 +262,7 @@ function dutiesOf({ parts, platform, replica, links, listeners, metrics }: Leadi
     get placement() {
       return config.placement;
     },
+    results,
     leaderLink: links.leader,
     onPlanned: metrics.jobs.onPlanned,
     isDiskLow: () => parts.disk.shortage() !== null,
@@ -274,9 +279,12 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
   const { identity, logger, config } = parts;
   const warnings: string[] = [];
   const onBug = onBugOf(logger);
-  const duties = dutiesOf({ parts, platform, replica, links, listeners, metrics });
+  const results: ResultReader = {
+    read: (request, done) => void bare.readResult(request).then(done),
+  };
+  const duties = dutiesOf({ parts, platform, replica, links, listeners, metrics }, results);
   const working = parts.worker ?? NULL_TASK_HOST;
-  const bare = createApi({
+  const bare: Api = createApi({
     nodeId: identity.nodeId,
     version: parts.version,
     replica,

@@ -1,6 +1,5 @@
 import { availableParallelism, loadavg } from "node:os";
 import { join } from "node:path";
-import { WorkerService } from "../../proto/gen/nl/v1/worker.ts";
 import { registerApi } from "../api/grpc/register-api.ts";
 import { listenOnLoopback } from "../api/http/loopback-listener.ts";
 import { workerHealth } from "../api/http/worker-health.ts";
@@ -15,7 +14,6 @@ import type { NlError } from "../model/error-code.ts";
 import { NOBODY } from "../model/ids.ts";
 import { UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
-import type { TaskHost } from "../platform/task-host.ts";
 import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { UploadFiles } from "../storage/job-data/upload-files.ts";
 import type { TaskHosts } from "../task-host/client/task-hosts.ts";
@@ -28,6 +26,7 @@ import { memoryBytes, memoryUsedBytes } from "./machine-memory.ts";
 import { listeningEndpoint, splitAddress } from "./node-addresses.ts";
 import { channelOf, holdCertificates } from "./node-links.ts";
 import { listenError, type NodeParts, type RunningNode } from "./server.ts";
+import { withUploads } from "./with-uploads.ts";
 
 /** Wires a worker node together: a task host and a link to any reachable server. */
 
@@ -108,7 +107,7 @@ function executing(parts: WorkerParts, call: CallServer) {
   return {
     nodeId: identity.nodeId,
     registration: registrationOf(parts),
-    taskHost: withUploads(worker, call, directory),
+    taskHost: withUploads(worker, call, new UploadFiles(join(directory, UPLOADS_DIRECTORY))),
     link: createHostLink(call),
     controlLink: createControlLink(call),
     logger,
@@ -173,37 +172,3 @@ const executorSettings = (config: NodeConfig) => ({
     return config.keepJobsMillis;
   },
 });
-
-/** Fetches a job's upload before the job starts. */
-function withUploads(worker: TaskHosts, call: CallServer, directory: string): TaskHost {
-  const uploads = new UploadFiles(join(directory, UPLOADS_DIRECTORY));
-  return {
-    start: (onEvent) => worker.start(onEvent),
-    startTask: (request, done, secrets) => {
-      const { upload } = request.spec;
-      const begin = (): void => worker.startTask(request, done, secrets);
-      if (upload === "") begin();
-      else void fetchUpload(uploads, call, upload).then(begin, begin);
-    },
-    stopTask: (stop, done) => worker.stopTask(stop, done),
-    decline: (declined, done) => worker.decline(declined, done),
-    removeTask: (attemptId, done) => worker.removeTask(attemptId, done),
-    renewLease: (lease) => worker.renewLease(lease),
-    stop: () => worker.stop(),
-  };
-}
-
-/** Fetches from any server. If none has the upload, the task host reports it as missing. */
-async function fetchUpload(uploads: UploadFiles, call: CallServer, hash: string): Promise<void> {
-  const { path, requestSerialize, responseDeserialize } = WorkerService.readUpload;
-  if ((await uploads.read(hash, 0)) !== null) return;
-  for (let offset = 0; ; ) {
-    const answer = await call(path, requestSerialize({ hash, offset }));
-    if (!answer.ok) return;
-    const { data, totalBytes } = responseDeserialize(Buffer.from(answer.value));
-    const taken = await uploads.put({ hash, totalBytes, offset, data });
-    if (!taken.ok || taken.value.complete) return;
-    if (taken.value.offset === offset && data.length === 0) return;
-    offset = taken.value.offset;
-  }
-}

@@ -82,13 +82,14 @@ const CUSTOM_PRINTERS: {
       when === "failure" && secret === "" ? to : withoutEmpty({ to, when, secret }),
     ),
   after: (after) => after.map(({ job, when }) => (when === "success" ? job : { job, when })),
-  array: ({ count, items, maxParallel, only }) =>
-    withoutEmpty({
-      count: items.length === 0 ? count : undefined,
-      items,
-      max_parallel: maxParallel === 0 ? undefined : maxParallel,
-      only,
-    }),
+  array: ({ count, items, itemsFrom, maxParallel, only }) => {
+    const limit = { max_parallel: maxParallel === 0 ? undefined : maxParallel };
+    return withoutEmpty(
+      itemsFrom === undefined
+        ? { count: items.length === 0 ? count : undefined, items, ...limit, only }
+        : { items_from: itemsFrom, ...limit },
+    );
+  },
   concurrency: (concurrency) => (concurrency.overlap === "queue" ? concurrency.key : concurrency),
 };
 

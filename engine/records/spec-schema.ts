@@ -19,7 +19,13 @@ const CUSTOM_SCHEMAS: Readonly<Record<CustomKey, z.ZodType>> = {
   notify: z.array(z.strictObject({ to: text, when, secret: text })),
   after: z.array(z.strictObject({ job: text, when })),
   array: z
-    .strictObject({ count: number, maxParallel: number, items: texts, only: z.array(number) })
+    .strictObject({
+      count: number,
+      maxParallel: number,
+      items: texts,
+      only: z.array(number),
+      itemsFrom: text.optional(),
+    })
     .optional(),
   concurrency: z.strictObject({ key: text, overlap: oneOf(OVERLAPS) }).optional(),
 };

@@ -2,7 +2,7 @@ import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { Concurrency, JobSpec } from "../model/job-spec.ts";
 import { mayAccess } from "../security/ownership.ts";
 import { rejectJobIds } from "../state/access/id-owners.ts";
-import type { Attempt, ClusterView, Job } from "../state/cluster-state.ts";
+import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { elementId, indexesOf } from "../state/flows/element-id.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { rerunObstacle } from "./rerun-admission.ts";
@@ -28,24 +28,25 @@ type Silence = {
  * repeating the request is idempotent. Reruns that would be rejected are omitted for now.
  */
 export function lostWork(view: ClusterView, silence: Silence): readonly LostWork[] {
+  if (silence.silent.size === 0) return [];
   // Check each job once, however many wait for it: scanning a large array takes the leader 0.1 s.
-  const awaited = new Map<JobId, Job>();
-  for (const nodeId of silence.silent.size === 0 ? [] : view.nodes.keys()) {
-    for (const attempt of view.liveAttempts(nodeId)) {
-      for (const job of awaitedBy(view, attempt, silence)) awaited.set(job.id, job);
-    }
-  }
-  return [...awaited.values()].flatMap((job) => lostOf(view, job, silence.silent));
+  const awaited = new Set(waitingJobs(view, silence).flatMap((job) => dependenciesOf(view, job)));
+  return [...awaited].flatMap((job) => lostOf(view, job, silence.silent));
 }
 
-function awaitedBy(
-  view: ClusterView,
-  attempt: Attempt,
-  { assignedBefore }: Silence,
-): readonly Job[] {
-  const job = view.jobs.get(attempt.jobId);
-  const waits = attempt.state === "assigned" && attempt.assignedAt <= assignedBefore;
-  if (job === undefined || !waits) return [];
+/** Assigned jobs that have not started, and arrays whose items have not been read. */
+function waitingJobs(view: ClusterView, { assignedBefore }: Silence): readonly Job[] {
+  const assigned = [...view.nodes.keys()]
+    .flatMap((nodeId) => view.liveAttempts(nodeId))
+    .filter(({ state, assignedAt }) => state === "assigned" && assignedAt <= assignedBefore)
+    .flatMap(({ jobId }) => view.jobs.get(jobId) ?? []);
+  const arrays = [...view.waits.forItems]
+    .flatMap((id) => view.jobs.get(id) ?? [])
+    .filter(({ run }) => (run?.startedAt ?? 0) <= assignedBefore);
+  return [...assigned, ...arrays];
+}
+
+function dependenciesOf(view: ClusterView, job: Job): readonly Job[] {
   return specOf(job.spec).after.flatMap(({ job: id }) => {
     const before = view.jobs.get(id as JobId);
     // A job does not receive the artifacts of another user's job.

@@ -17,7 +17,7 @@ export function unavailableInput(
   job: Job,
   suspects: ReadonlySet<NodeId>,
 ): string | null {
-  if (job.state !== "assigned") return null;
+  if (job.state !== "assigned" && !view.waits.forItems.has(job.id)) return null;
   for (const { job: id } of specOf(job.spec).after) {
     const before = view.jobs.get(id as JobId);
     if (before === undefined) continue;

@@ -8,8 +8,11 @@ import type { Fact } from "./fact.ts";
 import { ACCESS_LEVEL } from "./feature-level.ts";
 import { isJobFinished } from "./jobs/attempts/attempt-lifecycle.ts";
 import { DEAD_LETTER } from "./jobs/dead-letter.ts";
+import { withWaitStart } from "./jobs/pending-deadline.ts";
+import { submittedSpec } from "./jobs/submitted-spec.ts";
 import { NODE } from "./nodes/node.ts";
 import type { RunLink } from "./schedules/schedule-link.ts";
+import { hashBytes } from "./snapshot/record-hash.ts";
 import type { ExpiryRule } from "./store/expired-jobs.ts";
 import { ordinalOf } from "./store/pending-queue.ts";
 import type { RecordKind, SmallRecord } from "./store/record-kind.ts";
@@ -62,7 +65,8 @@ export class Applying {
     return stored;
   }
 
-  putJob(job: StoredJob): void {
+  putJob(changed: StoredJob): void {
+    const job = withWaitStart(this, changed);
     this.state.putJob(job);
     this.#emitJob(job);
     if (job.spec.relates || isJobFinished(job)) this.toFollow.push(job);
@@ -83,7 +87,7 @@ export class Applying {
       rule,
       principal: this.state.featureLevel >= ACCESS_LEVEL ? job.principal : "",
       removedAt: this.at,
-      specHash: job.spec.low,
+      specHash: job.spec.relates ? hashBytes(submittedSpec(job.spec)).low : job.spec.low,
       ordinal: ordinalOf(job.queueKey),
     });
     this.facts.push({ ...this.#position(), kind: "job-removed", jobId: id, attempts: attempt });

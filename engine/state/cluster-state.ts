@@ -1,6 +1,7 @@
 import type { AttemptId, Index, JobId, NodeId, PeerId, UnixMillis } from "../model/ids.ts";
 import type { RunFacts } from "../model/run-facts.ts";
 import type { JobLinks } from "./jobs/job-fields.ts";
+import type { JobWaits } from "./jobs/job-waits.ts";
 import type { Schedule } from "./schedules/schedule.ts";
 import type { ScheduleLink } from "./schedules/schedule-link.ts";
 import type { JobsOfSchedule } from "./schedules/scheduled-jobs.ts";
@@ -28,6 +29,8 @@ export type JobReason =
   | "signal"
   | "timeout"
   | "start-timeout"
+  /** It waited for a node for longer than its `pending_timeout`. */
+  | "pending-timeout"
   | "oom-killed"
   | "killed"
   | "output-limit"
@@ -211,6 +214,7 @@ export interface ClusterView {
   finished(): IterableIterator<Job>;
   /** Current job counts per user. */
   readonly owners: Pick<JobOwners, "of" | "all">;
+  readonly waits: Pick<JobWaits, "forItems" | "overdue">;
   /** The total size of the distinct specs of all stored jobs. */
   readonly specBytes: number;
   attempt(id: AttemptId): Attempt | undefined;

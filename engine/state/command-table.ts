@@ -12,6 +12,7 @@ import { REDEEM_JOIN_TOKEN } from "./cluster/redeem-join-token.ts";
 import { REVOKE_JOIN_TOKEN } from "./cluster/revoke-join-token.ts";
 import { SET_RAFT_ROLE } from "./cluster/set-raft-role.ts";
 import type { CommandBody } from "./command.ts";
+import { FAN_OUT } from "./flows/fan-out.ts";
 import { SUBMIT_FLOW } from "./flows/submit-flow.ts";
 import { TIME_OUT_FLOW } from "./flows/time-out-flow.ts";
 import { ASSIGN_ATTEMPTS } from "./jobs/attempts/assign-attempts.ts";
@@ -22,6 +23,7 @@ import { DROP_DEAD_LETTERS } from "./jobs/dead-letters.ts";
 import { HOLD_JOB, RELEASE_JOB } from "./jobs/hold-job.ts";
 import { REMOVE_JOB } from "./jobs/remove-job.ts";
 import { SUBMIT_JOBS } from "./jobs/submit-jobs.ts";
+import { TIME_OUT_PENDING } from "./jobs/time-out-pending.ts";
 import type { LogCommand, WireCase } from "./log-command.ts";
 import { DRAIN_NODE } from "./nodes/drain-node.ts";
 import { MARK_NODE } from "./nodes/mark-node.ts";
@@ -44,6 +46,8 @@ export const COMMANDS = {
   cancelJob: CANCEL_JOB,
   holdJob: HOLD_JOB,
   releaseJob: RELEASE_JOB,
+  timeOutPending: TIME_OUT_PENDING,
+  fanOut: FAN_OUT,
   removeJob: REMOVE_JOB,
   collectJobs: COLLECT_JOBS,
   dropDeadLetters: DROP_DEAD_LETTERS,

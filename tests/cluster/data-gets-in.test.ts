@@ -191,3 +191,35 @@ test.skipIf(drivers.length === 0)(
   },
   120_000,
 );
+
+test("a fan-out passes each item on, and its reruns keep or reread the list", async () => {
+  const shared = lab.path("shared");
+  const write = (name: string, text: string) => writeFileSync(join(shared, name), text);
+  const common = { volumes: [`${shared}:/shared:ro`], resources: { cpu: 0.1 } };
+  const jobs = {
+    list: { ...common, run: "cp /shared/list .", result: "./list" },
+    part: {
+      ...common,
+      run: 'test $NL_ARRAY_ITEM != "$(cat /shared/bad)"; echo $NL_ARRAY_ITEM >r',
+      array: { items_from: "list" },
+      result: "r",
+    },
+    gather: { ...common, run: "echo $NL_RESULT_PART; cat part/results.json", after: "part" },
+  };
+  const file = lab.path("fan-out.json");
+  writeFileSync(file, JSON.stringify({ name: "fan-out", jobs }));
+  const gathered = async (...words: string[]) => {
+    const { code } = await cluster.nl(["flow", ...words, "--wait"]);
+    return code === 0 ? (await cluster.nl(["logs", "gather"])).stdout : "failed";
+  };
+  write("list", "[3.10, 2, 12345678901234567890]");
+  write("bad", "2");
+  expect(await gathered("run", file)).toBe("failed");
+
+  write("list", "[5]");
+  write("bad", "");
+
+  const all = "[3.10,2,12345678901234567890]";
+  expect(await gathered("rerun", "--failed", "fan-out")).toBe(`${all}\n${all}`);
+  expect(await gathered("rerun", "fan-out")).toBe("[5]\n[5]");
+});

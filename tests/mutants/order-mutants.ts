@@ -37,6 +37,11 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     find: "liveOf(elementsOf(next)) === 0",
     replace: "liveOf(elementsOf(next)) <= 1",
   }),
+  order("FO1", "a fan-out creates an element twice", {
+    file: "engine/state/flows/fan-out.ts",
+    find: "spec: withItems }, array);",
+    replace: "spec: withItems }, { ...array, only: [0, 0] });",
+  }),
   order("F5", "a key that is taken keeps nobody", {
     file: "engine/state/flows/follow-jobs.ts",
     find: "(key !== undefined && state.relations.holderOf(key) !== null)",

@@ -4,6 +4,7 @@ import type { Checker, Membership } from "./checker.ts";
 import { arraysKeepTheirLimit } from "./checkers/jobs/arrays-keep-their-limit.ts";
 import { attemptsDoNotOverlap } from "./checkers/jobs/attempts-do-not-overlap.ts";
 import { attemptsStartOnce } from "./checkers/jobs/attempts-start-once.ts";
+import { fanOutHappensOnce } from "./checkers/jobs/fan-out-happens-once.ts";
 import { featureLevels } from "./checkers/jobs/feature-levels.ts";
 import { heldJobsWait } from "./checkers/jobs/held-jobs-wait.ts";
 import { jobsWaitForOthers } from "./checkers/jobs/jobs-wait-for-others.ts";
@@ -68,6 +69,7 @@ export const jobCheckers = (now: () => UnixMillis): readonly Checker[] => [
   resultsFinal(),
   jobsWaitForOthers(),
   arraysKeepTheirLimit(),
+  fanOutHappensOnce(),
   keysAreForOne(),
   tasksKeepLimits(),
   tasksEndFirst(),

@@ -1,4 +1,5 @@
 import type { Client } from "../../../engine/client/client.ts";
+import { renameItemsSource } from "../../../engine/model/job-fields/items-from.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { idOf } from "./id-of.ts";
 
@@ -8,6 +9,9 @@ export async function withFullIds(
   client: Pick<Client, "listJobs" | "getFlow" | "getJob">,
 ): Promise<JobSpec> {
   if (spec.after.length === 0) return spec;
-  const after = spec.after.map(async ({ job, when }) => ({ job: await idOf(client, job), when }));
-  return { ...spec, after: await Promise.all(after) };
+  const pairs = spec.after.map(async ({ job }) => [job, await idOf(client, job)] as const);
+  const ids = new Map(await Promise.all(pairs));
+  const fullId = (job: string): string => ids.get(job) ?? job;
+  const after = spec.after.map(({ job, when }) => ({ job: fullId(job), when }));
+  return renameItemsSource({ ...spec, after }, fullId);
 }

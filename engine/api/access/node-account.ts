@@ -8,6 +8,7 @@ import type { Attempt, ClusterView, NodeRecord } from "../../state/cluster-state
 import type { CommandBody, SubmittedJob } from "../../state/command.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { submittedSpec } from "../../state/jobs/submitted-spec.ts";
 import { isSameBytes } from "../../state/store/spec-table.ts";
 import type { Caller } from "../pipeline/caller.ts";
 
@@ -37,7 +38,8 @@ export const isSameWork = (one: Uint8Array, other: Uint8Array): boolean =>
 
 function specToStore(job: SubmittedJob, caller: Caller, view: ClusterView): Uint8Array {
   // A repeated submission creates nothing, and may come with another credential than the first.
-  const known = view.jobs.get(job.jobId)?.spec.bytes;
+  const record = view.jobs.get(job.jobId)?.spec;
+  const known = record && submittedSpec(record);
   if (known !== undefined && isSameWork(known, job.spec)) return known;
   const original = job.rerunOf === undefined ? undefined : view.jobs.get(job.rerunOf);
   const wasRestricted = original !== undefined && isRestrictedSpec(original.spec.bytes);

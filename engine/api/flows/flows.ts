@@ -26,6 +26,7 @@ import { dependenciesOf, type Step } from "../../state/flows/flow-progress.ts";
 import { failedStep, flowState, positionsOf, stepsOf } from "../../state/flows/flow-state.ts";
 import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
+import { submittedSpec } from "../../state/jobs/submitted-spec.ts";
 import { asOwner, auditOnBehalf, isOwner, type Submitter } from "../access/as-owner.ts";
 import { needsLevel } from "../access/errors.ts";
 import { isSameWork } from "../access/node-account.ts";
@@ -79,7 +80,8 @@ function isAsBefore(view: ClusterView, flow: SubmittedFlow): boolean {
   return (
     known.length === flow.jobs.length &&
     flow.jobs.every(({ name, jobId, spec }, i) => {
-      const before = view.jobs.get(jobId)?.spec.bytes ?? spec;
+      const job = view.jobs.get(jobId);
+      const before = job === undefined ? spec : submittedSpec(job.spec);
       return known[i]?.name === name && isSameWork(before, spec);
     })
   );

@@ -48,7 +48,7 @@ export function planRerun(
       return isPart ? [{ job: dependency.job, when: "any" }, link] : [link];
     });
     const once = [...new Map(after.map((one) => [one.job, one])).values()];
-    const spec = rerunSpec(view, job, { onlyFailed: isPartial, after: once });
+    const spec = rerunSpec(view, job, { onlyFailed: isPartial, after: once, steps: reruns });
     jobs.push({ name, spec, rerunOf: jobId });
   }
   const bound = bindFlow({ flowId: newFlowId, name: flow.name, jobs });

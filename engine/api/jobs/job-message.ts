@@ -9,6 +9,7 @@ import { withoutRestriction } from "../../model/restricted.ts";
 import { startProgress } from "../../scheduler/why-waiting.ts";
 import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/cluster-state.ts";
 import { sizeOf } from "../../state/flows/arrays.ts";
+import { isElement } from "../../state/flows/job-relations.ts";
 
 /** In a summary a command is cut after about this many characters. */
 const SUMMARY_COMMAND_LENGTH = 256;
@@ -65,8 +66,13 @@ export function hideAddress(to: string): string {
   return URL.canParse(to) ? `${new URL(to).origin}/${REDACTED}` : REDACTED;
 }
 
-/** A job with its whole spec, without its attempts. */
-export const jobListMessage = (job: Job): JobMessage => row(job, specMessage(job.spec));
+/** A job without its attempts. Items from a result are listed with the array, not each element. */
+export function jobListMessage(job: Job): JobMessage {
+  const spec = specMessage(job.spec);
+  const { array } = spec;
+  const repeatsItems = array?.itemsFrom !== undefined && isElement(job);
+  return row(job, repeatsItems ? { ...spec, array: { ...array, items: [] } } : spec);
+}
 
 /**
  * A job for a table row: without attempts, environment, files or notifications, and with labels

@@ -6,6 +6,7 @@ import {
 import { JobSpec as SpecMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { lacksItems, renameItemsSource, withoutItems } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec, JobSpec } from "../../model/job-spec.ts";
 import type { ClusterView, Job } from "../../state/cluster-state.ts";
 import { expiredElement } from "../../state/flows/displaced-elements.ts";
@@ -82,7 +83,8 @@ function specBytes(
 ): Result<Uint8Array, NlError> {
   const after = rerunDependencies(view, specOf(job.spec).after, job.principal);
   const again = rerunSpec(view, job, { onlyFailed, after });
-  const isDone = job.state === "completed" || again.array?.only.length === 0;
+  const isDone =
+    job.state === "completed" || (again.array?.only.length === 0 && !lacksItems(again.array));
   if (onlyFailed && isDone) return err(nothingFailed(job));
   const isPart = onlyFailed || isElement(job);
   return ok(spec === undefined ? encodeSpec(again) : changedSpec(spec, job, { again, isPart }));
@@ -102,21 +104,54 @@ function changedSpec(
       return dependency?.job === id && dependency.when === when;
     });
   const only = again.array?.only ?? [];
+  const items = keepsSource(spec, specOf(job.spec)) && sameItems(again);
   return SpecMessage.encode({
     ...spec,
     after: isSame ? [...again.after] : spec.after,
-    array: spec.array && { ...spec.array, only: isPart ? [...only] : spec.array.only },
+    array: spec.array && { ...spec.array, only: isPart ? [...only] : spec.array.only, ...items },
   }).finish();
 }
+
+/** Released clients drop `items_from`, and a listed element has no items. */
+function keepsSource({ array }: SpecMessage, { array: before }: JobSpec): boolean {
+  if (array === undefined || before?.itemsFrom === undefined) return false;
+  if (array.itemsFrom !== undefined) return array.itemsFrom === before.itemsFrom;
+  return array.items.length === 0 && array.count === before.count;
+}
+
+/** The items of a rerun without changes: those already read for a part, otherwise none yet. */
+const sameItems = ({ array }: JobSpec) =>
+  array && {
+    count: array.count,
+    items: [...array.items],
+    only: [...array.only],
+    itemsFrom: array.itemsFrom,
+  };
+
+type Rerunning = {
+  readonly onlyFailed: boolean;
+  readonly after: JobSpec["after"];
+  /** The steps that are rerun with this job, by the id of their last run. */
+  readonly steps?: ReadonlyMap<string, { readonly name: string }>;
+};
 
 /** The spec of a rerun, with its updated dependencies. */
 export function rerunSpec(
   view: ClusterView,
   job: Job,
-  { onlyFailed, after }: { readonly onlyFailed: boolean; readonly after: JobSpec["after"] },
+  { onlyFailed, after, steps }: Rerunning,
 ): JobSpec {
   const spec = specOf(job.spec);
-  return { ...spec, held: false, after, array: arrayAgain(view, job, spec.array, onlyFailed) };
+  const part = arrayAgain(view, job, spec.array, onlyFailed);
+  // A part keeps the items that its indexes refer to, unless they are listed anew.
+  const isWhole = part?.only.length === 0 && !onlyFailed;
+  const readsAgain = isWhole || steps?.has(part?.itemsFrom ?? "") === true;
+  const array = part !== null && readsAgain ? withoutItems(part) : part;
+  const latestRun = (id: string): string =>
+    steps?.get(id)?.name ??
+    rerunDependencies(view, [{ job: id, when: "any" }], job.principal).at(-1)?.job ??
+    id;
+  return renameItemsSource({ ...spec, held: false, after, array }, latestRun);
 }
 
 function arrayAgain(

@@ -1,7 +1,12 @@
 import { expect, test } from "bun:test";
 import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
+import { ok } from "../../lib/result.ts";
 import type { AttemptId, JobId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
+import type { AttemptCopy } from "../../platform/copy-store.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { specWith } from "../../state/testing/test-cluster.ts";
 import { membersAfter } from "../cluster/members-after.ts";
 import { FakeNode } from "../testing/fake-node.ts";
 import { OutputReplicator } from "./output-replicator.ts";
@@ -10,14 +15,14 @@ const JOB = "aaaaaaaaaaaa" as JobId;
 const ATTEMPT = `${JOB}.1` as AttemptId;
 
 /** A job with output has ended on the node before this one, which keeps the copies. */
-function nodeAfterJob(): FakeNode {
+function nodeAfterJob(change: Partial<JobSpec> = {}, stdoutBytes = 5): FakeNode {
   const node = new FakeNode({ size: 3 });
   const { nodeId } = node.context;
   for (const other of node.cluster.nodes) node.register(other);
   const { view } = node.context.replica;
   const source = [...view.nodes.keys()].find((id) => membersAfter(view, id)[0]?.id === nodeId);
   if (source === undefined) throw new Error("a node before this one");
-  node.submit(JOB);
+  node.apply({ kind: "submit-jobs", jobs: [{ jobId: JOB, spec: encodeSpec(specWith(change)) }] });
   node.apply({
     kind: "assign-attempts",
     assignments: [{ jobId: JOB, number: 1, nodeId: source, cause: "first" }],
@@ -25,7 +30,7 @@ function nodeAfterJob(): FakeNode {
   const fence = view.attempt(ATTEMPT)?.fence;
   if (fence === undefined) throw new Error("an attempt");
   const finishedAt = node.context.platform.clock.now();
-  const ended = { end: "exited", exitCode: 0, stdoutBytes: 5, finishedAt } as const;
+  const ended = { end: "exited", exitCode: 0, stdoutBytes, finishedAt } as const;
   const report = { ...NOTHING_RAN, ...ended, attemptId: ATTEMPT, nodeId: source, fence };
   node.apply({ kind: "report-attempts", reports: [{ ...report, phase: "exited" }] });
   return node;
@@ -90,4 +95,35 @@ test("each server fetches the directories that schedules need", async () => {
   const { path, requestDeserialize } = WorkerService.readUpload;
   const [hop] = node.hops.filter(({ method }) => method === path);
   expect(requestDeserialize(Buffer.from(hop?.request ?? []))).toEqual({ hash: upload, offset: 0 });
+});
+
+test("a result is copied, even if the job has no output and no other artifacts", async () => {
+  const { context } = nodeAfterJob({ result: "n.json" }, 0);
+  const chunk = {
+    path: "n.json",
+    sizeBytes: 1,
+    executable: false,
+    offset: 0,
+    data: Buffer.from("7"),
+  };
+  async function* readArtifacts() {
+    yield ok(chunk);
+  }
+  const copied: unknown[] = [];
+  const keep = async (_: AttemptId, { artifacts }: AttemptCopy): Promise<void> => {
+    for await (const one of artifacts?.() ?? []) copied.push(one);
+  };
+  const replicator = new OutputReplicator({
+    ...context,
+    outputLink: { ...context.outputLink, readArtifacts },
+    copies: { ...context.copies, keep },
+  });
+  const position = { index: context.replica.view.appliedIndex, ordinal: 0, nodeId: context.nodeId };
+
+  replicator.onFacts([
+    { ...position, kind: "attempt-changed", attemptId: ATTEMPT, state: "exited" },
+  ]);
+  await new Promise(setImmediate);
+
+  expect(copied).toEqual([chunk]);
 });

@@ -1,4 +1,5 @@
 import type { Result } from "../../lib/result.ts";
+import { leavesFiles } from "../../model/artifact-paths.ts";
 import { type AttemptId, attemptId, type JobId, parseAttemptId } from "../../model/ids.ts";
 import { COPY_BYTES_MAX } from "../../platform/copy-store.ts";
 import type { Attempt, ClusterView } from "../../state/cluster-state.ts";
@@ -176,7 +177,7 @@ export class OutputReplicator {
 
 function hasArtifacts(attempt: Attempt, view: ClusterView): boolean {
   const job = view.jobs.get(attempt.jobId);
-  return job !== undefined && specOf(job.spec).artifacts.length > 0;
+  return job !== undefined && leavesFiles(specOf(job.spec));
 }
 
 async function* good<T>(

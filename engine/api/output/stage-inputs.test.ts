@@ -170,3 +170,20 @@ test("inputs are added to a compressed upload after it has been decompressed", a
   expect(Buffer.concat(stored).subarray(0, tar.length)).toEqual(tar);
   expect(Buffer.concat(stored).includes("build/n.json")).toBe(true);
 });
+
+test("a job does not start if its dependency completed without writing its result", async () => {
+  const chunk = {
+    path: "other",
+    sizeBytes: 0,
+    executable: false,
+    offset: 0,
+    data: Buffer.alloc(0),
+  };
+  const { bring } = afterBuild("aaaaaaaaaaag", ok(chunk));
+
+  const given = await bring();
+
+  expect(given.ok && given.value.missing).toBe(
+    "after: build completed without writing its result file n.json",
+  );
+});

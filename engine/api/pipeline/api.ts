@@ -16,6 +16,7 @@ import { WorkerService } from "../../../proto/gen/nl/v1/worker.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import { USER_LIMITS } from "../../model/user-limits.ts";
+import type { ResultFile, ResultRequest } from "../../platform/result-reader.ts";
 import type { TaskRequest, TaskSecret } from "../../platform/task-host.ts";
 import { DigestCache } from "../cluster/digest-cache.ts";
 import { saveBackup } from "../cluster/save-backup.ts";
@@ -27,6 +28,7 @@ import { OutputReplicator } from "../output/output-replicator.ts";
 import { readLocalOutput } from "../output/output-source.ts";
 import { readArtifacts, readLocalArtifacts } from "../output/read-artifacts.ts";
 import { readOutput } from "../output/read-output.ts";
+import { readResult } from "../output/read-result.ts";
 import { stageInputs } from "../output/stage-inputs.ts";
 import { UserGate } from "../quotas/user-gate.ts";
 import { openSecrets } from "../secrets/secrets.ts";
@@ -87,6 +89,8 @@ export interface Api {
   ): Promise<Result<WatchSession, NlError>>;
   /** Prepares the upload and the inputs from dependencies for a job that starts on this node. */
   stageInputs(request: TaskRequest): Promise<Result<TaskRequest, string>>;
+  /** Reads a result for the leader's duties; see `ResultReader`. */
+  readResult(request: ResultRequest): Promise<Result<ResultFile, string>>;
   /** Decrypts the secrets of a job that starts on this node, or reports why it may not use them. */
   openSecrets(request: TaskRequest): Promise<readonly TaskSecret[]>;
   submitStream(caller: Caller, channel: SubmitChannel): Result<SubmitPipe, NlError>;
@@ -181,6 +185,7 @@ function operations(
     },
     ...longLivedOperations(context, lasting, userStreams),
     stageInputs: (request) => stageInputs(context, request),
+    readResult: (request) => readResult(context, request),
     openSecrets: (request) => openSecrets(context, request),
     submitStream: (asking, channel) => {
       const admitted = admit(asking, JobsService.submitStream.path);

@@ -74,6 +74,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     saveSnapshot: none,
     watch: async () => err(elsewhere),
     stageInputs: async (request) => ok(request),
+    readResult: async () => err(elsewhere.message),
     openSecrets: async () => [],
     submitStream: () => err(elsewhere),
   };

@@ -69,6 +69,7 @@ export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> 
       z.strictObject({
         count,
         items: z.array(z.union([text, z.number()])).optional(),
+        items_from: text.optional(),
         max_parallel: count,
         only: z.array(z.int()).optional(),
       }),

@@ -1,3 +1,4 @@
+import { lacksItems } from "../../model/job-fields/items-from.ts";
 import { ARRAY_COUNT_MAX, DEPENDENCIES_MAX, type JobSpec } from "../../model/job-spec.ts";
 import { TO_COMMAND } from "../../model/notification-settings.ts";
 import { isWithin } from "./field-rules.ts";
@@ -16,6 +17,7 @@ type Rule = (spec: JobSpec) => SpecError | null;
 
 export const RELATION_RULES: readonly Rule[] = [
   checkNotify,
+  checkItemsFrom,
   checkAfter,
   checkArray,
   checkConcurrency,
@@ -60,11 +62,21 @@ function checkAfter({ after }: JobSpec): SpecError | null {
   return twice === undefined ? null : specError("after", `names ${twice} twice`, "name it once");
 }
 
+function checkItemsFrom({ array }: JobSpec): SpecError | null {
+  if (array?.itemsFrom === undefined) return null;
+  if (!JOB.test(array.itemsFrom)) {
+    return specError("array.items_from", "must name a job", "items_from: list");
+  }
+  return array.items.length === array.count
+    ? null
+    : specError("array.count", "cannot be used with items_from", "remove one of them");
+}
+
 function checkArray({ array, interactive }: JobSpec): SpecError | null {
   if (array === null) return null;
   const { count, items, only, maxParallel } = array;
   if (interactive) return specError("array", "cannot be used with streamed input", "leave out -i");
-  if (!isWithin(count, 1, ARRAY_COUNT_MAX)) {
+  if (!lacksItems(array) && !isWithin(count, 1, ARRAY_COUNT_MAX)) {
     return specError("array.count", `must be from 1 to ${ARRAY_COUNT_MAX}`, "array: 200");
   }
   if (items.length > 0 && items.length !== count) {

@@ -58,11 +58,11 @@ function parseDependency(field: string, item: unknown): Result<Dependency, SpecE
     : ok({ job, when: known });
 }
 
-/** `200`, `{count: 200, max_parallel: 20}`, `{items: [a, b]}`. */
+/** `200`, `{count: 200, max_parallel: 20}`, `{items: [a, b]}`, `{items_from: list}`. */
 export function parseArray(input: unknown, written: Written): Result<ArraySpec | null, SpecError> {
   if (input === undefined) return ok(null);
   const given = typeof input === "number" ? { count: input } : input;
-  const read = fieldsOf("array", given, ["count", "items", "max_parallel", "only"]);
+  const read = fieldsOf("array", given, ["count", "items", "items_from", "max_parallel", "only"]);
   if (!read.ok) return read;
   const { count, items = [], max_parallel: maxParallel = 0, only = [] } = read.value;
   const texts = parseItems(items, written);
@@ -75,7 +75,19 @@ export function parseArray(input: unknown, written: Written): Result<ArraySpec |
     const field = isCount(size) ? "array.max_parallel" : "array.count";
     return err(specError(field, "must be a whole number", "array: 200"));
   }
-  return ok({ count: size, maxParallel, items: texts.value, only });
+  const array = { count: size, maxParallel, items: texts.value, only };
+  return read.value["items_from"] === undefined ? ok(array) : withItemsFrom(array, read.value);
+}
+
+function withItemsFrom(array: ArraySpec, given: Fields): Result<ArraySpec, SpecError> {
+  const itemsFrom = given["items_from"];
+  if (typeof itemsFrom !== "string" || itemsFrom === "") {
+    return err(specError("array.items_from", "must name a job", "items_from: list"));
+  }
+  const other = ["count", "items", "only"].find((key) => given[key] !== undefined);
+  return other === undefined
+    ? ok({ ...array, itemsFrom })
+    : err(specError(`array.${other}`, "cannot be used with items_from", "remove one of them"));
 }
 
 /** Rejects a number that would not keep its spelling: 3.10 and 3.1 are different versions. */

@@ -1,4 +1,5 @@
 import { err, ok, type Result } from "../../lib/result.ts";
+import { withItemsDependency } from "../../model/job-fields/items-from.ts";
 import { COMMAND_BYTES_MAX, type JobSpec, SPEC_BYTES_MAX } from "../../model/job-spec.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { isVariableName } from "../../model/variable-name.ts";
@@ -36,7 +37,8 @@ type Rule = (spec: JobSpec) => SpecError | null;
  * Validates a spec, in the client before sending and in the server before admitting. Values are
  * never clamped; the first error is returned.
  */
-export function validateSpec(spec: JobSpec): Result<JobSpec, SpecError> {
+export function validateSpec(given: JobSpec): Result<JobSpec, SpecError> {
+  const spec = withItemsDependency(given);
   for (const rule of RULES) {
     const error = rule(spec);
     if (error !== null) return err(error);

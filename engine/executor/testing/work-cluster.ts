@@ -121,6 +121,7 @@ export class WorkCluster extends FakeCluster {
       leaderLink,
       notifier: { send: () => {} },
       isDiskLow: () => false,
+      results: { read: () => {} },
     });
     return { ...node, host, duties, executor: this.#createExecutor(node, host), isLinked: true };
   }

@@ -1,4 +1,5 @@
 import type { JobId, NodeId } from "../../model/ids.ts";
+import type { ResultReader } from "../../platform/result-reader.ts";
 import { FakeCluster, type FakeNode } from "../../replica/testing/fake-cluster.ts";
 import type { RegisterNode } from "../../state/command.ts";
 import { createLeaderDuties, type LeaderDuties } from "../leader-duties.ts";
@@ -10,6 +11,8 @@ export type Led = { readonly node: FakeNode; readonly duties: LeaderDuties };
 export class LedCluster extends FakeCluster {
   readonly led: readonly Led[];
   readonly lowOnDisk = new Set<NodeId>();
+  /** Never answers unless a test replaces `read`. */
+  readonly results: ResultReader = { read: () => {} };
   readonly greeted: NodeId[] = [];
 
   constructor(size: number) {
@@ -31,6 +34,7 @@ export class LedCluster extends FakeCluster {
         settings,
         notifier: { send: () => {} },
         isDiskLow,
+        results: this.results,
         leaderLink: {
           greet: (to: { readonly nodeId: NodeId }, done: () => void) => {
             this.greeted.push(to.nodeId);

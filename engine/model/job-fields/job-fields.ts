@@ -125,6 +125,16 @@ export const JOB_FIELDS = {
     max: DAY,
     description: "Maximum time to start an attempt, including the image pull",
   },
+  pendingTimeoutMillis: {
+    type: "duration",
+    name: "pending_timeout",
+    default: 0,
+    min: SECOND,
+    max: 30 * DAY,
+    level: 5,
+    description: "Maximum time to wait for a node before the job fails",
+    flag: { name: "pending-timeout", description: "Fail the job if it waits this long for a node" },
+  },
   killGraceMillis: {
     type: "duration",
     name: "kill_grace",
@@ -485,7 +495,8 @@ export const JOB_FIELDS = {
     name: "array",
     default: null,
     level: 3,
-    description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`",
+    description:
+      "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`",
     customFlags: [
       {
         name: "array",

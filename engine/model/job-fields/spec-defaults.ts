@@ -36,9 +36,11 @@ export function withDefaults(spec: SubmittedSpec): JobSpec {
   } as JobSpec;
 }
 
+const ITEMS_FROM_LEVEL = 5;
+
 /** The lowest feature level that supports every field that the spec sets. */
 export function levelOfSpec(spec: Pick<JobSpec, NewerKey>): number {
-  let highest = 1;
+  let highest = spec.array?.itemsFrom === undefined ? 1 : ITEMS_FROM_LEVEL;
   for (const { key, field } of NEWER_FIELDS) {
     const value = (spec as Values)[key];
     const isDefault = Array.isArray(value) ? value.length === 0 : value === field.default;

@@ -1,5 +1,6 @@
 import { assert } from "../../lib/assert.ts";
 import type { JobId } from "../../model/ids.ts";
+import { lacksItems } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec } from "../../model/job-spec.ts";
 import type { Applying } from "../applying.ts";
 import type { JobState } from "../cluster-state.ts";
@@ -19,6 +20,11 @@ import { elementId } from "./element-id.ts";
 /** Limit on unassigned elements: enough for one plan, few enough for one entry. */
 const WAITING_MAX = 256;
 /**
+ * The same for an array with `items_from`. Other jobs queue behind the unassigned elements, and
+ * nobody chose the size of this array.
+ */
+const FAN_OUT_WAITING_MAX = 4;
+/**
  * Limit across all arrays: a thousand that start in one entry would block every node for seconds.
  */
 const WAITING_IN_ALL = 16_384;
@@ -35,9 +41,14 @@ export function beginArray(applying: Applying, job: StoredJob, array: ArraySpec)
     reason: "",
     updatedIndex: index,
     run: { ...NEVER_RUN, startedAt: at },
-    links: { ...(job.links ?? NO_LINKS), elements: NOTHING_MADE },
   };
-  advanceArray(applying, begun, array);
+  // The leader reads the items and proposes `fan-out`.
+  if (lacksItems(array)) applying.putJob(begun);
+  else createElements(applying, begun, array);
+}
+
+export function createElements(applying: Applying, job: StoredJob, array: ArraySpec): void {
+  advanceArray(applying, withElements(job, NOTHING_MADE), array);
 }
 
 /** Called on an element's first assignment, which allows another element to be created. */
@@ -50,14 +61,18 @@ export function noteElementBegin(applying: Applying, element: StoredJob): void {
 export function noteElementEnd(applying: Applying, element: StoredJob): void {
   const job = arrayOf(applying, element);
   if (job === null) return;
-  advanceArray(applying, withElements(job, counted(elementsOf(job), element.state)), arrayIn(job));
+  const next = withElements(job, counted(elementsOf(job), element.state));
+  // Otherwise each further element would wait for its own timeout, one batch after the other.
+  const givesUp = element.reason === "pending-timeout" && !isCancelling(job);
+  advanceArray(applying, givesUp ? { ...next, reason: element.reason } : next, arrayIn(job));
 }
 
 /** Stops creating elements. Existing elements are cancelled like any other job. */
 export function cancelArray(applying: Applying, job: StoredJob): readonly StoredJob[] {
   const { at, index, state } = applying;
   const run = { ...(job.run ?? NEVER_RUN), cancelRequestedAt: at };
-  applying.putJob({ ...job, reason: "cancelling", updatedIndex: index, run });
+  const cancelling = { ...job, reason: "cancelling", updatedIndex: index, run } as const;
+  applying.putJob(lacksItems(arrayIn(job)) ? ended(applying, cancelling) : cancelling);
   const live: StoredJob[] = [];
   for (const id of state.relations.liveElements(job.id)) {
     const element = state.jobs.get(id);
@@ -116,16 +131,18 @@ function mayMakeOne({ state }: Applying, job: StoredJob, array: ArraySpec): bool
   const elements = elementsOf(job);
   return (
     !isCancelling(job) &&
+    job.reason !== "pending-timeout" &&
     elements.created < sizeOf(array) &&
     liveOf(elements) < (array.maxParallel || Number.POSITIVE_INFINITY) &&
-    state.relations.waitingElements(job.id) < waitingMax(state)
+    state.relations.waitingElements(job.id) < waitingMax(state, array)
   );
 }
 
 /** At least one, so that every array makes progress. */
-function waitingMax({ elementCounts }: Applying["state"]): number {
+function waitingMax({ elementCounts }: Applying["state"], { itemsFrom }: ArraySpec): number {
+  const own = itemsFrom === undefined ? WAITING_MAX : FAN_OUT_WAITING_MAX;
   const left = WAITING_IN_ALL - elementCounts.pending;
-  return Math.min(WAITING_MAX, Math.max(1, Math.floor(left * PART)));
+  return Math.min(own, Math.max(1, Math.floor(left * PART)));
 }
 
 const elementsOf = ({ links }: StoredJob): Elements => links?.elements ?? NOTHING_MADE;
@@ -149,6 +166,7 @@ function ended(applying: Applying, job: StoredJob): StoredJob {
   const { failed, cancelled, created } = elementsOf(job);
   const state = isCancelling(job) ? "cancelled" : failed + cancelled > 0 ? "failed" : "completed";
   const lost = cancelled > 0 ? `${failed} failed and ${cancelled} cancelled` : `${failed} failed`;
+  const timedOut = job.reason === "pending-timeout" ? "; no node within pending_timeout" : "";
   return {
     ...job,
     state,
@@ -156,7 +174,7 @@ function ended(applying: Applying, job: StoredJob): StoredJob {
     run: {
       ...(job.run ?? NEVER_RUN),
       finishedAt: applying.at,
-      detail: state === "failed" ? `${lost} of ${created}` : "",
+      detail: state === "failed" ? `${lost} of ${created}${timedOut}` : "",
     },
   };
 }

@@ -1,5 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { isJobId, type JobId } from "../../model/ids.ts";
+import { renameItemsSource } from "../../model/job-fields/items-from.ts";
 import { type JobSpec, secretsOf } from "../../model/job-spec.ts";
 import type { SubmittedFlow } from "../command.ts";
 import { encodeSpec } from "../jobs/spec-codec.ts";
@@ -47,7 +48,8 @@ export function bindFlow({ flowId, name, jobs }: UnboundFlow): Result<SubmittedF
     if (unknown !== undefined) return err({ kind: "unknown", name: member, after: unknown.job });
     const jobId = ids.get(member) ?? elementId(flowId, 0);
     const secrets = secretsOf(spec);
-    const submitted = { name: member, jobId, spec: encodeSpec({ ...spec, after }), ...rerun };
+    const withIds = renameItemsSource({ ...spec, after }, (job) => ids.get(job) ?? job);
+    const submitted = { name: member, jobId, spec: encodeSpec(withIds), ...rerun };
     bound.push(secrets.length === 0 ? submitted : { ...submitted, secrets });
   }
   return ok({ flowId, name, jobs: bound });

@@ -4,8 +4,6 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import { specFromMessage, specToMessage } from "../../model/wire/spec-message.ts";
 import { BYTES, SPEC_FIELD, VARINT, varintAt } from "./spec-wire-fields.ts";
 
-const PRIORITY_TAG = SPEC_FIELD.priority << 3;
-
 /** The canonical bytes of a spec: maps are written in key order, so equal specs give equal bytes. */
 export function encodeSpec(spec: JobSpec): Uint8Array {
   const message = specToMessage(spec);
@@ -20,16 +18,16 @@ export function decodeSpec(bytes: Uint8Array): Result<JobSpec, string> {
 }
 
 /**
- * Reads only the priority, because decoding the whole spec would cost more than the rest of apply.
+ * Reads only one numeric field, because decoding the whole spec would cost more than the rest of apply.
  * Scans the bytes in place: a reader object would attach an ArrayBuffer to them, which costs 100 B for
  * as long as the job is kept. Returns 0 if the bytes are not a spec.
  */
-export function priorityOf(bytes: Uint8Array): number {
+export function numberIn(bytes: Uint8Array, field: number): number {
   let position = 0;
   while (position < bytes.length) {
     const tag = varintAt(bytes, position);
     const value = varintAt(bytes, tag.end);
-    if (tag.value === PRIORITY_TAG) return value.value;
+    if (tag.value === field << 3) return value.value;
     const wireType = tag.value & 7;
     if (wireType === VARINT) position = value.end;
     else if (wireType === BYTES) position = value.end + value.value;
@@ -38,9 +36,11 @@ export function priorityOf(bytes: Uint8Array): number {
   return 0;
 }
 
+export const priorityOf = (bytes: Uint8Array): number => numberIn(bytes, SPEC_FIELD.priority);
+
 /**
  * Whether a spec has `after`, `array` or `concurrency`, which have the highest field numbers. Scans the
- * bytes in place, like `priorityOf`.
+ * bytes in place, like `numberIn`.
  */
 export function relatesToOthers(bytes: Uint8Array): boolean {
   let position = 0;

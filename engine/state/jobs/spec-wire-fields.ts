@@ -21,8 +21,10 @@ export const SPEC_FIELD = {
   require: 34,
   prefer: 35,
   placement: 36,
+  pendingTimeoutMillis: 37,
   notify: 49,
   after: 50,
+  array: 51,
 } as const;
 
 /**

@@ -20,6 +20,7 @@ import { applyCancelJob } from "./cancel-job.ts";
 import { dropDeadLetter } from "./dead-letters.ts";
 import type { JobLinks } from "./job-fields.ts";
 import { specOf } from "./spec-of.ts";
+import { submittedSpec } from "./submitted-spec.ts";
 
 type SubmitJobs = {
   readonly kind: "submit-jobs";
@@ -75,7 +76,7 @@ export function submitJob(
   }
   const known = state.jobs.get(submitted.jobId);
   if (known !== undefined) {
-    return isSameBytes(known.spec.bytes, submitted.spec)
+    return isSameBytes(submittedSpec(known.spec), submitted.spec)
       ? { kind: "ok", index: known.submittedIndex, existed: true }
       : { kind: "refused", rejection: { kind: "job-conflict", jobId: known.id } };
   }

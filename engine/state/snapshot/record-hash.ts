@@ -40,6 +40,7 @@ export const REASON_NUMBERS: Readonly<Record<JobReason, number>> = {
   signal: 5,
   timeout: 6,
   "start-timeout": 7,
+  "pending-timeout": 22,
   "oom-killed": 8,
   killed: 9,
   "output-limit": 10,

@@ -1,5 +1,5 @@
 import type { SpecRecord } from "../cluster-state.ts";
-import { priorityOf, relatesToOthers } from "../jobs/spec-codec.ts";
+import { numberIn, priorityOf, relatesToOthers } from "../jobs/spec-codec.ts";
 import { fieldsOf, SPEC_FIELD } from "../jobs/spec-wire-fields.ts";
 import { projectOf } from "../quotas/project-of.ts";
 import { hashBytes, hexOf } from "../snapshot/record-hash.ts";
@@ -10,7 +10,7 @@ import { RecentMap } from "./recent-map.ts";
 /** How many distinct specs are cached. Equal specs usually arrive close together. */
 const REMEMBERED_MIN = 4096;
 
-const TRAITS = { relates: 1, notifies: 2, hasProject: 4 } as const;
+const TRAITS = { relates: 1, notifies: 2, hasProject: 4, hasPendingTimeout: 8 } as const;
 /** The hash is two numbers, because a string would double the size of the record. */
 export class InternedSpec implements SpecRecord {
   readonly bytes: Uint8Array;
@@ -31,6 +31,7 @@ export class InternedSpec implements SpecRecord {
     this.#traits =
       (relatesToOthers(bytes) ? TRAITS.relates : 0) +
       (fieldsOf(bytes, SPEC_FIELD.notify).length > 0 ? TRAITS.notifies : 0) +
+      (numberIn(bytes, SPEC_FIELD.pendingTimeoutMillis) > 0 ? TRAITS.hasPendingTimeout : 0) +
       (projectOf(bytes) !== "" ? TRAITS.hasProject : 0);
   }
 
@@ -42,6 +43,12 @@ export class InternedSpec implements SpecRecord {
   /** The job has notifications. */
   get notifies(): boolean {
     return (this.#traits & TRAITS.notifies) !== 0;
+  }
+
+  /** 0 = no limit. */
+  get pendingTimeoutMillis(): number {
+    if ((this.#traits & TRAITS.hasPendingTimeout) === 0) return 0;
+    return numberIn(this.bytes, SPEC_FIELD.pendingTimeoutMillis);
   }
 
   /** `project=NAME` if the spec has that label; otherwise empty. */
@@ -71,6 +78,18 @@ export class InternedSpec implements SpecRecord {
 export class SpecTable {
   readonly #recent = new RecentMap<number, InternedSpec>(REMEMBERED_MIN);
   #last: InternedSpec | null = null;
+  #bytes = 0;
+
+  /** The total size of the specs that jobs use. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Counts one job more or less that uses this spec. */
+  count(spec: InternedSpec, by: 1 | -1): void {
+    if (spec.users === 0 || spec.users + by === 0) this.#bytes += by * spec.bytes.length;
+    spec.users += by;
+  }
 
   /** Copies new bytes, because they are usually a view of a whole log entry. */
   intern(bytes: Uint8Array): InternedSpec {

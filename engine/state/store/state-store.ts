@@ -16,6 +16,7 @@ import type {
 import { JobRelations } from "../flows/job-relations.ts";
 import { neededBy } from "../flows/needed-by.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
+import { JobWaits } from "../jobs/job-waits.ts";
 import { NODE } from "../nodes/node.ts";
 import { hashAttempt, hashExpired, hashJob, hashScalars } from "../snapshot/record-hash.ts";
 import { RecordWalk } from "../snapshot/record-walk.ts";
@@ -39,6 +40,7 @@ import { PrefixIndex } from "./prefix-index.ts";
 import type { RecordKind, SmallRecord } from "./record-kind.ts";
 import { RECORD_KINDS } from "./record-kinds.ts";
 import { RecordTable } from "./record-table.ts";
+import { SharedWords } from "./shared-words.ts";
 import { NO_SLOT, SlotLists } from "./slot-lists.ts";
 import { type InternedSpec, SpecTable } from "./spec-table.ts";
 
@@ -55,7 +57,6 @@ export type StateLimits = {
 
 export const STATE_LIMITS: StateLimits = { jobsMax: 1_000_000 };
 
-const WORDS_MAX = 10_000;
 const NO_ATTEMPTS: readonly Attempt[] = [];
 /** The level whose kinds each have their own count in the snapshot trailer. */
 const FIRST_KINDS_LEVEL = 1;
@@ -80,14 +81,14 @@ export class StateStore implements ClusterView {
   /** The slots of finished jobs, in order of completion. */
   readonly #finished = new SlotLists(1);
   readonly #expired: ExpiredJobs;
-  #specBytes = 0;
   readonly #prefixes = new PrefixIndex((slot) => this.#jobs.at(slot).id);
   readonly relations = new JobRelations();
   readonly scheduledJobs = this.relations.scheduled.of.bind(this.relations.scheduled);
   readonly #queue = new PendingQueue<StoredJob>(demandOf);
   readonly owners = new JobOwners();
+  readonly waits = new JobWaits();
   readonly #specs = new SpecTable();
-  readonly #words = new Map<string, string>();
+  readonly #words = new SharedWords();
   readonly #hash = new StateHash();
   readonly #marks = new StateMarks();
   readonly #tally = new JobTally();
@@ -207,7 +208,7 @@ export class StateStore implements ClusterView {
   }
 
   get specBytes(): number {
-    return this.#specBytes;
+    return this.#specs.bytes;
   }
 
   expired(id: JobId): ExpiredJob | undefined {
@@ -375,15 +376,14 @@ export class StateStore implements ClusterView {
       submittedAt: job.submittedAt,
       submittedIndex: job.submittedIndex,
       updatedIndex: job.updatedIndex,
-      principal: this.#shared(job.principal),
+      principal: this.#words.shared(job.principal),
       run: job.run,
       links: job.links,
       scheduled: job.scheduled,
       queueKey: queueKey(job.spec.priority, ordinal),
     };
     this.#nextOrdinal = ordinal + 1;
-    if (job.spec.users === 0) this.#specBytes += job.spec.bytes.length;
-    job.spec.users += 1;
+    this.#specs.count(job.spec, 1);
     this.#prefixes.add(job.id, this.#writeJob(null, stored));
     this.relations.add(stored);
     return stored;
@@ -401,6 +401,8 @@ export class StateStore implements ClusterView {
     assert(!isJobFinished(before), "a finished job does not change");
     this.#hash.subtract(hashJob(before));
     this.#tally.count(before, -1);
+    this.#specs.count(job.spec, 1);
+    this.#specs.count(before.spec, -1);
     if (before.state === "pending") this.#queue.remove(before);
     this.#writeJob(before, job);
   }
@@ -426,8 +428,7 @@ export class StateStore implements ClusterView {
     }
     this.#hash.subtract(hashJob(job));
     this.#tally.count(job, -1);
-    job.spec.users -= 1;
-    if (job.spec.users === 0) this.#specBytes -= job.spec.bytes.length;
+    this.#specs.count(job.spec, -1);
     const slot = this.#jobs.remove(id);
     this.#finished.remove(0, slot);
     this.#prefixes.remove(id, slot);
@@ -462,6 +463,7 @@ export class StateStore implements ClusterView {
     else if (isJobFinished(job)) this.#finished.append(0, slot);
     if (job.spec.relates) this.relations.note(before, job);
     this.owners.note(before, job);
+    this.waits.note(before, job);
     this.relations.scheduled.note(job);
     return slot;
   }
@@ -485,14 +487,6 @@ export class StateStore implements ClusterView {
     const job = this.#jobs.get(id);
     assert(job !== undefined, "an indexed job has a record");
     return job;
-  }
-
-  /** Interns principals. Otherwise every job decoded from the log would hold its own string. */
-  #shared(word: string): string {
-    const known = this.#words.get(word);
-    if (known !== undefined) return known;
-    if (this.#words.size < WORDS_MAX) this.#words.set(word, word);
-    return word;
   }
 }
 

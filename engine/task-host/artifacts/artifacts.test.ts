@@ -109,3 +109,17 @@ test("leaves files in a volume in place", async () => {
   expect(makeArtifactDirectories(spec, directory)).toEqual([]);
   expect(await collect(spec)).toBe("artifacts: no files match x");
 });
+
+test("reports a skipped link, and a result that is too large for a variable", async () => {
+  const spec = specOf({ artifacts: ["out", "./r.json"], result: "./r.json" });
+  leave(spec, ["/work/out/lib.so.1"]);
+  const work = makeArtifactDirectories(spec, directory)[0]?.source ?? "";
+  symlinkSync("lib.so.1", join(work, "out/lib.so"));
+  symlinkSync("out", join(work, "unwanted"));
+  writeFileSync(join(work, "r.json"), "1".repeat(64 * 1024 + 1));
+
+  const said = await collect(spec);
+
+  expect(said).toContain("symbolic links are not kept (1 skipped)");
+  expect(said).toContain("result: over 64 KiB");
+});

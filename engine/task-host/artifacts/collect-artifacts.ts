@@ -1,9 +1,8 @@
 import { isUtf8 } from "node:buffer";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { artifactPattern, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
-import { plainPath } from "../../model/constraints.ts";
-import type { JobSpec } from "../../model/job-spec.ts";
+import { artifactName, artifactPattern, resultName } from "../../model/artifact-paths.ts";
+import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../../model/job-spec.ts";
 import { type FoundEntry, JobDirectory } from "../files/job-directory.ts";
 import { artifactDirectories } from "./artifact-directories.ts";
 import { ARTIFACTS_INDEX, type ArtifactFile } from "./artifact-index.ts";
@@ -39,19 +38,22 @@ export async function collectArtifacts(spec: JobSpec, directories: Directories):
 }
 
 async function collect(spec: JobSpec, { directory, target }: Directories): Promise<string> {
-  const globs = spec.artifacts.map((glob) => ({ glob, ...matcherOf(glob, spec), isUsed: false }));
+  const globs = spec.artifacts.map((glob) => ({ glob, ...matcherOf(glob, spec) }));
+  let unused = globs;
   const kept: ArtifactFile[] = [];
   let bytes = 0;
   let leftOut = 0;
   let unsearched = 0;
+  let links = 0;
   for await (const { entry, path } of entriesIn(spec, directory)) {
+    const matching = globs.filter(({ matches }) => matches(path));
     if (entry.kind !== "file") {
-      unsearched += 1;
+      links += Number(entry.kind === "link" && matching.length > 0);
+      unsearched += Number(entry.kind !== "link");
       continue;
     }
-    const matching = globs.filter(({ matches }) => matches(path));
-    for (const glob of matching) glob.isUsed = true;
     if (matching.length === 0) continue;
+    unused = unused.filter((glob) => !matching.includes(glob));
     const { size: sizeBytes, mode } = entry.stats;
     const file = `artifact-${kept.length}`;
     const fits = bytes + sizeBytes <= BYTES_MAX && kept.length < FILES_MAX && isUtf8(entry.path);
@@ -60,22 +62,39 @@ async function collect(spec: JobSpec, { directory, target }: Directories): Promi
       continue;
     }
     bytes += sizeBytes;
-    kept.push({ file, path: nameOf(path, spec), sizeBytes, executable: (mode & 0o100) !== 0 });
+    kept.push({
+      file,
+      path: artifactName(path, spec.workdir),
+      sizeBytes,
+      executable: (mode & 0o100) !== 0,
+    });
   }
   await writeFile(join(target, ARTIFACTS_INDEX), JSON.stringify(kept), { mode: 0o600 });
-  const unused = globs.filter(({ isUsed }) => !isUsed).map(({ glob }) => glob);
-  return whatIsMissing(unused, { leftOut, unsearched });
+  const unmatched = unused.map(({ glob }) => glob);
+  return [
+    ...whatIsMissing(unmatched, { leftOut, unsearched, links }),
+    ...largeResult(spec, kept),
+  ].join("; ");
+}
+
+function largeResult(spec: JobSpec, kept: readonly ArtifactFile[]): readonly string[] {
+  const name = resultName(spec);
+  const sizeBytes = kept.find(({ path }) => path === name)?.sizeBytes ?? 0;
+  return sizeBytes > RESULT_VARIABLE_BYTES_MAX
+    ? ["result: over 64 KiB, so dependent jobs get the file but no NL_RESULT variable"]
+    : [];
 }
 
 function whatIsMissing(
   unused: readonly string[],
-  { leftOut, unsearched }: { readonly leftOut: number; readonly unsearched: number },
-): string {
+  { leftOut, unsearched, links }: Readonly<Record<"leftOut" | "unsearched" | "links", number>>,
+): readonly string[] {
   const said = unused.length === 0 ? [] : [`artifacts: no files match ${unused.join(", ")}`];
   if (unsearched > 0) said.push(`artifacts: ${unsearched} directories are unreadable or too deep`);
   const why = `over 1 GiB or ${FILES_MAX} files, or a name that is not UTF-8`;
   if (leftOut > 0) said.push(`artifacts: ${leftOut} skipped: ${why}`);
-  return said.join("; ");
+  if (links > 0) said.push(`artifacts: symbolic links are not kept (${links} skipped)`);
+  return said;
 }
 
 /** A matching directory includes all its contents. */
@@ -97,10 +116,4 @@ async function* entriesIn(spec: JobSpec, folder: string): AsyncGenerator<Found> 
       yield { entry, path: `${target}/${entry.path}` };
     }
   }
-}
-
-/** Paths below the job's working directory are made relative. */
-function nameOf(path: string, { workdir }: JobSpec): string {
-  const start = `${plainPath(workdir || WORK_DIRECTORY)}/`;
-  return path.startsWith(start) ? path.slice(start.length) : path;
 }

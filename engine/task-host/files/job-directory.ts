@@ -39,7 +39,7 @@ export type FoundEntry =
       /** Valid until the walk continues. Returns false if it is no longer a regular file. */
       readonly moveTo: (target: string) => Promise<boolean>;
     }
-  | { readonly kind: "unreadable" | "too-deep"; readonly path: Buffer };
+  | { readonly kind: "unreadable" | "too-deep" | "link"; readonly path: Buffer };
 
 type Budget = { seen: number; readonly entriesMax: number };
 
@@ -165,6 +165,7 @@ export class JobDirectory {
     const path = bytesOf([...above, name].join("/"));
     const stats = orNull(() => lstatSync(entry));
     if (stats?.isFile()) yield { kind: "file", path, stats, moveTo: (to) => moveFile(entry, to) };
+    if (stats?.isSymbolicLink()) yield { kind: "link", path };
     if (stats?.isDirectory() !== true) return;
     if (above.length >= DEPTH_MAX) return yield { kind: "too-deep", path };
     using child = orNull(() => new JobDirectory(entry));

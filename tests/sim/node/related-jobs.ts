@@ -21,7 +21,7 @@ export const OUTLASTING_MILLIS = 7_000;
 
 /** Jobs that have to do with others: a flow, an array, or one that shares a key or a quota. */
 export const relatedJobs = (random: SimRandom): Submission =>
-  random.pick([flow, array, keyed, keyed, keyed, limited])(random, shortSpec(random));
+  random.pick([flow, fanOut, array, keyed, keyed, keyed, limited])(random, shortSpec(random));
 
 /** Jobs that outlast the loss of their node, and others that wait for what they hold. */
 export function contendingJobs(random: SimRandom): readonly Submission[] {
@@ -48,6 +48,25 @@ function flow(random: SimRandom, firstSpec: JobSpec): Submission {
   });
   const bound = bindFlow({ flowId: mint(random), name: "flow", jobs });
   assert(bound.ok, "its jobs wait for earlier ones only");
+  return {
+    body: { kind: "submit-flow", flow: bound.value, mayUseAll: false },
+    jobIds: bound.value.jobs.map(({ jobId }) => jobId),
+  };
+}
+
+function fanOut(random: SimRandom, spec: JobSpec): Submission {
+  const array = { count: 0, maxParallel: random.below(3), items: [], only: [], itemsFrom: "list" };
+  const after = (job: string) => [{ job, when: "success" } as const];
+  const jobs = [
+    { name: "list", spec: { ...spec, result: "list.json" } },
+    { name: "part", spec: { ...shortSpec(random), array, after: after("list") } },
+    {
+      name: "merge",
+      spec: { ...shortSpec(random), after: after("part"), pendingTimeoutMillis: 1_000 },
+    },
+  ];
+  const bound = bindFlow({ flowId: mint(random), name: "fan-out", jobs });
+  assert(bound.ok, "each step depends on the one before it");
   return {
     body: { kind: "submit-flow", flow: bound.value, mayUseAll: false },
     jobIds: bound.value.jobs.map(({ jobId }) => jobId),

@@ -24,6 +24,7 @@ import {
 } from "../../../engine/storage/snapshots/memory-snapshots.ts";
 import type { Driver } from "../cluster.ts";
 import { CLUSTER_ID, httpAddressOf, rpcAddressOf, storeIdOf } from "../founding.ts";
+import { simResults } from "./sim-results.ts";
 
 export const ELECTION_TICKS = 10;
 
@@ -103,6 +104,7 @@ export class SimNode implements Driver {
       leaderLink: { greet: (_node, done) => timers.soon(done) },
       notifier: { send: () => {} },
       isDiskLow: () => false,
+      results: simResults(timers, random),
     });
     this.replica.start((started) => {
       if (!started.ok) throw new Error(started.error.detail);

@@ -5,6 +5,10 @@ import { asBuffer } from "../../../lib/as-buffer.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { type NlError, nlError } from "../../../model/error-code.ts";
 import {
+  ITEMS_FROM_BYTES_MAX,
+  ITEMS_FROM_COUNT_MAX,
+} from "../../../model/job-fields/items-from.ts";
+import {
   defaultMaxBackoffMillis,
   levelOfSpec,
   SPEC_DEFAULTS,
@@ -20,6 +24,8 @@ import { decodeSpec, encodeSpec } from "../../../state/jobs/spec-codec.ts";
 /** Specs remembered as admitted, so that a thousand jobs of one spec are checked once. */
 const REMEMBERED_MAX = 512;
 const REMEMBERED_BYTES_MAX = 2 * 1024;
+
+const ITEMS_BYTES_MAX = ITEMS_FROM_BYTES_MAX + 4 * ITEMS_FROM_COUNT_MAX;
 
 /** The canonical bytes, and the feature level that they need. */
 type Admitted = {
@@ -59,6 +65,12 @@ function admitSmall(bytes: Uint8Array): Result<Admitted, NlError> {
 /** A partial rerun of a large array lists its indexes, which can exceed the limit for users. */
 const indexBytes = (count: number): number => count * 3;
 
+/** The allowance for what a partial rerun adds: its indexes, and items that came from a result. */
+function rerunBytes({ array }: JobSpec): number {
+  if (array === null || array.only.length === 0) return 0;
+  return indexBytes(array.only.length) + (array.itemsFrom === undefined ? 0 : ITEMS_BYTES_MAX);
+}
+
 export const tooNew = (level: number, featureLevel: number): NlError =>
   nlError(
     "refused",
@@ -79,14 +91,14 @@ function remember(key: string, canonical: Admitted): void {
 
 function admitAfresh(bytes: Uint8Array): Result<Admitted, NlError> {
   const spec = readSpec(bytes);
-  const only = spec.ok ? (spec.value.array?.only.length ?? 0) : 0;
-  const ownBytes = bytes.length - indexBytes(only);
+  const addedBytes = spec.ok ? rerunBytes(spec.value) : 0;
+  const ownBytes = bytes.length - addedBytes;
   if (ownBytes > SPEC_BYTES_MAX) return err(tooLarge(ownBytes));
   if (!spec.ok) return err(invalid({ field: "", message: spec.error, suggestion: "" }));
   const valid = validateSpec(spec.value);
   if (!valid.ok) return err(invalid(valid.error));
   const canonical = encodeSpec(valid.value);
-  const canonicalBytes = canonical.length - indexBytes(only);
+  const canonicalBytes = canonical.length - addedBytes;
   if (canonicalBytes > SPEC_BYTES_MAX) return err(tooLarge(canonicalBytes));
   const secrets = secretsOf(valid.value);
   const notified = valid.value.notify.map(({ to }) => to);

@@ -56,6 +56,8 @@ export interface Command {
     | { $case: "dropDeadLetters"; value: DropDeadLetters }
     | { $case: "dropNotices"; value: DropNotices }
     | { $case: "timeOutFlow"; value: TimeOutFlow }
+    | { $case: "fanOut"; value: FanOut }
+    | { $case: "timeOutPending"; value: TimeOutPending }
     | { $case: "putTemplate"; value: PutTemplate }
     | { $case: "removeTemplate"; value: RemoveTemplate }
     | { $case: "putSchedule"; value: PutSchedule }
@@ -80,6 +82,23 @@ export interface SubmittedJob {
   secrets: string[];
   /** The job that this one reruns; since feature level 3. */
   rerunOf: string;
+}
+
+/** The items of an array with `items_from`, or the reason why it has none. */
+export interface FanOut {
+  jobId: string;
+  items: string[];
+  error: string;
+}
+
+/** Fails jobs whose `pending_timeout` has passed. */
+export interface TimeOutPending {
+  jobs: TimedOutJob[];
+}
+
+export interface TimedOutJob {
+  jobId: string;
+  detail: string;
 }
 
 /** 0 = no limit. If all three values are 0, the quota is removed. */
@@ -453,6 +472,12 @@ export const Command: MessageFns<Command> = {
       case "timeOutFlow":
         TimeOutFlow.encode(message.kind.value, writer.uint32(394).fork()).join();
         break;
+      case "fanOut":
+        FanOut.encode(message.kind.value, writer.uint32(362).fork()).join();
+        break;
+      case "timeOutPending":
+        TimeOutPending.encode(message.kind.value, writer.uint32(370).fork()).join();
+        break;
       case "putTemplate":
         PutTemplate.encode(message.kind.value, writer.uint32(498).fork()).join();
         break;
@@ -771,6 +796,22 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "timeOutFlow", value: TimeOutFlow.decode(reader, reader.uint32()) };
             continue;
           }
+          case 45: {
+            if (tag !== 362) {
+              break;
+            }
+
+            message.kind = { $case: "fanOut", value: FanOut.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 46: {
+            if (tag !== 370) {
+              break;
+            }
+
+            message.kind = { $case: "timeOutPending", value: TimeOutPending.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 62: {
             if (tag !== 498) {
               break;
@@ -1040,6 +1081,18 @@ export const Command: MessageFns<Command> = {
         }
         break;
       }
+      case "fanOut": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "fanOut", value: FanOut.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "timeOutPending": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "timeOutPending", value: TimeOutPending.fromPartial(object.kind.value) };
+        }
+        break;
+      }
       case "putTemplate": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "putTemplate", value: PutTemplate.fromPartial(object.kind.value) };
@@ -1241,6 +1294,207 @@ export const SubmittedJob: MessageFns<SubmittedJob> = {
     message.spec = object.spec ?? new Uint8Array(0);
     message.secrets = object.secrets?.map((e) => e) || [];
     message.rerunOf = object.rerunOf ?? "";
+    return message;
+  },
+};
+
+function createBaseFanOut(): FanOut {
+  return { jobId: "", items: [], error: "" };
+}
+
+export const FanOut: MessageFns<FanOut> = {
+  encode(message: FanOut, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.jobId !== "") {
+      writer.uint32(10).string(message.jobId);
+    }
+    for (const v of message.items) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.error !== "") {
+      writer.uint32(26).string(message.error);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FanOut {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFanOut();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.items.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.error = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FanOut>): FanOut {
+    return FanOut.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FanOut>): FanOut {
+    const message = createBaseFanOut();
+    message.jobId = object.jobId ?? "";
+    message.items = object.items?.map((e) => e) || [];
+    message.error = object.error ?? "";
+    return message;
+  },
+};
+
+function createBaseTimeOutPending(): TimeOutPending {
+  return { jobs: [] };
+}
+
+export const TimeOutPending: MessageFns<TimeOutPending> = {
+  encode(message: TimeOutPending, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.jobs) {
+      TimedOutJob.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TimeOutPending {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTimeOutPending();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobs.push(TimedOutJob.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TimeOutPending>): TimeOutPending {
+    return TimeOutPending.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TimeOutPending>): TimeOutPending {
+    const message = createBaseTimeOutPending();
+    message.jobs = object.jobs?.map((e) => TimedOutJob.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseTimedOutJob(): TimedOutJob {
+  return { jobId: "", detail: "" };
+}
+
+export const TimedOutJob: MessageFns<TimedOutJob> = {
+  encode(message: TimedOutJob, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.jobId !== "") {
+      writer.uint32(10).string(message.jobId);
+    }
+    if (message.detail !== "") {
+      writer.uint32(18).string(message.detail);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TimedOutJob {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTimedOutJob();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.jobId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TimedOutJob>): TimedOutJob {
+    return TimedOutJob.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TimedOutJob>): TimedOutJob {
+    const message = createBaseTimedOutJob();
+    message.jobId = object.jobId ?? "";
+    message.detail = object.detail ?? "";
     return message;
   },
 };

@@ -59,6 +59,8 @@ export interface JobSpec {
   prefer: string[];
   /** Empty = the cluster's default. */
   placement: string;
+  /** 0 = no limit. Requires feature level 5. */
+  pendingTimeoutMillis: number;
   /** Add new fields above, in numerical order: 50 and higher mean a relation to other jobs. */
   result: string;
   notify: Notify[];
@@ -106,6 +108,11 @@ export interface ArraySpec {
   items: string[];
   /** Indexes; none = all. */
   only: number[];
+  /**
+   * The dependency whose result lists the items; `count` is 0 until that result has been read.
+   * Requires feature level 5.
+   */
+  itemsFrom?: string | undefined;
 }
 
 export interface Concurrency {
@@ -177,6 +184,7 @@ function createBaseJobSpec(): JobSpec {
     require: [],
     prefer: [],
     placement: "",
+    pendingTimeoutMillis: 0,
     result: "",
     notify: [],
     after: [],
@@ -297,6 +305,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.placement !== "") {
       writer.uint32(290).string(message.placement);
+    }
+    if (message.pendingTimeoutMillis !== 0) {
+      writer.uint32(296).uint64(message.pendingTimeoutMillis);
     }
     if (message.result !== "") {
       writer.uint32(386).string(message.result);
@@ -632,6 +643,14 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.placement = reader.string();
             continue;
           }
+          case 37: {
+            if (tag !== 296) {
+              break;
+            }
+
+            message.pendingTimeoutMillis = longToNumber(reader.uint64());
+            continue;
+          }
           case 48: {
             if (tag !== 386) {
               break;
@@ -767,6 +786,7 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.require = object.require?.map((e) => e) || [];
     message.prefer = object.prefer?.map((e) => e) || [];
     message.placement = object.placement ?? "";
+    message.pendingTimeoutMillis = object.pendingTimeoutMillis ?? 0;
     message.result = object.result ?? "";
     message.notify = object.notify?.map((e) => Notify.fromPartial(e)) || [];
     message.after = object.after?.map((e) => Dependency.fromPartial(e)) || [];
@@ -1064,7 +1084,7 @@ export const Dependency: MessageFns<Dependency> = {
 };
 
 function createBaseArraySpec(): ArraySpec {
-  return { count: 0, maxParallel: 0, items: [], only: [] };
+  return { count: 0, maxParallel: 0, items: [], only: [], itemsFrom: undefined };
 }
 
 export const ArraySpec: MessageFns<ArraySpec> = {
@@ -1084,6 +1104,9 @@ export const ArraySpec: MessageFns<ArraySpec> = {
         writer.uint32(v);
       }
       writer.join();
+    }
+    if (message.itemsFrom !== undefined) {
+      writer.uint32(42).string(message.itemsFrom);
     }
     return writer;
   },
@@ -1143,6 +1166,14 @@ export const ArraySpec: MessageFns<ArraySpec> = {
 
             break;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.itemsFrom = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1164,6 +1195,7 @@ export const ArraySpec: MessageFns<ArraySpec> = {
     message.maxParallel = object.maxParallel ?? 0;
     message.items = object.items?.map((e) => e) || [];
     message.only = object.only?.map((e) => e) || [];
+    message.itemsFrom = object.itemsFrom ?? undefined;
     return message;
   },
 };

@@ -23,7 +23,8 @@ export function arraysKeepTheirLimit(): Checker {
   const arrays = new Map<JobId, Elements>();
   const onSubmitted = (id: JobId, { spec }: Job): void => {
     const { array } = specOf(spec);
-    if (array === null) return;
+    // `fanOutHappensOnce` checks arrays whose size is not known at submission.
+    if (array === null || array.itemsFrom !== undefined) return;
     const limit = array.maxParallel || Number.POSITIVE_INFINITY;
     arrays.set(id, { size: sizeOf(array), limit, live: new Map(), ended: new Map() });
   };

@@ -1,0 +1,50 @@
+import type { NodeId } from "../../model/ids.ts";
+import { WhyWaiting } from "../../scheduler/why-waiting.ts";
+import type { Leadership } from "../leadership.ts";
+
+const JOBS_PER_ENTRY_MAX = 250;
+/** The reason may quote labels, and the entry must stay within its size limit. */
+const DETAIL_LENGTH_MAX = 300;
+
+type NodeHealth = {
+  readonly suspects: ReadonlySet<NodeId>;
+  readonly lowOnDisk: ReadonlySet<NodeId>;
+};
+
+/** Fails jobs whose `pending_timeout` has passed, and records what they waited for. */
+export class TimeOutPendingJobs {
+  readonly #leadership: Leadership;
+  readonly #health: () => NodeHealth;
+
+  constructor(leadership: Leadership, health: () => NodeHealth) {
+    this.#leadership = leadership;
+    this.#health = health;
+  }
+
+  /** The delay lets a new leader assign the jobs that waited for the election. */
+  start(): void {
+    this.#leadership.after(this.#leadership.options.settings.watchMillis, () => this.#check());
+  }
+
+  #check(): void {
+    const { replica } = this.#leadership.options;
+    const { view } = replica;
+    const now = replica.time();
+    const overdue = [...view.waits.overdue(now).take(JOBS_PER_ENTRY_MAX)];
+    if (overdue.length === 0 || replica.status().strayClocks.length > 0) {
+      this.start();
+      return;
+    }
+    const why = new WhyWaiting({ view, now, ...this.#health() });
+    const jobs = overdue.map((jobId) => {
+      const detail = `no node within pending_timeout: ${why.of(jobId)?.words ?? ""}`;
+      return { jobId, detail: detail.slice(0, DETAIL_LENGTH_MAX).toWellFormed() };
+    });
+    this.#leadership.propose({ kind: "time-out-pending", jobs }, (proposed) => {
+      if (this.#leadership.isOver) return;
+      const isMore = proposed.ok && jobs.length === JOBS_PER_ENTRY_MAX;
+      if (isMore) this.#leadership.soon(() => this.#check());
+      else this.start();
+    });
+  }
+}

@@ -1,0 +1,29 @@
+import type { ArraySpec, JobSpec } from "../job-spec.ts";
+
+/** The items are stored in the spec, and a partial rerun submits that spec in one log entry. */
+export const ITEMS_FROM_BYTES_MAX = 256 * 1024;
+export const ITEMS_FROM_COUNT_MAX = 10_000;
+/** An item is an environment variable, which Linux limits to 128 KiB. */
+export const ITEM_BYTES_MAX = 64 * 1024;
+
+/** Whether the array takes its items from a result that has not been read yet. */
+export const lacksItems = (array: ArraySpec | null): boolean =>
+  array?.itemsFrom !== undefined && array.count === 0;
+
+/** The array as it was before its items were read. */
+export const withoutItems = (array: ArraySpec): ArraySpec =>
+  array.itemsFrom === undefined ? array : { ...array, count: 0, items: [], only: [] };
+
+/** Keeps `items_from` in step with `after`, when names or old ids are replaced there. */
+export function renameItemsSource(spec: JobSpec, rename: (job: string) => string): JobSpec {
+  const { array } = spec;
+  if (array?.itemsFrom === undefined) return spec;
+  return { ...spec, array: { ...array, itemsFrom: rename(array.itemsFrom) } };
+}
+
+/** `items_from` implies that the job waits for the success of that job. */
+export function withItemsDependency(spec: JobSpec): JobSpec {
+  const source = spec.array?.itemsFrom;
+  if (source === undefined || spec.after.some(({ job }) => job === source)) return spec;
+  return { ...spec, after: [...spec.after, { job: source, when: "success" }] };
+}

@@ -1,0 +1,20 @@
+import type { AttemptId } from "../model/ids.ts";
+import type { Done } from "./completion.ts";
+
+export type ResultRequest = {
+  readonly attemptId: AttemptId;
+  /** The name of the result file among the attempt's artifacts. */
+  readonly path: string;
+  readonly bytesMax: number;
+};
+
+export type ResultFile =
+  | { readonly kind: "found"; readonly bytes: Uint8Array }
+  | { readonly kind: "missing" }
+  | { readonly kind: "too-large"; readonly sizeBytes: number };
+
+/** Reads the result of a finished attempt, wherever it is stored. */
+export interface ResultReader {
+  /** The error is one sentence. It means that the file is unavailable, possibly only for now. */
+  read(request: ResultRequest, done: Done<ResultFile, string>): void;
+}

@@ -1,0 +1,43 @@
+import type { JobId } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import type { Outcome } from "../command.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { type LogCommand, summarize } from "../log-command.ts";
+import { NEVER_RUN } from "./attempts/never-run.ts";
+import { pendingDeadline } from "./pending-deadline.ts";
+
+type TimeOutPending = {
+  readonly kind: "time-out-pending";
+  readonly jobs: readonly { readonly jobId: JobId; readonly detail: string }[];
+};
+
+export const TIME_OUT_PENDING: LogCommand<TimeOutPending, "timeOutPending"> = {
+  kind: "time-out-pending",
+  wireCase: "timeOutPending",
+  level: PIPELINES_LEVEL,
+  encode: ({ jobs }) => ({ jobs: [...jobs] }),
+  decode: ({ jobs }) => ({
+    kind: "time-out-pending",
+    jobs: jobs.map(({ jobId, detail }) => ({ jobId: jobId as JobId, detail })),
+  }),
+  describe: ({ jobs }) => `time out pending ${summarize(jobs, ({ jobId }) => jobId)}`,
+  apply: applyTimeOutPending,
+};
+
+/** Checks each deadline again: the job may have been assigned or held since the proposal. */
+function applyTimeOutPending(applying: Applying, { jobs }: TimeOutPending): Outcome {
+  const { state, index, at } = applying;
+  for (const { jobId, detail } of jobs) {
+    const job = state.jobs.get(jobId);
+    const deadline = job === undefined ? null : pendingDeadline(job);
+    if (job === undefined || deadline === null || deadline > at) continue;
+    applying.putJob({
+      ...job,
+      state: "failed",
+      reason: "pending-timeout",
+      updatedIndex: index,
+      run: { ...(job.run ?? NEVER_RUN), finishedAt: at, notBefore: null, detail },
+    });
+  }
+  return applying.done();
+}
