@@ -4,6 +4,7 @@ import type { UnixMillis } from "../../engine/model/ids.ts";
 import { readDesiredResources } from "../apply/read-file.ts";
 import { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
+import { readCrontab } from "./crontab/read-crontab.ts";
 import { scheduleImport } from "./schedule-import.ts";
 
 type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
@@ -188,4 +189,55 @@ test("--set accepts a directory for nl apply to upload", async () => {
   const { a } = await schedulesOf("CRON_TZ=UTC\n@daily a", { set: ["upload=src"] });
 
   expect(a).toEqual({ cron: "@daily", run: "a", driver: "process", upload: "src" });
+});
+
+const LEGEND = "# *  *  *  *  * user-name  command\n";
+
+test.each([
+  [`${LEGEND}@daily backuptool sync --all`, "backuptool sync --all", '"backuptool" is a program'],
+  [`${LEGEND}@daily python3 /srv/a.py`, "python3 /srv/a.py", '"python3" is a program'],
+  [`${LEGEND}@daily deploy /srv/a`, "/srv/a", '"deploy" is a user'],
+  ["@daily root make", "make", '"root" is a user'],
+  ["@daily www-data php cron.php", "php cron.php", '"www-data" is a user'],
+  ["@daily deploy /srv/a", "deploy /srv/a", '"deploy" is a program'],
+  ["@daily root make\n@daily /srv/b", "root make", '"root" is a program'],
+  ["@daily ~/bin/a", "~/bin/a", "line 1: uses the home directory"],
+  ["@daily ./a.sh", "./a.sh", "line 1: uses the home directory"],
+  ["@daily date +%F", "date +", "the command ends at the first %"],
+  ["TZ=Pacific/Fiji\n@daily a", "a", "set CRON_TZ"],
+])("%j runs %j and warns: %s", async (crontab, run, warning) => {
+  const { code, err } = await imported(crontab);
+
+  expect(Object.values(await schedulesOf(crontab))[0]).toMatchObject({ run });
+  expect(err).toContain(warning);
+  expect(code).toBe(0);
+});
+
+test.each<[string, Flags, string]>([
+  ["0 30 2 * * 1-5 a", {}, "more than five fields"],
+  ["0 0 12 * * ? a", {}, "more than five fields"],
+  ["0 0 12 * * MON-FRI a", {}, "more than five fields"],
+  ["@daily /srv/a --all", { system: true }, "has no user"],
+  ["@daily -x a", {}, "unknown option"],
+])("%j is rejected", async (crontab, flags, message) => {
+  expect(await imported(crontab, flags)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(message),
+  });
+});
+
+test("cronie's -n is not part of the command", async () => {
+  expect(await schedulesOf("@daily -n 7z a b")).toMatchObject({ "7z-a-b": { run: "7z a b" } });
+});
+
+test.each([
+  ["php_clean-up", "entry"],
+  ["purge.disabled", "warning"],
+  ["purge~", "warning"],
+])("/etc/cron.d/%s yields: %s", (name, kind) => {
+  const crontab = { text: "@daily root a", hasUsers: null, timezone: "UTC" };
+
+  const items = readCrontab({ ...crontab, file: `/etc/cron.d/${name}` });
+
+  expect<unknown>(items.at(-1)?.kind).toBe(kind);
 });

@@ -40,10 +40,11 @@ export const scheduleImport = command({
     for (const file of invocation.positionals) {
       crontabs.push({ file: nameOf(file), text: await readText(file, world), hasUsers, timezone });
     }
-    const { schedules, yaml, refused } = asSchedules(crontabs.flatMap(readCrontab), complete);
+    const items = crontabs.flatMap(readCrontab);
+    const { schedules, yaml, refused, warnings } = asSchedules(items, complete);
     const isJson = isJsonFormat(formatOf(invocation));
     world.out(isJson ? `${JSON.stringify({ schedules })}\n` : `${headOf(timezone)}${yaml}`);
-    for (const sentence of refused) world.err(`${cleanLine(sentence)}\n`);
+    for (const sentence of [...warnings, ...refused]) world.err(`${cleanLine(sentence)}\n`);
     if (refused.length === 0) return 0;
     return Object.keys(schedules).length === 0 ? EXIT_FAILED : EXIT_PARTLY_FAILED;
   },

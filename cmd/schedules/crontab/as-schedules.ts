@@ -1,7 +1,7 @@
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { parseSchedule } from "../../../engine/documents/schedules/schedule-document.ts";
 import { cleanLine, escapeControls } from "../../../engine/lib/clean-text.ts";
-import type { Fields, Item } from "./read-crontab.ts";
+import type { Fields, Item, SourceLine } from "./read-crontab.ts";
 import { scheduleName } from "./schedule-name.ts";
 
 export type Imported = {
@@ -10,6 +10,8 @@ export type Imported = {
   readonly yaml: string;
   /** One message for each line that could not be converted. */
   readonly refused: readonly string[];
+  /** Guesses, skipped files, and lines that need attention. */
+  readonly warnings: readonly string[];
 };
 
 /**
@@ -22,24 +24,43 @@ export function asSchedules(
 ): Imported {
   const schedules: Record<string, Fields> = {};
   const refused: string[] = [];
+  const warnings: string[] = [];
+  const warn = (where: string, message: string): string => {
+    warnings.push(`${where}: ${message}`);
+    return remark(`${where}: ${message}`);
+  };
+  const leaveOut = ({ where, written }: SourceLine, message: string): string => {
+    refused.push(`${where}: ${message}`);
+    return `${remark(`left out: ${written}`)}\n${remark(`  ${message}`)}`;
+  };
   const yaml = items.map((item) => {
     if (item.kind === "comment") return remark(item.text);
-    const name = item.kind === "fault" ? "" : scheduleName(item.command, schedules);
-    const fields = item.kind === "fault" ? {} : complete(item.fields);
-    const fault = item.kind === "fault" ? item.message : faultOf(name, fields);
-    if (fault === null) {
-      schedules[name] = fields;
-      return yamlOf(name, fields);
-    }
-    refused.push(`${item.where}: ${fault}`);
-    return `${remark(`left out: ${item.written}`)}\n${remark(`  ${fault}`)}`;
+    if (item.kind === "warning") return warn(item.where, item.message);
+    if (item.kind === "fault") return leaveOut(item, item.message);
+    const name = scheduleName(item.command, schedules);
+    const fields = complete(item.fields);
+    const fault = faultOf(name, fields);
+    if (fault !== null) return leaveOut(item, fault);
+    schedules[name] = fields;
+    const note = lacksHome(item.command, fields) ? `${warn(item.where, NO_HOME)}\n` : "";
+    return `${note}${yamlOf(name, fields)}`;
   });
   const body = yaml
     .join("\n")
     .replace(/\n{3,}/g, "\n\n")
     .replace(/^\n+|\n+$/g, "");
   const isEmpty = Object.keys(schedules).length === 0;
-  return { schedules, refused, yaml: `schedules:${isEmpty ? " {}" : ""}\n${body}\n` };
+  return { schedules, refused, warnings, yaml: `schedules:${isEmpty ? " {}" : ""}\n${body}\n` };
+}
+
+const NO_HOME =
+  "uses the home directory, which is an empty /tmp in a job; mount it with `volumes:`, and set `workdir:` and `env.HOME`";
+
+/** Cron sets HOME to the owner's home directory, and starts the command there. */
+function lacksHome(command: string, { env, workdir }: Fields): boolean {
+  const usesHome = /\$\{?HOME\b|(?:^|[\s=<>])~(?:[\w-]*\/|\s|$)/.test(command);
+  const isRelative = /^(?:cd\s+)?[\w.-]+\/|^cd\s+[\w.]/.test(command);
+  return (usesHome && !Object.hasOwn(env ?? {}, "HOME")) || (isRelative && workdir === undefined);
 }
 
 /** Formats one field per line, as a person would write it. */

@@ -1,4 +1,7 @@
-import { type CrontabEntry, namesUsers, readLine } from "./read-line.ts";
+import { resolve } from "node:path";
+import { type CrontabEntry, readLine } from "./read-line.ts";
+import { isWrapperOrBuiltin } from "./schedule-name.ts";
+import { userColumnOf } from "./user-column.ts";
 import { insteadOf, type Settings, withVariable } from "./variables.ts";
 
 export type Crontab = {
@@ -13,20 +16,38 @@ export type Crontab = {
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-type SourceLine = { readonly where: string; readonly written: string };
+export type SourceLine = { readonly where: string; readonly written: string };
 
 /** One element of a crontab, in file order. */
 export type Item =
   /** Empty: a blank line. */
   | { readonly kind: "comment"; readonly text: string }
+  /** A guess, or a line that probably does not do what its author meant. */
+  | { readonly kind: "warning"; readonly where: string; readonly message: string }
   | (SourceLine & { readonly kind: "entry"; readonly command: string; readonly fields: Fields })
   | (SourceLine & { readonly kind: "fault"; readonly message: string });
 
-export function readCrontab({ file, text, hasUsers, timezone }: Crontab): readonly Item[] {
-  const plain = text.replace(/\r\n?/g, "\n");
-  const isOfSystem = hasUsers ?? namesUsers(file, plain);
+export function readCrontab(crontab: Crontab): readonly Item[] {
+  const { file, hasUsers } = crontab;
+  if (IGNORED_FILE.test(resolve(file))) {
+    const message = `skipped, because Debian's cron ignores such a name in cron.d; to import it: nl schedule import --system - <${file}`;
+    return warnings(file, [message]);
+  }
+  const text = crontab.text.replace(/\r\n?/g, "\n");
+  const { isPresent, warning } =
+    hasUsers === null ? userColumnOf(file, text) : { isPresent: hasUsers, warning: "" };
+  return [...warnings(file, [warning]), ...readLines({ ...crontab, text }, isPresent)];
+}
+
+/** cron(8) reads only names of letters, digits, `_` and `-`, so renaming a file disables it. */
+const IGNORED_FILE = /\/cron\.d\/[^/]*[^\w/-][^/]*$/;
+
+const warnings = (where: string, messages: readonly string[]): readonly Item[] =>
+  messages.filter(Boolean).map((message) => ({ kind: "warning", where, message }));
+
+function readLines({ file, text, timezone }: Crontab, isOfSystem: boolean): readonly Item[] {
   let settings: Settings = { env: {}, shell: "/bin/sh", timezone };
-  return withoutManual(plain)
+  return withoutManual(text)
     .split("\n")
     .flatMap((line, at): readonly Item[] => {
       const place = { where: `${file}, line ${at + 1}`, written: line.trim() };
@@ -39,18 +60,31 @@ export function readCrontab({ file, text, hasUsers, timezone }: Crontab): readon
         case "variable": {
           const instead = insteadOf(read);
           settings = withVariable(settings, read);
+          if (read.name === "TZ" && read.value !== settings.timezone) {
+            return warnings(place.where, [TZ_WARNING]);
+          }
           return instead === "" ? [] : [comment(place.written), comment(`  ${instead}`)];
         }
         case "entry": {
           const { kind, user, command } = read;
           const entry = { ...place, kind, command, fields: fieldsOf(read, settings) };
-          return user === "" ? [entry] : [comment(`ran as ${user}`), entry];
+          const notes = user === "" ? [] : [comment(`ran as ${user}`)];
+          return [...notes, ...warnings(place.where, doubtsAbout(read)), entry];
         }
         default:
           return read satisfies never;
       }
     });
 }
+
+const TZ_WARNING = "TZ applies to the commands, not to their start times; for those, set CRON_TZ";
+
+const doubtsAbout = ({ user, command, input }: CrontabEntry): readonly string[] => [
+  user !== "" && isWrapperOrBuiltin(user) ? `"${user}" is read as a user, not as a program` : "",
+  input !== "" && /\+["']?$/.test(command)
+    ? "as in cron, the command ends at the first %; write \\% for a percent sign"
+    : "",
+];
 
 const comment = (text: string): Item => ({ kind: "comment", text });
 

@@ -21,6 +21,12 @@ export type CrontabEntry = {
 const COMMENT = /^(?:#+ ?(.*))?$/;
 const VARIABLE = /^(["']?)([^\s"'=]+)\1\s*=\s*(.*)$/;
 const ENTRY = /^-?(@\w+|(?:[^\s@]\S*\s+){4}\S+)\s+(.*)$/;
+/** A sixth field, as in schedulers that have seconds or years. */
+const TIME_FIELD =
+  /^(?:[*?]|(?:\d[\d,/#L-]*|(?:(?:mon|tue|wed|thu|fri|sat|sun)[\d,/#-]*)+)(?:\s|$))/i;
+const USER = /^\w[\w.@$-]*(?::[\w.-]+)?$/;
+/** Options of cronie and BSD for no mail, no log and no overlap, which are nl's defaults. */
+const CRON_OPTIONS = /^(?:-[nqs]+\s+)+/;
 
 /** `hasUser`: a user name precedes each command, as in /etc/crontab. */
 export function readLine(written: string, hasUser: boolean): CrontabLine {
@@ -31,28 +37,22 @@ export function readLine(written: string, hasUser: boolean): CrontabLine {
   if (name !== undefined) {
     return { kind: "variable", name, value: value.replace(/^(["'])(.*)\1$/, "$2") };
   }
+  return readEntry(line, hasUser);
+}
+
+function readEntry(line: string, hasUser: boolean): CrontabLine {
   const [, when, rest = ""] = ENTRY.exec(line) ?? [];
   if (when === undefined) return fault("is neither a cron entry nor a variable");
-  if (rest.startsWith("*")) return fault("has more than five fields before its command");
+  if (TIME_FIELD.test(rest)) return fault("has more than five fields before its command");
   const [, user = "", task = ""] = hasUser ? (/^(\S+)\s+(.*)$/.exec(rest) ?? []) : ["", "", rest];
   if (task === "") return fault("has a user, but no command after it");
-  return { kind: "entry", when: withBothDays(when), user, ...taskOf(task) };
+  if (hasUser && !USER.test(user)) return fault("has no user before its command");
+  const command = task.replace(CRON_OPTIONS, "");
+  if (command.startsWith("-")) return fault("has an unknown option before its command");
+  return { kind: "entry", when: withBothDays(when), user, ...taskOf(command) };
 }
 
 const fault = (message: string): CrontabLine => ({ kind: "fault", message });
-
-/**
- * Detects a user column from the file's path, from its header comment, or because every command
- * starts with a possible user name and one of them is root.
- */
-export function namesUsers(file: string, text: string): boolean {
-  if (/(?:^|\/)(?:etc\/crontab|cron\.d\/[^/]+)$/.test(file)) return true;
-  if (/^#.*(?:\bdow|\*)\s+user/m.test(text)) return true;
-  const lines = text.split("\n").map((line) => readLine(line, false));
-  const commands = lines.flatMap((line) => (line.kind === "entry" ? line.command : []));
-  const isUser = (command: string): boolean => /^[a-z_][\w-]*\s+\S/.test(command);
-  return commands.every(isUser) && commands.some((command) => command.startsWith("root "));
-}
 
 /**
  * Cron matches either day field, unless one starts with a star: then both must match, as in

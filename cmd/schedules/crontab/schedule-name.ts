@@ -13,6 +13,9 @@ const PREPARES = setOf(
   " [ [[ . cd command export false fi mkdir set sleep source test true type umask which",
 );
 
+export const isWrapperOrBuiltin = (word: string): boolean =>
+  WRAPPERS.has(word) || PREPARES.has(word);
+
 /**
  * Derives a name from the command alone, so that the next import gives the same name: the program,
  * plus as many following words as are needed to differ from `taken`.

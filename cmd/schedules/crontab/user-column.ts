@@ -1,0 +1,56 @@
+import { resolve } from "node:path";
+import { readLine } from "./read-line.ts";
+import { isWrapperOrBuiltin } from "./schedule-name.ts";
+
+export type UserColumn = {
+  readonly isPresent: boolean;
+  /** Describes the guess; empty if the file leaves no doubt. */
+  readonly warning: string;
+};
+
+const ACCOUNT =
+  /^(?:root|www-data|www|nobody|daemon|apache|postgres|ubuntu|ec2-user|pi|admin|jenkins|munin)\s/;
+const NAME_AND_MORE = /^[a-z_][\w.-]*\s+[^\s<>|&;-]/i;
+const LEGEND = /^#.*(?:\bdow|\*)\s+user/im;
+
+/** Only the path proves a user column. From the text it is a guess, which is reported. */
+export function userColumnOf(file: string, text: string): UserColumn {
+  const path = resolve(file);
+  if (/\/(?:etc\/crontab|cron\.d\/[^/]+)$/.test(path)) return { isPresent: true, warning: "" };
+  if (/\/(?:spool\/cron|crontabs)\//.test(path)) return { isPresent: false, warning: "" };
+  return guessFrom(text);
+}
+
+function guessFrom(text: string): UserColumn {
+  const lines = text.split("\n").map((line) => readLine(line, false));
+  const commands = lines.flatMap((line) => (line.kind === "entry" ? line.command : []));
+  const names = commands.filter((command) => NAME_AND_MORE.test(command));
+  const account = names.find((command) => ACCOUNT.test(command));
+  const likely = account ?? names.find(startsWithUnknownName);
+  const hasLegend = LEGEND.test(text);
+  const isPossible = names.length === commands.length;
+  const doubtful = account ?? (hasLegend || isPossible ? likely : undefined);
+  const example = doubtful ?? (hasLegend ? names[0] : undefined);
+  if (example === undefined) return { isPresent: false, warning: "" };
+  const isPresent =
+    isPossible &&
+    !names.some((command) => isWrapperOrBuiltin(wordsOf(command)[0])) &&
+    (account !== undefined || (hasLegend && names.every((one) => wordsOf(one)[1].includes("/"))));
+  const guess = isPresent
+    ? "a user, not a program; confirm with --system, or pass --no-system"
+    : "a program, not a user; confirm with --no-system, or pass --system";
+  return { isPresent, warning: `assuming that "${wordsOf(example)[0]}" is ${guess}` };
+}
+
+/** Whether the second word is more likely to be the program than the first. */
+function startsWithUnknownName(command: string): boolean {
+  const [first, second] = wordsOf(command);
+  return !isProgram(first) && (second.includes("/") || isProgram(second));
+}
+
+const isProgram = (word: string): boolean => isWrapperOrBuiltin(word) || Bun.which(word) !== null;
+
+function wordsOf(command: string): readonly [string, string] {
+  const [first = "", second = ""] = command.split(/\s+/);
+  return [first, second];
+}
