@@ -12,6 +12,7 @@ import { TYPE_ARGS, TYPE_REPEAT, wantedSpec } from "../templates/type-flags.ts";
 import { typesOfLines } from "../templates/typed-jobs.ts";
 import { typedSpec } from "../templates/typed-spec.ts";
 import { Uploads } from "../uploads/uploads.ts";
+import { completeBatchJob } from "./submit/batch/batch-job.ts";
 import { openSource } from "./submit/job-lines.ts";
 import { reportWaiting } from "./submit/report-waiting.ts";
 import { completeSpec, finish, idFor, printId, submitted } from "./submit/run-job.ts";
@@ -97,7 +98,8 @@ async function submitOne(invocation: Invocation, world: World): Promise<number> 
   const wanted = await wantedSpec({ invocation, world, uploads, own });
   return withClient({ invocation, world }, async (client) => {
     const jobId = await idFor(invocation, client);
-    const whole = await completeSpec(await wanted(client), client, { invocation, uploads });
+    const spec = await completeSpec(await wanted(client), client, { invocation, uploads });
+    const whole = completeBatchJob(spec, world);
     await uploads.send(client, whole.upload);
     await submitted(client.submitJob({ jobId, spec: whole }), { jobId, world, patienceMillis: 0 });
     printId(jobId, format, world);
@@ -117,8 +119,10 @@ async function bodyOf(invocation: Invocation, world: World, uploads: Uploads): P
   const file = invocation.text("file");
   const { command: words } = invocation;
   if (file !== null) {
-    const { fields, written, faultOf } = await readSpecFile(file, { invocation, world, uploads });
-    const body = words.length === 0 ? fields : { ...fields, run: undefined, command: words };
+    const read = await readSpecFile(file, { invocation, world, uploads });
+    const { fields, written, faultOf, isScript } = read;
+    const body =
+      words.length === 0 || isScript ? fields : { ...fields, run: undefined, command: words };
     return parseSpec(body, written, faultOf);
   }
   if (words.length > 0) return typedSpec(words);

@@ -14,10 +14,10 @@ import { templates } from "../apply/templates.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
-import { isBatchScript } from "../jobs/submit/batch-script.ts";
 import { locateError } from "../jobs/submit/locate-error.ts";
 import {
   batchFields,
+  isBatchScript,
   nameOf,
   parseSpec,
   readDocument,
@@ -37,7 +37,7 @@ export async function checkFile(
 ): Promise<FileKind> {
   const where = nameOf(file);
   const text = await readText(file, asked.world);
-  if ((given ?? "job") === "job" && isBatchScript(text)) {
+  if ((given ?? "job") === "job" && (await isBatchScript(text))) {
     const { fields, written, faultOf } = batchFields(text, file, asked);
     await parseSpec(fields, written, faultOf);
     return "job";

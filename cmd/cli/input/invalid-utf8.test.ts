@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { readBatchScript } from "../../jobs/submit/batch-script.ts";
+import { readBatchScript } from "../../jobs/submit/batch/batch-script.ts";
 import { textOf } from "./decode-text.ts";
 
 const NL = fileURLToPath(import.meta.resolve("../../nl.ts"));

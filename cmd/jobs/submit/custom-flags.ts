@@ -2,12 +2,13 @@ import { readFileSync, statSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { parseEnvFile } from "../../../engine/documents/jobs/env-file.ts";
 import { parseSecret, parseVolume } from "../../../engine/documents/jobs/sandbox-syntax.ts";
-import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
+import { type SpecError, specError } from "../../../engine/documents/jobs/spec-error.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
 import {
   ARRAY_COUNT_MAX,
   type Dependency,
+  type JobSpec,
   SPEC_FILES_BYTES_MAX,
   type SpecFile,
   WHENS,
@@ -19,6 +20,7 @@ import type { Invocation } from "../../cli/invocation.ts";
 import { NlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
+import { parseArrayIndexes } from "./array-indexes.ts";
 import { oneOf, pairs, rejection, type SpecChange } from "./spec-values.ts";
 
 /**
@@ -57,12 +59,11 @@ function sandboxFlags(invocation: Invocation): SpecChange {
 
 function relationFlags(invocation: Invocation): SpecChange {
   const after = invocation.list("after").map(dependencyOf);
-  const count = invocation.integer("array", 1, ARRAY_COUNT_MAX);
+  const withArray = arrayFlag(invocation);
   const maxParallel = invocation.integer("max-parallel", 0, ARRAY_COUNT_MAX);
   const key = invocation.text("concurrency");
   return (spec) => {
-    const array =
-      count === null ? spec.array : { maxParallel: 0, items: [], only: [], ...spec.array, count };
+    const array = withArray(spec.array);
     if (array === null && maxParallel !== null) {
       throw new UsageError("--max-parallel applies only to arrays", "--array 200");
     }
@@ -72,6 +73,32 @@ function relationFlags(invocation: Invocation): SpecChange {
       array: array === null || maxParallel === null ? array : { ...array, maxParallel },
       concurrency: key === null ? spec.concurrency : { overlap: "queue", ...spec.concurrency, key },
     };
+  };
+}
+
+/** `--array` takes a count, or indexes in Slurm's syntax, which replace the items of a file. */
+function arrayFlag(invocation: Invocation): (array: JobSpec["array"]) => JobSpec["array"] {
+  const text = invocation.text("array");
+  if (text === null) return (array) => array;
+  const indexes = /^\d+$/.test(text) ? null : parseArrayIndexes(text);
+  if (indexes !== null) {
+    const { items, maxParallel } = indexes;
+    return (array) => ({
+      count: items.length,
+      items,
+      only: [],
+      maxParallel: maxParallel ?? array?.maxParallel ?? 0,
+    });
+  }
+  const count = invocation.integer("array", 1, ARRAY_COUNT_MAX) ?? 1;
+  return (array) => {
+    const listed = array?.items.length ?? 0;
+    if (listed === 0 || listed === count) {
+      return { maxParallel: 0, items: [], only: [], ...array, count };
+    }
+    const message = `--array ${count} is a count, but the file lists ${listed} items`;
+    const hint = `replace them with --array 1-${count}, or --array ${count}-${count} for one index`;
+    throw rejection(specError("array", message, hint));
   };
 }
 

@@ -8,6 +8,7 @@ import { nameOfProgram } from "../../../engine/documents/jobs/plain-spec.ts";
 import type { SpecError } from "../../../engine/documents/jobs/spec-error.ts";
 import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
+import { JOB_FIELDS } from "../../../engine/model/job-fields/job-fields.ts";
 import type { JobSpec } from "../../../engine/model/job-spec.ts";
 import { describeSystemError } from "../../cli/fs-failure.ts";
 import { textOf } from "../../cli/input/decode-text.ts";
@@ -16,7 +17,8 @@ import { NlFailure } from "../../cli/nl-failure.ts";
 import type { World } from "../../cli/world.ts";
 import { withTypes } from "../../templates/typed-jobs.ts";
 import type { Uploads } from "../../uploads/uploads.ts";
-import { isBatchScript, readBatchScript } from "./batch-script.ts";
+import { readBatchScript } from "./batch/batch-script.ts";
+import { hasDirectives } from "./batch/directives.ts";
 import { locateError } from "./locate-error.ts";
 import { rejection } from "./spec-values.ts";
 
@@ -25,6 +27,8 @@ const FILE_BYTES_MAX = 256 * 1024;
 export type SpecFields = {
   readonly fields: Readonly<Record<string, unknown>>;
   readonly written: Written;
+  /** Whether the words after `--` are already in the fields, as the arguments of a script. */
+  readonly isScript?: true;
   /** Converts a spec error to a failure with the line number. */
   readonly faultOf: (fault: SpecError) => NlFailure;
 };
@@ -36,7 +40,7 @@ export async function readSpecFile(
 ): Promise<SpecFields> {
   const name = nameOf(file);
   const text = await readText(file, asked.world);
-  if (isBatchScript(text)) return batchFields(text, file, asked);
+  if (await isBatchScript(text)) return batchFields(text, file, asked);
   const read = await readDocument(text, name);
   rejectOtherKind(read.value, file, ["schedules", "templates", "jobs"]);
   const typed = await withTypes(read, { ...asked, where: name });
@@ -49,6 +53,16 @@ export async function readSpecFile(
   throw new NlFailure(nlError("invalid_spec", `${name}: a job spec must be a mapping of fields`));
 }
 
+/** A job file can also start with `#!`, to be executable, or have `#SBATCH` in a comment. */
+export async function isBatchScript(text: string): Promise<boolean> {
+  if (text.startsWith("#!") === hasDirectives(text)) return text.startsWith("#!");
+  if (/^#!.*\bnl\s/.test(text)) return false;
+  const { parseSpecDocument } = await import("../../../engine/documents/jobs/spec-document.ts");
+  const parsed = await parseSpecDocument(text);
+  const keys = parsed.ok ? Object.keys(parsed.value.value ?? {}) : [];
+  return !keys.some((key) => key === "type" || Object.hasOwn({ ...TAKEN_BY, ...JOB_FIELDS }, key));
+}
+
 export function batchFields(
   text: string,
   file: string,
@@ -56,12 +70,23 @@ export function batchFields(
 ): SpecFields {
   const where = nameOf(file);
   const faultOf = (fault: SpecError) => locateError({ lineOf: () => 0 }, [], { where, fault });
-  const script = readBatchScript(text, nameOfProgram(file));
+  const script = readBatchScript(text, nameOfProgram(file), invocation.command);
   if (!script.ok) throw faultOf(script.error);
   for (const sentence of script.value.left) world.err(`${cleanLine(`${where}: ${sentence}`)}\n`);
+  const count = Number(invocation.text("array") ?? Number.NaN);
+  if (count > 0 && script.value.fields["array"] === undefined) {
+    world.err(
+      `--array ${count} runs the indexes 0 to ${count - 1}; for others: --array 1-${count}\n`,
+    );
+  }
   // A batch script expects the programs of the host.
   const driver = invocation.isGiven("image") ? "docker" : "process";
-  return { fields: { ...script.value.fields, driver }, written: () => null, faultOf };
+  return {
+    fields: { ...script.value.fields, driver },
+    written: () => null,
+    faultOf,
+    isScript: true,
+  };
 }
 
 /** The command for each kind of file, by a field that is unique to the kind. */

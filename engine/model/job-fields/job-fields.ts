@@ -501,7 +501,7 @@ export const JOB_FIELDS = {
       {
         name: "array",
         value: "N",
-        description: "Run an array of N elements, each with its own NL_ARRAY_INDEX",
+        description: "Run an array of N elements, or one for each index in a list such as 1-9,20",
       },
       { name: "max-parallel", value: "N", description: "Maximum array elements running at once" },
     ],

@@ -1,0 +1,92 @@
+import { specError } from "../../../../engine/documents/jobs/spec-error.ts";
+import { SPEC_DEFAULTS } from "../../../../engine/model/job-fields/spec-defaults.ts";
+import type { JobSpec } from "../../../../engine/model/job-spec.ts";
+import type { World } from "../../../cli/world.ts";
+import { rejection } from "../spec-values.ts";
+
+/** Slurm's name for the copy of the script that it runs. */
+export const SCRIPT_PATH = "/tmp/slurm_script";
+
+/** Sets the variables that are known only on the node. Scripts compute with ids, hence cksum. */
+const START = `number() { set -- $(printf %s "$1" | cksum); echo "$1"; }
+export SLURM_JOB_ID="$(number "$NL_JOB_ID")" SLURM_SUBMIT_DIR="$PWD"
+export SLURM_JOBID="$SLURM_JOB_ID"
+[ -z "$NL_ARRAY_ID" ] || export SLURM_ARRAY_JOB_ID="$(number "$NL_ARRAY_ID")" \
+SLURM_ARRAY_TASK_ID="\${NL_ARRAY_ITEM:-$NL_ARRAY_INDEX}"
+exec "$0" "$@"`;
+
+export const batchCommand = (args: readonly string[]): readonly string[] => [
+  "sh",
+  "-c",
+  START,
+  SCRIPT_PATH,
+  ...args,
+];
+
+/**
+ * Completes the job of a batch script with what depends on the command line's flags, and reports
+ * how it differs from a Slurm job. Returns any other job unchanged.
+ */
+export function completeBatchJob(spec: JobSpec, world: Pick<World, "err">): JobSpec {
+  if (spec.command[2] !== START) return spec;
+  if (spec.gpus !== "" && spec.driver !== "docker" && spec.driver !== "auto") {
+    const message = `the script needs --gpus ${spec.gpus}, and only containers can use GPUs`;
+    throw rejection(specError("", message, "add --image IMAGE"));
+  }
+  const keepsAll = spec.artifacts.length === 0 && startsInWorkDirectory(spec);
+  const defaults = defaultsOf(spec);
+  if (defaults.length > 0) world.err(`the script runs with ${defaults.join(", ")}\n`);
+  if (keepsAll) {
+    world.err("its working directory is kept for nl cp; keep less with --artifact GLOB\n");
+  } else if (spec.artifacts.length === 0 && spec.volumes.length === 0 && spec.driver !== "plain") {
+    world.err("the files that it writes are deleted; keep them with --artifact GLOB\n");
+  }
+  const env = { ...variablesOf(spec), ...spec.env };
+  return { ...spec, env, artifacts: keepsAll ? ["**"] : spec.artifacts };
+}
+
+/** Artifacts make a job start in /work, which must not override an image's directory. */
+const startsInWorkDirectory = ({ driver, upload, volumes, workdir }: JobSpec): boolean =>
+  workdir === "" &&
+  (driver === "process" || upload !== "") &&
+  !volumes.some(({ target }) => /^\/work\/?$/.test(target));
+
+/** The default limits that apply, which are far below those of a Slurm partition. */
+function defaultsOf({ driver, network, resources, timeoutMillis }: JobSpec): readonly string[] {
+  const { memoryBytes, pids } = SPEC_DEFAULTS.resources;
+  const hours = timeoutMillis / 3_600_000;
+  return [
+    timeoutMillis === SPEC_DEFAULTS.timeoutMillis ? `a timeout of ${hours}h (--timeout)` : "",
+    resources.memoryBytes === memoryBytes ? `${memoryBytes / 2 ** 20} MiB (--memory)` : "",
+    resources.pids === pids ? `${pids} processes (--pids)` : "",
+    network === "none" && driver !== "plain" ? "no network (--network)" : "",
+    "only the variables that you pass (--env)",
+  ].filter(Boolean);
+}
+
+/** The output variables of sbatch(1), for one task on one node. */
+function variablesOf({ array, gpus, name, resources }: JobSpec): JobSpec["env"] {
+  const cores = Math.ceil(resources.cpuMillis / 1_000);
+  const named = (names: string, value: string | number) =>
+    names.split(" ").map((suffix) => [`SLURM_${suffix}`, `${value}`] as const);
+  const ids = array?.items.length ? array.items.map(Number) : [0, (array?.count ?? 1) - 1];
+  const sorted = ids.toSorted((a, b) => a - b);
+  const [min = 0, second = min + 1] = sorted;
+  const ofArray = [
+    ...named("ARRAY_TASK_COUNT", array?.count ?? 0),
+    ...named("ARRAY_TASK_MIN", min),
+    ...named("ARRAY_TASK_MAX", sorted.at(-1) ?? min),
+    ...named("ARRAY_TASK_STEP", array?.items.length ? second - min : 1),
+  ];
+  return Object.fromEntries([
+    ...named("JOB_NAME", name),
+    ...named("CPUS_PER_TASK CPUS_ON_NODE JOB_CPUS_PER_NODE", cores),
+    ...named("MEM_PER_NODE", Math.floor(resources.memoryBytes / 2 ** 20)),
+    ...named("MEM_PER_CPU", Math.floor(resources.memoryBytes / 2 ** 20 / cores)),
+    ...named("NTASKS NPROCS NNODES JOB_NUM_NODES NTASKS_PER_NODE TASKS_PER_NODE", 1),
+    ...named("PROCID LOCALID NODEID", 0),
+    ...named("NODELIST JOB_NODELIST", "localhost"),
+    ...(/^\d/.test(gpus) ? named("GPUS GPUS_ON_NODE", gpus) : []),
+    ...(array === null ? [] : ofArray),
+  ]);
+}

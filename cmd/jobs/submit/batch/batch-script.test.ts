@@ -1,0 +1,188 @@
+import { expect, test } from "bun:test";
+import type { JobSpec } from "../../../../engine/model/job-spec.ts";
+import { Invocation } from "../../../cli/invocation.ts";
+import type { World } from "../../../cli/world.ts";
+import { Uploads } from "../../../uploads/uploads.ts";
+import { parseSpec, readSpecFile } from "../spec-file.ts";
+import { specFlags } from "../spec-flags.ts";
+import { completeBatchJob } from "./batch-job.ts";
+
+type Flags = Readonly<Record<string, string | readonly string[]>>;
+
+/** The job that `nl submit -f` sends, the warnings about the file, and the notes about the job. */
+async function submit(text: string, flags: Flags = {}, command: readonly string[] = []) {
+  const said: string[] = [];
+  const notes: string[] = [];
+  const world = {
+    env: {},
+    readInput: async () => text,
+    err: (line: string) => void said.push(line),
+  } as unknown as World;
+  const given = new Map(Object.entries(flags));
+  const invocation = new Invocation({ flags: given, positionals: [], command });
+  const { fields, written, faultOf } = await readSpecFile("-", {
+    invocation,
+    world,
+    uploads: new Uploads({ invocation, world }),
+  });
+  const spec = specFlags(invocation, world.env)(await parseSpec(fields, written, faultOf));
+  const job = completeBatchJob(spec, { err: (line) => void notes.push(`${line}`) });
+  return { job, said, notes: notes.join(""), text };
+}
+
+const scriptOf = (...options: readonly string[]): string =>
+  `#!/bin/bash\n${options.map((option) => `#SBATCH ${option}\n`).join("")}\nmake\n`;
+
+const jobOf = (...options: readonly string[]) => submit(scriptOf(...options));
+
+/** Runs the job's command with another program in the place of the script. */
+function outputOf({ command, env }: JobSpec, program: string, own: JobSpec["env"] = {}): string {
+  const whole = { ...env, ...own, NL_JOB_ID: "01j9xk5a", PATH: process.env["PATH"] };
+  return Bun.spawnSync(command.with(3, program), { env: whole }).stdout.toString();
+}
+
+test("an sbatch script is sent unchanged and gets Slurm's variables", async () => {
+  const { job, said, text } = await jobOf("-J 'my job' --cpus-per-task=2 # two", "-n1", "-N 1");
+
+  const [file] = job.files;
+  expect(Buffer.from(file?.content ?? "", "base64").toString()).toBe(text);
+  expect(job.driver).toBe("process");
+  expect(job.command.at(-1)).toBe(file?.path ?? "");
+  expect(job.env).toMatchObject({ SLURM_JOB_NAME: "my job", SLURM_CPUS_PER_TASK: "2" });
+  expect(said).toEqual([]);
+});
+
+const array = (items: readonly number[], maxParallel = 0) => ({
+  array: { count: items.length, items: items.map(String), maxParallel, only: [] },
+});
+
+test.each<[string, object]>([
+  ["--job-name=a --job-name=b", { name: "b" }],
+  ["--mem=4000", { resources: { cpuMillis: 1_000, memoryBytes: 4000 * 2 ** 20, pids: 128 } }],
+  ["--mem-per-cpu 2G -c4", { resources: { cpuMillis: 4_000, memoryBytes: 2 ** 33, pids: 128 } }],
+  ["--time=90", { timeoutMillis: 90 * 60_000 }],
+  ["--time=1:30", { timeoutMillis: 90_000 }],
+  ["-t 01:30:00", { timeoutMillis: 90 * 60_000 }],
+  ["--time=2-12", { timeoutMillis: 60 * 3_600_000 }],
+  ["--time=1-0:30", { timeoutMillis: 24.5 * 3_600_000 }],
+  ["--array=1-3%2", array([1, 2, 3], 2)],
+  ["-a 0,4,10-14:2", array([0, 4, 10, 12, 14])],
+  ["--array=1-3,2", array([1, 2, 3])],
+  ["--arr=1-2", array([1, 2])],
+  ["--begin=now --requeue", { name: "-" }],
+  ["--export=NONE,A=1", { env: { A: "1" } }],
+  ["--depend afterok:a,singleton -J x", { after: [{ job: "a" }], concurrency: { key: "x" } }],
+  ["--no-requeue", { onLost: "fail" }],
+  ["--dependency=singleton -J x", { concurrency: { key: "x", overlap: "queue" } }],
+  [
+    "-d afterok:a:b,afterany:c",
+    {
+      after: [
+        { job: "a", when: "success" },
+        { job: "b", when: "success" },
+        { job: "c", when: "any" },
+      ],
+    },
+  ],
+])("#SBATCH %s is supported", async (options, expected) => {
+  const { job, said } = await jobOf(options);
+
+  expect(job).toMatchObject(expected);
+  expect(said).toEqual([]);
+});
+
+test("each unsupported option is reported once, with its alternative", async () => {
+  const { said } = await jobOf("--output=a.txt -n 8", "--output=b.txt --exclusive");
+
+  expect(said).toEqual([
+    "standard input: --output=b.txt is ignored: use nl logs\n",
+    "standard input: --ntasks=8 is ignored: use --array N, or --cpu N for one task\n",
+    "standard input: --exclusive is ignored: nl has no equivalent\n",
+  ]);
+});
+
+test.each([
+  "--array=0-9999999999",
+  "--array=3-1",
+  "--dependency=after:12+5",
+  "--dependency=afterok:a?afterany:b",
+  "--dependency=afterok:a,afterany",
+  "--dependancy=afterok:a",
+  "--de=afterok:a",
+  "--hold",
+  "-vH",
+  "--begin=16:00",
+  "-b now+1hour",
+  "--deadline=now+1hour",
+  "--test-only",
+  "--gres=gpu:100",
+  "\u2013array=1-3",
+  "hetjob",
+])("%s is rejected, because ignoring it would change what runs", async (option) => {
+  await expect(jobOf(option)).rejects.toThrow(/^standard input: .* is not supported/);
+});
+
+test.each([
+  "--gres=gpu:2",
+  "--gres=tmp:10G,gpu:a100:2",
+  "--gpus=2080ti:2",
+  "--gpus-per-node=2",
+  "--gpus-per-task 2",
+])("%s reserves GPUs, which needs an image", async (option) => {
+  const { job } = await submit(scriptOf(option), { image: "cuda" });
+
+  expect(job).toMatchObject({ gpus: "2", driver: "docker" });
+  await expect(jobOf(option)).rejects.toThrow("only containers can use GPUs");
+});
+
+test("words after -- are the script's arguments", async () => {
+  const { job } = await submit(scriptOf("-J a"), {}, ["[%s]", "a b", "$c"]);
+
+  expect(outputOf(job, "printf")).toBe("[a b][$c]");
+});
+
+test("Slurm's variables follow the flags, and its ids are numbers", async () => {
+  const { job } = await submit(scriptOf("-c 2"), { array: "2", cpu: "4" });
+
+  const output = outputOf(job, "env", { NL_ARRAY_ID: "a", NL_ARRAY_INDEX: "1" });
+
+  expect(output).toMatch(/^SLURM_JOB_ID=\d+$/m);
+  expect(output).toMatch(/^SLURM_ARRAY_JOB_ID=\d+$/m);
+  for (const line of ["ARRAY_TASK_ID=1", "ARRAY_TASK_MAX=1", "CPUS_PER_TASK=4", "PROCID=0"]) {
+    expect(output).toContain(`SLURM_${line}\n`);
+  }
+});
+
+test("indexes on the command line replace those of the script; a count does not", async () => {
+  const script = scriptOf("--array=1-100%5");
+
+  expect((await submit(script, { array: "7,9-10" })).job).toMatchObject(array([7, 9, 10], 5));
+  await expect(submit(script, { array: "7" })).rejects.toThrow("--array 7 is a count");
+});
+
+test("a file that starts with #! is a script, unless it is a job file", async () => {
+  const script = await submit("#!/bin/sh\necho a: b\ncat <<END\nrun: a\nEND\n");
+  const file = await submit("#!/usr/local/bin/submit\nrun: echo\n");
+
+  expect(script.job.files).toHaveLength(1);
+  expect(file.job.files).toEqual([]);
+  await expect(submit("\n#!/bin/sh\n#SBATCH -J a\nmake\n")).rejects.toThrow("must start with #!");
+  await expect(submit("#!/bin/sh\n#PBS -t 1-3\nmake\n")).rejects.toThrow("#PBS lines");
+});
+
+test("a directive that sbatch does not read is reported", async () => {
+  const { job, said } = await submit("#!/bin/sh\nset -e\n#SBATCH --array=1-3\n");
+
+  expect(job.array).toBeNull();
+  expect(said).toEqual([expect.stringContaining("line 3 is ignored")]);
+});
+
+test("the script's files are kept, and the default limits are reported", async () => {
+  const plain = await jobOf();
+  const own = await submit(scriptOf("--time=UNLIMITED --mem=1G"), { artifact: ["out"] });
+
+  expect(plain.job.artifacts).toEqual(["**"]);
+  expect(plain.notes).toContain("a timeout of 1h (--timeout), 256 MiB (--memory)");
+  expect(own.job).toMatchObject({ artifacts: ["out"], timeoutMillis: 720 * 3_600_000 });
+  expect(own.notes).not.toMatch(/--timeout|--memory|--artifact/);
+});

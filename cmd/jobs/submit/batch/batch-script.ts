@@ -1,0 +1,245 @@
+import { type SpecError, specError } from "../../../../engine/documents/jobs/spec-error.ts";
+import { nearest } from "../../../../engine/lib/nearest.ts";
+import { err, ok, type Result } from "../../../../engine/lib/result.ts";
+import { bytesOf } from "../../../cli/input/decode-text.ts";
+import { parseArrayIndexes } from "../array-indexes.ts";
+import { batchCommand, SCRIPT_PATH } from "./batch-job.ts";
+import { type Directives, hasDirectives, isKnownOption, readDirectives } from "./directives.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export type BatchScript = {
+  /** The equivalent job file fields. */
+  readonly fields: Fields;
+  /** A warning for each unsupported option, with the alternative. */
+  readonly left: readonly string[];
+};
+
+/** Consumes an option, unless `read` returns null for an unsupported value. */
+type Take = <T>(option: string, read: (value: string) => T | null) => T | undefined;
+
+const GPU_OPTIONS = ["gpus", "gpus-per-node", "gpus-per-task", "gpus-per-socket"];
+
+/** These options decide what runs, when, or whether, so they are either obeyed or rejected. */
+const DECISIVE = ["array", "dependency", "hold", "begin", "deadline", "test-only", "wrap"];
+
+const OTHER_DIRECTIVE = /^(#PBS|#BSUB|#\$)[ \t]+-/m;
+
+/** Converts the `#SBATCH` lines of a script to job fields. `args` are the script's arguments. */
+export function readBatchScript(
+  written: string,
+  scriptName: string,
+  args: readonly string[] = [],
+): Result<BatchScript, SpecError> {
+  const text = written.replace(/\r\n?/g, "\n");
+  const directives = readDirectives(text);
+  const { options } = directives;
+  const take: Take = (option, read) => {
+    const value = options.get(option);
+    const taken = value === undefined ? null : read(value);
+    if (taken !== null) options.delete(option);
+    return taken ?? undefined;
+  };
+  const notes: string[] = [];
+  const name = take("job-name", String) ?? scriptName;
+  const gpus = takeGpus(take, notes);
+  for (const one of ["ntasks", "nodes", "ntasks-per-node"]) take(one, onlyOne);
+  take("begin", (value) => (/^now(?:\+0)?$/i.test(value) ? true : null));
+  take("requeue", () => true);
+  const content = text.isWellFormed() ? { text } : { base64: bytesOf(text).toBase64() };
+  const fields = {
+    name,
+    command: batchCommand(args),
+    files: { [SCRIPT_PATH]: { ...content, executable: true } },
+    env: take("export", (value) => exportedOf(value, notes)),
+    resources: takeResources(take, gpus),
+    timeout: take("time", (value) => timeoutOf(value, notes)),
+    gpus: gpus === 0 ? undefined : `${gpus}`,
+    on_lost: take("no-requeue", () => "fail"),
+    array: take("array", arrayOf),
+    ...take("dependency", (value) => dependencyOf(value, name)),
+  };
+  const error = errorIn(text, directives);
+  if (error !== null) return err(error);
+  return ok({ fields, left: [...notes, ...warningsOf(text, directives)] });
+}
+
+function errorIn(text: string, { options, stray }: Directives): SpecError | null {
+  if (!text.startsWith("#!")) {
+    return specError("", "a batch script must start with #!", "make #!/bin/sh its first line");
+  }
+  const [, other] = OTHER_DIRECTIVE.exec(text) ?? [];
+  if (other !== undefined && !hasDirectives(text)) {
+    return specError("", `the script's ${other} lines are not supported`, "use #SBATCH lines");
+  }
+  const word = stray.find((one) => /^(?:[\u2010-\u2015\u2212]|hetjob$|packjob$)/.test(one));
+  if (word !== undefined) {
+    const hint = "start options with ASCII hyphens, and describe a single job";
+    return specError("", `#SBATCH ${word} is not supported`, hint);
+  }
+  return [...options].map(optionError).find((error) => error !== null) ?? null;
+}
+
+/** The error for an option that was not applied and must not be ignored. */
+function optionError([option, value]: readonly [string, string]): SpecError | null {
+  const rejected = (hint = "") =>
+    specError("", `${asWritten(option, value)} is not supported`, hint);
+  const isGpu = GPU_OPTIONS.includes(option) || (option === "gres" && /\bgpu/.test(value));
+  if (isGpu) return rejected(INSTEAD["gres"]);
+  if (DECISIVE.includes(option)) return rejected(INSTEAD[option]);
+  const meant = isKnownOption(option) ? "" : decisiveLike(option);
+  return meant === "" ? null : rejected(`did you mean --${meant}?`);
+}
+
+/** The decisive option that an ambiguous or misspelled name may stand for; empty if none. */
+const decisiveLike = (option: string): string =>
+  DECISIVE.find((name) => name.startsWith(option)) ?? nearest(option, DECISIVE) ?? "";
+
+function warningsOf(text: string, { options, stray, unreadLines }: Directives): readonly string[] {
+  const [, other] = OTHER_DIRECTIVE.exec(text) ?? [];
+  return [
+    ...[...options].map(
+      ([option, value]) =>
+        `${asWritten(option, value)} is ignored: ${INSTEAD[option] ?? "nl has no equivalent"}`,
+    ),
+    ...stray.map((word) => `"${word}" in an #SBATCH line is ignored: it is not an option`),
+    ...unreadLines.map(
+      (line) => `line ${line} is ignored, as in sbatch: it is indented or follows a command`,
+    ),
+    ...(other === undefined ? [] : [`${other} lines are ignored: use #SBATCH lines`]),
+    ...(/^[^#\n]*\bsrun\s/m.test(text) ? [SRUN] : []),
+  ];
+}
+
+const asWritten = (option: string, value: string): string =>
+  value === "" ? `--${option}` : `--${option}=${value}`;
+
+const SRUN = "srun is not supported: a job is a single task, so run the command without srun";
+
+/** A job has one task on one node, so all of Slurm's GPU options count the same GPUs. */
+function takeGpus(take: Take, notes: string[]): number {
+  const read = (text: string): number | null => {
+    const [, type, count] = /^(?:(?!\d+$)([\w.-]+)(?::|$))?(\d{1,2})?$/.exec(text) ?? [];
+    if (type === undefined && count === undefined) return null;
+    if (type !== undefined) notes.push(`the GPU type ${type} is ignored: use --require KEY=VALUE`);
+    return Number(count ?? 1);
+  };
+  const readResources = (text: string): number | null => {
+    const counts = text.split(",").map((resource) => {
+      const match = /^(?:gres[/:])?gpu(?:[:=](.*))?$/.exec(resource);
+      if (match !== null) return read(match[1] ?? "1");
+      if (resource !== "none")
+        notes.push(`the resource ${resource} is ignored: ${INSTEAD["gres"]}`);
+      return 0;
+    });
+    return counts.reduce((sum, count) => (sum === null || count === null ? null : sum + count));
+  };
+  return Math.max(
+    ...GPU_OPTIONS.map((option) => take(option, (text) => read(text.replace(/^gpu:/, ""))) ?? 0),
+    ...["gres", "tres-per-task"].map((option) => take(option, readResources) ?? 0),
+  );
+}
+
+function takeResources(take: Take, gpus: number): Fields {
+  const times = (count: number, each: number | undefined) =>
+    each === undefined ? undefined : count * each;
+  const perGpu = (option: string, read: (value: string) => number | null) =>
+    gpus === 0 ? undefined : times(gpus, take(option, read));
+  const cpu = take("cpus-per-task", countOf) ?? perGpu("cpus-per-gpu", countOf) ?? 1;
+  const perCore = times(cpu, take("mem-per-cpu", mebibytesOf));
+  const memory = take("mem", mebibytesOf) ?? perCore ?? perGpu("mem-per-gpu", mebibytesOf);
+  return { cpu, memory: memory === undefined ? undefined : `${memory}Mi` };
+}
+
+/** `ALL,NAME=VALUE`. The caller's own variables are not copied: they may hold credentials. */
+function exportedOf(text: string, notes: string[]): Fields {
+  const entries = text.split(",").flatMap((part) => {
+    const [, name, value] = /^([^=]+)=(.*)$/.exec(part) ?? [];
+    if (name !== undefined) return [[name, value] as const];
+    if (!/^(?:NONE|NIL)$/i.test(part)) notes.push(`--export=${part} is ignored: use --env NAME`);
+    return [];
+  });
+  return Object.fromEntries(entries);
+}
+
+function timeoutOf(text: string, notes: string[]): string | null {
+  if (!/^(?:[0:-]+|-1|UNLIMITED|INFINITE)$/i.test(text)) return durationOf(text);
+  notes.push(`--time=${text} becomes 720h, the longest timeout`);
+  return "720h";
+}
+
+const countOf = (text: string): number | null =>
+  /^[1-9]\d{0,5}$/.test(text) ? Number(text) : null;
+
+const onlyOne = (text: string): true | null => (/^1(?:-1)?$/.test(text) ? true : null);
+
+/** `4G`; the default unit is mebibytes. */
+function mebibytesOf(text: string): number | null {
+  const [, amount, unit = "M"] = /^([1-9]\d*)([KMGT])?B?$/i.exec(text) ?? [];
+  const power = "KMGT".indexOf(unit.toUpperCase()) - 1;
+  return amount === undefined ? null : Math.ceil(Number(amount) * 1024 ** power);
+}
+
+/** Minutes, `minutes:seconds`, `hours:minutes:seconds`, or `days-hours` and so on. */
+function durationOf(text: string): string | null {
+  const [, days, first = "", second = "0", third] =
+    /^(?:(\d+)-)?(\d+)(?::(\d+))?(?::(\d+))?$/.exec(text) ?? [];
+  const beginsWithHours = days !== undefined || third !== undefined;
+  const [hours, minutes, seconds] = beginsWithHours ? [first, second, third] : ["0", first, second];
+  const all =
+    ((Number(days ?? 0) * 24 + Number(hours)) * 60 + Number(minutes)) * 60 + Number(seconds ?? 0);
+  return all > 0 ? `${all}s` : null;
+}
+
+function arrayOf(text: string): Fields | null {
+  const array = parseArrayIndexes(text);
+  return array === null ? null : { items: array.items, max_parallel: array.maxParallel ?? 0 };
+}
+
+const ENDS: Readonly<Record<string, string>> = {
+  afterok: "success",
+  afternotok: "failure",
+  afterany: "any",
+};
+
+/** `afterok:ID:ID,afterany:ID`, and `singleton`: one job of this name at a time. */
+function dependencyOf(text: string, name: string): Fields | null {
+  const parts = text.split(",");
+  const lists = parts.filter((part) => part !== "singleton");
+  if (!lists.every((list) => /^after(?:ok|notok|any)(?::[^:?+]+)+$/.test(list))) return null;
+  const after = lists.flatMap((list) => {
+    const [kind = "", ...jobs] = list.split(":");
+    return jobs.map((job) => ({ job, when: ENDS[kind] }));
+  });
+  return { after, concurrency: parts.includes("singleton") ? name : undefined };
+}
+
+/** The nl equivalents of unsupported options. */
+const INSTEAD: Readonly<Record<string, string>> = {
+  output: "use nl logs",
+  error: "use nl logs",
+  input: "use --stdin FILE",
+  partition: "use --require partition=NAME, and start nodes with --label partition=NAME",
+  constraint: "use --require KEY=VALUE",
+  nodelist: "use --require node=NAME",
+  "mail-type": "use notify: in a job file",
+  "mail-user": "use notify: in a job file",
+  chdir: "use --upload DIR, or --volume DIR:DIR --workdir DIR",
+  export: "use --env NAME",
+  gres: "use --gpus N for GPUs, and --require KEY=VALUE for other resources",
+  mem: "use --memory SIZE",
+  time: "use --timeout TIME, at most 720h",
+  hold: "remove it, and submit the script when it should run",
+  deadline: "remove it; --timeout limits the run time",
+  "test-only": "remove it to run the script",
+  wrap: "put the command in the script",
+  array: "write indexes such as 0-99%10 or 1,3,5-9:2 (nl help arrays)",
+  dependency: "use afterok, afternotok, afterany or singleton, joined by commas",
+  wait: "use nl submit --wait",
+  nice: "use --priority 0-100",
+  qos: "use --priority 0-100",
+  ntasks: "use --array N, or --cpu N for one task",
+  nodes: "use --array N; a job runs on one node",
+  account: "use --label account=NAME",
+  begin: "use a schedule (nl help schedules)",
+};

@@ -1,0 +1,88 @@
+export type Directives = {
+  /** Values by long option name. As in sbatch, the last one wins. */
+  readonly options: Map<string, string>;
+  /** Words that are neither an option nor its value. */
+  readonly stray: readonly string[];
+  /** Numbers of the `#SBATCH` lines that sbatch does not read either. */
+  readonly unreadLines: readonly number[];
+};
+
+const DIRECTIVE = /^#SBATCH(?=[\s-])/;
+
+export const hasDirectives = (text: string): boolean => /^#SBATCH[\s-]/m.test(text);
+
+/** The options of sbatch(1) that take no separate value, with their letters. */
+const SWITCHES = `contiguous exclusive get-user-env hold:H ignore-pbs nice no-kill:k no-requeue
+overcommit:O oversubscribe:s parsable propagate quiet:Q reboot requeue spread-job test-only
+use-min-nodes verbose:v wait:W`;
+
+const WITH_VALUE = `account:A acctg-freq array:a batch bb bbf begin:b chdir:D cluster-constraint
+clusters:M comment constraint:C container core-spec:S cores-per-socket cpu-freq cpus-per-gpu
+cpus-per-task:c deadline delay-boot dependency:d distribution:m error:e exclude:x export export-file
+extra-node-info:B gid gpu-bind gpu-freq gpus:G gpus-per-node gpus-per-socket gpus-per-task gres
+gres-flags hint input:i job-name:J kill-on-invalid-dep licenses:L mail-type mail-user mcs-label mem
+mem-bind mem-per-cpu mem-per-gpu mincpus network nodefile:F nodelist:w nodes:N ntasks:n
+ntasks-per-core ntasks-per-gpu ntasks-per-node ntasks-per-socket open-mode output:o partition:p
+prefer priority profile qos:q reservation signal sockets-per-node switches thread-spec
+threads-per-core time:t time-min tmp tres-per-task uid wait-all-nodes wckey wrap`;
+
+const optionsIn = (table: string, hasValue: boolean) =>
+  table.split(/\s/).map((entry) => {
+    const [name = "", letter] = entry.split(":");
+    return { name, letter, hasValue };
+  });
+
+const OPTIONS = [...optionsIn(SWITCHES, false), ...optionsIn(WITH_VALUE, true)];
+
+export const isKnownOption = (name: string): boolean => OPTIONS.some((one) => one.name === name);
+
+/** Reads `#SBATCH` lines as sbatch does: unindented, and only before the first command. */
+export function readDirectives(text: string): Directives {
+  const lines = text.split("\n");
+  const command = lines.findIndex((line) => !/^\s*(?:#|$)/.test(line));
+  const isRead = (line: string, at: number) =>
+    DIRECTIVE.test(line) && (command < 0 || at < command);
+  const words = lines
+    .filter(isRead)
+    .flatMap(
+      (line) => line.replace(DIRECTIVE, "").match(/(?:[^\s"'#]|"[^"]*"|'[^']*')+|#.*/g) ?? [],
+    )
+    .filter((word) => !word.startsWith("#"))
+    .map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+  const unreadLines = lines.flatMap((line, at) =>
+    DIRECTIVE.test(line.trimStart()) && !isRead(line, at) ? [at + 1] : [],
+  );
+  return { ...parseWords(words), unreadLines };
+}
+
+function parseWords(words: string[]): Pick<Directives, "options" | "stray"> {
+  const options = new Map<string, string>();
+  const stray: string[] = [];
+  for (let word = words.shift(); word !== undefined; word = words.shift()) {
+    const option = readOption(word, words);
+    if (option === null) stray.push(word);
+    else options.set(...option);
+  }
+  return { options, stray };
+}
+
+/** Takes a separate value from `rest`, and puts the other letters of `-vH` back there. */
+function readOption(word: string, rest: string[]): [name: string, value: string] | null {
+  const [, long, letter, attached = ""] = /^-(?:-([^=]+)|(\w))=?(.*)$/.exec(word) ?? [];
+  const written = long ?? letter;
+  if (written === undefined) return null;
+  const known = long === undefined ? OPTIONS.find((one) => one.letter === letter) : expand(long);
+  const { name, hasValue } = known ?? { name: written, hasValue: true };
+  if (long === undefined && !hasValue && attached !== "") {
+    rest.unshift(`-${attached}`);
+    return [name, ""];
+  }
+  const isSeparate = hasValue && attached === "" && rest[0]?.startsWith("-") === false;
+  return [name, isSeparate ? (rest.shift() ?? "") : attached];
+}
+
+/** As with getopt_long, an unambiguous prefix stands for the option. */
+function expand(prefix: string): (typeof OPTIONS)[number] | undefined {
+  const matches = OPTIONS.filter(({ name }) => name.startsWith(prefix));
+  return matches.length === 1 ? matches[0] : matches.find(({ name }) => name === prefix);
+}
