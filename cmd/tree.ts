@@ -193,6 +193,13 @@ export const tree: NlGroup = group(
             rm: async () => (await import("./secrets/secret-rm.ts")).secretRm,
           },
         }),
+      notify: () =>
+        group({
+          meta: { name: "notify", description: "Check notification webhooks" },
+          subCommands: {
+            test: async () => (await import("./notifications/notify-test.ts")).notifyTest,
+          },
+        }),
       template: () =>
         group({
           meta: { name: "template", description: "Manage job templates (nl submit --type)" },

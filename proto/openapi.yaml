@@ -89,6 +89,11 @@ paths:
                   type:
                     - string
                     - number
+                pending_timeout:
+                  description: Maximum time to wait for a node before the job fails
+                  type:
+                    - string
+                    - number
                 kill_grace:
                   description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
                   type:
@@ -270,7 +275,7 @@ paths:
                     - binpack
                     - spread
                 notify:
-                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
+                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
                   anyOf:
                     - type: string
                     - type: object
@@ -283,6 +288,21 @@ paths:
                             - success
                             - failure
                             - any
+                        format:
+                          type: string
+                          enum:
+                            - json
+                            - slack
+                            - mattermost
+                            - discord
+                            - teams
+                            - google-chat
+                        stderr:
+                          anyOf:
+                            - type: boolean
+                            - type: integer
+                              minimum: -9007199254740991
+                              maximum: 9007199254740991
                         secret:
                           type: string
                       required:
@@ -302,6 +322,21 @@ paths:
                                   - success
                                   - failure
                                   - any
+                              format:
+                                type: string
+                                enum:
+                                  - json
+                                  - slack
+                                  - mattermost
+                                  - discord
+                                  - teams
+                                  - google-chat
+                              stderr:
+                                anyOf:
+                                  - type: boolean
+                                  - type: integer
+                                    minimum: -9007199254740991
+                                    maximum: 9007199254740991
                               secret:
                                 type: string
                             required:
@@ -342,7 +377,7 @@ paths:
                               - job
                             additionalProperties: false
                 array:
-                  description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
+                  description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
                   anyOf:
                     - type: integer
                       minimum: -9007199254740991
@@ -359,6 +394,8 @@ paths:
                             type:
                               - string
                               - number
+                        items_from:
+                          type: string
                         max_parallel:
                           type: integer
                           minimum: -9007199254740991
@@ -2656,6 +2693,11 @@ paths:
                   type:
                     - string
                     - number
+                pending_timeout:
+                  description: Maximum time to wait for a node before the job fails
+                  type:
+                    - string
+                    - number
                 kill_grace:
                   description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
                   type:
@@ -2837,7 +2879,7 @@ paths:
                     - binpack
                     - spread
                 notify:
-                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
+                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
                   anyOf:
                     - type: string
                     - type: object
@@ -2850,6 +2892,21 @@ paths:
                             - success
                             - failure
                             - any
+                        format:
+                          type: string
+                          enum:
+                            - json
+                            - slack
+                            - mattermost
+                            - discord
+                            - teams
+                            - google-chat
+                        stderr:
+                          anyOf:
+                            - type: boolean
+                            - type: integer
+                              minimum: -9007199254740991
+                              maximum: 9007199254740991
                         secret:
                           type: string
                       required:
@@ -2869,6 +2926,21 @@ paths:
                                   - success
                                   - failure
                                   - any
+                              format:
+                                type: string
+                                enum:
+                                  - json
+                                  - slack
+                                  - mattermost
+                                  - discord
+                                  - teams
+                                  - google-chat
+                              stderr:
+                                anyOf:
+                                  - type: boolean
+                                  - type: integer
+                                    minimum: -9007199254740991
+                                    maximum: 9007199254740991
                               secret:
                                 type: string
                             required:
@@ -2909,7 +2981,7 @@ paths:
                               - job
                             additionalProperties: false
                 array:
-                  description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
+                  description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
                   anyOf:
                     - type: integer
                       minimum: -9007199254740991
@@ -2926,6 +2998,8 @@ paths:
                             type:
                               - string
                               - number
+                        items_from:
+                          type: string
                         max_parallel:
                           type: integer
                           minimum: -9007199254740991
@@ -3321,6 +3395,56 @@ paths:
                     type: number
                 required:
                   - index
+                additionalProperties: {}
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/notifications/test:
+    post:
+      summary: Send a test notification to an allowed webhook or to the notification command
+      parameters: []
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                to:
+                  default: ""
+                  description: "a URL, or command"
+                  type: string
+                format:
+                  type: string
+                  enum:
+                    - json
+                    - slack
+                    - mattermost
+                    - discord
+                    - teams
+                    - google-chat
+                secret:
+                  default: ""
+                  description: the name of the secret that signs the request
+                  type: string
+              additionalProperties: false
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  format:
+                    type: string
+                  nodeId:
+                    type: string
+                required:
+                  - format
+                  - nodeId
                 additionalProperties: {}
         default:
           description: error
@@ -4565,6 +4689,8 @@ components:
           type: number
         startTimeoutMillis:
           type: number
+        pendingTimeoutMillis:
+          type: number
         killGraceMillis:
           type: number
         retries:
@@ -4731,6 +4857,10 @@ components:
                   - any
               secret:
                 type: string
+              format:
+                type: string
+              stderr:
+                type: number
             required:
               - to
               - when
@@ -4768,6 +4898,8 @@ components:
               type: array
               items:
                 type: number
+            itemsFrom:
+              type: string
           required:
             - count
             - maxParallel
@@ -4806,6 +4938,7 @@ components:
         - pids
         - timeoutMillis
         - startTimeoutMillis
+        - pendingTimeoutMillis
         - killGraceMillis
         - retries
         - onLost
@@ -4897,6 +5030,11 @@ components:
             - number
         start_timeout:
           description: "Maximum time to start an attempt, including the image pull (default 10m)"
+          type:
+            - string
+            - number
+        pending_timeout:
+          description: Maximum time to wait for a node before the job fails
           type:
             - string
             - number
@@ -5081,7 +5219,7 @@ components:
             - binpack
             - spread
         notify:
-          description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -5094,6 +5232,21 @@ components:
                     - success
                     - failure
                     - any
+                format:
+                  type: string
+                  enum:
+                    - json
+                    - slack
+                    - mattermost
+                    - discord
+                    - teams
+                    - google-chat
+                stderr:
+                  anyOf:
+                    - type: boolean
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
                 secret:
                   type: string
               required:
@@ -5113,6 +5266,21 @@ components:
                           - success
                           - failure
                           - any
+                      format:
+                        type: string
+                        enum:
+                          - json
+                          - slack
+                          - mattermost
+                          - discord
+                          - teams
+                          - google-chat
+                      stderr:
+                        anyOf:
+                          - type: boolean
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
                       secret:
                         type: string
                     required:
@@ -5153,7 +5321,7 @@ components:
                       - job
                     additionalProperties: {}
         array:
-          description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
+          description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -5170,6 +5338,8 @@ components:
                     type:
                       - string
                       - number
+                items_from:
+                  type: string
                 max_parallel:
                   type: integer
                   minimum: -9007199254740991
@@ -5470,6 +5640,11 @@ components:
           type:
             - string
             - number
+        pending_timeout:
+          description: Maximum time to wait for a node before the job fails
+          type:
+            - string
+            - number
         kill_grace:
           description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
           type:
@@ -5651,7 +5826,7 @@ components:
             - binpack
             - spread
         notify:
-          description: "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)"
+          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
           anyOf:
             - type: string
             - type: object
@@ -5664,6 +5839,21 @@ components:
                     - success
                     - failure
                     - any
+                format:
+                  type: string
+                  enum:
+                    - json
+                    - slack
+                    - mattermost
+                    - discord
+                    - teams
+                    - google-chat
+                stderr:
+                  anyOf:
+                    - type: boolean
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
                 secret:
                   type: string
               required:
@@ -5683,6 +5873,21 @@ components:
                           - success
                           - failure
                           - any
+                      format:
+                        type: string
+                        enum:
+                          - json
+                          - slack
+                          - mattermost
+                          - discord
+                          - teams
+                          - google-chat
+                      stderr:
+                        anyOf:
+                          - type: boolean
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
                       secret:
                         type: string
                     required:
@@ -5723,7 +5928,7 @@ components:
                       - job
                     additionalProperties: false
         array:
-          description: "Run as an array: a number, or `count` or `items`, with `max_parallel` and `only`"
+          description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
           anyOf:
             - type: integer
               minimum: -9007199254740991
@@ -5740,6 +5945,8 @@ components:
                     type:
                       - string
                       - number
+                items_from:
+                  type: string
                 max_parallel:
                   type: integer
                   minimum: -9007199254740991

@@ -33,6 +33,7 @@ export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     "token",
     "certs",
     "secret",
+    "notify",
     "quota",
     "usage",
     "audit",

@@ -57,6 +57,7 @@ export const COMMAND_OPERATIONS: Readonly<Record<string, string>> = {
   "secret ls": "Secrets.ListSecrets",
   "secret set": "Secrets.SetSecret",
   "secret rm": "Secrets.RemoveSecret",
+  "notify test": "Notifications.TestNotification",
   usage: "Shares.ListUsage",
   "quota ls": "Shares.ListQuotas",
   "quota set": "Shares.SetQuota",

@@ -20,6 +20,7 @@ import type { FlowCalls } from "./calls/flows.ts";
 import type { JobCalls } from "./calls/jobs.ts";
 import type { MaintenanceCalls } from "./calls/maintenance.ts";
 import type { MemberCalls } from "./calls/members.ts";
+import type { NotificationCalls } from "./calls/notifications.ts";
 import type { QuotaCalls } from "./calls/quotas.ts";
 import type { ScheduleCalls } from "./calls/schedules.ts";
 import type { SecretCalls } from "./calls/secrets.ts";
@@ -78,6 +79,7 @@ export interface Client
     JobCalls,
     MaintenanceCalls,
     MemberCalls,
+    NotificationCalls,
     QuotaCalls,
     ScheduleCalls,
     SecretCalls,

@@ -6,6 +6,7 @@ import { flowCalls } from "./calls/flows.ts";
 import { jobCalls } from "./calls/jobs.ts";
 import { maintenanceCalls } from "./calls/maintenance.ts";
 import { memberCalls } from "./calls/members.ts";
+import { notificationCalls } from "./calls/notifications.ts";
 import { quotaCalls } from "./calls/quotas.ts";
 import { saveSnapshot } from "./calls/save-snapshot.ts";
 import { scheduleCalls } from "./calls/schedules.ts";
@@ -52,6 +53,7 @@ export function connect(options: ConnectOptions): GrpcClient {
     ...flowCalls(calls),
     ...scheduleCalls(calls),
     ...secretCalls(calls),
+    ...notificationCalls(calls),
     ...quotaCalls(calls),
     ...maintenanceCalls(calls),
     waitJob: (idOrPrefix, signal): Answer<Job> => waitJob(calls, idOrPrefix, signal),

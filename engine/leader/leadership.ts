@@ -30,6 +30,8 @@ export type LeaderDutiesOptions = {
   readonly isDiskLow: () => boolean;
   /** Receives the number of jobs that a scheduling pass assigned. */
   readonly onPlanned?: (placed: number) => void;
+  /** Counts notifications after each delivery attempt. `failed` ones are retried. */
+  readonly onDelivery?: (result: "delivered" | "failed" | "dropped", count: number) => void;
 };
 
 /**

@@ -1,10 +1,12 @@
 import { expect, test } from "bun:test";
 import type { JobSpec } from "../model/job-spec.ts";
-import type { Message } from "../platform/notifier.ts";
+import { type DeliveryError, type Message, temporaryError } from "../platform/notifier.ts";
 import { FakeCluster } from "../replica/testing/fake-cluster.ts";
 import type { SpecRecord } from "../state/cluster-state.ts";
+import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { encodeSpec } from "../state/jobs/spec-codec.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
+import { FAILING_RECEIVER } from "../state/notifications/failing-receiver.ts";
 import { NOTIFICATION } from "../state/notifications/notification.ts";
 import { readDemand } from "../state/store/demand.ts";
 import { job, nodeInfo, specWith } from "../state/testing/test-cluster.ts";
@@ -12,19 +14,21 @@ import { createLeaderDuties } from "./leader-duties.ts";
 import { LEADER_DEFAULTS } from "./settings.ts";
 
 const HOOK = "https://hooks.example.com/x";
+const ON_FAILURE = { to: HOOK, when: "failure", secret: "" } as const;
+const UNREACHABLE = temporaryError("cannot connect to the webhook");
 
-/** Three servers. The leader notifies a receiver that responds with `problem`. */
+/** Three servers. The leader notifies a receiver that responds with `error`. */
 class NotifyingCluster extends FakeCluster {
-  readonly told: Message[] = [];
-  problem: string | null = null;
+  readonly sent: Message[] = [];
+  error: DeliveryError | null = null;
 
-  constructor() {
+  constructor(featureLevel = FEATURE_LEVEL) {
     super(3);
     const { clock, timers, random } = this.world;
     const notifier = {
-      send: (message: Message, done: (problem: string | null) => void): void => {
-        this.told.push(message);
-        timers.soon(() => done(this.problem));
+      send: (message: Message, done: (error: DeliveryError | null) => void): void => {
+        this.sent.push(message);
+        timers.soon(() => done(this.error));
       },
     };
     for (const { replica, nodeId } of this.nodes) {
@@ -47,7 +51,7 @@ class NotifyingCluster extends FakeCluster {
     for (const number of [1, 2, 3]) {
       this.run({
         kind: "register-node",
-        node: nodeInfo(number, { featureLevel: 3, roles: ["server"] }),
+        node: nodeInfo(number, { featureLevel, roles: ["server"] }),
       });
     }
     this.world.advance(1_000);
@@ -65,6 +69,24 @@ class NotifyingCluster extends FakeCluster {
     this.run({ kind: "cancel-job", jobId: job(number) });
   }
 
+  /** Steps 1, 2, … of one flow, which have no dependencies and stay pending. */
+  submitFlow(specs: readonly Partial<JobSpec>[]): void {
+    const jobs = specs.map((spec, i) => ({
+      name: `step${i + 1}`,
+      jobId: job(i + 1),
+      spec: encodeSpec(specWith(spec)),
+    }));
+    this.run({
+      kind: "submit-flow",
+      flow: { flowId: job(99), name: "etl", jobs },
+      mayUseAll: false,
+    });
+  }
+
+  get failing() {
+    return [...this.leader().replica.view.records(FAILING_RECEIVER).values()];
+  }
+
   get notifications(): number {
     return this.leader().replica.view.records(NOTIFICATION).size;
   }
@@ -78,30 +100,30 @@ test("many finished jobs share one notification; a success-only receiver gets no
   expect(cluster.notifications).toBe(3);
   cluster.world.advance(5_000);
 
-  expect(cluster.told.map(({ jobs }) => jobs.map(({ id }) => id))).toEqual([[1, 2, 3].map(job)]);
+  expect(cluster.sent.map(({ jobs }) => jobs.map(({ id }) => id))).toEqual([[1, 2, 3].map(job)]);
   cluster.world.advance(60_000);
-  expect(cluster.told).toHaveLength(1);
+  expect(cluster.sent).toHaveLength(1);
   expect(cluster.notifications).toBe(0);
 });
 
 test("an unavailable receiver is retried with backoff, also by the next leader", () => {
   const cluster = new NotifyingCluster();
-  cluster.problem = "cannot connect to the webhook";
+  cluster.error = UNREACHABLE;
   cluster.end(1, [{ to: HOOK, when: "any", secret: "" }]);
 
   cluster.world.advance(60_000);
-  expect(cluster.told).toHaveLength(3);
-  cluster.problem = null;
+  expect(cluster.sent).toHaveLength(3);
+  cluster.error = null;
   cluster.leader().replica.stop({ handOver: true }, () => {});
   cluster.world.advance(30_000);
 
-  expect(cluster.told).toHaveLength(4);
+  expect(cluster.sent).toHaveLength(4);
   expect(cluster.notifications).toBe(0);
 });
 
 test("notifications in backoff are not decoded again for each new one", () => {
-  const cluster = new NotifyingCluster();
-  cluster.problem = "cannot connect to the webhook";
+  const cluster = new NotifyingCluster(3);
+  cluster.error = UNREACHABLE;
   cluster.end(1, [{ to: HOOK, when: "any", secret: "" }]);
   // The next spec is compared with the last one.
   cluster.end(9, []);
@@ -122,7 +144,7 @@ test("notifications in backoff are not decoded again for each new one", () => {
     cluster.world.advance(2_100);
   }
 
-  expect(cluster.told).toHaveLength(4);
+  expect(cluster.sent).toHaveLength(4);
   expect(reads).toBe(0);
 });
 
@@ -138,7 +160,7 @@ const SPEC: SpecRecord = {
   demandOf: () => readDemand(new Uint8Array(), ""),
 };
 
-test("a notification is not signed with a secret that the job's owner has lost since", () => {
+test("a notification waits while its owner may not use its secret, and is never unsigned", () => {
   const cluster = new NotifyingCluster();
   const secret = { kind: "set-secret", name: "key", sealed: "x", sealedBy: "ca" } as const;
   cluster.run({ ...secret, users: ["test"], mayChangeAny: false });
@@ -150,7 +172,14 @@ test("a notification is not signed with a secret that the job's owner has lost s
   cluster.run({ ...secret, users: ["other"], mayChangeAny: false });
   cluster.world.advance(3_000);
 
-  expect(cluster.told.map((message) => message.secret?.name)).toEqual(["key", undefined]);
+  expect(cluster.sent.map((message) => message.secret?.name)).toEqual(["key"]);
+  expect(cluster.failing).toMatchObject([{ problem: expect.stringContaining("signing secret") }]);
+
+  cluster.run({ ...secret, users: ["test"], mayChangeAny: false });
+  cluster.world.advance(20_000);
+
+  expect(cluster.sent.map((message) => message.secret?.name)).toEqual(["key", "key"]);
+  expect(cluster.failing).toEqual([]);
 });
 
 test("the notifications of a disabled user are dropped", () => {
@@ -161,5 +190,75 @@ test("the notifications of a disabled user are dropped", () => {
   cluster.leader().replica.propose({ principal: "user/root", body }, () => {});
   cluster.world.advance(3_000);
 
-  expect([cluster.told, cluster.notifications]).toEqual([[], 0]);
+  expect([cluster.sent, cluster.notifications]).toEqual([[], 0]);
+});
+
+test("removing a job keeps its undelivered notification", () => {
+  const cluster = new NotifyingCluster();
+  cluster.end(1, [ON_FAILURE]);
+
+  cluster.run({ kind: "remove-job", jobId: job(1) });
+  expect(cluster.leader().replica.view.jobs.has(job(1))).toBe(false);
+  cluster.world.advance(3_000);
+
+  expect(cluster.sent).toMatchObject([{ jobs: [{ id: job(1), state: "cancelled" }] }]);
+});
+
+test("a rejected message is dropped and recorded, until a later one is delivered", () => {
+  const cluster = new NotifyingCluster();
+  cluster.error = { problem: "status 404", isPermanent: true, retryAfterMillis: 0 };
+  cluster.end(1, [ON_FAILURE]);
+
+  cluster.world.advance(60_000);
+  expect([cluster.sent.length, cluster.notifications]).toEqual([1, 0]);
+  expect(cluster.failing).toMatchObject([{ host: "hooks.example.com", dropped: 1 }]);
+
+  cluster.error = null;
+  cluster.end(2, [ON_FAILURE]);
+  cluster.world.advance(3_000);
+  expect([cluster.sent.length, cluster.failing]).toEqual([2, []]);
+});
+
+test("Retry-After also delays new notifications, and the next leader", () => {
+  const cluster = new NotifyingCluster();
+  cluster.error = { problem: "status 429", isPermanent: false, retryAfterMillis: 90_000 };
+  cluster.end(1, [ON_FAILURE]);
+  cluster.world.advance(30_000);
+  cluster.error = null;
+
+  cluster.end(2, [ON_FAILURE]);
+  cluster.leader().replica.stop({ handOver: true }, () => {});
+  cluster.world.advance(60_000);
+  expect(cluster.sent).toHaveLength(1);
+  cluster.world.advance(10_000);
+
+  expect(cluster.sent.map(({ jobs }) => jobs.length)).toEqual([1, 2]);
+});
+
+test("steps that fail at different times are reported in one message when the flow ends", () => {
+  const cluster = new NotifyingCluster();
+  const step = { notify: [ON_FAILURE], env: { NL_PARAM_region: "eu" } };
+  cluster.submitFlow([step, step]);
+
+  for (const number of [1, 2]) {
+    cluster.run({ kind: "cancel-job", jobId: job(number) });
+    cluster.world.advance(30_000);
+  }
+
+  const context = { flowState: "cancelled", parameters: { region: "eu" } };
+  expect(cluster.sent.map(({ jobs }) => jobs)).toMatchObject([
+    ["step1", "step2"].map((name) => ({ ...context, flow: { name: "etl", step: name } })),
+  ]);
+});
+
+test("a failure waits at most five minutes for its flow, and other notifications do not wait", () => {
+  const cluster = new NotifyingCluster();
+  cluster.submitFlow([{ notify: [ON_FAILURE, { to: "command", when: "any", secret: "" }] }, {}]);
+  cluster.run({ kind: "cancel-job", jobId: job(1) });
+
+  cluster.world.advance(295_000);
+  expect(cluster.sent.map(({ to }) => to)).toEqual(["command"]);
+  cluster.world.advance(10_000);
+
+  expect(cluster.sent.at(1)).toMatchObject({ to: HOOK, jobs: [{ flowState: "running" }] });
 });

@@ -1,61 +1,73 @@
-import type { UnixMillis } from "../model/ids.ts";
-import type { Notify } from "../model/job-spec.ts";
-import type { Message } from "../platform/notifier.ts";
-import { mayStillUse, ownerRights } from "../state/access/owner-rights.ts";
-import type { ClusterView, Job } from "../state/cluster-state.ts";
+import { TO_COMMAND } from "../model/notifications/notification-settings.ts";
+import { type DeliveryError, temporaryError } from "../platform/notifier.ts";
+import { ownerRights } from "../state/access/owner-rights.ts";
+import type { ClusterView } from "../state/cluster-state.ts";
 import type { Fact } from "../state/fact.ts";
+import { RUNNING_FLOW } from "../state/flows/flow.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
-import { endedJob } from "../state/notifications/ended-job.ts";
-import { NOTIFICATION, type Notification } from "../state/notifications/notification.ts";
-import { SECRET } from "../state/secrets/secret.ts";
+import { contentOfJob } from "../state/notifications/add-notifications.ts";
+import { FAILING_RECEIVER, receiverId } from "../state/notifications/failing-receiver.ts";
+import {
+  NOTIFICATION,
+  type Notification,
+  type NotificationContent,
+  storedContent,
+} from "../state/notifications/notification.ts";
+import { RECORD_DELIVERY, successfulDelivery } from "../state/notifications/record-delivery.ts";
 import type { Leadership } from "./leadership.ts";
+import { messageOf, secretOf } from "./notification-message.ts";
 
-/** Jobs that finish within this time share one notification. */
+/** Jobs that finish within this time share one message. */
 const GATHER_MILLIS = 2_000;
-const JOBS_MAX = 100;
+/** A failed step waits this long for its flow to finish, so that one message reports the run. */
+const FLOW_WAIT_MILLIS = 5 * 60_000;
+const NOTIFICATIONS_PER_MESSAGE = 100;
 const RETRY_MILLIS_MIN = 10_000;
 const RETRY_MILLIS_MAX = 600_000;
 /** A notification is no longer useful after a day. */
 const GIVE_UP_MILLIS = 24 * 3_600_000;
 
-/** Notifications that share a message: the same receiver, the same user and the same secret. */
-type Group = {
-  readonly key: string;
-  readonly to: string;
-  readonly secret: Message["secret"];
-  readonly notifications: Notification[];
+type Pending = Pick<Notification, "id" | "endedAt"> & {
+  readonly content: NotificationContent;
+  readonly receiver: string;
 };
 
+/** The notifications that share a message, oldest first. */
+type Batch = [Pending, ...Pending[]];
+
 /**
- * Sends notifications about finished jobs. A notification stays in the state until it is
- * delivered, so one delivered just before a leader died is sent again. Receivers can deduplicate
- * by job ID.
+ * Delivers notifications. One stays in the state until it is delivered, so one delivered just
+ * before a leader died is sent again. Receivers can deduplicate by job ID.
  */
 export class NotifyDuty {
   readonly #leadership: Leadership;
-  /** Receivers whose last delivery failed, and the backoff after the next try. */
-  readonly #pauses = new Map<string, number>();
-  readonly #resting = new Set<string>();
-  readonly #underWay = new Set<string>();
-  /** Caches each notification's receiver: thousands may be pending, and decoding specs is slow. */
-  readonly #wanted = new WeakMap<Notification, Notify>();
+  /** Receivers whose last delivery failed, and the backoff after the next failure. */
+  readonly #backoffs = new Map<string, number>();
+  /** Receivers with a request in flight or in backoff. One request at a time keeps the order. */
+  readonly #busy = new Set<string>();
+  /** Thousands may be pending, and decoding their specs is slow. */
+  readonly #decoded = new WeakMap<Notification, Pending>();
   #isGathering = false;
 
   constructor(leadership: Leadership) {
     this.#leadership = leadership;
+    const { replica } = leadership.options;
+    for (const { id, notBefore } of this.#view.records(FAILING_RECEIVER).values()) {
+      if (notBefore > replica.time()) this.#pause(id, notBefore - replica.time());
+    }
     this.#gather();
   }
 
-  onFacts(facts: readonly Fact[]): void {
-    const isNews = (fact: Fact) =>
-      fact.kind === "record-changed" &&
-      fact.recordKind === NOTIFICATION.name &&
-      !this.#isDropped(fact.id);
-    if (facts.some(isNews)) this.#gather();
+  get #view(): ClusterView {
+    return this.#leadership.options.replica.view;
   }
 
-  #isDropped(id: string): boolean {
-    return !this.#leadership.options.replica.view.records(NOTIFICATION).has(id);
+  onFacts(facts: readonly Fact[]): void {
+    const isAdded = (fact: Fact) =>
+      fact.kind === "record-changed" &&
+      fact.recordKind === NOTIFICATION.name &&
+      this.#view.records(NOTIFICATION).has(fact.id);
+    if (facts.some(isAdded)) this.#gather();
   }
 
   #gather(): void {
@@ -63,102 +75,143 @@ export class NotifyDuty {
     this.#isGathering = true;
     this.#leadership.after(GATHER_MILLIS, () => {
       this.#isGathering = false;
-      for (const group of this.#groups()) this.#tell(group);
+      for (const batch of this.#batches()) this.#send(batch);
     });
   }
 
-  #groups(): readonly Group[] {
-    const { view } = this.#leadership.options.replica;
-    const groups = new Map<string, Group>();
-    const gone: string[] = [];
-    for (const notification of view.records(NOTIFICATION).values()) {
-      const job = jobOf(view, notification);
-      const wanted = job && this.#wantedOf(job, notification);
-      if (job === undefined || wanted === undefined) {
-        gone.push(notification.id);
-        continue;
-      }
-      const secret = secretOf(view, job, wanted);
-      const key = [wanted.to, job.principal, secret?.name].join(" ");
-      if (this.#resting.has(key) || this.#underWay.has(notification.id)) continue;
-      const { to } = wanted;
-      const group = groups.get(key) ?? { key, to, secret, notifications: [] };
-      groups.set(key, group);
-      if (group.notifications.length < JOBS_MAX) group.notifications.push(notification);
-    }
-    if (gone.length > 0) this.#drop(gone);
-    return [...groups.values()];
-  }
-
-  #wantedOf(job: Job, notification: Notification): Notify | undefined {
-    const wanted = this.#wanted.get(notification) ?? wantedOf(job, notification);
-    if (wanted !== undefined) this.#wanted.set(notification, wanted);
-    return wanted;
-  }
-
-  #tell({ key, to, secret, notifications }: Group): void {
-    const { notifier, replica } = this.#leadership.options;
-    const { view } = replica;
-    const ids = notifications.map(({ id }) => id);
-    const jobs = notifications.flatMap(({ jobId }) => view.jobs.get(jobId) ?? []).map(endedJob);
-    for (const id of ids) this.#underWay.add(id);
-    notifier.send({ to, secret, cluster: view.clusterName, jobs }, (problem) => {
-      if (this.#leadership.isOver) return;
-      if (problem === null) {
-        this.#pauses.delete(key);
-        this.#drop(ids);
-        // More may be pending than fit into one message.
+  /** At most one for each receiver. */
+  #batches(): Iterable<Batch> {
+    const batches = new Map<string, Batch>();
+    const overdueFlows = new Set<string>();
+    const obsolete: string[] = [];
+    for (const notification of this.#view.records(NOTIFICATION).values()) {
+      const pending = this.#decode(notification);
+      // A notification is a request that a server makes for the owner, who must still be allowed to.
+      if (pending === null || !ownerRights(this.#view, pending.content.principal).maySubmit) {
+        obsolete.push(notification.id);
+      } else if (this.#waitsForFlow(pending, overdueFlows)) {
         this.#gather();
-      } else {
-        for (const id of ids) this.#underWay.delete(id);
-        this.#rest(key, notifications, problem);
+      } else if (!this.#busy.has(pending.receiver)) {
+        addToBatch(this.#view, batches, pending);
       }
+    }
+    if (obsolete.length > 0) this.#drop(obsolete, () => {});
+    return batches.values();
+  }
+
+  #decode(notification: Notification): Pending | null {
+    const known = this.#decoded.get(notification);
+    if (known !== undefined) return known;
+    const content = storedContent(notification) ?? contentFromJob(this.#view, notification);
+    if (content === null) return null;
+    const { id, endedAt } = notification;
+    const receiver = receiverId(content.principal, content.target);
+    const pending = { id, endedAt, content, receiver };
+    this.#decoded.set(notification, pending);
+    return pending;
+  }
+
+  /** Call oldest first: the first failure that has waited long enough releases the later ones. */
+  #waitsForFlow({ content, endedAt }: Pending, overdueFlows: Set<string>): boolean {
+    const { subject, target } = content;
+    const flow = subject.kind === "job" && target.when === "failure" ? subject.job.flow : null;
+    if (flow === null || !this.#view.records(RUNNING_FLOW).has(flow.id)) return false;
+    const waitedMillis = this.#leadership.options.replica.time() - endedAt;
+    if (waitedMillis >= FLOW_WAIT_MILLIS) overdueFlows.add(flow.id);
+    return !overdueFlows.has(flow.id);
+  }
+
+  #send(batch: Batch): void {
+    const [first, ...others] = batch;
+    this.#busy.add(first.receiver);
+    const message = messageOf(this.#view, [first.content, ...others.map((one) => one.content)]);
+    if (!message.ok) {
+      this.#onFailed(batch, temporaryError(message.error));
+      return;
+    }
+    this.#leadership.options.notifier.send(message.value, (error) => {
+      if (this.#leadership.isOver) return;
+      if (error === null) this.#onDelivered(batch);
+      else this.#onFailed(batch, error);
     });
   }
 
-  #rest(key: string, notifications: readonly Notification[], problem: string): void {
-    const { logger, replica } = this.#leadership.options;
-    const before = (replica.time() - GIVE_UP_MILLIS) as UnixMillis;
-    const late = notifications.filter(({ endedAt }) => endedAt < before).map(({ id }) => id);
-    if (late.length > 0) this.#drop(late);
-    const millis = this.#pauses.get(key) ?? RETRY_MILLIS_MIN;
-    this.#pauses.set(key, Math.min(millis * 2, RETRY_MILLIS_MAX));
-    // The URL may contain a token, so it is not logged.
-    logger.log("warn", "cannot deliver a notification about finished jobs", {
-      jobs: notifications.length,
-      problem,
-      givenUp: late.length,
-      againInMillis: millis,
-    });
-    this.#resting.add(key);
+  #onDelivered(batch: Batch): void {
+    const [{ receiver }] = batch;
+    this.#backoffs.delete(receiver);
+    this.#leadership.options.onDelivery?.("delivered", batch.length);
+    const failing = this.#view.records(FAILING_RECEIVER).get(receiver);
+    if (failing !== undefined) this.#leadership.propose(successfulDelivery(failing), () => {});
+    const ids = batch.map(({ id }) => id);
+    this.#drop(ids, () => this.#busy.delete(receiver));
+  }
+
+  #onFailed(batch: Batch, error: DeliveryError): void {
+    const { logger, replica, onDelivery } = this.#leadership.options;
+    const [{ receiver, content }] = batch;
+    const { problem, isPermanent } = error;
+    const isLate = ({ endedAt }: Pending) => replica.time() - endedAt > GIVE_UP_MILLIS;
+    const ids = batch.filter((one) => isPermanent || isLate(one)).map(({ id }) => id);
+    const retryAfterMillis = Math.min(error.retryAfterMillis, GIVE_UP_MILLIS);
+    const backoffMillis = isPermanent ? 0 : (this.#backoffs.get(receiver) ?? RETRY_MILLIS_MIN);
+    const pauseMillis = Math.max(backoffMillis, retryAfterMillis);
+    if (ids.length === batch.length) this.#backoffs.delete(receiver);
+    else this.#backoffs.set(receiver, Math.min(backoffMillis * 2, RETRY_MILLIS_MAX));
+
+    const { principal: owner, target } = content;
+    const host = target.to === TO_COMMAND ? TO_COMMAND : new URL(target.to).host;
+    const failure = { owner, host, problem, dropped: ids.length };
+    logger.log("warn", "cannot deliver a notification", { ...failure, againInMillis: pauseMillis });
+    onDelivery?.("failed", batch.length - ids.length);
+    onDelivery?.("dropped", ids.length);
+    if (this.#view.featureLevel >= RECORD_DELIVERY.level) {
+      const body = { kind: "record-delivery", receiver, retryAfterMillis, ...failure } as const;
+      this.#leadership.propose(body, () => {});
+    }
+    if (ids.length === 0) this.#pause(receiver, pauseMillis);
+    else this.#drop(ids, () => this.#pause(receiver, pauseMillis));
+  }
+
+  #pause(receiver: string, millis: number): void {
+    this.#busy.add(receiver);
     this.#leadership.after(millis, () => {
-      this.#resting.delete(key);
+      this.#busy.delete(receiver);
       this.#gather();
     });
   }
 
-  #drop(ids: readonly string[]): void {
-    this.#leadership.propose({ kind: "drop-notices", ids }, (proposed) => {
-      for (const id of ids) this.#underWay.delete(id);
-      // The notification is then sent again, because delivery is at least once.
-      if (!proposed.ok && !this.#leadership.isOver) this.#gather();
+  /** If the proposal fails, the notifications are sent again: delivery is at least once. */
+  #drop(ids: readonly string[], done: () => void): void {
+    this.#leadership.propose({ kind: "drop-notices", ids }, () => {
+      if (this.#leadership.isOver) return;
+      done();
+      this.#gather();
     });
   }
 }
 
-/** A notification is a request that a server makes for the owner, who must still be allowed to. */
-function jobOf(view: ClusterView, { jobId }: Notification): Job | undefined {
+/** For a notification from below `PIPELINES_LEVEL`, which is lost if its job is removed. */
+function contentFromJob(view: ClusterView, { id, jobId }: Notification) {
   const job = view.jobs.get(jobId);
-  return job !== undefined && ownerRights(view, job.principal).maySubmit ? job : undefined;
+  const target = job && specOf(job.spec).notify[Number(id.slice(id.indexOf("/") + 1))];
+  return job === undefined || target === undefined ? null : contentOfJob(view, job, target);
 }
 
-const wantedOf = (job: Job, { id }: Notification): Notify | undefined =>
-  specOf(job.spec).notify[Number(id.slice(id.indexOf("/") + 1))];
+/** A notification that does not fit its receiver's batch is left for the next message. */
+function addToBatch(view: ClusterView, batches: Map<string, Batch>, pending: Pending): void {
+  const batch = batches.get(pending.receiver);
+  if (batch === undefined) batches.set(pending.receiver, [pending]);
+  else if (mayJoin(view, batch, pending)) batch.push(pending);
+}
 
-/** Null, so unsigned: there is none, it was removed, or the owner of the job may no longer use it. */
-function secretOf(view: ClusterView, job: Job, { secret }: Notify): Message["secret"] {
-  const known = secret === "" ? undefined : view.records(SECRET).get(secret);
-  return known === undefined || !mayStillUse(view, known, job)
-    ? null
-    : { name: known.id, sealed: known.sealed, sealedBy: known.sealedBy };
+function mayJoin(view: ClusterView, batch: Batch, { content }: Pending): boolean {
+  const first = batch[0].content;
+  return (
+    batch.length < NOTIFICATIONS_PER_MESSAGE &&
+    first.subject.kind === content.subject.kind &&
+    first.target.format === content.target.format &&
+    first.target.stderr === content.target.stderr &&
+    // Access to a secret also depends on when the job was submitted.
+    secretOf(view, first).ok === secretOf(view, content).ok
+  );
 }

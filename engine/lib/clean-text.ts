@@ -32,3 +32,7 @@ const CONTROLS = /[^\P{Cc}\t\n]|[\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
  */
 export const escapeControls = (text: string): string =>
   text.replace(CONTROLS, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);
+
+/** At most `lengthMax` UTF-16 code units, ending in `…` if cut. It never splits a surrogate pair. */
+export const clip = (text: string, lengthMax: number): string =>
+  text.length <= lengthMax ? text : `${text.slice(0, lengthMax - 1).replace(/\p{Cs}$/u, "")}…`;

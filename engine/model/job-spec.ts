@@ -98,6 +98,10 @@ export type Notify = {
   readonly when: When;
   /** The name of the secret that signs the notification; empty = unsigned. */
   readonly secret: string;
+  /** One of `NOTIFICATION_FORMATS`; absent = chosen by the URL. */
+  readonly format?: string | undefined;
+  /** How many of the last lines of standard error the message includes; absent = none. */
+  readonly stderr?: number | undefined;
 };
 
 /** `job` is an id; in a flow that has not been submitted, the name of another job there. */

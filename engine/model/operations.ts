@@ -113,6 +113,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "Secrets.ListSecrets": { roles: OWNERS_OR_ADMINS, runsOn: "any", retry: "safe", rest: ["GET /v1/secrets"] },
   "Secrets.RemoveSecret": { roles: OWNERS_OR_ADMINS, runsOn: "leader", retry: "never", rest: ["DELETE /v1/secrets/{id}"] },
 
+  "Notifications.TestNotification": { roles: SUBMITTERS, runsOn: "leader", retry: "never", rest: ["POST /v1/notifications/test"] },
+
   "Shares.ListUsage": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/usage"] },
   "Shares.ListQuotas": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/quotas"] },
   "Shares.SetQuota": { roles: OPERATORS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/quotas/{id}"] },

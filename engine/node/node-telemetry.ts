@@ -43,7 +43,13 @@ export function startMetrics(
   let role: RoleEvent["role"] = replica.status().role;
   const isLeader = () => role === "leader";
   const startedAt = clock.now();
-  const metrics = new Metrics({ startedAt, isLeader, view: () => replica.view, figures });
+  const metrics = new Metrics({
+    startedAt,
+    now: () => clock.now(),
+    isLeader,
+    view: () => replica.view,
+    figures,
+  });
   replica.listen({
     onFacts: (facts, view) => metrics.onFacts(facts, view),
     onApplied: (batch) => metrics.onApplied(batch),

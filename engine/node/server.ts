@@ -18,11 +18,11 @@ import type { DriverChoice } from "../model/job-spec.ts";
 import { COPIES_DIRECTORY, UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
 import { TASK_HOST_AWAY } from "../model/node-warnings.ts";
-import { NotificationSender } from "../notifications/notification-sender.ts";
 import type { ControlLink } from "../platform/control-link.ts";
 import type { DiskSpace } from "../platform/disk-space.ts";
 import type { LogStore, StorageError } from "../platform/log-store.ts";
 import type { Logger } from "../platform/logger.ts";
+import type { Notifier } from "../platform/notifier.ts";
 import type { ReloadSettings } from "../platform/reload-settings.ts";
 import type { ResultReader } from "../platform/result-reader.ts";
 import type { SnapshotStore } from "../platform/snapshot-store.ts";
@@ -51,6 +51,7 @@ import { memoryBytes, memoryUsedBytes } from "./machine-memory.ts";
 import { addressOfEndpoint, type Endpoint, listeningEndpoint } from "./node-addresses.ts";
 import { type NodeAudit, startAudit } from "./node-audit.ts";
 import { holdCertificates, type Links, linksOf, serverFor } from "./node-links.ts";
+import { createNotifier } from "./node-notifier.ts";
 import { startMetrics, startTraces } from "./node-telemetry.ts";
 import { NULL_TASK_HOST, type Reaching } from "./null-task-host.ts";
 import { storageStartError } from "./storage-error.ts";
@@ -237,11 +238,12 @@ type Serving = {
 const onBugOf = (logger: Logger) => (bug: unknown) =>
   logger.log("error", "a call failed with an internal error", { bug: String(bug) });
 
-type Leading = Pick<Serving, "parts" | "platform" | "replica" | "links" | "listeners" | "metrics">;
+type Leading = Pick<Serving, "parts" | "platform" | "replica" | "links" | "metrics">;
 
 function dutiesOf(
-  { parts, platform, replica, links, listeners, metrics }: Leading,
+  { parts, platform, replica, links, metrics }: Leading,
   results: ResultReader,
+  notifier: Notifier,
 ) {
   const { identity, logger, config } = parts;
   const { suspectMillis, lostMillis } = config;
@@ -266,11 +268,8 @@ function dutiesOf(
     leaderLink: links.leader,
     onPlanned: metrics.jobs.onPlanned,
     isDiskLow: () => parts.disk.shortage() !== null,
-    notifier: new NotificationSender({
-      settings: () => config.notifications,
-      open: ({ name, ...sealed }) => listeners.vault.open(name, sealed),
-      now: () => platform.clock.now(),
-    }),
+    onDelivery: metrics.onDelivery,
+    notifier,
   });
 }
 
@@ -282,7 +281,8 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
   const results: ResultReader = {
     read: (request, done) => void bare.readResult(request).then(done),
   };
-  const duties = dutiesOf({ parts, platform, replica, links, listeners, metrics }, results);
+  const notifier = createNotifier({ ...parts, ...platform, listeners, api: () => bare });
+  const duties = dutiesOf({ parts, platform, replica, links, metrics }, results, notifier);
   const working = parts.worker ?? NULL_TASK_HOST;
   const bare: Api = createApi({
     nodeId: identity.nodeId,
@@ -307,7 +307,8 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     vault: listeners.vault,
     webAddress: () => listeners.webAddress,
     warnings: () => [...diskWarnings(parts, replica), ...parts.tls.warnings(), ...warnings],
-    notifications: config.notifications,
+    notifications: () => config.notifications,
+    notifier,
     callsPerSecond: () => config.callsPerSecond,
     reloadSettings: parts.reload,
     givenSettings: () => config.given,

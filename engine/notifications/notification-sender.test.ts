@@ -2,8 +2,9 @@ import { afterAll, expect, test } from "bun:test";
 import { createHmac } from "node:crypto";
 import { err, ok } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
-import type { Message } from "../platform/notifier.ts";
+import type { DeliveryError, Message } from "../platform/notifier.ts";
 import { NotificationSender } from "./notification-sender.ts";
+import { sampleJob, sampleMessage } from "./testing/sample-message.ts";
 
 type Taken = { readonly headers: Headers; readonly body: string; readonly path: string };
 const taken: Taken[] = [];
@@ -13,6 +14,10 @@ const server = Bun.serve({
   async fetch(request) {
     const { pathname: path } = new URL(request.url);
     taken.push({ headers: request.headers, body: await request.text(), path });
+    const query = new URL(request.url).searchParams;
+    if (query.has("status")) {
+      return new Response("", { status: Number(query.get("status")), headers: [...query] });
+    }
     if (path === "/moved") return Response.redirect("/elsewhere");
     return new Response("", { status: path === "/full" ? 503 : 204 });
   },
@@ -23,38 +28,28 @@ const sender = new NotificationSender({
   settings: () => ({ hosts: ["127.0.0.1"], command: "test $(wc -c) -gt 50" }),
   open: async ({ name }) =>
     name === "gone" ? err("the secret gone cannot be opened") : ok(Buffer.from(`key of ${name}`)),
+  ownDashboard: () => "https://n1:7181",
+  readStderr: async () => "",
   now: () => 1_000 as UnixMillis,
 });
 
-const tell = (
-  to: string,
-  secret: Message["secret"] = null,
-  name = "nightly <!all>",
-): Promise<string | null> => {
-  const job = {
-    id: "0123456789ab",
-    name,
-    state: "failed",
-    reason: "exit-code",
-    by: "user/alice",
-    exitCode: 1,
-    node: "n1",
-    detail: "",
-    submittedAt: 0 as UnixMillis,
-    finishedAt: null,
-  };
-  return new Promise((done) => sender.send({ to, secret, cluster: "dev", jobs: [job] }, done));
-};
+const deliver = (message: Message): Promise<DeliveryError | null> =>
+  new Promise((done) => sender.send(message, done));
+
+async function send(to: string, secret: Message["secret"] = null, name = "nightly <!all>") {
+  const error = await deliver(sampleMessage(to, { secret, jobs: [sampleJob({ name })] }));
+  return error?.problem ?? null;
+}
 
 test("a notification lists the finished jobs and is signed with a secret", async () => {
   const secret = { name: "hook", sealed: "", sealedBy: "" };
 
-  expect(await tell(`${server.url}x`, secret)).toBeNull();
+  expect(await send(`${server.url}x`, secret)).toBeNull();
 
   const { headers, body } = taken.at(-1) ?? { headers: new Headers(), body: "" };
   expect(JSON.parse(body)).toMatchObject({
     event: "jobs.ended",
-    text: "dev: nightly '!all' (0123456789ab) failed: exit code 1",
+    text: "dev: nightly '!all' (0123456789ab) failed: exit code 1\nhttps://n1:7181/jobs/0123456789ab",
     jobs: [{ name: "nightly <!all>", submittedAt: "1970-01-01T00:00:00.000Z" }],
   });
   const digest = createHmac("sha256", "key of hook").update(`1000.${body}`).digest("hex");
@@ -62,14 +57,14 @@ test("a notification lists the finished jobs and is signed with a secret", async
 });
 
 test("a failed delivery is reported without the URL", async () => {
-  expect(await tell(`${server.url}full`)).toBe("the webhook returned status 503");
-  expect(await tell("http://127.0.0.1:1/secret-token")).toMatch(/^cannot connect to the webhook/);
+  expect(await send(`${server.url}full`)).toBe("the webhook returned status 503");
+  expect(await send("http://127.0.0.1:1/secret-token")).toMatch(/^cannot connect to the webhook/);
 });
 
 test("a notification that cannot be signed is not sent, and reports why", async () => {
   const before = taken.length;
 
-  const problem = await tell(`${server.url}x`, { name: "gone", sealed: "", sealedBy: "" });
+  const problem = await send(`${server.url}x`, { name: "gone", sealed: "", sealedBy: "" });
 
   expect(problem).toBe("the secret gone cannot be opened");
   expect(taken).toHaveLength(before);
@@ -78,21 +73,37 @@ test("a notification that cannot be signed is not sent, and reports why", async 
 test("redirects are not followed, and no other host is contacted", async () => {
   const before = taken.length;
 
-  expect(await tell(`${server.url}moved`)).toBe("the webhook returned status 302");
-  expect(await tell("http://localhost:9/")).toContain("NL_NOTIFY_HOST=localhost");
+  expect(await send(`${server.url}moved`)).toBe("the webhook returned status 302");
+  expect(await send("http://localhost:9/")).toContain("NL_NOTIFY_HOST=localhost");
   expect(taken.slice(before).map(({ path }) => path)).toEqual(["/moved"]);
 });
 
 test("the node's command gets the message on its standard input", async () => {
-  expect(await tell("command")).toBeNull();
+  expect(await send("command")).toBeNull();
 });
 
 test("mentions and Markdown links in a job's name stay text", async () => {
   const name = "@channel [bill](https://example.com) [3]x";
 
-  await tell(`${server.url}x`, null, name);
+  await send(`${server.url}x`, null, name);
 
   const { text, jobs } = JSON.parse(taken.at(-1)?.body ?? "");
   expect(text).toStartWith("dev: @\u200bchannel [bill]\u200b(https://example.com) [3]x (");
   expect(jobs).toMatchObject([{ name }]);
+});
+
+test.each([
+  ["status=400", true, 0],
+  ["status=404", true, 0],
+  ["status=408", false, 0],
+  ["status=429", false, 0],
+  ["status=500", false, 0],
+  ["status=429&retry-after=120", false, 120_000],
+  ["status=403&retry-after=7", false, 7_000],
+  ["status=503&retry-after=Thu, 01 Jan 1970 00:01:01 GMT", false, 60_000],
+  ["status=429&retry-after=-5", false, 0],
+])("a response with %s: permanent %p, retry after %d ms", async (query, isPermanent, millis) => {
+  const error = await deliver(sampleMessage(`${server.url}?${query}`));
+
+  expect(error).toMatchObject({ isPermanent, retryAfterMillis: millis });
 });

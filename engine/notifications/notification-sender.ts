@@ -1,19 +1,48 @@
 import { createHmac } from "node:crypto";
-import { cleanLine } from "../lib/clean-text.ts";
 import { ok, type Result } from "../lib/result.ts";
 import type { UnixMillis } from "../model/ids.ts";
-import { mayNotify, type NotificationSettings } from "../model/notification-settings.ts";
-import type { EndedJob } from "../model/notification-subject.ts";
-import type { Message, Notifier, SealedSecret } from "../platform/notifier.ts";
+import {
+  mayNotify,
+  type NotificationSettings,
+} from "../model/notifications/notification-settings.ts";
+import {
+  type DeliveryError,
+  type Message,
+  type Notifier,
+  type SealedSecret,
+  temporaryError,
+} from "../platform/notifier.ts";
+import { bodyOf } from "./formats.ts";
+import { failedFirst } from "./report.ts";
 
-const ANSWER_MILLIS = 10_000;
+const TIMEOUT_MILLIS = 10_000;
+/** A client waits only 7 seconds for the result of a test. */
+const TEST_TIMEOUT_MILLIS = 5_000;
+/** Standard error is read for this many jobs of a message. */
+const STDERR_JOBS_MAX = 5;
+/** The 4xx statuses that mean "try again": Request Timeout, Too Early and Too Many Requests. */
+const TEMPORARY_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
+
+type StderrRequest = {
+  readonly jobId: string;
+  /** The output is read only if the job still belongs to this user. */
+  readonly owner: string;
+  readonly lines: number;
+};
 
 type NotificationOptions = {
   readonly settings: () => NotificationSettings;
+  /** The dashboard's URL if the settings have none. */
+  readonly ownDashboard: () => string;
   /** Returns the value of a secret. An error is one sentence. */
   readonly open: (secret: SealedSecret) => Promise<Result<Uint8Array, string>>;
+  /** Empty if there is no output, or it cannot be read in time. */
+  readonly readStderr: (request: StderrRequest) => Promise<string>;
   readonly now: () => UnixMillis;
 };
+
+/** The signature headers of a webhook. */
+type Signature = Readonly<Record<string, string>>;
 
 export class NotificationSender implements Notifier {
   readonly #options: NotificationOptions;
@@ -22,28 +51,39 @@ export class NotificationSender implements Notifier {
     this.#options = options;
   }
 
-  send(message: Message, done: (problem: string | null) => void): void {
-    this.#send(message).then(done, (cause) => done(waitReason(cause)));
+  send(message: Message, done: (error: DeliveryError | null) => void): void {
+    this.#send(message).then(done, (cause) => done(temporaryError(connectionProblem(cause))));
   }
 
-  async #send(message: Message): Promise<string | null> {
+  async #send(message: Message): Promise<DeliveryError | null> {
     const settings = this.#options.settings();
     const url = mayNotify(message.to, settings);
-    if (!url.ok) return url.error;
-    const body = bodyOf(message);
-    if (url.value === null) return runCommand(settings.command ?? "", body);
+    if (!url.ok) return temporaryError(url.error);
+    const dashboard = settings.dashboardUrl ?? this.#options.ownDashboard();
+    const body = bodyOf({ ...message, dashboard, stderrByJob: await this.#readStderr(message) });
+    const timeout = message.event === "test" ? TEST_TIMEOUT_MILLIS : TIMEOUT_MILLIS;
+    if (url.value === null) return runCommand(settings.command ?? "", body, timeout);
     const signature = await this.#sign(message, body);
-    if (!signature.ok) return signature.error;
-    const headers = { "content-type": "application/json", ...signature.value };
+    if (!signature.ok) return temporaryError(signature.error);
     const response = await fetch(url.value, {
       method: "POST",
       body,
-      headers,
+      headers: { "content-type": "application/json", ...signature.value },
       redirect: "manual",
-      signal: AbortSignal.timeout(ANSWER_MILLIS),
+      signal: AbortSignal.timeout(timeout),
     });
     await response.body?.cancel();
-    return response.ok ? null : `the webhook returned status ${response.status}`;
+    return response.ok ? null : statusError(response, this.#options.now());
+  }
+
+  /** An array has no output of its own, so that of its first failed element is read. */
+  async #readStderr({ jobs, stderr: lines = 0 }: Message): Promise<ReadonlyMap<string, string>> {
+    const wanted = lines === 0 ? [] : failedFirst(jobs).slice(0, STDERR_JOBS_MAX);
+    const read = wanted.map(async ({ id, by: owner, failedElements }) => {
+      const jobId = failedElements[0]?.id ?? id;
+      return [id, await this.#options.readStderr({ jobId, owner, lines })] as const;
+    });
+    return new Map((await Promise.all(read)).filter(([, text]) => text !== ""));
   }
 
   async #sign({ secret }: Message, body: string): Promise<Result<Signature, string>> {
@@ -56,60 +96,43 @@ export class NotificationSender implements Notifier {
   }
 }
 
-/** The signature headers of a webhook. */
-type Signature = Readonly<Record<string, string>>;
-
-const bodyOf = ({ cluster, jobs }: Message): string =>
-  JSON.stringify({
-    api: "v1",
-    event: "jobs.ended",
-    cluster,
-    text: textOf(cluster, jobs),
-    jobs: jobs.map((job) => ({
-      ...job,
-      submittedAt: timeOf(job.submittedAt),
-      finishedAt: job.finishedAt === null ? null : timeOf(job.finishedAt),
-    })),
-  });
-
-/** Chat users read at most one screen. */
-const LINES_MAX = 10;
-
-/** The text that chat services display. They accept any JSON that has this field. */
-function textOf(cluster: string, jobs: readonly EndedJob[]): string {
-  const lines = jobs.slice(0, LINES_MAX).map(({ id, name, state, exitCode, detail }) => {
-    const why = detail === "" && exitCode !== null ? `exit code ${exitCode}` : detail;
-    return `${name || "job"} (${id}) ${state}${why === "" ? "" : `: ${why}`}`;
-  });
-  const more = jobs.length - lines.length;
-  const all = more === 0 ? lines : [...lines, `and ${more} more`];
-  return all.map((line) => `${cluster}: ${asPlainText(line)}`).join("\n");
+function statusError({ status, headers }: Response, now: UnixMillis): DeliveryError {
+  const retryAfter = retryAfterMillis(headers.get("retry-after") ?? "", now);
+  const isClientError = status >= 400 && status < 500 && !TEMPORARY_STATUSES.has(status);
+  return {
+    problem: `the webhook returned status ${status}`,
+    // Some services report a rate limit as 403 with `Retry-After`.
+    isPermanent: isClientError && retryAfter === null,
+    retryAfterMillis: retryAfter ?? 0,
+  };
 }
 
-/**
- * Chats act on `<!here>`, `@channel` and `[text](url)`, and a job's name may contain any of them. A
- * zero-width space breaks the markup; backslashes would show in chats without Markdown.
- */
-const asPlainText = (line: string): string =>
-  cleanLine(line)
-    .replaceAll(/[<>]/g, "'")
-    .replaceAll(/@|\](?=\s*\()/g, "$&\u200b");
+/** Seconds or a date (RFC 9110 §10.2.3). Null for anything else. */
+function retryAfterMillis(header: string, now: UnixMillis): number | null {
+  if (/^\d+(\.\d+)?$/.test(header)) return Math.ceil(Number(header) * 1000);
+  const at = /^[A-Z]/.test(header) ? Date.parse(header) : Number.NaN;
+  return Number.isNaN(at) ? null : Math.max(0, at - now);
+}
 
-const timeOf = (millis: number): string => new Date(millis).toISOString();
-
-async function runCommand(command: string, body: string): Promise<string | null> {
+async function runCommand(
+  command: string,
+  body: string,
+  timeout: number,
+): Promise<DeliveryError | null> {
   const child = Bun.spawn(["sh", "-c", command], {
     stdin: new Blob([body]),
     stdout: "ignore",
     stderr: "ignore",
-    timeout: ANSWER_MILLIS,
+    timeout,
+    // A command that ignored SIGTERM would block all later notifications of its user.
+    killSignal: "SIGKILL",
   });
   const code = await child.exited;
-  return code === 0 ? null : `the notification command exited with code ${code}`;
+  return code === 0 ? null : temporaryError(`the notification command exited with code ${code}`);
 }
 
 /** Omits the URL, which may contain a token. */
-function waitReason(cause: unknown): string {
+function connectionProblem(cause: unknown): string {
   const isTimeout = cause instanceof Error && cause.name === "TimeoutError";
   if (isTimeout) return "the webhook timed out";
   const code = cause instanceof Error && "code" in cause ? `: ${String(cause.code)}` : "";

@@ -1,13 +1,14 @@
-import type { EndedJob } from "../model/notification-subject.ts";
+import type { Notify } from "../model/job-spec.ts";
+import type { EndedJob, ScheduleAlert } from "../model/notifications/notification-subject.ts";
 
-/** One notification: the results of one or more finished jobs. */
-export type Message = {
-  /** A webhook URL, or `command` for the node's configured command. */
-  readonly to: string;
-  /** The signing secret, as the cluster stores it; null = unsigned. */
+/** One request to a receiver. */
+export type Message = Pick<Notify, "to" | "format" | "stderr"> & {
+  readonly event: "jobs.ended" | "schedules.alerted" | "test";
+  /** The signing secret, as the cluster stores it; null = the target has none. */
   readonly secret: SealedSecret | null;
   readonly cluster: string;
-  readonly jobs: readonly EndedJob[];
+  readonly jobs: readonly ReportedJob[];
+  readonly alerts: readonly ScheduleAlert[];
 };
 
 export type SealedSecret = {
@@ -16,7 +17,35 @@ export type SealedSecret = {
   readonly sealedBy: string;
 };
 
-/** Sends notifications outside the cluster. The result is null on success, or an error message. */
+/** A finished job, with what is known about its flow and elements when the message is sent. */
+export type ReportedJob = EndedJob & {
+  /** Null outside a flow, and if the flow's record has expired. */
+  readonly flowState: string | null;
+  /** The first few failed elements of an array. */
+  readonly failedElements: readonly FailedElement[];
+};
+
+export type FailedElement = Pick<EndedJob, "id" | "reason" | "exitCode" | "node" | "detail"> & {
+  readonly index: number;
+  readonly item: string | null;
+};
+
+export type DeliveryError = {
+  /** One clause. It never has the URL, which may contain a token, or the receiver's response. */
+  readonly problem: string;
+  /** The receiver rejected this message, and would do so again. */
+  readonly isPermanent: boolean;
+  /** The receiver's `Retry-After`; 0 if it sent none. */
+  readonly retryAfterMillis: number;
+};
+
+export const temporaryError = (problem: string): DeliveryError => ({
+  problem,
+  isPermanent: false,
+  retryAfterMillis: 0,
+});
+
+/** Sends notifications outside the cluster. The result is null on success. */
 export interface Notifier {
-  send(message: Message, done: (problem: string | null) => void): void;
+  send(message: Message, done: (error: DeliveryError | null) => void): void;
 }

@@ -78,8 +78,10 @@ const CUSTOM_PRINTERS: {
   secrets: (secrets) =>
     secrets.map(({ name, variable }) => (variable === "" ? name : `${name}:${variable}`)),
   notify: (notify) =>
-    notify.map(({ to, when, secret }) =>
-      when === "failure" && secret === "" ? to : withoutEmpty({ to, when, secret }),
+    notify.map(({ to, when, format, stderr, secret }) =>
+      when === "failure" && secret === "" && (format ?? stderr) === undefined
+        ? to
+        : withoutEmpty({ to, when, format, stderr, secret }),
     ),
   after: (after) => after.map(({ job, when }) => (when === "success" ? job : { job, when })),
   array: ({ count, items, itemsFrom, maxParallel, only }) => {

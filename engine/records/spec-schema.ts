@@ -16,7 +16,15 @@ const CUSTOM_SCHEMAS: Readonly<Record<CustomKey, z.ZodType>> = {
   files: z.array(z.strictObject({ path: text, content: base64, executable: boolean })),
   volumes: z.array(z.strictObject({ source: text, target: text, readOnly: boolean })),
   secrets: z.array(z.strictObject({ name: text, variable: text })),
-  notify: z.array(z.strictObject({ to: text, when, secret: text })),
+  notify: z.array(
+    z.strictObject({
+      to: text,
+      when,
+      secret: text,
+      format: text.optional(),
+      stderr: number.optional(),
+    }),
+  ),
   after: z.array(z.strictObject({ job: text, when })),
   array: z
     .strictObject({

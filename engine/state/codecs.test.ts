@@ -59,7 +59,13 @@ const spec = fc.record({
   gpus: fc.string(),
   result: fc.string(),
   notify: fc.array(
-    fc.record({ to: fc.string(), when: fc.constantFrom(...WHENS), secret: fc.string() }),
+    fc.record({
+      to: fc.string(),
+      when: fc.constantFrom(...WHENS),
+      secret: fc.string(),
+      format: fc.option(fc.string(), { nil: undefined }),
+      stderr: fc.option(fc.nat(), { nil: undefined }),
+    }),
   ),
   require: fc.array(fc.string()),
   prefer: fc.array(fc.string()),

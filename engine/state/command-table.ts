@@ -30,6 +30,7 @@ import { MARK_NODE } from "./nodes/mark-node.ts";
 import { REGISTER_NODE } from "./nodes/register-node.ts";
 import { UNDRAIN_NODE } from "./nodes/undrain-node.ts";
 import { DROP_NOTIFICATIONS } from "./notifications/drop-notifications.ts";
+import { RECORD_DELIVERY } from "./notifications/record-delivery.ts";
 import { SET_QUOTA } from "./quotas/set-quota.ts";
 import { PAUSE_SCHEDULE, REMOVE_SCHEDULE } from "./schedules/change-schedule.ts";
 import { FIRE_SCHEDULE } from "./schedules/fire-schedule.ts";
@@ -58,6 +59,7 @@ export const COMMANDS = {
   timeOutFlow: TIME_OUT_FLOW,
 
   dropNotices: DROP_NOTIFICATIONS,
+  recordDelivery: RECORD_DELIVERY,
 
   putSchedule: PUT_SCHEDULE,
   removeSchedule: REMOVE_SCHEDULE,

@@ -47,6 +47,7 @@ describe("metrics", () => {
 
   const startedAt = (at: number): Metrics =>
     new Metrics({
+      now: () => 0 as UnixMillis,
       startedAt: at as UnixMillis,
       isLeader: () => figures.isLeader,
       view: () => cluster.state,

@@ -5,12 +5,14 @@ import type { Fact } from "../state/fact.ts";
 import { CallMeters } from "./call-meters.ts";
 import { type Figures, nodeGauges, workerGauges } from "./gauges.ts";
 import { JobMeters, jobGauges } from "./job-meters.ts";
+import { type CountDeliveries, notificationMeters } from "./notification-meters.ts";
 import { type AppliedEntry, RaftMeters } from "./raft-meters.ts";
 import { scheduleMeters } from "./schedule-meters.ts";
 
 type Sources = {
   /** When this process started. Older events were counted by the previous process. */
   readonly startedAt: UnixMillis;
+  readonly now: () => UnixMillis;
   readonly isLeader: () => boolean;
   readonly view: () => ClusterView;
   readonly figures: () => Figures;
@@ -21,17 +23,19 @@ export class Metrics {
   readonly calls: CallMeters;
   readonly raft: RaftMeters;
   readonly jobs: JobMeters;
+  readonly onDelivery: CountDeliveries;
   readonly #registry = new Registry();
 
   readonly #isLeader: () => boolean;
   readonly #startedAt: UnixMillis;
 
-  constructor({ startedAt, isLeader, view, figures }: Sources) {
+  constructor({ startedAt, now, isLeader, view, figures }: Sources) {
     this.calls = new CallMeters(this.#registry);
     this.raft = new RaftMeters(this.#registry);
     this.#startedAt = startedAt;
     this.jobs = new JobMeters(this.#registry);
     this.#isLeader = isLeader;
+    this.onDelivery = notificationMeters(this.#registry, view, now);
     jobGauges(this.#registry, view);
     workerGauges(this.#registry, view);
     scheduleMeters(this.#registry, view);

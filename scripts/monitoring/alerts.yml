@@ -88,3 +88,10 @@ groups:
         annotations:
           summary: "p99 Raft log write latency on {{ $labels.instance }} is {{ $value }} s"
           action: Check the node's disk; every commit waits for a write on a majority of servers
+      - alert: NlNotificationsFailing
+        expr: max(nl_notification_receivers_failing) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Notifications to {{ $value }} receivers are not being delivered"
+          action: "nl status shows the cause; check the receiver with nl notify test URL"

@@ -1,5 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 import { NODE_MUTANTS } from "./node-mutants.ts";
+import { NOTIFICATION_MUTANTS } from "./notification-mutants.ts";
 import { ORDER_MUTANTS } from "./order-mutants.ts";
 import { OWN_MUTANTS } from "./own-mutants.ts";
 import { TABLE_MUTANTS } from "./table-mutants.ts";
@@ -12,5 +13,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...TABLE_MUTANTS,
   ...OWN_MUTANTS,
   ...NODE_MUTANTS,
+  ...NOTIFICATION_MUTANTS,
   ...ORDER_MUTANTS,
 ];

@@ -1,5 +1,5 @@
 import type { ArgsDef } from "citty";
-import type { NotificationSettings } from "../../../engine/model/notification-settings.ts";
+import type { NotificationSettings } from "../../../engine/model/notifications/notification-settings.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 
@@ -16,6 +16,11 @@ export const NOTIFICATION_ARGS = {
     description:
       'Command to run for "notify: command"; it reads the notification on standard input',
   },
+  "dashboard-url": {
+    type: "string",
+    valueHint: "URL",
+    description: "Address of the dashboard for links in notifications; by default the leader's",
+  },
 } as const satisfies ArgsDef;
 
 export const NOTIFICATION_REPEAT: readonly string[] = ["notify-host"];
@@ -28,5 +33,18 @@ export function notificationFlags(given: Invocation): NotificationSettings {
   if (wrong !== undefined) {
     throw new UsageError(`--notify-host must be a host name, not "${wrong}"`, "hooks.example.com");
   }
-  return { hosts: hosts.map((host) => host.toLowerCase()), command: given.text("notify-command") };
+  const url = given.text("dashboard-url");
+  return {
+    hosts: hosts.map((host) => host.toLowerCase()),
+    command: given.text("notify-command"),
+    ...(url !== null && { dashboardUrl: dashboardUrlOf(url) }),
+  };
+}
+
+function dashboardUrlOf(url: string): string {
+  if (!/^https?:\/\/[\w.:[\]-]{1,200}\/?$/.test(url) || !URL.canParse(url)) {
+    const message = `--dashboard-url must be an http or https URL without a path, not "${url}"`;
+    throw new UsageError(message, "https://nl.example.com");
+  }
+  return new URL(url).origin;
 }

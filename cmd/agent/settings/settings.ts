@@ -191,7 +191,7 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
     description: "Maximum size of the recording; the newest data is kept (default 256Mi)",
   },
   ...rows(PERMISSION_ARGS, permissionFlags),
-  ...rows(NOTIFICATION_ARGS, notificationFlags),
+  ...rows(NOTIFICATION_ARGS, notificationFlags, { reloads: "notifications" }),
   ...rows(SNAPSHOT_ARGS, (given) => snapshotSettings(given, NO_SNAPSHOTS)),
   ...rows(ISSUER_ARGS, issuerFlags, {
     companions: { "oidc-issuer": "https://-", "oidc-audience": "-" },

@@ -4,7 +4,7 @@ import { Failure, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
 import type { GrpcClient } from "../../client/grpc-client.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { NO_NOTIFICATIONS } from "../../model/notification-settings.ts";
+import { NO_NOTIFICATIONS } from "../../model/notifications/notification-settings.ts";
 import { issueClientCertificate } from "../../security/certificates/certificates.ts";
 import { ROLES, type Role } from "../../security/identity.ts";
 import { mayCall, TABLE } from "../../security/roles.ts";
@@ -24,9 +24,8 @@ import { Objects, PASSWORD } from "../testing/user-objects.ts";
 const PLAIN_FIELDS =
   `command cron cursor driver entrypoint gpus image items labels message network node_id note
   on_lost overlap path placement prefer pull request_pem require result role signal since_revision
-  states stdin timezone variable when workdir artifacts devices content source target to`.split(
-    /\s+/,
-  );
+  states stdin timezone variable when workdir artifacts devices content source target to
+  format`.split(/\s+/);
 
 /** The same, for field names that do name an object in other places. */
 const PLAIN_PATHS = [

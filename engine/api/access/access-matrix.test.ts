@@ -7,6 +7,7 @@ import { FlowsService, RerunFlowRequest } from "../../../proto/gen/nl/v1/flows.t
 import { ForwardService } from "../../../proto/gen/nl/v1/forward.ts";
 import { Failure, GetJobRequest, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
 import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
+import { NotificationsService } from "../../../proto/gen/nl/v1/notifications.ts";
 import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
 import {
   PutScheduleRequest,
@@ -157,7 +158,7 @@ describe("access matches the role table", () => {
       const services = [
         ...[AccessService, ClusterService, FlowsService, ForwardService, JobsService, NodesService],
         ...[SchedulesService, SecretsService, SharesService, TemplatesService, UpkeepService],
-        ...[ProgramsService, WatchService, WorkerService],
+        ...[NotificationsService, ProgramsService, WatchService, WorkerService],
       ];
       const methods = [...services, CallsService].flatMap((service) =>
         Object.values<Rpc>({ ...service }),

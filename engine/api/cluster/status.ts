@@ -12,6 +12,7 @@ import { NOBODY, type PeerId } from "../../model/ids.ts";
 import type { ReplicaStatus } from "../../replica/replica.ts";
 import type { ClusterView, NodeRecord } from "../../state/cluster-state.ts";
 import { FEATURE_LEVEL } from "../../state/feature-level.ts";
+import { deliveryWarnings } from "../notifications/delivery-warnings.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { noLeader } from "../pipeline/errors.ts";
@@ -136,6 +137,7 @@ function warnings(
   const uptimeMillis = context.platform.clock.monotonicMillis() - context.startedAtMillis;
   const older = uptimeMillis < REGISTERED_MILLIS ? "" : heldBackBy(context.replica.view);
   if (older !== "") found.push(older);
+  found.push(...deliveryWarnings(context.replica.view, context.platform.clock.now()));
   for (const { nodeId, clockAheadMillis: ahead } of peers) {
     if (ahead === 0) continue;
     const far = `${formatDuration(Math.abs(ahead))} ${ahead > 0 ? "ahead of" : "behind"}`;

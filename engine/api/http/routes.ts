@@ -5,6 +5,7 @@ import { snapshotRoute } from "../cluster/snapshot-route.ts";
 import { FLOW_ROUTES } from "../flows/routes.ts";
 import { JOB_ROUTES } from "../jobs/routes.ts";
 import { MAINTENANCE_ROUTES } from "../nodes/maintenance-routes.ts";
+import { NOTIFICATION_ROUTES } from "../notifications/routes.ts";
 import { ARTIFACT_ROUTES } from "../output/artifact-routes.ts";
 import { QUOTA_ROUTES } from "../quotas/routes.ts";
 import { SCHEDULE_ROUTES } from "../schedules/routes.ts";
@@ -23,6 +24,7 @@ export const ROUTES: readonly Route[] = [
   ...CLUSTER_ROUTES,
   ...SCHEDULE_ROUTES,
   ...SECRET_ROUTES,
+  ...NOTIFICATION_ROUTES,
   ...QUOTA_ROUTES,
   ...TEMPLATE_ROUTES,
   ...ACCESS_ROUTES,

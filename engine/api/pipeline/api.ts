@@ -24,6 +24,7 @@ import { saveSnapshot } from "../cluster/save-snapshot.ts";
 import { JobChanges } from "../jobs/job-changes.ts";
 import { submitJobsMethod } from "../jobs/methods.ts";
 import { type SubmitChannel, SubmitPipe } from "../jobs/submit/submit-stream.ts";
+import { readStderr, type StderrRequest } from "../notifications/read-stderr.ts";
 import { OutputReplicator } from "../output/output-replicator.ts";
 import { readLocalOutput } from "../output/output-source.ts";
 import { readArtifacts, readLocalArtifacts } from "../output/read-artifacts.ts";
@@ -93,6 +94,8 @@ export interface Api {
   readResult(request: ResultRequest): Promise<Result<ResultFile, string>>;
   /** Decrypts the secrets of a job that starts on this node, or reports why it may not use them. */
   openSecrets(request: TaskRequest): Promise<readonly TaskSecret[]>;
+  /** The end of a job's standard error, for a notification that its owner configured. */
+  readStderr(request: StderrRequest): Promise<string>;
   submitStream(caller: Caller, channel: SubmitChannel): Result<SubmitPipe, NlError>;
 }
 
@@ -187,6 +190,7 @@ function operations(
     stageInputs: (request) => stageInputs(context, request),
     readResult: (request) => readResult(context, request),
     openSecrets: (request) => openSecrets(context, request),
+    readStderr: (request) => readStderr(context, request),
     submitStream: (asking, channel) => {
       const admitted = admit(asking, JobsService.submitStream.path);
       if (!admitted.ok) return admitted;

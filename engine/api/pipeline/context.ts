@@ -1,5 +1,5 @@
 import type { AttemptId, NodeId } from "../../model/ids.ts";
-import type { NotificationSettings } from "../../model/notification-settings.ts";
+import type { NotificationSettings } from "../../model/notifications/notification-settings.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { ArtifactReader } from "../../platform/artifact-reader.ts";
 import type { Clock } from "../../platform/clock.ts";
@@ -7,6 +7,7 @@ import type { CopyStore } from "../../platform/copy-store.ts";
 import type { InputWriter } from "../../platform/input-writer.ts";
 import type { LeaderLink } from "../../platform/leader-link.ts";
 import type { Logger } from "../../platform/logger.ts";
+import type { Notifier } from "../../platform/notifier.ts";
 import type { OutputLink } from "../../platform/output-link.ts";
 import type { OutputReader } from "../../platform/output-reader.ts";
 import type { Random } from "../../platform/random.ts";
@@ -68,7 +69,8 @@ export type ApiDeps = {
   /** Warnings about this node, one sentence each. */
   readonly warnings: () => readonly string[];
   /** The settings for the notifications that this node sends while it is the leader. */
-  readonly notifications: NotificationSettings;
+  readonly notifications: () => NotificationSettings;
+  readonly notifier: Notifier;
   /** The rate limit per user on this node. */
   readonly callsPerSecond: () => number;
   /** Reads this node's settings again. */

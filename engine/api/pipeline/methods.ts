@@ -3,6 +3,7 @@ import { CLUSTER_METHODS } from "../cluster/methods.ts";
 import { FLOW_METHODS } from "../flows/methods.ts";
 import { JOB_METHODS } from "../jobs/methods.ts";
 import { NODE_METHODS } from "../nodes/methods.ts";
+import { NOTIFICATION_METHODS } from "../notifications/methods.ts";
 import { QUOTA_METHODS } from "../quotas/methods.ts";
 import { SCHEDULE_METHODS } from "../schedules/methods.ts";
 import { SECRET_METHODS } from "../secrets/methods.ts";
@@ -20,6 +21,7 @@ const FEATURE_METHODS: readonly Method[] = [
   ...FLOW_METHODS,
   ...JOB_METHODS,
   ...NODE_METHODS,
+  ...NOTIFICATION_METHODS,
   ...QUOTA_METHODS,
   ...SCHEDULE_METHODS,
   ...SECRET_METHODS,

@@ -76,6 +76,7 @@ export function createWorkerApi(options: WorkerApiOptions): Api {
     stageInputs: async (request) => ok(request),
     readResult: async () => err(elsewhere.message),
     openSecrets: async () => [],
+    readStderr: () => Promise.resolve(""),
     submitStream: () => err(elsewhere),
   };
 }

@@ -1,7 +1,7 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { JobId, NodeId, PeerId, UnixMillis } from "../../model/ids.ts";
-import { NO_NOTIFICATIONS } from "../../model/notification-settings.ts";
+import { NO_NOTIFICATIONS } from "../../model/notifications/notification-settings.ts";
 import type { ForwardedCall } from "../../platform/leader-link.ts";
 import type { ReplicaOptions } from "../../replica/replica.ts";
 import { FakeCluster } from "../../replica/testing/fake-cluster.ts";
@@ -96,7 +96,8 @@ export class FakeNode {
         list: async () => [],
       },
       uploads: { ...NO_UPLOADS },
-      notifications: NO_NOTIFICATIONS,
+      notifications: () => NO_NOTIFICATIONS,
+      notifier: { send: (_, done) => done(null) },
       ...NO_TASKS,
       platform: { clock, timers, random, logger: { log: () => {} } },
       certificates: certificatesOf(options.caPem ?? ""),

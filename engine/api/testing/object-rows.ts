@@ -2,6 +2,7 @@ import { AccessService } from "../../../proto/gen/nl/v1/access.ts";
 import { CallsService } from "../../../proto/gen/nl/v1/calls.ts";
 import { FlowsService } from "../../../proto/gen/nl/v1/flows.ts";
 import { CancelJobRequest, JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { NotificationsService } from "../../../proto/gen/nl/v1/notifications.ts";
 import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
 import { QueueService } from "../../../proto/gen/nl/v1/queue.ts";
 import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
@@ -218,6 +219,10 @@ const RECORD_ROWS: readonly Row[] = [
   })),
   row(SecretsService.removeSecret, "name", "admin", async (named) => ({
     name: await named.secret(),
+  })),
+  row(NotificationsService.testNotification, "secret", "admin", async (named) => ({
+    to: "command",
+    secret: await named.secret(),
   })),
   // Templates are shared: operators manage them, and every submitter uses them.
   row(TemplatesService.getTemplate, "name", "viewer", template),

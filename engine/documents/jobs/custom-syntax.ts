@@ -3,6 +3,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { Values } from "../../model/job-fields/field.ts";
 import type { CustomKey } from "../../model/job-fields/field-list.ts";
 import { type JobSpec, OVERLAPS, type SpecFile, WHENS } from "../../model/job-spec.ts";
+import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
 import type { Written } from "../document-error.ts";
 import { parseAfter, parseArray, parseConcurrency, parseNotify } from "./relation-syntax.ts";
 import { parseSecret, parseVolume, toBase64 } from "./sandbox-syntax.ts";
@@ -57,7 +58,15 @@ export const CUSTOM_SYNTAX: { readonly [Key in CustomKey]: Syntax<JobSpec[Key]> 
   volumes: checked(texts, (volumes = []) => parseEach(volumes, parseVolume)),
   secrets: checked(texts, (secrets = []) => parseEach(secrets, parseSecret)),
   notify: selfChecking(
-    oneOrMany(z.strictObject({ to: text, when, secret: text.optional() })),
+    oneOrMany(
+      z.strictObject({
+        to: text,
+        when,
+        format: z.enum(NOTIFICATION_FORMATS).optional(),
+        stderr: z.union([z.boolean(), z.int()]).optional(),
+        secret: text.optional(),
+      }),
+    ),
     (input) => parseNotify(input ?? []),
   ),
   after: selfChecking(oneOrMany(z.strictObject({ job: text, when })), (input) =>

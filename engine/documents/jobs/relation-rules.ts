@@ -1,14 +1,21 @@
 import { lacksItems } from "../../model/job-fields/items-from.ts";
-import { ARRAY_COUNT_MAX, DEPENDENCIES_MAX, type JobSpec } from "../../model/job-spec.ts";
-import { TO_COMMAND } from "../../model/notification-settings.ts";
+import {
+  ARRAY_COUNT_MAX,
+  DEPENDENCIES_MAX,
+  type JobSpec,
+  type Notify,
+} from "../../model/job-spec.ts";
+import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
+import { TO_COMMAND } from "../../model/notifications/notification-settings.ts";
 import { isWithin } from "./field-rules.ts";
 import { isSecretName } from "./sandbox-rules.ts";
-import { type SpecError, specError } from "./spec-error.ts";
+import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 
 /** Validation of notifications, dependencies, arrays and concurrency keys. */
 
 const KEY_LENGTH_MAX = 128;
 const NOTIFY_MAX = 8;
+const STDERR_LINES_MAX = 50;
 const ADDRESS_LENGTH_MAX = 2_048;
 /** An id, or the name of another job of the same flow. */
 const JOB = /^[A-Za-z0-9_][A-Za-z0-9_. -]{0,127}$/;
@@ -23,7 +30,7 @@ export const RELATION_RULES: readonly Rule[] = [
   checkConcurrency,
 ];
 
-function checkNotify({ notify }: JobSpec): SpecError | null {
+export function checkNotify({ notify }: Pick<JobSpec, "notify">): SpecError | null {
   if (notify.length > NOTIFY_MAX) {
     return specError(
       "notify",
@@ -31,15 +38,23 @@ function checkNotify({ notify }: JobSpec): SpecError | null {
       "use one webhook that forwards to the others",
     );
   }
-  for (const { to, secret } of notify) {
-    const isAddress = URL.canParse(to) && /^https?:$/.test(new URL(to).protocol);
-    if (to.length > ADDRESS_LENGTH_MAX || !(to === TO_COMMAND || isAddress)) {
-      const message = 'must be an http or https URL, or "command"';
-      return specError("notify", message, "notify: https://hooks.example.com/x");
-    }
-    if (secret !== "" && !isSecretName(secret)) {
-      return specError("notify.secret", "is not a valid secret name", "nl secret ls");
-    }
+  return notify.map(checkTarget).find((error) => error !== null) ?? null;
+}
+
+function checkTarget({ to, secret, format, stderr = 0 }: Notify): SpecError | null {
+  const isAddress = URL.canParse(to) && /^https?:$/.test(new URL(to).protocol);
+  if (to.length > ADDRESS_LENGTH_MAX || !(to === TO_COMMAND || isAddress)) {
+    const message = 'must be an http or https URL, or "command"';
+    return specError("notify", message, "notify: https://hooks.example.com/x");
+  }
+  if (secret !== "" && !isSecretName(secret)) {
+    return specError("notify.secret", "is not a valid secret name", "nl secret ls");
+  }
+  if (format !== undefined && !NOTIFICATION_FORMATS.some((known) => known === format)) {
+    return notOneOf("notify.format", NOTIFICATION_FORMATS, format);
+  }
+  if (stderr > STDERR_LINES_MAX) {
+    return specError("notify.stderr", `must be at most ${STDERR_LINES_MAX} lines`, "stderr: 20");
   }
   return null;
 }

@@ -8,28 +8,50 @@ import {
   OVERLAPS,
   WHENS,
 } from "../../model/job-spec.ts";
+import { NOTIFICATION_FORMATS } from "../../model/notifications/notification-format.ts";
 import type { Written } from "../document-error.ts";
 import { notOneOf, type SpecError, specError } from "./spec-error.ts";
 
 /** Parsers for notify, after, array and concurrency, which each have a short and a long form. */
+
+const STDERR_LINES_DEFAULT = 10;
 
 /** `command`, `https://hooks.example.com/x`, `[{to: …, when: "any", secret: NAME}]`. */
 export function parseNotify(input: unknown): Result<readonly Notify[], SpecError> {
   const items: readonly unknown[] = Array.isArray(input) ? input : [input];
   const notify: Notify[] = [];
   for (const item of items) {
-    const given = typeof item === "string" ? { to: item } : item;
-    const read = fieldsOf("notify", given, ["to", "when", "secret"]);
-    if (!read.ok) return read;
-    const { to, when = "failure", secret = "" } = read.value;
-    if (typeof to !== "string" || typeof secret !== "string") {
-      return err(specError("notify", "needs a URL", "notify: https://hooks.example.com/x"));
-    }
-    const known = WHENS.find((word) => word === when);
-    if (known === undefined) return err(notOneOf("notify.when", WHENS, when));
-    notify.push({ to, when: known, secret });
+    const target = parseTarget(item);
+    if (!target.ok) return target;
+    notify.push(target.value);
   }
   return ok(notify);
+}
+
+function parseTarget(item: unknown): Result<Notify, SpecError> {
+  const given = typeof item === "string" ? { to: item } : item;
+  const read = fieldsOf("notify", given, ["to", "when", "format", "stderr", "secret"]);
+  if (!read.ok) return read;
+  const { to, when = "failure", secret = "", format, stderr = false } = read.value;
+  if (typeof to !== "string" || typeof secret !== "string") {
+    return err(specError("notify", "needs a URL", "notify: https://hooks.example.com/x"));
+  }
+  const known = WHENS.find((word) => word === when);
+  if (known === undefined) return err(notOneOf("notify.when", WHENS, when));
+  if (format !== undefined && typeof format !== "string") {
+    return err(notOneOf("notify.format", NOTIFICATION_FORMATS, format));
+  }
+  const lines = typeof stderr === "boolean" ? Number(stderr) * STDERR_LINES_DEFAULT : stderr;
+  if (!isCount(lines)) {
+    return err(specError("notify.stderr", "must be true or a number of lines", "stderr: 20"));
+  }
+  return ok({
+    to,
+    when: known,
+    secret,
+    ...(format !== undefined && { format }),
+    ...(lines > 0 && { stderr: lines }),
+  });
 }
 
 /** `build`, `[build, {job: test, when: "any"}]`. */

@@ -473,7 +473,7 @@ export const JOB_FIELDS = {
     default: [],
     level: 3,
     description:
-      "Where to report failures: a webhook URL, `command`, or `{to, when, secret}` (`nl help notifications`)",
+      "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)",
   },
   after: {
     type: "custom",

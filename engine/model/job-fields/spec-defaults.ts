@@ -36,11 +36,16 @@ export function withDefaults(spec: SubmittedSpec): JobSpec {
   } as JobSpec;
 }
 
-const ITEMS_FROM_LEVEL = 5;
+/** The level of `items_from`, `format` and `stderr`, which are newer than the fields they are in. */
+const NEWER_OPTIONS_LEVEL = 5;
+
+const hasNewerOptions = ({ array, notify }: Pick<JobSpec, "array" | "notify">): boolean =>
+  array?.itemsFrom !== undefined ||
+  notify.some(({ format, stderr }) => (format ?? stderr) !== undefined);
 
 /** The lowest feature level that supports every field that the spec sets. */
 export function levelOfSpec(spec: Pick<JobSpec, NewerKey>): number {
-  let highest = spec.array?.itemsFrom === undefined ? 1 : ITEMS_FROM_LEVEL;
+  let highest = hasNewerOptions(spec) ? NEWER_OPTIONS_LEVEL : 1;
   for (const { key, field } of NEWER_FIELDS) {
     const value = (spec as Values)[key];
     const isDefault = Array.isArray(value) ? value.length === 0 : value === field.default;

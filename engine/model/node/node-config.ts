@@ -1,6 +1,9 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import { DEFAULT_IMAGE, type Placement } from "../job-spec.ts";
-import { NO_NOTIFICATIONS, type NotificationSettings } from "../notification-settings.ts";
+import {
+  NO_NOTIFICATIONS,
+  type NotificationSettings,
+} from "../notifications/notification-settings.ts";
 import { NO_PERMISSIONS, type Permissions } from "../permissions.ts";
 import type { GivenSettings } from "../wire/backup-manifest.ts";
 import type { PlainAccess } from "./plain-access.ts";

@@ -1,9 +1,10 @@
-import type { JobId } from "../../model/ids.ts";
+import type { Index, JobId } from "../../model/ids.ts";
 import type { Notify } from "../../model/job-spec.ts";
-import type { ScheduleAlert } from "../../model/notification-subject.ts";
+import type { ScheduleAlert } from "../../model/notifications/notification-subject.ts";
 import type { Applying } from "../applying.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
 import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { flowById } from "../flows/flow.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { specOf } from "../jobs/spec-of.ts";
 import { evictOldest } from "../quotas/evict-oldest.ts";
@@ -27,17 +28,31 @@ export function addNotifications(applying: Applying, job: StoredJob): void {
   for (const [i, target] of specOf(job.spec).notify.entries()) {
     const { when } = target;
     if (when !== "any" && (job.state === "completed") !== (when === "success")) continue;
+    if (when === "failure" && isAllowedFailure(state, job, target)) continue;
     const isStored = state.featureLevel >= PIPELINES_LEVEL;
-    const content = isStored ? JSON.stringify(contentOfJob(job, target)) : "";
+    const content = isStored ? JSON.stringify(contentOfJob(state, job, target)) : "";
     add(applying, { id: `${job.id}/${i}`, jobId: job.id, endedAt: at, content });
   }
 }
 
-const contentOfJob = (job: Job, target: Notify): NotificationContent => ({
+/**
+ * A step with `allow_failure` does not fail its flow, so a receiver that watches the steps that can
+ * is not notified. A receiver that only this step names is.
+ */
+function isAllowedFailure(view: ClusterView, job: Job, { to }: Notify): boolean {
+  if (job.state !== "failed" || !specOf(job.spec).allowFailure) return false;
+  return (flowById(view, job.links?.flow ?? "")?.jobs ?? []).some(({ jobId }) => {
+    const other = view.jobs.get(jobId);
+    const spec = other && specOf(other.spec);
+    return spec?.allowFailure === false && spec.notify.some((target) => target.to === to);
+  });
+}
+
+export const contentOfJob = (view: ClusterView, job: Job, target: Notify): NotificationContent => ({
   principal: job.principal,
   submittedIndex: job.submittedIndex,
   target,
-  subject: { kind: "job", job: endedJob(job) },
+  subject: { kind: "job", job: endedJob(view, job) },
 });
 
 /**
@@ -49,7 +64,9 @@ export function addAlertNotifications(
   schedule: Schedule,
   alert: ScheduleAlert,
 ): void {
-  const { principal, revision: submittedIndex } = schedule;
+  const { principal, mayUseAll, revision } = schedule;
+  // Only an administrator's schedule may use a secret that does not list its owner.
+  const submittedIndex = mayUseAll ? revision : (0 as Index);
   for (const [i, target] of alertTargets(schedule).entries()) {
     const subject = { kind: "alert", alert } as const;
     const content: NotificationContent = { principal, submittedIndex, target, subject };

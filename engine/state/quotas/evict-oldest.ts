@@ -6,7 +6,7 @@ import type { RecordKind, SmallRecord } from "../store/record-kind.ts";
 const DROPPED_AT_ONCE = 100;
 
 /**
- * Evicts from a full table of records about jobs: the oldest records of the user who has the most.
+ * Evicts from a full table: the oldest records of the user who has the most.
  * Below `ACCESS_LEVEL` it evicts the oldest record, whoever owns it.
  */
 export function evictOldest<R extends SmallRecord>(

@@ -6,6 +6,7 @@ import { JOIN_TOKEN } from "../cluster/join-token.ts";
 import { FLOW, RUNNING_FLOW } from "../flows/flow.ts";
 import { DEAD_LETTER } from "../jobs/dead-letter.ts";
 import { NODE } from "../nodes/node.ts";
+import { FAILING_RECEIVER } from "../notifications/failing-receiver.ts";
 import { NOTIFICATION } from "../notifications/notification.ts";
 import { QUOTA } from "../quotas/quota.ts";
 import { LABEL_USAGE, USAGE } from "../quotas/usage.ts";
@@ -32,4 +33,5 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   SCHEDULE,
   RUNNING_FLOW,
   SCHEDULE_HEALTH,
+  FAILING_RECEIVER,
 ];

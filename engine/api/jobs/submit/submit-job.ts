@@ -7,7 +7,7 @@ import { assert } from "../../../lib/assert.ts";
 import { err, ok, type Result } from "../../../lib/result.ts";
 import { type NlError, nlError } from "../../../model/error-code.ts";
 import { isJobId, type JobId } from "../../../model/ids.ts";
-import { mayNotify, type NotificationSettings } from "../../../model/notification-settings.ts";
+import { mayNotify } from "../../../model/notifications/notification-settings.ts";
 import type { Applied } from "../../../replica/replica.ts";
 import type { CommandBody, Outcome, SubmittedJob } from "../../../state/command.ts";
 import { FEATURE_LEVEL } from "../../../state/feature-level.ts";
@@ -165,10 +165,10 @@ export function admitJob(
 /** Null if the leader is allowed to send to every notification recipient. */
 export function rejectNotified(
   notified: readonly string[],
-  notifications: NotificationSettings,
+  notifications: ApiContext["notifications"],
 ): NlError | null {
   for (const to of notified) {
-    const allowed = mayNotify(to, notifications);
+    const allowed = mayNotify(to, notifications());
     if (!allowed.ok) return nlError("invalid_spec", `notify: ${allowed.error}`);
   }
   return null;

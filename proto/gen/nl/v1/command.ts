@@ -55,6 +55,7 @@ export interface Command {
     | { $case: "releaseJob"; value: ReleaseJob }
     | { $case: "dropDeadLetters"; value: DropDeadLetters }
     | { $case: "dropNotices"; value: DropNotices }
+    | { $case: "recordDelivery"; value: RecordDelivery }
     | { $case: "timeOutFlow"; value: TimeOutFlow }
     | { $case: "fanOut"; value: FanOut }
     | { $case: "timeOutPending"; value: TimeOutPending }
@@ -141,6 +142,17 @@ export interface ReleaseJob {
 /** Removes notifications that were delivered or cannot be delivered. */
 export interface DropNotices {
   ids: string[];
+}
+
+/** Records that a delivery to a receiver failed, or succeeded again. */
+export interface RecordDelivery {
+  receiver: string;
+  owner: string;
+  host: string;
+  /** Empty if the delivery succeeded. */
+  problem: string;
+  retryAfterMillis: number;
+  dropped: number;
 }
 
 /** Removes failed jobs from the dead-letter queue. */
@@ -469,6 +481,9 @@ export const Command: MessageFns<Command> = {
       case "dropNotices":
         DropNotices.encode(message.kind.value, writer.uint32(354).fork()).join();
         break;
+      case "recordDelivery":
+        RecordDelivery.encode(message.kind.value, writer.uint32(642).fork()).join();
+        break;
       case "timeOutFlow":
         TimeOutFlow.encode(message.kind.value, writer.uint32(394).fork()).join();
         break;
@@ -788,6 +803,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "dropNotices", value: DropNotices.decode(reader, reader.uint32()) };
             continue;
           }
+          case 80: {
+            if (tag !== 642) {
+              break;
+            }
+
+            message.kind = { $case: "recordDelivery", value: RecordDelivery.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 49: {
             if (tag !== 394) {
               break;
@@ -1072,6 +1095,12 @@ export const Command: MessageFns<Command> = {
       case "dropNotices": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "dropNotices", value: DropNotices.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "recordDelivery": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "recordDelivery", value: RecordDelivery.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -1976,6 +2005,121 @@ export const DropNotices: MessageFns<DropNotices> = {
   fromPartial(object: DeepPartial<DropNotices>): DropNotices {
     const message = createBaseDropNotices();
     message.ids = object.ids?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseRecordDelivery(): RecordDelivery {
+  return { receiver: "", owner: "", host: "", problem: "", retryAfterMillis: 0, dropped: 0 };
+}
+
+export const RecordDelivery: MessageFns<RecordDelivery> = {
+  encode(message: RecordDelivery, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.receiver !== "") {
+      writer.uint32(10).string(message.receiver);
+    }
+    if (message.owner !== "") {
+      writer.uint32(18).string(message.owner);
+    }
+    if (message.host !== "") {
+      writer.uint32(26).string(message.host);
+    }
+    if (message.problem !== "") {
+      writer.uint32(34).string(message.problem);
+    }
+    if (message.retryAfterMillis !== 0) {
+      writer.uint32(40).uint32(message.retryAfterMillis);
+    }
+    if (message.dropped !== 0) {
+      writer.uint32(48).uint32(message.dropped);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RecordDelivery {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRecordDelivery();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.receiver = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.owner = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.host = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.problem = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.retryAfterMillis = reader.uint32();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.dropped = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RecordDelivery>): RecordDelivery {
+    return RecordDelivery.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RecordDelivery>): RecordDelivery {
+    const message = createBaseRecordDelivery();
+    message.receiver = object.receiver ?? "";
+    message.owner = object.owner ?? "";
+    message.host = object.host ?? "";
+    message.problem = object.problem ?? "";
+    message.retryAfterMillis = object.retryAfterMillis ?? 0;
+    message.dropped = object.dropped ?? 0;
     return message;
   },
 };

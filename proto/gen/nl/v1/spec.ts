@@ -93,6 +93,12 @@ export interface Notify {
   /** "success", "failure", "any" */
   when: string;
   secret: string;
+  /** "json", "slack", "mattermost", "discord", "teams", "google-chat"; unset = chosen by the URL. */
+  format?:
+    | string
+    | undefined;
+  /** How many of the last lines of standard error the message includes; unset = none. */
+  stderr?: number | undefined;
 }
 
 export interface Dependency {
@@ -938,7 +944,7 @@ export const JobSpec_LabelsEntry: MessageFns<JobSpec_LabelsEntry> = {
 };
 
 function createBaseNotify(): Notify {
-  return { to: "", when: "", secret: "" };
+  return { to: "", when: "", secret: "", format: undefined, stderr: undefined };
 }
 
 export const Notify: MessageFns<Notify> = {
@@ -951,6 +957,12 @@ export const Notify: MessageFns<Notify> = {
     }
     if (message.secret !== "") {
       writer.uint32(26).string(message.secret);
+    }
+    if (message.format !== undefined) {
+      writer.uint32(34).string(message.format);
+    }
+    if (message.stderr !== undefined) {
+      writer.uint32(40).uint32(message.stderr);
     }
     return writer;
   },
@@ -992,6 +1004,22 @@ export const Notify: MessageFns<Notify> = {
             message.secret = reader.string();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.format = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.stderr = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1012,6 +1040,8 @@ export const Notify: MessageFns<Notify> = {
     message.to = object.to ?? "";
     message.when = object.when ?? "";
     message.secret = object.secret ?? "";
+    message.format = object.format ?? undefined;
+    message.stderr = object.stderr ?? undefined;
     return message;
   },
 };

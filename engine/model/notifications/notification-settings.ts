@@ -1,4 +1,4 @@
-import { err, ok, type Result } from "../lib/result.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
 
 /** Where a node may send notifications about finished jobs. */
 export type NotificationSettings = {
@@ -6,6 +6,8 @@ export type NotificationSettings = {
   readonly hosts: readonly string[];
   /** A command that receives notifications on its standard input, or null. */
   readonly command: string | null;
+  /** The URL that messages link to, without a trailing slash; absent = that of the leader. */
+  readonly dashboardUrl?: string;
 };
 
 export const NO_NOTIFICATIONS: NotificationSettings = { hosts: [], command: null };
@@ -33,6 +35,7 @@ export function mayNotify(to: string, settings: NotificationSettings): Result<UR
     ? ok(url)
     : err(
         `this cluster does not allow webhooks to ${hostname}: start its nodes with ` +
-          `NL_NOTIFY_HOST=${hostname}`,
+          `NL_NOTIFY_HOST=${hostname}, or add it to notify-host in their configuration file and ` +
+          "run nl config reload",
       );
 }

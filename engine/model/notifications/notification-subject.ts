@@ -1,4 +1,4 @@
-import type { UnixMillis } from "./ids.ts";
+import type { UnixMillis } from "../ids.ts";
 
 /** What a notification reports. */
 export type Subject =
@@ -17,6 +17,19 @@ export type EndedJob = {
   readonly detail: string;
   readonly submittedAt: UnixMillis;
   readonly finishedAt: UnixMillis | null;
+  /** The run of a schedule that the job belongs to. */
+  readonly scheduled: {
+    readonly schedule: string;
+    readonly at: UnixMillis;
+    readonly timezone: string;
+  } | null;
+  readonly flow: {
+    readonly id: string;
+    readonly name: string;
+    readonly step: string;
+    readonly timedOut: boolean;
+  } | null;
+  readonly parameters: Readonly<Record<string, string>>;
 };
 
 /** An alert of a schedule that has begun or ended. */

@@ -1,0 +1,47 @@
+import { NOTIFICATION_FORMATS } from "../../engine/model/notifications/notification-format.ts";
+import { command } from "../cli/command.ts";
+import { orFail } from "../cli/nl-failure.ts";
+import { withClient } from "../connection/with-client.ts";
+import { type Printing, printRows } from "../print/print.ts";
+
+export const notifyTest = command({
+  name: "test",
+  summary: "Send a test message to a webhook or to the notification command",
+  examples: [
+    "nl notify test https://hooks.example.com/x",
+    "nl notify test https://chat.example.com/hooks/x --format mattermost",
+    "nl notify test command",
+  ],
+  args: {
+    format: {
+      type: "string",
+      valueHint: "NAME",
+      description: `Message format: ${NOTIFICATION_FORMATS.join(", ")}; by default it follows from the URL`,
+    },
+    secret: { type: "string", valueHint: "NAME", description: "Secret to sign the request with" },
+  },
+  positionals: { name: "URL", min: 1, max: 1 },
+  run: (invocation, world) =>
+    withClient({ invocation, world }, async (client) => {
+      const request = {
+        to: invocation.first(),
+        format: invocation.text("format") ?? "",
+        secret: invocation.text("secret") ?? "",
+      };
+      const { format, nodeId } = orFail(await client.testNotification(request));
+      printRows([{ result: "delivered", format, node: nodeId }], PRINTING, { invocation, world });
+      return 0;
+    }),
+});
+
+type Row = { readonly result: string; readonly format: string; readonly node: string };
+
+const PRINTING: Printing<Row> = {
+  columns: [
+    { title: "RESULT", value: ({ result }) => result },
+    { title: "FORMAT", value: ({ format }) => format },
+    { title: "SENT BY", value: ({ node }) => node },
+  ],
+  data: (row) => row,
+  name: ({ result }) => result,
+};

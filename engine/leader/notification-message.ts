@@ -1,0 +1,88 @@
+import { clip } from "../lib/clean-text.ts";
+import { err, ok, type Result } from "../lib/result.ts";
+import type { JobId } from "../model/ids.ts";
+import { TO_COMMAND } from "../model/notifications/notification-settings.ts";
+import type { EndedJob } from "../model/notifications/notification-subject.ts";
+import type { FailedElement, Message, ReportedJob } from "../platform/notifier.ts";
+import { mayStillUse } from "../state/access/owner-rights.ts";
+import type { ClusterView, Job } from "../state/cluster-state.ts";
+import { flowById } from "../state/flows/flow.ts";
+import { flowState } from "../state/flows/flow-state.ts";
+import { specOf } from "../state/jobs/spec-of.ts";
+import { taskSpec } from "../state/jobs/task-spec.ts";
+import type { NotificationContent } from "../state/notifications/notification.ts";
+import { SECRET } from "../state/secrets/secret.ts";
+
+const FAILED_ELEMENTS_MAX = 3;
+/** Each lookup of an element computes a hash, so one message makes at most this many. */
+const LOOKUPS_MAX = 10_000;
+const ITEM_LENGTH_MAX = 200;
+
+type Contents = readonly [NotificationContent, ...NotificationContent[]];
+
+/** One message for notifications with the same owner, target and kind of subject. */
+export function messageOf(view: ClusterView, contents: Contents): Result<Message, string> {
+  const [{ target, subject }] = contents;
+  const secret = secretOf(view, contents[0]);
+  if (!secret.ok) return secret;
+  const subjects = contents.map((content) => content.subject);
+  const budget = { lookups: LOOKUPS_MAX };
+  return ok({
+    ...target,
+    event: subject.kind === "job" ? "jobs.ended" : "schedules.alerted",
+    secret: secret.value,
+    cluster: view.clusterName,
+    jobs: subjects.flatMap((one) => (one.kind === "job" ? reported(view, one.job, budget) : [])),
+    alerts: subjects.flatMap((one) => (one.kind === "alert" ? one.alert : [])),
+  });
+}
+
+/** A target that has a secret gets a signed message or none. Only webhooks are signed. */
+export function secretOf(
+  view: ClusterView,
+  content: NotificationContent,
+): Result<Message["secret"], string> {
+  const { to, secret: name } = content.target;
+  if (name === "" || to === TO_COMMAND) return ok(null);
+  const secret = view.records(SECRET).get(name);
+  return secret !== undefined && mayStillUse(view, secret, content)
+    ? ok({ name, sealed: secret.sealed, sealedBy: secret.sealedBy })
+    : err("its signing secret was removed, or the owner may no longer use it");
+}
+
+type Budget = { lookups: number };
+
+function reported(view: ClusterView, ended: EndedJob, budget: Budget): ReportedJob {
+  const flow = flowById(view, ended.flow?.id ?? "");
+  const job = view.jobs.get(ended.id as JobId);
+  return {
+    ...ended,
+    flowState: flow === undefined ? null : flowState(view, flow),
+    failedElements: job?.principal === ended.by ? failedElements(view, job, budget) : [],
+  };
+}
+
+function failedElements(view: ClusterView, array: Job, budget: Budget): readonly FailedElement[] {
+  const { failed = 0, created = 0 } = array.links?.elements ?? {};
+  const wanted = Math.min(failed, FAILED_ELEMENTS_MAX);
+  const only = specOf(array.spec).array?.only ?? [];
+  const found: FailedElement[] = [];
+  for (let i = 0; i < created && found.length < wanted && budget.lookups > 0; i++) {
+    budget.lookups -= 1;
+    const index = only[i] ?? i;
+    const element = view.element(array.id, index);
+    if (element?.state !== "failed") continue;
+    const { id, reason, run, spec } = element;
+    const item = taskSpec(view, element, specOf(spec)).env["NL_ARRAY_ITEM"];
+    found.push({
+      id,
+      index,
+      item: item === undefined ? null : clip(item, ITEM_LENGTH_MAX),
+      reason,
+      exitCode: run?.exitCode ?? null,
+      node: run?.nodeId ?? null,
+      detail: run?.detail ?? "",
+    });
+  }
+  return found;
+}

@@ -1,0 +1,100 @@
+import { localTime } from "../lib/local-time.ts";
+import type { FailedElement, Message, ReportedJob } from "../platform/notifier.ts";
+
+/** A message with what only the sending node can add. */
+export type Report = Message & {
+  /** The dashboard's URL, without a trailing slash. */
+  readonly dashboard: string;
+  /** The last lines of standard error, by the id of the job or array. */
+  readonly stderrByJob: ReadonlyMap<string, string>;
+};
+
+/** A report for people. No part of it is escaped. */
+export type Summary = {
+  readonly lines: readonly string[];
+  /** Of the first job that has any; empty if none has. */
+  readonly stderr: string;
+  readonly url: string;
+};
+
+/** Chat users read at most one screen. */
+const SUBJECTS_MAX = 10;
+
+export function summaryOf(report: Report): Summary {
+  const { cluster, alerts, stderrByJob } = report;
+  const url = `${report.dashboard}${pathOf(report)}`;
+  if (report.event === "test") {
+    return { lines: [`${cluster}: this is a test notification from nl`], stderr: "", url };
+  }
+  const jobs = failedFirst(report.jobs).slice(0, SUBJECTS_MAX);
+  const lines = alerts.slice(0, SUBJECTS_MAX).map(({ schedule, state, kind, detail }) => {
+    const what = state === "firing" ? "alert" : "resolved";
+    return `${cluster}: schedule ${schedule}: ${what} (${kind}): ${detail}`;
+  });
+  for (const steps of Map.groupBy(jobs, ({ id, flow }) => flow?.id ?? id).values()) {
+    lines.push(...steps.flatMap((job) => jobLines(cluster, job)), ...contextLines(steps));
+  }
+  const more = report.jobs.length + alerts.length - SUBJECTS_MAX;
+  if (more > 0) lines.push(`${cluster}: and ${more} more`);
+  const job = jobs.find(({ id }) => stderrByJob.has(id));
+  if (job === undefined) return { lines, stderr: "", url };
+  const [element] = job.failedElements;
+  lines.push(`stderr of ${job.name || "job"} (${(element ?? job).id}):`);
+  return { lines, stderr: stderrByJob.get(job.id) ?? "", url };
+}
+
+/** A failure is usually the cause of the cancellations that are reported with it. */
+export const failedFirst = (jobs: readonly ReportedJob[]): readonly ReportedJob[] =>
+  jobs.toSorted((a, b) => Number(b.state === "failed") - Number(a.state === "failed"));
+
+export const scheduledAtOf = ({ scheduled }: ReportedJob): string | null =>
+  scheduled && localTime(scheduled.at, scheduled.timezone);
+
+/** The most specific dashboard page that shows everything in the message. */
+function pathOf({ event, jobs }: Message): string {
+  if (event === "schedules.alerted") return "/schedules";
+  const [first] = jobs;
+  if (first === undefined) return "/";
+  const flowId = first.flow?.id;
+  if (flowId !== undefined && jobs.every(({ flow }) => flow?.id === flowId)) {
+    return `/flows/${flowId}`;
+  }
+  return jobs.length === 1 ? `/jobs/${first.id}` : "/jobs";
+}
+
+function jobLines(cluster: string, job: ReportedJob): readonly string[] {
+  const { id, name, state, flow } = job;
+  const why = state === "cancelled" && flow?.timedOut ? ": the flow timed out" : causeOf(job);
+  const elements = job.failedElements.map((element) => {
+    const item = element.item === null ? "" : ` (${element.item})`;
+    return `element ${element.index}${item} failed${causeOf(element)}`;
+  });
+  return [`${cluster}: ${name || "job"} (${id}) ${state}${why}`, ...elements];
+}
+
+function causeOf(job: Pick<FailedElement, "detail" | "exitCode" | "reason">): string {
+  const { detail, exitCode, reason } = job;
+  if (detail !== "") return `: ${detail}`;
+  if (reason !== "" && reason !== "exit-code") return `: ${reason}`;
+  return exitCode === null ? "" : `: exit code ${exitCode}`;
+}
+
+/** What the steps of one flow have in common. */
+function contextLines(steps: readonly ReportedJob[]): readonly string[] {
+  const [first] = steps;
+  if (first === undefined) return [];
+  const { scheduled, flow, flowState, parameters } = first;
+  const lines: string[] = [];
+  if (scheduled !== null) {
+    lines.push(`schedule: ${scheduled.schedule}, scheduled for ${scheduledAtOf(first)}`);
+  }
+  if (flow !== null) {
+    const state = flowState === "running" ? "is still running" : (flowState ?? "finished");
+    const names = steps.map((job) => job.flow?.step).join(", ");
+    const noun = steps.length === 1 ? "step" : "steps";
+    lines.push(`flow: ${flow.name} (${flow.id}) ${state}; ${noun}: ${names}`);
+  }
+  const values = Object.entries(parameters).map(([name, value]) => `${name}=${value}`);
+  if (values.length > 0) lines.push(`parameters: ${values.join(", ")}`);
+  return lines;
+}

@@ -1,0 +1,55 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Notify } from "../../model/job-spec.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { hashBytes } from "../snapshot/record-hash.ts";
+import { number, text } from "../store/record-fields.ts";
+import { recordKind } from "../store/record-kind.ts";
+
+/** A receiver whose last delivery failed. The next successful delivery removes the record. */
+export type FailingReceiver = {
+  /** See `receiverId`. */
+  readonly id: string;
+  /** The user whose notifications fail. */
+  readonly owner: string;
+  /** The host of the webhook, or `command`. */
+  readonly host: string;
+  readonly problem: string;
+  readonly failedAt: UnixMillis;
+  /** The end of the receiver's `Retry-After`, which the next leader must obey too. */
+  readonly notBefore: UnixMillis;
+  /** How many notifications were discarded since the last successful delivery. */
+  readonly dropped: number;
+};
+
+export const FAILING_RECEIVER = recordKind<FailingReceiver>({
+  name: "failing-receiver",
+  number: 62,
+  level: PIPELINES_LEVEL,
+  deletion: "by-command",
+  isRestored: false,
+  fields: {
+    id: text(),
+    owner: text(),
+    host: text(),
+    problem: text(),
+    failedAt: number(),
+    notBefore: number(),
+    dropped: number(),
+  },
+});
+
+/** Identifies a user's target without its URL, which may contain a token. */
+export function receiverId(owner: string, { to, secret }: Pick<Notify, "to" | "secret">): string {
+  const { high, low } = hashBytes(new TextEncoder().encode(`${to} ${secret}`));
+  return `${owner}/${(high >>> 0).toString(36)}-${(low >>> 0).toString(36)}`;
+}
+
+/** A webhook that was replaced never succeeds again, so its failure is reported only this long. */
+const REPORTED_MILLIS = 24 * 3_600_000;
+
+/** The receivers that `nl status` and the metrics report, most recent failure first. */
+export const failingReceivers = (view: ClusterView, now: UnixMillis): readonly FailingReceiver[] =>
+  [...view.records(FAILING_RECEIVER).values()]
+    .filter(({ failedAt }) => now - failedAt < REPORTED_MILLIS)
+    .sort((a, b) => b.failedAt - a.failedAt);

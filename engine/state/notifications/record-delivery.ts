@@ -1,0 +1,61 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import type { Outcome } from "../command.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import type { LogCommand } from "../log-command.ts";
+import { evictOldest } from "../quotas/evict-oldest.ts";
+import { FAILING_RECEIVER } from "./failing-receiver.ts";
+
+/** Proposed for each failed delivery, and for the first successful one after it. */
+type RecordDelivery = {
+  readonly kind: "record-delivery";
+  readonly receiver: string;
+  readonly owner: string;
+  readonly host: string;
+  /** Empty if the delivery succeeded. */
+  readonly problem: string;
+  readonly retryAfterMillis: number;
+  /** How many notifications this failure discards. */
+  readonly dropped: number;
+};
+
+export const RECORD_DELIVERY: LogCommand<RecordDelivery, "recordDelivery"> = {
+  kind: "record-delivery",
+  wireCase: "recordDelivery",
+  level: PIPELINES_LEVEL,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "record-delivery", ...message }),
+  describe: ({ host, problem }) =>
+    `record a ${problem === "" ? "successful" : "failed"} notification to ${host}`,
+  apply: applyRecordDelivery,
+};
+
+export const successfulDelivery = (
+  receiver: Pick<RecordDelivery, "owner" | "host"> & { readonly id: string },
+): RecordDelivery => ({
+  kind: "record-delivery",
+  receiver: receiver.id,
+  owner: receiver.owner,
+  host: receiver.host,
+  problem: "",
+  retryAfterMillis: 0,
+  dropped: 0,
+});
+
+const FAILING_RECEIVERS_MAX = 1_000;
+
+function applyRecordDelivery(applying: Applying, command: RecordDelivery): Outcome {
+  const { receiver: id, owner, host, problem } = command;
+  const { state, at } = applying;
+  const dropped = (state.records(FAILING_RECEIVER).get(id)?.dropped ?? 0) + command.dropped;
+  // Removed in either case, so that eviction takes the receiver that failed longest ago.
+  applying.remove(FAILING_RECEIVER, id);
+  if (problem !== "") {
+    if (state.records(FAILING_RECEIVER).size >= FAILING_RECEIVERS_MAX) {
+      evictOldest(applying, FAILING_RECEIVER, (receiver) => receiver.owner);
+    }
+    const notBefore = (at + command.retryAfterMillis) as UnixMillis;
+    applying.put(FAILING_RECEIVER, { id, owner, host, problem, failedAt: at, notBefore, dropped });
+  }
+  return applying.done();
+}

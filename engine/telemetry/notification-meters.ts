@@ -1,0 +1,42 @@
+import { Counter, Gauge, type Registry } from "prom-client";
+import type { UnixMillis } from "../model/ids.ts";
+import type { ClusterView } from "../state/cluster-state.ts";
+import { failingReceivers } from "../state/notifications/failing-receiver.ts";
+import { NOTIFICATION } from "../state/notifications/notification.ts";
+
+const RESULTS = ["delivered", "failed", "dropped"] as const;
+
+export type CountDeliveries = (result: (typeof RESULTS)[number], count: number) => void;
+
+/** The gauges are identical on every server. Only the leader counts deliveries. */
+export function notificationMeters(
+  register: Registry,
+  view: () => ClusterView,
+  now: () => UnixMillis,
+): CountDeliveries {
+  const registers = [register];
+  new Gauge({
+    name: "nl_notifications_pending",
+    help: "Notifications that have not been delivered yet",
+    registers,
+    collect() {
+      this.set(view().records(NOTIFICATION).size);
+    },
+  });
+  new Gauge({
+    name: "nl_notification_receivers_failing",
+    help: "Receivers whose last delivery failed, within the last 24 hours",
+    registers,
+    collect() {
+      this.set(failingReceivers(view(), now()).length);
+    },
+  });
+  const deliveries = new Counter({
+    name: "nl_notification_deliveries_total",
+    help: "Delivery attempts by result: delivered, failed (will be retried), dropped",
+    registers,
+    labelNames: ["result"],
+  });
+  for (const result of RESULTS) deliveries.inc({ result }, 0);
+  return (result, count) => deliveries.inc({ result }, count);
+}

@@ -1,0 +1,115 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { value } from "../../engine/api/testing/live-cluster.ts";
+import { startChatReceiver } from "../../engine/notifications/testing/chat-receiver.ts";
+import { Lab } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+import { until } from "./harness/until.ts";
+
+const lab = new Lab();
+const chat = startChatReceiver();
+afterAll(() => Promise.all([lab.close(), chat.stop()]));
+
+const LIMIT_MILLIS = 120_000;
+let cluster: LocalCluster;
+
+const nl = (line: string) => cluster.nl(line.split(" "));
+
+const PIPELINE = `schedules:
+  etl:
+    every: 24h
+    parameters: [{name: region, default: eu}]
+    notify: {to: "${chat.url}discord", format: discord, stderr: 2}
+    jobs:
+      part:
+        run: 'echo out; printf "one\\ntwo\\nno table $NL_ARRAY_ITEM\\n" >&2; [ $NL_ARRAY_ITEM != b ]'
+        array: {items: [a, b, c]}
+      stats: {run: exit 1, allow_failure: true}
+      merge: {run: "true", after: part}
+    finally:
+      cleanup: {run: sleep 3}
+`;
+
+beforeAll(async () => {
+  cluster = await LocalCluster.place(lab, "dev");
+  writeFileSync(lab.path("node.yaml"), "notify-host: [hooks.example.com]\n");
+  const up = ["up", "--nodes", "1", "--driver", "plain", "--port-base", `${cluster.portBase}`];
+  expect((await cluster.nl(up, { env: { NL_CONFIG: lab.path("node.yaml") } })).code).toBe(0);
+}, LIMIT_MILLIS);
+
+test(
+  "a host is rejected until a reload allows it",
+  async () => {
+    const line = `notify test ${chat.url}teams --format teams`;
+    expect((await nl(line)).stderr).toContain("does not allow webhooks to 127.0.0.1");
+    expect(chat.displayed).toEqual([]);
+
+    const settings = "notify-host: [127.0.0.1]\ndashboard-url: https://nl.example.com/\n";
+    writeFileSync(lab.path("node.yaml"), settings);
+    await nl("config reload");
+
+    expect(await nl(line)).toMatchObject({ code: 0 });
+    expect(chat.displayed.splice(0)).toEqual([
+      "dev: this is a test notification from nl\nhttps://nl.example.com/",
+    ]);
+  },
+  LIMIT_MILLIS,
+);
+
+test(
+  "a test that the receiver rejects fails with the status",
+  async () => {
+    const { code, stderr } = await nl(`notify test ${chat.url}discord`);
+
+    expect(code).not.toBe(0);
+    expect(stderr).toContain("the webhook returned status 400");
+  },
+  LIMIT_MILLIS,
+);
+
+test(
+  "a failed partition of a scheduled pipeline is reported in one message",
+  async () => {
+    writeFileSync(lab.path("etl.yaml"), PIPELINE);
+    expect(await nl("apply -f etl.yaml")).toMatchObject({ code: 0 });
+
+    await nl("schedule run etl -p region=us");
+    const text = await until("a message arrives", () => chat.displayed[0] ?? null);
+
+    expect(text.replaceAll(/\b[0-9a-z]{12}\b/g, "ID").split("\n")).toEqual([
+      "dev: part (ID) failed: 1 failed of 3",
+      "element 1 (b) failed: exit code 1",
+      expect.stringMatching(/^schedule: etl, scheduled for \d{4}-/),
+      "flow: etl (ID) failed; step: part",
+      "parameters: region=us",
+      "stderr of part (ID):",
+      "```",
+      "two",
+      "no table b",
+      "```",
+      "https://nl.example.com/flows/ID",
+    ]);
+  },
+  LIMIT_MILLIS,
+);
+
+test(
+  "a revoked webhook shows in the status and the metrics, without its path",
+  async () => {
+    writeFileSync(lab.path("job.yaml"), `run: exit 1\nnotify: ${chat.url}revoked-token\n`);
+
+    await nl("submit -f job.yaml");
+    const warning = await until("the status has a warning", async () => {
+      return /a notification of .*/.exec((await nl("status")).stderr)?.[0] ?? null;
+    });
+
+    expect(warning).toEndWith("the webhook returned status 404; 1 dropped");
+    expect(warning).not.toContain("revoked-token");
+    const { webAddress } = value(await cluster.client().getStatus());
+    const metrics = await (await fetch(`${webAddress}/metrics`)).text();
+    expect(metrics).toContain("nl_notification_receivers_failing 1\n");
+    expect(metrics).toContain('nl_notification_deliveries_total{result="delivered"} 1\n');
+    expect(metrics).toContain('nl_notification_deliveries_total{result="dropped"} 1\n');
+  },
+  LIMIT_MILLIS,
+);
