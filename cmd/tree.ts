@@ -95,6 +95,7 @@ export const tree: NlGroup = group(
             run: async () => (await import("./flows/flow.ts")).flowRun,
             ls: async () => (await import("./flows/flow.ts")).flowLs,
             show: async () => (await import("./flows/flow.ts")).flowShow,
+            wait: async () => (await import("./flows/flow.ts")).flowWait,
             cancel: async () => (await import("./flows/flow.ts")).flowCancel,
             rerun: async () => (await import("./flows/flow.ts")).flowRerun,
           },

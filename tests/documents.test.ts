@@ -51,7 +51,7 @@ describe("documents", () => {
   test.each([
     ["`nl frobnicate`", ["nl frobnicate is not a command"]],
     ["`nl flow\nstart`", ["nl flow start is not a command"]],
-    ["`nl flow ls|wait`", ["nl flow wait is not a command"]],
+    ["`nl flow ls|stop`", ["nl flow stop is not a command"]],
     ["`nl help order`", ["nl help order is not a manual page"]],
     ["```text\none$ nl agent \\\n  --dri x\n```", ["nl agent has no flag --dri"]],
     ["```console\n$ nl wait $(scripts/nl submit -Z)\n```", ["nl submit has no flag -Z"]],

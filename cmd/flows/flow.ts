@@ -1,8 +1,13 @@
-import type { FlowInfo } from "../../engine/client/client.ts";
+import type { Client, FlowInfo, FlowStep } from "../../engine/client/client.ts";
+import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { flowRecord, stepRecord } from "../../engine/records/flow-record.ts";
 import { versioned } from "../../engine/records/versioned.ts";
+import { flowCounts } from "../../engine/ui/view/flow-steps.ts";
 import { command } from "../cli/command.ts";
+import { waitLimit } from "../cli/input/wait-timeout.ts";
 import { orFail } from "../cli/nl-failure.ts";
+import { EXIT_NOT_MET } from "../cli/report-error.ts";
+import type { World } from "../cli/world.ts";
 import { withClient } from "../connection/with-client.ts";
 import { newId } from "../jobs/rerun.ts";
 import { LIVE_STATES } from "../jobs/select/job-states.ts";
@@ -13,10 +18,10 @@ import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { readFlowFile } from "./flow-file.ts";
 import { flowLine, flowLines } from "./flow-lines.ts";
-import { waitForFlow } from "./wait-for-flow.ts";
+import { finishedFlow, flowExitCode, waitForFlow } from "./wait-for-flow.ts";
 
 const WAIT = {
-  wait: { type: "boolean", description: "Wait for all jobs to finish; exit 0 if all completed" },
+  wait: { type: "boolean", description: "Wait for the flow to finish; exit 0 if it completed" },
 } as const;
 
 export const flowRun = command({
@@ -91,24 +96,59 @@ export const flowShow = command({
     }),
 });
 
+export const flowWait = command({
+  name: "wait",
+  summary: "Wait for a flow to finish; exit 0 if it completed",
+  examples: ["nl flow wait nightly", "nl flow wait --timeout 1h 01j9xk5a"],
+  args: {
+    timeout: {
+      type: "string",
+      valueHint: "TIME",
+      description: "Stop waiting after this time and exit 9",
+    },
+  },
+  positionals: { name: "FLOW", min: 1, max: 1 },
+  run: (invocation, world) => {
+    const limit = waitLimit(invocation, world);
+    return withClient({ invocation, world }, async (client) => {
+      const flow = await finishedFlow(client, invocation.first(), { world, limit });
+      if (flow === null) {
+        world.err(`nl: not finished after ${invocation.text("timeout")}\n`);
+        return EXIT_NOT_MET;
+      }
+      if (!isForPeople(formatOf(invocation))) {
+        printData(versioned(flowRecord(flow)), [flow.id], { invocation, world });
+      }
+      return flowExitCode(flow);
+    });
+  },
+});
+
 export const flowCancel = command({
   name: "cancel",
-  summary: "Cancel a flow's unfinished jobs",
+  summary: "Cancel a flow's unfinished jobs; its finally steps still run",
   examples: ["nl flow cancel nightly"],
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
       const { steps } = orFail(await client.getFlow(invocation.first()));
+      const live = steps.filter(({ job }) => LIVE_STATES.includes(job?.state ?? ""));
       // Cancel in reverse order, or cancelling one job could start its dependents.
-      for (const { name, job } of steps.toReversed()) {
-        if (job === undefined || !LIVE_STATES.includes(job.state)) continue;
-        const cancelled = await client.cancelJob(job.id);
-        if (cancelled.ok) world.out(`${job.id} ${name} ${cancelled.value.state}\n`);
-        else if (cancelled.error.code !== "already_over") orFail(cancelled);
+      for (const step of live.filter(({ isFinally }) => !isFinally).toReversed()) {
+        await cancelStep(client, step, world);
       }
+      const kept = live.filter(({ isFinally }) => isFinally).map(({ name }) => cleanLine(name));
+      if (kept.length > 0) world.err(`finally steps still run: ${kept.join(", ")}\n`);
       return 0;
     }),
 });
+
+async function cancelStep(client: Client, { name, job }: FlowStep, world: World): Promise<void> {
+  if (job === undefined) return;
+  const cancelled = await client.cancelJob(job.id);
+  if (cancelled.ok) world.out(`${job.id} ${name} ${cancelled.value.state}\n`);
+  else if (cancelled.error.code !== "already_over") orFail(cancelled);
+}
 
 export const flowRerun = command({
   name: "rerun",
@@ -116,7 +156,10 @@ export const flowRerun = command({
   examples: ["nl flow rerun nightly", "nl flow rerun --failed --wait nightly"],
   args: {
     ...WAIT,
-    failed: { type: "boolean", description: "Rerun only the jobs that did not complete" },
+    failed: {
+      type: "boolean",
+      description: "Rerun only unsuccessful steps, the steps after them and finally steps",
+    },
   },
   positionals: { name: "FLOW", min: 1, max: 1 },
   run: (invocation, world) =>
@@ -134,13 +177,7 @@ const PRINTING: Printing<FlowInfo> = {
     { title: "ID", value: ({ id }) => id },
     { title: "NAME", value: ({ name }) => name, shrinks: true },
     { title: "STATE", value: ({ state }) => state },
-    {
-      title: "JOBS",
-      value: ({ counts }) =>
-        Object.entries(counts)
-          .map(([state, count]) => `${count} ${state}`)
-          .join(", "),
-    },
+    { title: "JOBS", value: flowCounts },
     {
       title: "SUBMITTED",
       value: (flow) => flowRecord(flow).submittedAt.slice(0, 16).replace("T", " "),

@@ -1,27 +1,64 @@
-import type { Client } from "../../engine/client/client.ts";
+import type { Client, FlowInfo, FlowStep, Job } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { limitOf, type WaitLimit } from "../cli/input/wait-timeout.ts";
 import { Interrupted } from "../cli/interrupted.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import type { World } from "../cli/world.ts";
 import { endSentence } from "../jobs/job-exit-code.ts";
+import { LIVE_STATES } from "../jobs/select/job-states.ts";
 import { flowLine } from "./flow-lines.ts";
+
+type Waiting = { readonly world: World; readonly limit: WaitLimit };
 
 const EXIT_OF: Readonly<Record<string, number>> = { completed: 0, cancelled: 143 };
 
-/** Prints each job's outcome to standard error as it finishes. Returns 0 if all completed. */
+export const flowExitCode = (flow: FlowInfo | null): number => EXIT_OF[flow?.state ?? ""] ?? 1;
+
+/** Waits without a time limit, and returns the exit code. */
 export async function waitForFlow(client: Client, id: string, world: World): Promise<number> {
-  const { steps } = orFail(await client.getFlow(id));
+  const limit = limitOf(world.interrupted);
+  return flowExitCode(await finishedFlow(client, id, { world, limit }));
+}
+
+/** Prints each step's outcome to standard error as it finishes. Null if the time limit passes. */
+export async function finishedFlow(
+  client: Client,
+  idOrName: string,
+  waiting: Waiting,
+): Promise<FlowInfo | null> {
+  const { world, limit } = waiting;
+  const flow = await limit.within(followSteps(client, idOrName, waiting));
+  if (world.interrupted.aborted) {
+    throw new Interrupted(`flow ${idOrName} continues: nl flow show ${idOrName}`);
+  }
+  if (flow !== null) world.err(`${flowLine(flow)}\n`);
+  return flow;
+}
+
+async function followSteps(
+  client: Client,
+  idOrName: string,
+  { world, limit }: Waiting,
+): Promise<FlowInfo | null> {
+  const { flow, steps } = orFail(await client.getFlow(idOrName));
+  // The name may select a newer flow by the time this one finishes.
+  const id = flow?.id ?? idOrName;
   await Promise.all(
-    steps.map(async ({ name, job }) => {
-      if (job === undefined) return;
-      const over = await client.waitJob(job.id, world.interrupted);
-      if (!over.ok) return;
-      const why = endSentence(over.value);
-      world.err(`${cleanLine(name)} ${over.value.state}${why === "" ? "" : `: ${why}`}\n`);
+    steps.map(async (step) => {
+      const { job } = step;
+      // A partial rerun keeps jobs of an earlier flow, and an expired job has no flow.
+      if (job === undefined || job.flow !== id) return;
+      const isLive = LIVE_STATES.includes(job.state);
+      const answer = isLive ? await client.waitJob(job.id, limit.signal) : null;
+      if (!limit.signal.aborted) world.err(`${stepLine(step, answer ? orFail(answer) : job)}\n`);
     }),
   );
-  if (world.interrupted.aborted) throw new Interrupted(`flow ${id} continues: nl flow show ${id}`);
-  const { flow } = orFail(await client.getFlow(id));
-  if (flow !== undefined) world.err(`${flowLine(flow)}\n`);
-  return EXIT_OF[flow?.state ?? ""] ?? 1;
+  return limit.signal.aborted ? null : (orFail(await client.getFlow(id)).flow ?? null);
+}
+
+function stepLine({ name, allowFailure }: FlowStep, job: Job): string {
+  if (job.reason === "skipped") return `${cleanLine(name)} skipped: ${cleanLine(job.detail)}`;
+  const allowed = allowFailure && job.state === "failed" ? " (allowed)" : "";
+  const why = endSentence(job);
+  return `${cleanLine(name)} ${job.state}${allowed}${why === "" ? "" : `: ${why}`}`;
 }

@@ -34,6 +34,7 @@ export const COMMAND_OPERATIONS: Readonly<Record<string, string>> = {
   "flow run": "Flows.SubmitFlow",
   "flow ls": "Flows.ListFlows",
   "flow show": "Flows.GetFlow",
+  "flow wait": "Flows.GetFlow",
   "flow cancel": "Jobs.CancelJob",
   "flow rerun": "Flows.RerunFlow",
   "apply (schedules)": "Schedules.PutSchedule",

@@ -36,6 +36,7 @@ function sentenceWith(why: string, job: Job): string {
   if (job.reason === "exit-code") return why === "" ? "" : `${job.id} failed${why}`;
   const bySignal = job.reason === "signal" || job.reason === "killed";
   if (bySignal && job.signal !== "") return `${job.id} was terminated by ${job.signal}${why}`;
+  if (job.reason === "skipped") return `${job.id} was skipped${why}`;
   if (job.state === "cancelled") return `${job.id} was cancelled${why}`;
   const reason = job.reason === "" ? "failed" : job.reason;
   const where = job.nodeId === "" ? "" : ` on ${cleanLine(job.nodeId)}`;

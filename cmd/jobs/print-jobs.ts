@@ -32,6 +32,7 @@ const cut = (text: string): string =>
   [...text].length > NAME_WIDTH ? `${[...text].slice(0, NAME_WIDTH - 1).join("")}…` : text;
 
 function stateOf(job: Job): string {
+  if (job.reason === "skipped") return job.reason;
   const { elements } = job;
   if (elements !== undefined) {
     const { completed, failed, cancelled, total } = elements;

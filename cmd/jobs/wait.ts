@@ -129,7 +129,20 @@ async function waitForAll(
     progress.show(over / ids.length, counts);
   }
   progress.clear();
-  return failed === 0 ? 0 : EXIT_PARTLY_FAILED;
+  return failed === 0 || (await isFlowCompleted(client, ids, waiting)) ? 0 : EXIT_PARTLY_FAILED;
+}
+
+/** A flow completes in spite of skipped steps and allowed failures. */
+async function isFlowCompleted(
+  client: Waiter,
+  [newest = ""]: readonly string[],
+  { invocation }: Waiting,
+): Promise<boolean> {
+  if (!invocation.isGiven("flow")) return false;
+  // Found through a job, because a newer flow may have taken the name meanwhile.
+  const job = await client.getJob(newest);
+  const found = job.ok ? await client.getFlow(job.value.job?.flow ?? "") : job;
+  return found.ok && found.value.flow?.state === "completed";
 }
 
 /** Returns the number of failed jobs, and prints the details that their records do not show. */

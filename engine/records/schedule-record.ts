@@ -40,4 +40,5 @@ export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
   outcome: firing.outcome,
   detail: firing.detail,
   jobs: firing.jobs.map(({ id, state }) => ({ id, state })),
+  flowState: firing.flowState,
 });

@@ -7,6 +7,7 @@ const firing = z.strictObject({
   outcome: text,
   detail: text,
   jobs: z.array(z.strictObject({ id: text, state: text })),
+  flowState: text.describe("The state of the run's flow, if it has one"),
 });
 
 const parameter = z.strictObject({

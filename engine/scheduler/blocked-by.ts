@@ -1,5 +1,7 @@
 import type { JobId } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
+import { runningStep } from "../state/flows/advance-flow.ts";
+import { dependenciesOf, isStepFinished, type Step } from "../state/flows/flow-progress.ts";
 import { isJobFinished } from "../state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 
@@ -14,10 +16,30 @@ export function blockedBy(view: ClusterView, job: Job): string {
   if (first !== undefined) {
     return `waits for ${named(first)}${more.length === 0 ? "" : ` and ${more.length} more`}`;
   }
+  const step = stepAhead(view, job);
+  if (step !== undefined) return `waits for ${named(step)}, an earlier step of its flow`;
   const holder = view.jobs.get(view.keyHolder(concurrency?.key ?? "") ?? job.id);
   return holder === undefined || holder.id === job.id
     ? "waits for other jobs"
     : `waits for ${named(holder)}, which holds the key ${concurrency?.key}`;
+}
+
+/** `finally` and `when: any` also wait for steps that they do not name. */
+function stepAhead(view: ClusterView, job: Job): Job | undefined {
+  const running = runningStep(view, job);
+  if (running?.step.status !== "waiting") return undefined;
+  const { flow, progress, step } = running;
+  const ahead = new Set(dependenciesOf(step));
+  for (const [position, other] of progress.steps.entries()) {
+    if (step.isFinally && !other.isFinally) ahead.add(position);
+  }
+  // A set's iterator also visits what is added meanwhile.
+  for (const position of ahead) {
+    const other = progress.steps[position] as Step;
+    if (!isStepFinished(other)) return view.jobs.get(flow.jobs[position]?.jobId as JobId);
+    for (const before of dependenciesOf(other)) ahead.add(before);
+  }
+  return undefined;
 }
 
 const named = ({ id, spec }: Job): string => `${specOf(spec).name || "job"} (${id})`;

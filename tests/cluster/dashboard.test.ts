@@ -100,7 +100,7 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     const first = await elements.getByRole("row").nth(1).textContent();
     await page.getByRole("definition").getByRole("link").click();
     const steps = page.getByRole("region", { name: /^Steps/ });
-    await steps.getByText("failed dependency").waitFor();
+    await steps.getByText("skipped").waitFor();
 
     expect(await faultsOf("Flow")).toEqual([]);
     expect(first).toContain(`${HOSTILE}/2`);

@@ -57,6 +57,11 @@ export const ORDER_MUTANTS: readonly Mutant[] = [
     find: 'reason === "held" || reason === "blocked"',
     replace: 'reason === "blocked"',
   }),
+  order("F20", "a finally step starts when any other step has finished", {
+    file: "engine/state/flows/advance-flow.ts",
+    find: "steps.every((one) => one.isFinally || isStepFinished(one))",
+    replace: "steps.some(isStepFinished)",
+  }),
   inUnits("F8", "a plan from before a hold starts the job", {
     file: "engine/state/jobs/attempts/assign-attempts.ts",
     find: "  !isParked(job) &&\n",

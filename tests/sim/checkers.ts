@@ -6,6 +6,7 @@ import { attemptsDoNotOverlap } from "./checkers/jobs/attempts-do-not-overlap.ts
 import { attemptsStartOnce } from "./checkers/jobs/attempts-start-once.ts";
 import { fanOutHappensOnce } from "./checkers/jobs/fan-out-happens-once.ts";
 import { featureLevels } from "./checkers/jobs/feature-levels.ts";
+import { finallyRunsLast } from "./checkers/jobs/finally-runs-last.ts";
 import { heldJobsWait } from "./checkers/jobs/held-jobs-wait.ts";
 import { jobsWaitForOthers } from "./checkers/jobs/jobs-wait-for-others.ts";
 import { keysAreForOne } from "./checkers/jobs/keys-are-for-one.ts";
@@ -68,6 +69,7 @@ export const jobCheckers = (now: () => UnixMillis): readonly Checker[] => [
   attemptsDoNotOverlap(),
   resultsFinal(),
   jobsWaitForOthers(),
+  finallyRunsLast(),
   arraysKeepTheirLimit(),
   fanOutHappensOnce(),
   keysAreForOne(),

@@ -280,7 +280,8 @@ export class Observer {
     this.say(() => `job ${jobId} ${state} ${job?.reason ?? ""}`);
     if (state === "completed" || state === "failed") this.coverage.finished += 1;
     if (state === "cancelled") this.coverage.cancelled += 1;
-    if (state === "failed" && job?.reason === "dependency") this.coverage.givenUp += 1;
+    const isGivenUp = job?.reason === "dependency" || job?.reason === "skipped";
+    if (state !== "pending" && isGivenUp) this.coverage.givenUp += 1;
     if (state === "assigned" && job !== undefined) {
       if (isElement(job)) this.coverage.elements += 1;
       else if (specOf(job.spec).after.length > 0) this.coverage.followed += 1;

@@ -57,7 +57,7 @@ export const FLOW_ROUTES: readonly Route[] = [
   }),
   {
     ...routeOf(FlowsService.getFlow, "/cancel"),
-    summary: "Cancel a flow's unfinished jobs",
+    summary: "Cancel a flow's unfinished jobs; its finally steps still run",
     query: NOTHING,
     body: {},
     answer: { "application/json": made.describe("the jobs that were still unfinished") },
@@ -70,7 +70,9 @@ export const FLOW_ROUTES: readonly Route[] = [
       id: ownId
         .optional()
         .describe("id of the new flow; reuse it, or an idempotency key, to retry safely"),
-      onlyFailed: flag.default(false).describe("rerun only the jobs that did not complete"),
+      onlyFailed: flag
+        .default(false)
+        .describe("rerun only unsuccessful steps, the steps after them and finally steps"),
     }),
     request: ({ id, body, newId }) => ({
       flow: id,
@@ -87,8 +89,8 @@ async function cancel(call: Call): Promise<Response> {
   if (!found.ok) return problemResponse(found.error);
   const jobs: object[] = [];
   // Cancel in reverse order, or cancelling one job could start its dependents.
-  for (const { name, job } of found.value.steps.toReversed()) {
-    if (job === undefined) continue;
+  for (const { name, job, isFinally } of found.value.steps.toReversed()) {
+    if (job === undefined || isFinally) continue;
     const { id: jobId } = job;
     const cancelled = await callApi(call, JobsService.cancelJob, { jobId });
     if (cancelled.ok) jobs.push({ name, jobId });

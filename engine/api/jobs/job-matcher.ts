@@ -1,7 +1,8 @@
 import type { ListJobsRequest } from "../../../proto/gen/nl/v1/jobs.ts";
 import { JobSpec_LabelsEntry as LabelMessage } from "../../../proto/gen/nl/v1/spec.ts";
 import { patternTest } from "../../lib/text-pattern.ts";
-import type { Job } from "../../state/cluster-state.ts";
+import type { ClusterView, Job } from "../../state/cluster-state.ts";
+import { flowById } from "../../state/flows/flow.ts";
 import { fieldsOf, SPEC_FIELD } from "../../state/jobs/spec-wire-fields.ts";
 
 type Test = (job: Job) => boolean;
@@ -10,13 +11,13 @@ type Test = (job: Job) => boolean;
  * Builds a predicate from the request's filters, except the earliest time, which ends the scan. It
  * avoids decoding whole specs, which would stall the node.
  */
-export function jobMatcher(request: ListJobsRequest): Test {
+export function jobMatcher(view: ClusterView, request: ListJobsRequest): Test {
   const { nodeId, name, labels, flow, array, submittedBefore, command } = request;
   const states = new Set(request.states);
   const tests: Test[] = [];
   if (states.size > 0) tests.push((job) => states.has(job.state));
   if (nodeId !== "") tests.push((job) => job.run?.nodeId === nodeId);
-  if (flow !== "") tests.push(({ links }) => links?.flow === flow);
+  if (flow !== "") tests.push(flowTest(view, flow));
   // An array is listed instead of its elements, of which there may be 100,000.
   tests.push(({ links }) => (links?.array ?? "") === array);
   if (name !== "") tests.push(nameTest(name));
@@ -24,6 +25,12 @@ export function jobMatcher(request: ListJobsRequest): Test {
   if (command !== "") tests.push(({ spec }) => commandLine(spec.bytes).includes(command));
   for (const label of labels) tests.push(labelTest(label));
   return (job) => tests.every((holds) => holds(job));
+}
+
+/** A partial rerun also has the jobs that it keeps from an earlier flow. */
+function flowTest(view: ClusterView, flow: string): Test {
+  const steps = new Set<string>(flowById(view, flow)?.jobs.map(({ jobId }) => jobId));
+  return ({ id, links }) => links !== null && (links.flow === flow || steps.has(links.array || id));
 }
 
 function nameTest(name: string): Test {

@@ -42,7 +42,7 @@ export async function listJobs(
   const reading = await readView(context, caller, request.stale);
   if (!reading.ok) return reading;
   const { view, ageMillis } = reading.value;
-  const page = collect(chosen(view, request, cursor.value), request);
+  const page = collect(view, chosen(view, request, cursor.value), request);
   const isAll = cursor.value === null && page.nextCursor === "";
   const why = whyWaiting(context);
   const row = (job: Job) => ({ ...jobListMessage(job), waitingFor: why.inWords(job.id) });
@@ -72,11 +72,12 @@ function* chosen(
 }
 
 function collect(
+  view: ClusterView,
   candidates: Iterable<Job>,
   request: ListJobsRequest,
 ): { readonly jobs: readonly Job[]; readonly nextCursor: string } {
   const limit = Math.min(request.limit || PAGE_DEFAULT, PAGE_MAX);
-  const matches = jobMatcher(request);
+  const matches = jobMatcher(view, request);
   const jobs: Job[] = [];
   let bytes = 0;
   let scanned = 0;

@@ -7,6 +7,8 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { SCHEDULE_DEFAULTS, type When } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
+import { flowById } from "../../state/flows/flow.ts";
+import { flowState } from "../../state/flows/flow-state.ts";
 import type { Firing, Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
 import { specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";
@@ -71,7 +73,15 @@ const firingMessage = ({ instant, outcome, detail, jobIds }: Firing, view: Clust
   outcome,
   detail,
   jobs: jobIds.map((id) => ({ id, state: (view.jobs.get(id) ?? view.expired(id))?.state ?? "" })),
+  flowState: flowStateOf(view, jobIds),
 });
+
+/** The states of the jobs do not show it: a flow completes in spite of skipped steps. */
+function flowStateOf(view: ClusterView, jobIds: Firing["jobIds"]): string {
+  const job = jobIds.map((id) => view.jobs.get(id)).find((one) => one !== undefined);
+  const flow = flowById(view, job?.links?.flow ?? "");
+  return flow === undefined ? "" : flowState(view, flow);
+}
 
 /** Zero and empty mean unset: the times of a schedule are never zero. */
 export const whenOf = ({ cron, everyMillis, at }: DefinitionMessage): When => {

@@ -19,8 +19,12 @@ export type StepRow = {
 
 export function stepRows(steps: readonly FlowStep[], now: number): readonly StepRow[] {
   const depths = new Map<string, number>();
-  for (const { name, after } of steps) {
-    depths.set(name, Math.max(0, ...after.map((before) => (depths.get(before) ?? -1) + 1)));
+  let finallyDepth = 0;
+  for (const { name, after, isFinally } of steps) {
+    const below = after.map((before) => (depths.get(before) ?? -1) + 1);
+    const depth = Math.max(isFinally ? finallyDepth : 0, ...below);
+    depths.set(name, depth);
+    if (!isFinally) finallyDepth = Math.max(finallyDepth, depth + 1);
   }
   return steps.map((step) => ({
     job: step.job ?? null,
@@ -53,25 +57,30 @@ const NAME_MAX = 32;
 /** "running 137/200" */
 const STATE_WIDTH = 15;
 
-function factsOf({ job }: FlowStep, now: number): readonly string[] {
+function factsOf({ job, isFinally, allowFailure }: FlowStep, now: number): readonly string[] {
   if (job === undefined) return [""];
   const { startedAt, finishedAt, nodeId, state, reason, elements } = job;
   // The detail would repeat the row, which shows an array's progress and a step's dependencies.
-  const isTold = elements !== undefined || reason === "dependency";
+  const isTold = (elements !== undefined && reason !== "skipped") || reason === "dependency";
   const detail = isTold ? "" : cleanLine(job.detail);
   const took = startedAt === 0 ? "" : formatDuration((finishedAt || now) - startedAt);
   const words = reason === "blocked" ? state : stateText(job);
-  return [words, ...[took, nodeId, detail].filter((part) => part !== "")];
+  const allowed = allowFailure && state === "failed" ? "allowed to fail" : "";
+  const role = isFinally ? "finally" : "";
+  return [words, ...[took, nodeId, detail, allowed, role].filter((part) => part !== "")];
 }
 
-/** `3 completed, 1 running` */
-export const flowCounts = ({ counts }: FlowInfo): string =>
+/** `3 completed, 1 running`, and `(timed out)` if the flow has. */
+export const flowCounts = ({ counts, timedOut }: Pick<FlowInfo, "counts" | "timedOut">): string =>
   Object.entries(counts)
     .map(([word, count]) => `${count} ${word}`)
-    .join(", ");
+    .join(", ") + (timedOut ? " (timed out)" : "");
 
 /** A fingerprint that changes when any step changes, which triggers a reload of the flow. */
-export const flowMark = (steps: readonly FlowStep[], jobs: ReadonlyMap<string, Job>): string =>
+export const flowMark = (
+  steps: readonly Pick<FlowStep, "job">[],
+  jobs: ReadonlyMap<string, Job>,
+): string =>
   steps
     .map(({ job }) => {
       const row = job && jobs.get(job.id);

@@ -9,6 +9,7 @@ const GLYPHS: Readonly<Record<string, { readonly glyph: string; readonly tone: T
   completed: { glyph: "✓", tone: "ok" },
   failed: { glyph: "✗", tone: "error" },
   cancelled: { glyph: "⊘", tone: "warn" },
+  skipped: { glyph: "–", tone: "muted" },
 };
 
 const names = new WeakMap<Job, string>();
@@ -29,8 +30,11 @@ export function nameOf(job: Job): string {
 
 export const stateTone = ({
   state,
-}: Pick<Job, "state">): { readonly glyph: string; readonly tone: Tone } =>
-  GLYPHS[state] ?? { glyph: "?", tone: "plain" };
+  reason,
+}: Pick<Job, "state"> & Partial<Pick<Job, "reason">>): {
+  readonly glyph: string;
+  readonly tone: Tone;
+} => GLYPHS[reason === "skipped" ? reason : state] ?? { glyph: "?", tone: "plain" };
 
 /** Failure reasons for which the exit code is informative. For the others, nl stopped the task. */
 const TOLD_BY_CODE: readonly string[] = ["exit-code", "signal", "killed"];
@@ -41,6 +45,7 @@ export const failureExitCode = ({ state, reason, exitCode }: Job): number | null
 
 /** "failed exit 137", "failed timeout", "running cancelling", "pending backoff", "running 37/200". */
 export function stateText(job: Job): string {
+  if (job.reason === "skipped") return job.reason;
   if (job.elements !== undefined) return progressWords(job, job.elements);
   const code = failureExitCode(job);
   if (code !== null) return `failed exit ${code}`;

@@ -16,17 +16,21 @@ const UNITS = [
   ["s", 1_000],
 ] as const;
 
-type Started = { readonly jobs: readonly { readonly state: string }[] };
+type Started = {
+  readonly jobs: readonly { readonly state: string }[];
+  readonly flowState: string;
+};
+
+/** A finished flow has one state. While it runs, the states of its jobs are more current. */
+const statesOf = ({ jobs, flowState }: Started): readonly string[] =>
+  flowState === "" || flowState === "running" ? jobs.map(({ state }) => state) : [flowState];
 
 /** `started (completed)`, `skipped: 4yjcfsa39vcn was still active` */
-export function firingText({
-  outcome,
-  detail,
-  jobs,
-}: Pick<ScheduleFiring, "outcome" | "detail"> & Started): string {
+export function firingText(firing: Pick<ScheduleFiring, "outcome" | "detail"> & Started): string {
+  const { outcome, detail } = firing;
   switch (outcome) {
     case "started": {
-      const states = [...new Set(jobs.map(({ state }) => state || "deleted"))];
+      const states = [...new Set(statesOf(firing).map((state) => state || "deleted"))];
       return `started (${states.join(", ")})`;
     }
     case "skipped":
@@ -41,8 +45,8 @@ export function firingText({
 }
 
 /** The glyph and tone of the worst state among a run's jobs. */
-export function firingMark({ jobs }: Started): { readonly glyph: string; readonly tone: Tone } {
-  const state = WORST_FIRST.find((one) => jobs.some((job) => job.state === one));
+export function firingMark(firing: Started): { readonly glyph: string; readonly tone: Tone } {
+  const state = WORST_FIRST.find((one) => statesOf(firing).includes(one));
   return state === undefined ? { glyph: "–", tone: "warn" } : stateTone({ state });
 }
 

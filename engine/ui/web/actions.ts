@@ -72,7 +72,7 @@ type OpenFlow = { readonly id: string; readonly name: string; readonly jobs: rea
 export const cancelFlow = ({ id, name, jobs }: OpenFlow): Question => ({
   title: `Cancel ${name}?`,
   facts: [jobs.length === 1 ? "1 job has not finished." : `${jobs.length} jobs have not finished.`],
-  command: `nl cancel --flow ${id}`,
+  command: `nl flow cancel ${id}`,
   verb: "Cancel flow",
   onYes: () => void cancelAll(jobs, `Cancelling ${name}`),
 });

@@ -21,7 +21,10 @@ export const OUTLASTING_MILLIS = 7_000;
 
 /** Jobs that have to do with others: a flow, an array, or one that shares a key or a quota. */
 export const relatedJobs = (random: SimRandom): Submission =>
-  random.pick([flow, fanOut, array, keyed, keyed, keyed, limited])(random, shortSpec(random));
+  random.pick([flow, fanOut, chain, array, keyed, keyed, keyed, limited])(
+    random,
+    shortSpec(random),
+  );
 
 /** Jobs that outlast the loss of their node, and others that wait for what they hold. */
 export function contendingJobs(random: SimRandom): readonly Submission[] {
@@ -46,7 +49,13 @@ function flow(random: SimRandom, firstSpec: JobSpec): Submission {
     const many = random.chance(0.15) ? elements(random) : {};
     return { name, spec: { ...(i === 0 ? firstSpec : shortSpec(random)), ...many, after } };
   });
-  const bound = bindFlow({ flowId: mint(random), name: "flow", jobs });
+  const cleanup = { name: "cleanup", spec: { ...shortSpec(random), isFinally: true } };
+  const flowTimeoutMillis = random.pick([0, 0, 100, 1_000]);
+  const steps = [...jobs, ...(random.chance(0.6) ? [cleanup] : [])].map(({ name, spec }) => ({
+    name,
+    spec: { ...spec, flowTimeoutMillis, allowFailure: random.chance(0.2) },
+  }));
+  const bound = bindFlow({ flowId: mint(random), name: "flow", jobs: steps });
   assert(bound.ok, "its jobs wait for earlier ones only");
   return {
     body: { kind: "submit-flow", flow: bound.value, mayUseAll: false },
@@ -71,6 +80,17 @@ function fanOut(random: SimRandom, spec: JobSpec): Submission {
     body: { kind: "submit-flow", flow: bound.value, mayUseAll: false },
     jobIds: bound.value.jobs.map(({ jobId }) => jobId),
   };
+}
+
+/** Outside a flow, each job decides on its dependencies by itself. */
+function chain(random: SimRandom, firstSpec: JobSpec): Submission {
+  const [first, second] = [mint(random), mint(random)];
+  const after = [{ job: first, when: random.pick(WHENS) }];
+  const jobs = [
+    { jobId: first, spec: encodeSpec(firstSpec) },
+    { jobId: second, spec: encodeSpec({ ...shortSpec(random), after }) },
+  ];
+  return { body: { kind: "submit-jobs", jobs }, jobIds: [first, second] };
 }
 
 const array = (random: SimRandom, spec: JobSpec): Submission =>

@@ -44,9 +44,9 @@ export function FlowPage({ model, id, now, onAsk }: FlowPageProps) {
         <span className={`tone-${tone}`}>
           <span aria-hidden="true">{glyph}</span> {flow.state}
         </span>
-        <span className="muted">{flowCounts({ ...flow, principal: flow.by, submittedAt: 0 })}</span>
+        <span className="muted">{flowCounts(flow)}</span>
         <span className="actions">
-          <FlowActions flow={flow} rows={rows} onAsk={onAsk} />
+          <FlowActions flow={flow} steps={steps} onAsk={onAsk} />
         </span>
       </header>
       <p className="muted">
@@ -74,13 +74,16 @@ export function FlowPage({ model, id, now, onAsk }: FlowPageProps) {
 
 type ActionsProps = Pick<FlowPageProps, "onAsk"> & {
   readonly flow: FlowRecord;
-  readonly rows: readonly StepRow[];
+  readonly steps: readonly FlowStep[];
 };
 
-function FlowActions({ flow: { id, name, state }, rows, onAsk }: ActionsProps) {
-  const open = rows.flatMap(({ job }) => (job === null || job.finishedAt > 0 ? [] : [job.id]));
-  if (open.length > 0) {
-    return (
+function FlowActions({ flow: { id, name, state }, steps, onAsk }: ActionsProps) {
+  const open = steps.flatMap(({ job, isFinally }) =>
+    job === undefined || job.finishedAt > 0 || isFinally ? [] : [job.id],
+  );
+  if (state === "running") {
+    // Only finally steps may be left, and a cancellation of the flow does not stop them.
+    return open.length === 0 ? null : (
       <button type="button" onClick={() => onAsk(cancelFlow({ id, name, jobs: open }))}>
         Cancel
       </button>
@@ -119,13 +122,14 @@ function Step({ step }: { readonly step: StepRow }) {
 function useFlow(id: string, { jobs }: Model) {
   const known = [...jobs.values()].filter(({ flow }) => flow === id);
   const mark = flowMark(
-    known.map((job): FlowStep => ({ name: "", job, after: [] })),
+    known.map((job) => ({ job })),
     jobs,
   );
   const path = `/v1/flows/${encodeURIComponent(id)}`;
   const { value, problem } = useRequest<FlowDetail>(path, mark);
   const steps = (value?.steps ?? []).map(({ job, ...step }) => ({
     ...step,
+    isFinally: step.finally,
     after: [...step.after],
     job: job === null ? undefined : jobOf(job),
   }));

@@ -133,6 +133,8 @@ export interface ScheduleFiring {
   /** Why the run did not start. */
   detail: string;
   jobs: FiredJob[];
+  /** The state of the run's flow; empty if it has none, or if that has expired. */
+  flowState: string;
 }
 
 /** An active alert. */
@@ -1141,7 +1143,7 @@ export const Schedule: MessageFns<Schedule> = {
 };
 
 function createBaseScheduleFiring(): ScheduleFiring {
-  return { instant: 0, outcome: "", detail: "", jobs: [] };
+  return { instant: 0, outcome: "", detail: "", jobs: [], flowState: "" };
 }
 
 export const ScheduleFiring: MessageFns<ScheduleFiring> = {
@@ -1157,6 +1159,9 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     }
     for (const v of message.jobs) {
       FiredJob.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.flowState !== "") {
+      writer.uint32(482).string(message.flowState);
     }
     return writer;
   },
@@ -1206,6 +1211,14 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
             message.jobs.push(FiredJob.decode(reader, reader.uint32()));
             continue;
           }
+          case 60: {
+            if (tag !== 482) {
+              break;
+            }
+
+            message.flowState = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1227,6 +1240,7 @@ export const ScheduleFiring: MessageFns<ScheduleFiring> = {
     message.outcome = object.outcome ?? "";
     message.detail = object.detail ?? "";
     message.jobs = object.jobs?.map((e) => FiredJob.fromPartial(e)) || [];
+    message.flowState = object.flowState ?? "";
     return message;
   },
 };

@@ -1,0 +1,116 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import type { Client } from "../../client/client.ts";
+import type { JobSpec, When } from "../../model/job-spec.ts";
+import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
+
+let cluster: LiveCluster;
+let client: Client;
+beforeAll(async () => {
+  cluster = await LiveCluster.start(1);
+  client = await cluster.client();
+}, 60_000);
+afterAll(() => cluster.stop());
+
+const SUCCEEDS = specOf("echo");
+const FAILS = specOf("exit", "3");
+const NEVER_STARTS = { ...SUCCEEDS, require: ["node=absent"] };
+const CLEANUP = { ...SUCCEEDS, isFinally: true };
+
+const after = (conditions: Readonly<Record<string, When>>): JobSpec => ({
+  ...SUCCEEDS,
+  after: Object.entries(conditions).map(([job, when]) => ({ job, when })),
+});
+
+async function submit(steps: Readonly<Record<string, JobSpec>>): Promise<string> {
+  const flowId = newJobId();
+  const jobs = Object.entries(steps).map(([name, spec]) => ({ name, spec: { ...spec, name } }));
+  value(await client.submitFlow({ flowId, name: "test", jobs }));
+  return flowId;
+}
+
+async function finished(id: string) {
+  for (const { job } of value(await client.getFlow(id)).steps) {
+    await client.waitJob(job?.id ?? "", AbortSignal.timeout(50_000));
+  }
+  return value(await client.getFlow(id));
+}
+
+async function rerun(flow: string, onlyFailed: boolean) {
+  await finished(flow);
+  const newFlowId = newJobId();
+  const { jobs } = value(await client.rerunFlow({ flow, newFlowId, onlyFailed }));
+  return { id: newFlowId, names: jobs.map(({ name }) => name) };
+}
+
+describe("a rerun of the failed steps", () => {
+  const steps = {
+    build: SUCCEEDS,
+    work: { ...FAILS, after: [{ job: "build", when: "success" }] },
+    report: after({ work: "any" }),
+    unneeded: after({ build: "failure" }),
+    mixed: after({ build: "failure", work: "any" }),
+    cleanup: CLEANUP,
+  } as const;
+
+  test("repeats what follows them, and stays a whole flow with step names", async () => {
+    const first = await submit(steps);
+
+    const second = await rerun(first, true);
+    const third = await rerun(second.id, true);
+
+    const { flow, steps: shown } = await finished(third.id);
+    expect(third.names).toEqual(["work", "report", "mixed", "cleanup"]);
+    expect(shown.map(({ name, after: names }) => `${name}: ${names}`)).toEqual([
+      "build: ",
+      "work: build",
+      "report: work",
+      "unneeded: build",
+      "mixed: build,work",
+      "cleanup: ",
+    ]);
+    expect(flow).toMatchObject({ state: "failed", failedStep: "work", rerunOf: second.id });
+    expect(flow?.counts).toEqual({ completed: 3, failed: 1, skipped: 2 });
+    expect(value(await client.listJobs({ flow: third.id })).jobs).toHaveLength(6);
+    expect((await rerun(third.id, false)).names).toEqual(Object.keys(steps));
+  });
+
+  test("does not need the jobs that it keeps", async () => {
+    const first = await submit(steps);
+    const [build] = (await finished(first)).steps;
+    value(await client.removeJob(build?.job?.id ?? ""));
+
+    const { flow } = await finished((await rerun(first, true)).id);
+
+    expect(flow?.counts).toEqual({ completed: 3, failed: 1, skipped: 2 });
+  });
+
+  test("is rejected if the only steps that did not complete were not needed", async () => {
+    const flow = await submit({ work: SUCCEEDS, alarm: after({ work: "failure" }) });
+    await finished(flow);
+
+    const answer = await client.rerunFlow({ flow, newFlowId: newJobId(), onlyFailed: true });
+
+    expect(answer).toMatchObject({ error: { code: "wrong_state" } });
+  });
+});
+
+test("the leader times out a flow, and its finally step runs", async () => {
+  const id = await submit({ work: { ...NEVER_STARTS, flowTimeoutMillis: 100 }, cleanup: CLEANUP });
+
+  const { flow } = await finished(id);
+
+  expect(flow).toMatchObject({ state: "failed", timedOut: true });
+  expect(flow?.counts).toEqual({ cancelled: 1, completed: 1 });
+});
+
+test("a waiting finally step answers a cancel with the code that released clients ignore", async () => {
+  const id = await submit({ work: NEVER_STARTS, cleanup: CLEANUP });
+  const [work, cleanup] = value(await client.getFlow(id)).steps.map(({ job }) => job);
+
+  const answer = await client.cancelJob(cleanup?.id ?? "");
+  value(await client.cancelJob(work?.id ?? ""));
+
+  expect(cleanup?.waitingFor).toBe(`waits for work (${work?.id}), an earlier step of its flow`);
+  expect(answer).toMatchObject({ error: { code: "already_over" } });
+  expect((await finished(id)).flow?.counts).toEqual({ cancelled: 1, completed: 1 });
+});
