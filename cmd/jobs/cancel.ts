@@ -11,6 +11,8 @@ export const cancel = changeCommand({
     "nl ps -q | nl cancel -",
   ],
   states: LIVE_STATES,
+  // Requests overlap, so the flow could release its finally step just before that is cancelled.
+  takes: ({ spec, reason }) => !(spec?.isFinally && reason === "blocked"),
   isFinal: true,
   movedOn: "already_over",
   ask: (client, id) => client.cancelJob(id),

@@ -24,7 +24,7 @@ export function blockedBy(view: ClusterView, job: Job): string {
     : `waits for ${named(holder)}, which holds the key ${concurrency?.key}`;
 }
 
-/** `finally` and `when: any` also wait for steps that they do not name. */
+/** A `finally` step, or one with the condition `any`, also waits for steps that it does not name. */
 function stepAhead(view: ClusterView, job: Job): Job | undefined {
   const running = runningStep(view, job);
   if (running?.step.status !== "waiting") return undefined;

@@ -1,5 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import type { Client } from "../../client/client.ts";
+import { parseSchedule } from "../../documents/schedules/schedule-document.ts";
+import { assert } from "../../lib/assert.ts";
 import type { JobSpec, When } from "../../model/job-spec.ts";
 import { LiveCluster, newJobId, specOf, value } from "../testing/live-cluster.ts";
 
@@ -113,4 +115,18 @@ test("a waiting finally step answers a cancel with the code that released client
   expect(cleanup?.waitingFor).toBe(`waits for work (${work?.id}), an earlier step of its flow`);
   expect(answer).toMatchObject({ error: { code: "already_over" } });
   expect((await finished(id)).flow?.counts).toEqual({ cancelled: 1, completed: 1 });
+});
+
+test("the preview of a schedule names a changed timeout and a changed finally step", async () => {
+  const schedule = (timeout: string, run: string) => {
+    const steps = { jobs: { work: { run: "true" } }, finally: { cleanup: { run } } };
+    const parsed = parseSchedule("etl", { every: "1d", timeout, ...steps });
+    assert(parsed.ok, "the schedule is valid");
+    return parsed.value;
+  };
+  value(await client.putSchedule(schedule("1h", "true"), false));
+
+  const { fields } = value(await client.putSchedule(schedule("2h", "false"), true));
+
+  expect(fields).toEqual(["timeout", "finally.cleanup.run"]);
 });

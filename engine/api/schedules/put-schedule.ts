@@ -282,30 +282,36 @@ function differences(
     "alert.no_success_for": known.noSuccessForMillis !== alert.noSuccessForMillis,
     "alert.running_for": known.runningForMillis !== alert.runningForMillis,
     paused: paused !== null && known.paused !== paused,
+    timeout: timeoutOf(known.jobs) !== timeoutOf(order.jobs),
   };
   const names = new Set([...known.jobs, ...order.jobs].map(({ name }) => name));
-  const specOf = (jobs: readonly ScheduledJob[], name: string): Uint8Array | undefined =>
-    jobs.find((job) => job.name === name)?.spec;
+  const specOf = (jobs: readonly ScheduledJob[], name: string): SpecMessage | undefined => {
+    const spec = jobs.find((job) => job.name === name)?.spec;
+    return spec && { ...SpecMessage.decode(spec), flowTimeoutMillis: 0 };
+  };
   return [
     ...Object.keys(isOther).filter((field) => isOther[field]),
-    ...[...names].flatMap((name) =>
-      jobDifferences(specOf(known.jobs, name), specOf(order.jobs, name)).map((field) =>
-        ["jobs", name, ...field].join("."),
-      ),
-    ),
+    ...[...names].flatMap((name) => {
+      const [before, after] = [specOf(known.jobs, name), specOf(order.jobs, name)];
+      const section = (after ?? before)?.isFinally ? "finally" : "jobs";
+      return jobDifferences(before, after).map((field) => [section, name, ...field].join("."));
+    }),
   ];
 }
 
+/** Each job has the timeout of the whole run. */
+const timeoutOf = ([job]: readonly ScheduledJob[]): number =>
+  job === undefined ? 0 : SpecMessage.decode(job.spec).flowTimeoutMillis;
+
 /** A difference without a field name applies to the whole job. */
 function jobDifferences(
-  known: Uint8Array | undefined,
-  wanted: Uint8Array | undefined,
+  known: SpecMessage | undefined,
+  wanted: SpecMessage | undefined,
 ): readonly (readonly string[])[] {
   if (known === undefined || wanted === undefined) return [[]];
-  if (isSameWork(known, wanted)) return [];
-  const [before, after] = [known, wanted].map((spec) =>
-    definitionOf(withoutRestriction(SpecMessage.decode(spec))),
-  );
+  if (isSameWork(SpecMessage.encode(known).finish(), SpecMessage.encode(wanted).finish()))
+    return [];
+  const [before, after] = [known, wanted].map((spec) => definitionOf(withoutRestriction(spec)));
   const fields = new Set([...Object.keys(before ?? {}), ...Object.keys(after ?? {})]);
   const isOther = (field: string): boolean =>
     JSON.stringify(before?.[field]) !== JSON.stringify(after?.[field]);
