@@ -241,3 +241,10 @@ test.each([
 
   expect<unknown>(items.at(-1)?.kind).toBe(kind);
 });
+
+test("a crontab without entries is reported", async () => {
+  expect(await imported("")).toMatchObject({
+    code: 0,
+    err: "standard input: has no cron entries\n",
+  });
+});

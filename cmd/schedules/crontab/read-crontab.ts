@@ -36,7 +36,9 @@ export function readCrontab(crontab: Crontab): readonly Item[] {
   const text = crontab.text.replace(/\r\n?/g, "\n");
   const { isPresent, warning } =
     hasUsers === null ? userColumnOf(file, text) : { isPresent: hasUsers, warning: "" };
-  return [...warnings(file, [warning]), ...readLines({ ...crontab, text }, isPresent)];
+  const items = readLines({ ...crontab, text }, isPresent);
+  const isEmpty = !items.some(({ kind }) => kind === "entry" || kind === "fault");
+  return [...warnings(file, [warning, isEmpty ? "has no cron entries" : ""]), ...items];
 }
 
 /** cron(8) reads only names of letters, digits, `_` and `-`, so renaming a file disables it. */
