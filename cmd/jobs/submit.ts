@@ -79,7 +79,7 @@ async function submitMany(invocation: Invocation, world: World): Promise<number>
   }
   const file = invocation.text("file") ?? "-";
   const source = openSource(file, world);
-  const [flags, format] = [specFlags(invocation, world.env), invocation.text("output")];
+  const [flags, format] = [specFlags(invocation, world), invocation.text("output")];
   return withClient({ invocation, world }, (client) => {
     const withTypes = typesOfLines(client);
     const uploads = new Uploads({ invocation, world });

@@ -74,7 +74,7 @@ export async function wantedSpec(
   asked: Asked & { readonly own: () => JobSpec | Promise<JobSpec> },
 ): Promise<(client: Client) => Promise<JobSpec>> {
   const { invocation, world, own } = asked;
-  const change = specFlags(invocation, world.env);
+  const change = specFlags(invocation, world);
   const typed = readType(invocation);
   if (typed !== null) return async (client) => change(await specOfType(client, typed, asked));
   const spec = change(await own());

@@ -3,6 +3,7 @@ import { basename, resolve } from "node:path";
 import { parseEnvFile } from "../../../engine/documents/jobs/env-file.ts";
 import { parseSecret, parseVolume } from "../../../engine/documents/jobs/sandbox-syntax.ts";
 import { type SpecError, specError } from "../../../engine/documents/jobs/spec-error.ts";
+import { cleanLine } from "../../../engine/lib/clean-text.ts";
 import type { Result } from "../../../engine/lib/result.ts";
 import { nlError } from "../../../engine/model/error-code.ts";
 import {
@@ -23,19 +24,21 @@ import type { World } from "../../cli/world.ts";
 import { parseArrayIndexes } from "./array-indexes.ts";
 import { oneOf, pairs, rejection, type SpecChange } from "./spec-values.ts";
 
+export type Caller = Pick<World, "env" | "err">;
+
 /**
  * Parses the `customFlags` of the table of job fields and reads the files that they name. `--upload` is
  * not among them: it needs the cluster, so `cmd/uploads` handles it.
  */
-export const customFlags = (invocation: Invocation, own: World["env"]): readonly SpecChange[] => [
-  envFlags(invocation, own),
+export const customFlags = (invocation: Invocation, world: Caller): readonly SpecChange[] => [
+  envFlags(invocation, world),
   sandboxFlags(invocation),
   relationFlags(invocation),
 ];
 
-function envFlags(invocation: Invocation, own: World["env"]): SpecChange {
-  const files = invocation.list("env-file").map((file) => readEnvFile(file, own));
-  const given = invocation.list("env").map((one) => withOwnValue(one, own));
+function envFlags(invocation: Invocation, world: Caller): SpecChange {
+  const files = invocation.list("env-file").map((file) => readEnvFile(file, world));
+  const given = invocation.list("env").map((one) => withOwnValue(one, world.env));
   const variables = { ...Object.assign({}, ...files), ...pairs("env", given) };
   return (spec) => ({ ...spec, env: { ...spec.env, ...variables } });
 }
@@ -137,8 +140,12 @@ function readCopied(pair: string): SpecFile {
   return { path, content, executable: (statSync(source).mode & 0o100) !== 0 };
 }
 
-function readEnvFile(file: string, own: World["env"]): Readonly<Record<string, string>> {
-  const parsedFile = parseEnvFile(textOf(readSmall(file)), (name) => inheritedValue(name, own));
+function readEnvFile(file: string, world: Caller): Readonly<Record<string, string>> {
+  const parsedFile = parseEnvFile(
+    textOf(readSmall(file)),
+    (name) => inheritedValue(name, world.env),
+    (warning) => world.err(`${cleanLine(`${file}: ${warning}`)}\n`),
+  );
   if (parsedFile.ok) return parsedFile.value;
   throw new NlFailure(nlError("invalid_argument", `${file}: ${parsedFile.error}`, "NAME=VALUE"));
 }

@@ -8,6 +8,8 @@ import { SPEC_ARGS, specFlags } from "./spec-flags.ts";
 
 type Flags = Readonly<Record<string, string | boolean | readonly string[]>>;
 
+const callerWith = (env: Readonly<Record<string, string>>) => ({ env, err: () => {} });
+
 const given = (flags: Flags): Invocation =>
   new Invocation({ flags: new Map(Object.entries(flags)), positionals: [], command: [] });
 
@@ -21,15 +23,19 @@ describe("specFlags", () => {
   test("rejects --network none for the plain driver, which cannot enforce it", () => {
     const [auto, plain] = [plainSpec(["true"]), fromDocument({ run: "true", driver: "plain" })];
 
-    expect(() => specFlags(given({ network: "none", driver: "plain" }), {})(auto)).toThrow("plain");
-    expect(() => specFlags(given({ network: "none" }), {})(plain)).toThrow("plain");
-    expect(specFlags(given({ network: "none" }), {})(auto).network).toBe("none");
+    expect(() =>
+      specFlags(given({ network: "none", driver: "plain" }), callerWith({}))(auto),
+    ).toThrow("plain");
+    expect(() => specFlags(given({ network: "none" }), callerWith({}))(plain)).toThrow("plain");
+    expect(specFlags(given({ network: "none" }), callerWith({}))(auto).network).toBe("none");
   });
 
   test("a command without flags equals a job file with only that command", () => {
     const command = ["/usr/bin/env", "true"];
 
-    expect(specFlags(given({}), {})(plainSpec(command))).toEqual(fromDocument({ command }));
+    expect(specFlags(given({}), callerWith({}))(plainSpec(command))).toEqual(
+      fromDocument({ command }),
+    );
   });
 
   test("--array and --concurrency keep the file's other settings for them", () => {
@@ -39,7 +45,7 @@ describe("specFlags", () => {
       concurrency: { key: "a", overlap: "refuse" },
     });
 
-    expect(specFlags(given({ array: "9", concurrency: "b" }), {})(file)).toMatchObject({
+    expect(specFlags(given({ array: "9", concurrency: "b" }), callerWith({}))(file)).toMatchObject({
       array: { count: 9, maxParallel: 2 },
       concurrency: { key: "b", overlap: "refuse" },
     });
@@ -53,7 +59,7 @@ describe("specFlags", () => {
     const job = plainSpec(["true"]);
 
     expect(defaults.map(([flag]) => flag)).toContain("timeout");
-    expect(specFlags(given(Object.fromEntries(defaults)), {})(job)).toEqual(job);
+    expect(specFlags(given(Object.fromEntries(defaults)), callerWith({}))(job)).toEqual(job);
   });
 
   test("flags set the same values as the fields of a job file", () => {
@@ -89,7 +95,7 @@ describe("specFlags", () => {
       labels: { team: "finance" },
     };
 
-    expect(specFlags(flags, {})(plainSpec(command))).toEqual(fromDocument(document));
+    expect(specFlags(flags, callerWith({}))(plainSpec(command))).toEqual(fromDocument(document));
   });
 
   test("fields without a flag keep the job file's values", () => {
@@ -98,7 +104,7 @@ describe("specFlags", () => {
 
     const spec = specFlags(
       given({ env: ["B=3"], cpu: "1", retries: "1" }),
-      {},
+      callerWith({}),
     )(fromDocument(document));
 
     expect(spec.env).toEqual({ A: "1", B: "3" });
@@ -109,11 +115,11 @@ describe("specFlags", () => {
   test("a bare variable name and a relative volume resolve on the client", () => {
     const typed = given({ env: ["STAGE"], volume: [".:/data:ro"] });
 
-    const spec = specFlags(typed, { STAGE: "test" })(plainSpec(["true"]));
+    const spec = specFlags(typed, callerWith({ STAGE: "test" }))(plainSpec(["true"]));
 
     expect(spec.env).toEqual({ STAGE: "test" });
     expect(spec.volumes).toEqual([{ source: process.cwd(), target: "/data", readOnly: true }]);
-    expect(() => specFlags(typed, {})).toThrow("STAGE is not set here");
+    expect(() => specFlags(typed, callerWith({}))).toThrow("STAGE is not set here");
   });
 
   test.each<[Flags, string]>([
@@ -124,7 +130,7 @@ describe("specFlags", () => {
     [{ env: ["__proto__=x"] }, "env.__proto__: is reserved"],
     [{ once: true, retries: "1" }, "retries: "],
   ])("%j is rejected with its field", (flags, message) => {
-    const read = () => specFlags(given(flags), {})(plainSpec(["true"]));
+    const read = () => specFlags(given(flags), callerWith({}))(plainSpec(["true"]));
 
     expect(read).toThrow(NlFailure);
     expect(read).toThrow(message);

@@ -16,8 +16,7 @@ import {
 } from "../../../engine/model/job-fields/field-list.ts";
 import { describeField } from "../../../engine/model/job-fields/format-value.ts";
 import type { Invocation } from "../../cli/invocation.ts";
-import type { World } from "../../cli/world.ts";
-import { customFlags } from "./custom-flags.ts";
+import { type Caller, customFlags } from "./custom-flags.ts";
 import { oneOf, orReject, pairs, rejection, type SpecChange } from "./spec-values.ts";
 
 const VALUE_HINTS: Readonly<Partial<Record<Field["type"], string>>> = {
@@ -58,10 +57,10 @@ export const SPEC_ARGS: ArgsDef = {
 export const SPEC_REPEAT: readonly string[] = REPEATABLE;
 
 /** Parses the flags once, for any number of specs. Unlike a job file, this does not load zod. */
-export function specFlags(invocation: Invocation, env: World["env"]): SpecChange {
+export function specFlags(invocation: Invocation, world: Caller): SpecChange {
   const given = ALL_FIELDS.filter(({ field: { flag } }) => flag && invocation.isGiven(flag.name));
   const changes = [
-    ...customFlags(invocation, env),
+    ...customFlags(invocation, world),
     ...given.map((entry) => changeOf(entry, invocation)),
   ];
   return (before) => {

@@ -26,8 +26,31 @@ test("treats a lone CR as a line ending", () => {
 });
 
 test("rejects an invalid line with its line number", () => {
-  const refused = parseEnvFile("A=1\nexport B=2\n", own);
+  const refused = parseEnvFile('A="1\n2"\nB = 2\n', own);
 
-  const error = 'line 2: "export B" is not a variable name: leave out "export"';
+  const error = 'line 3: "B " is not a variable name: remove the spaces around =';
   expect(refused).toEqual({ ok: false, error });
+});
+
+test.each([
+  ['A="Little Rock"', "Little Rock", ""],
+  ["export A='a \\n $HOME' # note", "a \\n $HOME", ""],
+  ['A="a\\n\\"b\\" # c"', 'a\n"b" # c', ""],
+  ['A="a\r\n\r\n# b"', "a\n\n# b", ""],
+  ['A="C:\\new\\table"', "C:\\new\\table", ""],
+  ['A="C:\\new\\"', "C:\\new\\", ""],
+  ['A=""', "", ""],
+  ["A=a#b\\n'c'", "a#b\\n'c'", ""],
+  ['A="a" "b"', '"a" "b"', "keeps its quotes"],
+  ['A="a', '"a', "keeps its quotes"],
+  ["A=1 # one", "1 # one", "includes the text after #"],
+  ["A=1 ", "1 ", "starts or ends with a space"],
+  ['A="$HOME/a"', "$HOME/a", "keeps its $"],
+])("%j has the value %j", (line, value, warning) => {
+  const warnings: string[] = [];
+
+  const parsed = parseEnvFile(`${line}\nB=2\n`, own, (message) => warnings.push(message));
+
+  expect(parsed).toEqual({ ok: true, value: { A: value, B: "2" } });
+  expect(warnings).toEqual(warning ? [expect.stringContaining(`line 1: A ${warning}`)] : []);
 });

@@ -3,37 +3,91 @@ import { isVariableName } from "../../model/variable-name.ts";
 
 type Inherit = (name: string) => string | undefined;
 
+type Value = {
+  readonly text: string;
+  /** How many further lines the value spans. */
+  readonly extraLines: number;
+  /** What a shell or Compose would read differently; empty if nothing. */
+  readonly doubt: string;
+};
+
+const QUOTED = /^(?:"((?:[^"\\]|\\[\s\S])*)"|"([^"\n]*)"|'([^']*)')(?:[ \t]+#.*|[ \t]*)(?=\n|$)/;
+const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
+const REFERENCE = /(?<!\\)\$(?:[{(]|[A-Z_]{2})/;
+const NOT_EXPANDED = "keeps its $ as written: nl does not expand variables";
+
 /**
- * The variables of an env file, as `docker run --env-file` reads it: `NAME=VALUE` literally, `NAME`
- * alone for the caller's value, `#` for a comment. The error names the line.
+ * The variables of an env file: `NAME=VALUE` literally, as `docker run --env-file` reads it, unless
+ * the whole value is quoted; `NAME` alone for the caller's value; `#` for a comment. Errors and
+ * warnings name the line, but never the value, which may be a password.
  */
 export function parseEnvFile(
   text: string,
   own: Inherit,
+  warn: (message: string) => void = () => {},
 ): Result<Readonly<Record<string, string>>, string> {
-  const variables: [string, string][] = [];
+  const variables: [string, string | undefined][] = [];
   const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
-  for (const [at, line] of lines.entries()) {
-    const content = line.trimStart();
-    if (content === "" || content.startsWith("#")) continue;
-    const read = readLine(content, own);
+  for (let at = 0; at < lines.length; at++) {
+    const line = (lines[at] ?? "").trimStart().replace(/^export\s+(?=\S)/, "");
+    if (/^(?:#|$)/.test(line)) continue;
+    const read = readVariable(line, lines.slice(at + 1));
     if (!read.ok) return err(`line ${at + 1}: ${read.error}`);
     const [name, value] = read.value;
-    if (value !== undefined) variables.push([name, value]);
+    variables.push([name, value === null ? own(name) : value.text]);
+    if (value?.doubt) warn(`line ${at + 1}: ${name} ${value.doubt}`);
+    at += value?.extraLines ?? 0;
   }
-  return ok(Object.fromEntries(variables));
+  return ok(Object.fromEntries(variables.filter(isSet)));
 }
 
-function readLine(line: string, own: Inherit): Result<[string, string | undefined], string> {
-  if (!line.isWellFormed()) return err("has a byte that is not UTF-8: save the file as UTF-8");
+const isSet = (entry: [string, string | undefined]): entry is [string, string] =>
+  entry[1] !== undefined;
+
+function readVariable(
+  line: string,
+  following: readonly string[],
+): Result<[string, Value | null], string> {
   const equals = line.indexOf("=");
   const name = equals === -1 ? line.trim() : line.slice(0, equals);
-  if (!isName(name)) return err(notName(name));
-  return ok([name, equals === -1 ? own(name) : line.slice(equals + 1)]);
+  const value = equals === -1 ? null : readValue(line.slice(equals + 1), following);
+  if (!`${name}${value?.text}`.isWellFormed()) {
+    return err("has a byte that is not UTF-8: save the file as UTF-8");
+  }
+  return isName(name) ? ok([name, value]) : err(notName(name));
+}
+
+function readValue(written: string, following: readonly string[]): Value {
+  const match = /^["']/.test(written) ? QUOTED.exec([written, ...following].join("\n")) : null;
+  if (match === null) return { text: written, extraLines: 0, doubt: doubtAbout(written) };
+  const [whole, escaped, path, single] = match;
+  const extraLines = whole.split("\n").length - 1;
+  const doubts = [
+    /\n(?:export )?[A-Z_]+=[^=\n]/.test(whole) ? "spans later variables: check its quotes" : "",
+    REFERENCE.test(escaped ?? "") ? NOT_EXPANDED : "",
+  ];
+  const text = single ?? path ?? withoutEscapes(escaped ?? "");
+  return { text, extraLines, doubt: doubts.find(Boolean) ?? "" };
+}
+
+/** A Windows path, or text with other escapes such as a regular expression, stays as written. */
+function withoutEscapes(text: string): string {
+  const isLiteral = /^[A-Z]:\\[^\\]/i.test(text) || !/^(?:[^\\]|\\[nrt"$\\])*$/.test(text);
+  if (isLiteral) return text;
+  return text.replace(/\\(.)/g, (_, character: string) => ESCAPES[character] ?? character);
+}
+
+function doubtAbout(unquoted: string): string {
+  if (/^\s*["'\u2018\u201c]/.test(unquoted)) {
+    return "keeps its quotes: only straight quotes around the whole value are removed";
+  }
+  if (/\s#/.test(unquoted)) return "includes the text after #: quote the value to end it earlier";
+  if (/^\s|\s$/.test(unquoted)) return "starts or ends with a space: remove it, or quote the value";
+  return REFERENCE.test(unquoted) ? NOT_EXPANDED : "";
 }
 
 function notName(text: string): string {
-  const hint = text.startsWith("export ") ? ': leave out "export"' : "";
+  const hint = isName(text.trim()) ? ": remove the spaces around =" : "";
   return `"${text.slice(0, 40)}" is not a variable name${hint}`;
 }
 

@@ -25,7 +25,7 @@ async function submit(text: string, flags: Flags = {}, command: readonly string[
     world,
     uploads: new Uploads({ invocation, world }),
   });
-  const spec = specFlags(invocation, world.env)(await parseSpec(fields, written, faultOf));
+  const spec = specFlags(invocation, world)(await parseSpec(fields, written, faultOf));
   const job = completeBatchJob(spec, { err: (line) => void notes.push(`${line}`) });
   return { job, said, notes: notes.join(""), text };
 }
