@@ -1,7 +1,11 @@
+import csvParser from "papaparse/papaparse.min.js" with { type: "text" };
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import { toBase64 } from "../jobs/sandbox-syntax.ts";
 import fetchBytes from "./built-in/fetch-bytes.mjs" with { type: "text" };
 import processImage from "./built-in/process-image.mjs" with { type: "text" };
+import readCsv from "./built-in/read-csv.mjs" with { type: "text" };
+import readNumbers from "./built-in/read-numbers.mjs" with { type: "text" };
+import runPacked from "./built-in/run-packed.mjs" with { type: "text" };
 import scrapePage from "./built-in/scrape-page.mjs" with { type: "text" };
 import summarizeData from "./built-in/summarize-data.mjs" with { type: "text" };
 
@@ -24,6 +28,13 @@ const script = (name: string, text: string) => ({
     "/run/nl/fetch-bytes.mjs": { base64: toBase64(fetchBytes) },
     [`/run/nl/${name}`]: { base64: toBase64(text) },
   },
+});
+
+/** Larger scripts travel in the environment, because `files` share 64 KiB with the payload. */
+const packedScript = (modules: Readonly<Record<string, string>>) => ({
+  driver: "process",
+  env: { BUN_BE_BUN: "1", PACKED_MODULES: Bun.gzipSync(JSON.stringify(modules)).toBase64() },
+  command: [RUNTIME_PATH, "--eval", runPacked],
 });
 
 const IMAGE_PROCESSING = {
@@ -94,8 +105,23 @@ const WEB_SCRAPING = {
 const DATA_ANALYSIS = {
   description:
     "Print statistics for each column of CSV or JSON data, or pass the data to a command after --",
-  parameters: [{ name: "delimiter", default: ",", description: "CSV field separator" }],
-  ...script("summarize-data.mjs", summarizeData),
+  parameters: [
+    { name: "delimiter", default: "auto", description: "CSV field separator" },
+    { name: "header", default: "auto", description: "Line number of the CSV header, or none" },
+    {
+      name: "decimal",
+      type: "choice",
+      choices: ["auto", "point", "comma"],
+      default: "auto",
+      description: "Decimal mark",
+    },
+  ],
+  ...packedScript({
+    "main.mjs": summarizeData,
+    "read-csv.mjs": readCsv,
+    "read-numbers.mjs": readNumbers,
+    "node_modules/papaparse/papaparse.min.js": csvParser,
+  }),
 };
 
 const TEST_SLEEP = {

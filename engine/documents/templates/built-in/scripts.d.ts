@@ -3,3 +3,8 @@ declare module "*.mjs" {
   const text: string;
   export = text;
 }
+
+declare module "papaparse/papaparse.min.js" {
+  const text: string;
+  export = text;
+}

@@ -1,65 +1,78 @@
 /** Summarizes each column of CSV or JSON records: its value count and numeric statistics. */
+import { fail, readCsv } from "./read-csv.mjs";
+import { decimalMarkOf, isGap, readNumbers } from "./read-numbers.mjs";
 
-const text = (await Bun.stdin.text()).replace(/^\uFEFF/, "");
-if (text.trim() === "") {
-  console.error("no data given: use --payload FILE, optionally with a command after --");
-  process.exit(1);
-}
-const records = /^\s*[[{]/.test(text) ? fromJson(text) : fromCsv(text);
-const columns = new Map();
-for (const record of records) {
-  for (const [name, value] of Object.entries(record)) {
-    if (!columns.has(name)) columns.set(name, []);
-    if (value !== "" && value !== null && value !== undefined) columns.get(name).push(value);
-  }
-}
+const text = decode(await Bun.stdin.bytes());
+if (text.trim() === "")
+  fail("no data given: use --payload FILE, optionally with a command after --");
+const table = readJson(text) ?? readCsv(text);
+const decimalMark = decimalMarkOf(table.columns);
 console.log(["column", "count", "distinct", "min", "max", "mean", "median", "sum"].join(","));
-for (const [name, values] of columns) console.log(summary(name, values).map(quoted).join(","));
-console.error(`${records.length} records`);
+for (const column of table.columns) console.log(summary(column).map(quoted).join(","));
+console.error(`${table.count} records`);
 
-function summary(name, values) {
-  const distinct = new Set(values.map(String)).size;
-  const numbers = values.map(Number).filter(Number.isFinite);
-  if (numbers.length < values.length || numbers.length === 0) {
-    return [name, values.length, distinct, "", "", "", "", ""];
+/** Spreadsheets save UTF-8, UTF-16 with a byte order mark, or the Windows code page. */
+function decode(bytes) {
+  const start = Buffer.from(bytes.subarray(0, 2)).toString("hex");
+  const encoding = { fffe: "utf-16le", feff: "utf-16be" }[start] ?? "utf-8";
+  if (encoding === "utf-8" && bytes.includes(0)) {
+    fail("the data is binary, such as a workbook or an archive: save it as CSV in UTF-8");
   }
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    console.error("the data is not valid Unicode: reading it as Windows-1252");
+    return new TextDecoder("windows-1252").decode(bytes);
+  }
+}
+
+function summary(column) {
+  const numbers = readNumbers(column, { decimalMark, delimiter: table.delimiter });
+  const cells = numbers === null ? column.cells : column.cells.filter((cell) => !isGap(cell));
+  const values = cells.map(({ value }) => String(value));
+  const counts = [column.name, values.length, new Set(values).size];
+  if (numbers === null) return [...counts, "", "", "", "", ""];
   numbers.sort((a, b) => a - b);
   const sum = numbers.reduce((total, number) => total + number, 0);
   const middle = numbers.length / 2;
   const median = (numbers[Math.ceil(middle) - 1] + numbers[Math.floor(middle)]) / 2;
-  const exact = [numbers[0], numbers.at(-1), sum / numbers.length, median, sum];
-  return [name, values.length, distinct, ...exact.map((number) => Number(number.toPrecision(12)))];
+  return [...counts, ...[numbers[0], numbers.at(-1), sum / numbers.length, median, sum].map(round)];
+}
+
+/** Hides floating-point noise, but keeps the units and cents of large numbers. */
+function round(number) {
+  if (Number.isSafeInteger(number)) return number;
+  return Number(number.toPrecision(Math.abs(number) < 1e10 ? 12 : 15));
 }
 
 function quoted(value) {
   return /[",\n]/.test(value) ? `"${String(value).replaceAll('"', '""')}"` : value;
 }
 
-/** Accepts one JSON document, or JSON Lines. */
-function fromJson(source) {
-  try {
-    return [JSON.parse(source)].flat();
-  } catch {
-    return source.split("\n").filter((line) => line.trim() !== "").map((line) => JSON.parse(line));
+/** Accepts one JSON document, or JSON Lines. Returns null for CSV, which may start with `[id]`. */
+function readJson(source) {
+  if (!/^\s*(?:\{\s*["}]|\[\s*[[{"\d\]-])/.test(source)) return null;
+  const records = recordsOf(source);
+  const columns = new Map();
+  for (const [at, record] of records.entries()) {
+    for (const [name, value] of Object.entries(record ?? {})) {
+      if (!columns.has(name)) columns.set(name, { name, cells: [], unit: "record" });
+      if (value !== "" && value !== null) columns.get(name).cells.push({ value, line: at + 1 });
+    }
   }
+  return { columns: [...columns.values()], count: records.length, delimiter: "" };
 }
 
-function fromCsv(source) {
-  const delimiter = process.env.NL_PARAM_delimiter.replace("\\t", "\t");
-  const rows = [[""]];
-  let isQuoted = false;
-  for (let at = 0; at < source.length; at++) {
-    const [character, row] = [source[at], rows.at(-1)];
-    if (isQuoted && character === '"' && source[at + 1] === '"') at += 1;
-    else if (character === '"') {
-      isQuoted = !isQuoted;
-      continue;
-    }
-    if (isQuoted) row[row.length - 1] += character;
-    else if (character === delimiter) row.push("");
-    else if (character === "\n") rows.push([""]);
-    else if (character !== "\r") row[row.length - 1] += character;
+function recordsOf(source) {
+  try {
+    return [JSON.parse(source)].flat();
+  } catch (error) {
+    return source.split("\n").flatMap((line, at) => {
+      try {
+        return line.trim() === "" ? [] : [JSON.parse(line)];
+      } catch {
+        return fail(`the data is neither JSON (${error.message}) nor JSON Lines (line ${at + 1})`);
+      }
+    });
   }
-  const [names, ...data] = rows.filter((row) => row.length > 1 || row[0] !== "");
-  return data.map((row) => Object.fromEntries(names.map((name, at) => [name, row[at] ?? ""])));
 }

@@ -1,0 +1,67 @@
+import { afterAll, expect, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { BUILT_IN_TEMPLATES } from "./built-in-templates.ts";
+
+type Template = {
+  readonly command: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  readonly parameters: readonly { readonly name: string; readonly default: string }[];
+};
+
+const template = JSON.parse(BUILT_IN_TEMPLATES["data_analysis"] ?? "") as Template;
+const directory = mkdtempSync(join(tmpdir(), "nl-data-analysis-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+/** Runs the template's command outside a sandbox. */
+function analyze(data: string | Buffer, given: Readonly<Record<string, string>> = {}) {
+  const parameters = template.parameters.map(({ name, default: fallback }) => [
+    `NL_PARAM_${name}`,
+    given[name] ?? fallback,
+  ]);
+  const env = { ...template.env, ...Object.fromEntries(parameters), TMPDIR: directory };
+  const command = template.command.with(0, process.execPath);
+  const child = Bun.spawnSync(command, { env, cwd: directory, stdin: Buffer.from(data) });
+  return { code: child.exitCode, out: child.stdout.toString(), err: child.stderr.toString() };
+}
+
+test.each<[string, string | Buffer, string]>([
+  ["an inch mark", 'item,price\n27" screen,1200.5\n24" screen,2\n', "2 records"],
+  ["semicolons and decimal commas", "item;price\na;1.200,5\nb;2\n", "decimal comma"],
+  ["tabs in UTF-16", Buffer.from("\uFEFFitem\tprice\ra\t1200.5\rb\t2\r", "utf16le"), "separator"],
+  ["a title", "Sales,\n,\nitem,price\na,1200.5\nb,2\n", "line 3 is the header"],
+  ["gaps", "item,price\na,1200.5\nb,NA\nc,#DIV/0!\nd, \ne,2\n", 'gaps: 2, such as "NA" (line 3)'],
+  ["currency and thousands", 'item,price\na,"$1,200.50"\nb,$2\n', "in $"],
+  ["a row of totals", "item,price\na,1200.5\nb,2\nTotal,1202.5\n", "line 4: skipped"],
+  ["an unnamed column", "item,price,\na,1200.5,7\nb,2,8\n", "2 records"],
+  ["a footer", "item,price\na,1200.5\nb,2\n\nSource: us,\n", "line 5 may start a footer"],
+  ["a repeated name", "price,price\n1200.5,7\n2,8\n", "2 records"],
+  ["JSON Lines", '{"price":1200.5}\n{"price":"n/a"}\n{"price":2}\n', "(record 2)"],
+])("data with %s gives the right numbers", (_, data, note) => {
+  const { code, out, err } = analyze(data);
+
+  expect(out).toContain("\nprice,2,2,2,1200.5,601.25,601.25,1202.5\n");
+  expect(err).toContain(note);
+  expect(code).toBe(0);
+});
+
+test.each([
+  ['item,price\n"big,1\nb,2\n', 1, "line 2: a field starts with a quote"],
+  ['item,price\n"a\nb",1\nc,1,5\nd,2\n', 1, "line 4 has 3 fields"],
+  ["item,price\na,1,5\nb,2,5\n", 1, "line 2 has more fields"],
+  ["item,price\na,1\nb,about 2\n", 0, '"about 2" (line 3) is not a number'],
+  ['item,price\na,"1,200"\nb,2\n', 0, '"1,200" (line 2) is ambiguous'],
+  ["item,price\na,$1\nb,€2\n", 0, "mixes $ and €"],
+])("%j gives no numbers, and the cause", (data, code, cause) => {
+  const result = analyze(data);
+
+  expect(result.out).not.toMatch(/\d$/m);
+  expect(result).toMatchObject({ code, err: expect.stringContaining(cause) });
+});
+
+test("parameters replace the guesses", () => {
+  const { out } = analyze("a:1,200\nb:2\n", { delimiter: ":", header: "none", decimal: "comma" });
+
+  expect(out).toContain("\ncolumn 2,2,2,1.2,2,1.6,1.6,3.2\n");
+});
