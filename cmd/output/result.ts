@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { Client } from "../../engine/client/client.ts";
+import { resultName } from "../../engine/model/artifact-paths.ts";
 import { nlError } from "../../engine/model/error-code.ts";
 import { command } from "../cli/command.ts";
 import { NlFailure, orFail } from "../cli/nl-failure.ts";
@@ -17,9 +18,12 @@ export const result = command({
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
       const { job } = orFail(await client.getJob(await idOf(client, invocation.first())));
-      const path = job?.spec?.result ?? "";
+      const path = job?.spec === undefined ? "" : resultName(job.spec);
       if (job === undefined || path === "")
         throw failure("has no result", "set result: FILE in the job file");
+      if (job.array === "" && job.spec?.array !== undefined) {
+        throw failure("is an array: each element has its own result", `nl result ${job.id}/0`);
+      }
       world.out(await readResult(client, { jobId: job.id, path }, world));
       return 0;
     }),

@@ -209,8 +209,9 @@ test("a fan-out passes each item on, and its reruns keep or reread the list", as
   const file = lab.path("fan-out.json");
   writeFileSync(file, JSON.stringify({ name: "fan-out", jobs }));
   const gathered = async (...words: string[]) => {
-    const { code } = await cluster.nl(["flow", ...words, "--wait"]);
-    return code === 0 ? (await cluster.nl(["logs", "gather"])).stdout : "failed";
+    const { code, stdout } = await cluster.nl(["flow", ...words, "--wait"]);
+    if (code !== 0) return "failed";
+    return (await cluster.nl(["logs", "--flow", stdout.trim(), "--name", "gather"])).stdout;
   };
   write("list", "[3.10, 2, 12345678901234567890]");
   write("bad", "2");
@@ -222,4 +223,6 @@ test("a fan-out passes each item on, and its reruns keep or reread the list", as
   const all = "[3.10,2,12345678901234567890]";
   expect(await gathered("rerun", "--failed", "fan-out")).toBe(`${all}\n${all}`);
   expect(await gathered("rerun", "fan-out")).toBe("[5]\n[5]");
+  const part = (await cluster.nl(["ps", "--all", "-q", "--name", "part"])).stdout.split("\n")[0];
+  expect((await cluster.nl(["result", `${part}`])).stderr).toContain("is an array");
 });
