@@ -1,10 +1,20 @@
 import type { FlowInfo, FlowStep } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { parametersOf } from "../../engine/model/run-parameters.ts";
 import { flowCounts, stepRows, stepTexts } from "../../engine/ui/view/flow-steps.ts";
 
 /** `nightly 01j9xk5a2b3c: running, 3 completed, 1 running`. */
 export const flowLine = (flow: FlowInfo): string =>
   `${cleanLine(flow.name)} ${flow.id}: ${flow.state}, ${flowCounts(flow)}`;
+
+/** The values that all steps share: a step from a template also has the template's. */
+export function parameterLines(steps: readonly FlowStep[]): readonly string[] {
+  const all = steps.flatMap(({ job }) => (job?.spec === undefined ? [] : [parametersOf(job.spec)]));
+  const shared = Object.entries(all[0] ?? {})
+    .filter(([name, value]) => all.every((values) => values[name] === value))
+    .map(([name, value]) => `${name}=${value}`);
+  return shared.length === 0 ? [] : [cleanLine(`parameters: ${shared.join(" ")}`)];
+}
 
 /** One line per job, with each job below its dependencies. */
 export const flowLines = (steps: readonly FlowStep[], now: number): readonly string[] =>

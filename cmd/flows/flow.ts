@@ -17,7 +17,7 @@ import { printData } from "../print/print-data.ts";
 import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { readFlowFile } from "./flow-file.ts";
-import { flowLine, flowLines } from "./flow-lines.ts";
+import { flowLine, flowLines, parameterLines } from "./flow-lines.ts";
 import { finishedFlow, flowExitCode, waitForFlow } from "./wait-for-flow.ts";
 
 const WAIT = {
@@ -82,7 +82,7 @@ export const flowShow = command({
       const { flow, steps } = orFail(await client.getFlow(invocation.first()));
       if (flow === undefined) return 0;
       if (isForPeople(formatOf(invocation))) {
-        const lines = [flowLine(flow), ...flowLines(steps, world.now())];
+        const lines = [flowLine(flow), ...parameterLines(steps), ...flowLines(steps, world.now())];
         world.out(`${lines.join("\n")}\n`);
         return 0;
       }

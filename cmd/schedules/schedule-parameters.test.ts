@@ -141,6 +141,7 @@ test("a template with jobs runs as a flow, and hides its values from viewers", a
   const rendered = await sam("template render report -p region=us -o json");
 
   expect(await firstStep(flow.out)).toMatchObject({ command: ["echo", "us"] });
+  expect((await sam("flow show report")).out).toContain("parameters: region=us\n");
   expect(JSON.parse(rendered.out)).toMatchObject({ jobs: { a: { command: ["echo", "us"] } } });
   expect(value(await viewer.getTemplate("report")).definition).not.toContain("s3cret");
   expect((await sam("submit --type report")).err).toContain("flow run --type");

@@ -166,6 +166,23 @@ describe.skipIf(isMissing("chromium"))("the dashboard", () => {
     expect(found).toEqual([]);
   }, 180_000);
 
+  test("a schedule with parameters is run from a form", async () => {
+    const parameters = [{ name: "region", type: "choice", choices: ["eu", "us"], default: "eu" }];
+    const jobs = { load: { run: "echo ${region}" } };
+    const file = JSON.stringify({ schedules: { regional: { every: "24h", parameters, jobs } } });
+    await cluster.nl(["apply", "-f", "-"], { stdin: file });
+    await page.getByRole("link", { name: "Schedules", exact: true }).click();
+
+    await page.getByRole("button", { name: "Run now: regional" }).click();
+    await page.getByRole("dialog").getByLabel("region").selectOption("us");
+    await page.getByText("nl schedule run regional -p region=us").waitFor();
+    await page.getByRole("button", { name: "Run", exact: true }).click();
+    await page.getByText("regional triggered").waitFor();
+
+    const { stdout } = await cluster.nl(["inspect", "--name", "load", "-o", "json"]);
+    expect(stdout).toMatch(/"NL_PARAM_region": ?"us"/);
+  });
+
   test("reports an unreachable node and links to another one", async () => {
     await page.getByRole("link", { name: "Cluster", exact: true }).click();
     const serving =

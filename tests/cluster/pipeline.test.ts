@@ -1,0 +1,89 @@
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { isMissing } from "../support/requirements.ts";
+import { Lab } from "./harness/lab.ts";
+import { LocalCluster } from "./harness/local-cluster.ts";
+
+/** Runs the example of `nl help flows`, with an image name and a webhook address of its own. */
+
+const LIMIT_MILLIS = 180_000;
+const PAGE = readFileSync(join(import.meta.dir, "../../cmd/help/flows.md"), "utf8");
+const EXAMPLE = PAGE.slice(PAGE.indexOf("## Example: a nightly pipeline"));
+const IMAGE = `nl-test-etl:${process.pid}`;
+
+const SCRIPTS = {
+  list: 'echo "[\\"$2-$1-a\\", \\"$2-$1-b\\"]"',
+  load: 'echo "loaded $1"',
+  stats: "exit 3",
+  merge: 'echo "merged $NL_PARAM_region"',
+  cleanup: 'echo "cleaned $NL_FLOW_STATE"',
+};
+
+const lab = new Lab();
+const cluster = await LocalCluster.place(lab, "dev");
+const directory = lab.path("pipeline");
+const notifications: string[] = [];
+const webhook = Bun.serve({
+  hostname: "127.0.0.1",
+  port: 0,
+  fetch: async (request) => new Response(`${notifications.push(await request.text())}`),
+});
+
+afterAll(async () => {
+  await lab.close();
+  await webhook.stop(true);
+});
+
+const blockOf = (language: string): string =>
+  new RegExp(`\`\`\`${language}\\n(.*?)\`\`\``, "s").exec(EXAMPLE)?.[1] ?? "";
+
+async function nl(...words: readonly string[]): Promise<string> {
+  const { stdout, stderr, code } = await cluster.nl(words, {
+    cwd: directory,
+    limitMillis: LIMIT_MILLIS,
+  });
+  expect(code, `nl ${words.join(" ")}: ${stdout}${stderr}`).toBe(0);
+  return stdout;
+}
+
+describe.skipIf(isMissing("docker"))("the pipeline of the manual", () => {
+  beforeAll(async () => {
+    mkdirSync(directory);
+    for (const [name, line] of Object.entries(SCRIPTS)) {
+      writeFileSync(join(directory, `${name}.sh`), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+    }
+    writeFileSync(join(directory, "Dockerfile"), blockOf("dockerfile"));
+    await Bun.$`docker build -q -t ${IMAGE} ${directory}`.quiet();
+    const up = ["up", "--nodes", "1", "--port-base", `${cluster.portBase}`];
+    await cluster.nl(up, { env: { NL_NOTIFY_HOST: `127.0.0.1:${webhook.port}` } });
+  }, LIMIT_MILLIS);
+
+  afterAll(async () => {
+    await Bun.$`docker rmi --force ${IMAGE}`.quiet().nothrow();
+  });
+
+  test.each([
+    ["in the image", IMAGE],
+    ["in an upload", "alpine:latest, upload: ."],
+  ])(
+    "runs with its scripts %s",
+    async (_, image) => {
+      const file = blockOf("yaml")
+        .replace("etl:3", image)
+        .replace("https://hooks.example.com", `http://127.0.0.1:${webhook.port}`);
+      writeFileSync(join(directory, "etl.yaml"), file);
+      await nl("apply", "etl.yaml");
+
+      await nl("schedule", "run", "etl", "-p", "region=us");
+      await nl("flow", "wait", "etl");
+      const logs = await nl("logs", "--flow", "etl");
+
+      expect(logs.match(/loaded us-\d{4}-\d\d-\d\d-[ab]/g)).toHaveLength(2);
+      expect(logs).toContain("merged us");
+      expect(logs).toContain("cleaned completed");
+      expect(notifications).toEqual([]);
+    },
+    LIMIT_MILLIS,
+  );
+});
