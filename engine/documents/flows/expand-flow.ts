@@ -1,6 +1,6 @@
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { Written } from "../document-error.ts";
-import type { SpecError } from "../jobs/spec-error.ts";
+import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { type Values, valuesOf } from "../templates/parameter-values.ts";
 import { variableOf } from "../templates/placeholder.ts";
 import { fillJob } from "../templates/render-template.ts";
@@ -76,13 +76,23 @@ type StepContext = FlowReading & {
   readonly path: readonly string[];
 };
 
+/** Far above what a log entry holds. It bounds the work, because each step copies the defaults. */
+const EXPANDED_LENGTH_MAX = 4 * 1024 * 1024;
+
 async function expandSteps(steps: Fields, context: StepContext): Promise<Expansion<Fields>> {
   const expanded: [string, unknown][] = [];
+  const defaultsLength = JSON.stringify(context.defaults).length;
+  let length = 0;
   for (const [name, step] of Object.entries(steps)) {
     const path = [...context.path, name];
     const one = isMapping(step) ? await expandStep(step, { ...context, path }) : ok(step);
     if (!one.ok) return one;
     expanded.push([name, one.value]);
+    length += defaultsLength + JSON.stringify(one.value ?? null).length;
+    if (length > EXPANDED_LENGTH_MAX) {
+      const message = "is too large with the defaults and parameter values in every step";
+      return invalid(specError("", message, "move large data to an upload"), context.path);
+    }
   }
   return ok(Object.fromEntries(expanded));
 }

@@ -203,3 +203,14 @@ test.each([
 ])("rejects a schedule with %s", async (fields, sentence) => {
   expect(await schedule(`{every: 1h, ${fields}}`).catch(String)).toContain(sentence);
 });
+
+test("stops expanding a small document that would become a huge one", async () => {
+  const parameters = `parameters: [{name: x, default: ${"v".repeat(20_000)}}]`;
+  const many = Array.from({ length: 250 }, (_, at) => `s${at}: {run: x}`).join(", ");
+
+  const repeated = steps(`${parameters}\njobs: {a: {command: ["${"${x}".repeat(100)}"]}}`);
+  const copied = steps(`${parameters}\njobs: {${many}}`);
+
+  expect(await repeated.catch(String)).toContain("is too large with these parameter values");
+  expect(await copied.catch(String)).toContain("jobs: is too large");
+});

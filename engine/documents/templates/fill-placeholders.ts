@@ -1,4 +1,5 @@
 import { nearest } from "../../lib/nearest.ts";
+import { SPEC_BYTES_MAX } from "../../model/job-spec.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 import { codeArguments } from "./code-readers.ts";
 import type { Values } from "./parameter-values.ts";
@@ -36,8 +37,9 @@ export function fillPlaceholders(
   filling: Filling,
 ): Readonly<Record<string, unknown>> {
   const code = codeAt(filling.whole ?? job);
+  const inserted = { length: 0 };
   const fill = (value: unknown, path: readonly string[]): unknown => {
-    if (typeof value === "string") return fillText(value, { path, code, ...filling });
+    if (typeof value === "string") return fillText(value, { path, code, inserted, ...filling });
     if (typeof value !== "object" || value === null) return value;
     if (Array.isArray(value)) return value.map((one, at) => fill(one, [...path, `${at}`]));
     return Object.fromEntries(
@@ -50,7 +52,22 @@ export function fillPlaceholders(
   return fill(job, []) as Readonly<Record<string, unknown>>;
 }
 
-type Here = Filling & { readonly path: readonly string[]; readonly code: Code };
+type Here = Filling & {
+  readonly path: readonly string[];
+  readonly code: Code;
+  /** The total length of the values that have been inserted into this job. */
+  readonly inserted: { length: number };
+};
+
+/** No valid job is this large. It stops a repeated placeholder from exhausting a server's memory. */
+const INSERTED_MAX = 2 * SPEC_BYTES_MAX;
+
+function counted(value: string, { path, inserted }: Here): string {
+  inserted.length += value.length;
+  if (inserted.length <= INSERTED_MAX) return value;
+  const message = "is too large with these parameter values";
+  throw new BadPlaceholder(specError(path.join("."), message, "read them from the environment"));
+}
 
 const WHOLE = /^\$\{([A-Za-z][A-Za-z0-9_]*)\}$/;
 
@@ -70,7 +87,7 @@ function fillText(text: string, here: Here): unknown {
     const parameter = namesIn(text).find((name) => freeTexts.has(name));
     if (parameter !== undefined)
       throw rejected(field, { parameter, where: evaluatedBy(code.program) });
-    return text.replace(PLACE, (place, name: string) => values.get(name) ?? place);
+    return text.replace(PLACE, (place, name: string) => counted(values.get(name) ?? place, here));
   }
   const only = WHOLE.exec(text)?.[1];
   if (hasOwnPlaceholders(path) && only === undefined) {
@@ -79,7 +96,7 @@ function fillText(text: string, here: Here): unknown {
   }
   const value = only === undefined ? undefined : values.get(only);
   if (value !== undefined && numbers.has(field)) return plainValue(value);
-  return text.replace(PLACE, (place, name: string) => valueAt(place, name, here));
+  return text.replace(PLACE, (place, name: string) => counted(valueAt(place, name, here), here));
 }
 
 const namesIn = (text: string): readonly string[] =>
