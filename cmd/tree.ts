@@ -65,6 +65,8 @@ export const tree: NlGroup = group(
               history: async () =>
                 (await import("./schedules/schedule-history.ts")).scheduleHistory,
               run: async () => (await import("./schedules/schedule-run.ts")).scheduleRun,
+              backfill: async () =>
+                (await import("./schedules/schedule-backfill.ts")).scheduleBackfill,
               pause: async () => (await import("./schedules/schedule-pause.ts")).schedulePause,
               resume: async () => (await import("./schedules/schedule-pause.ts")).scheduleResume,
               rm: async () => (await import("./schedules/schedule-rm.ts")).scheduleRm,

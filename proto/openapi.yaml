@@ -1416,7 +1416,7 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/flows/{id}/cancel":
     post:
-      summary: "Cancel a flow's unfinished jobs"
+      summary: "Cancel a flow's unfinished jobs; its finally steps still run"
       parameters:
         - name: id
           in: path
@@ -1482,7 +1482,7 @@ paths:
                   description: "id of the new flow; reuse it, or an idempotency key, to retry safely"
                   type: string
                 onlyFailed:
-                  description: rerun only the jobs that did not complete
+                  description: "rerun only unsuccessful steps, the steps after them and finally steps"
                   type:
                     - string
                     - boolean
@@ -2392,6 +2392,21 @@ paths:
           schema:
             type: string
             pattern: "^\\d{1,15}$"
+        - name: history
+          in: query
+          required: false
+          schema:
+            description: how many runs to return; 20 by default
+            type: string
+            pattern: "^\\d{1,15}$"
+        - name: before
+          in: query
+          required: false
+          schema:
+            type: string
+            format: date-time
+            pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z|([+-](?:[01]\\d|2[0-3]):[0-5]\\d)))$"
+            description: only runs for earlier times
       responses:
         2XX:
           description: done
@@ -2560,12 +2575,18 @@ paths:
                               - id
                               - state
                             additionalProperties: {}
+                        flowState:
+                          type: string
+                          description: "The state of the run's flow, if it has one"
                       required:
                         - at
                         - outcome
                         - detail
                         - jobs
+                        - flowState
                       additionalProperties: {}
+                  backfill:
+                    $ref: "#/components/schemas/Backfill"
                   next:
                     type: array
                     items:
@@ -3064,7 +3085,7 @@ paths:
                   description: "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both"
                   type: string
                 catch_up:
-                  description: "Which missed runs to start: `latest`, `all` (up to 100), `none`, or a number of the most recent"
+                  description: "Which missed runs to start: `latest`, `all`, `none`, or up to 99 of the most recent"
                   type:
                     - string
                     - number
@@ -3278,6 +3299,122 @@ paths:
                 required:
                   - index
                   - jobIds
+                additionalProperties: {}
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  "/v1/schedules/{id}/backfill":
+    post:
+      summary: Run a schedule for a range of past times; the schedule shows the progress
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+        - name: Idempotency-Key
+          description: a string of your choice; requests by one user with the same key create one object
+          in: header
+          required: false
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                from:
+                  type: string
+                  description: "the first date or time, in the schedule's time zone"
+                to:
+                  type: string
+                  description: "the last date or time, inclusive"
+                maxParallel:
+                  default: 1
+                  type: integer
+                  minimum: 1
+                  maximum: 100
+                rerun:
+                  default: false
+                  type: boolean
+                  description: also run the times that have succeeded
+                dryRun:
+                  default: false
+                  type: boolean
+                  description: only list the times
+              required:
+                - from
+                - to
+              additionalProperties: false
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  index:
+                    type: number
+                  backfill:
+                    anyOf:
+                      - $ref: "#/components/schemas/Backfill"
+                      - type: "null"
+                  times:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        at:
+                          type: string
+                          format: date-time
+                          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+                        skip:
+                          type: boolean
+                      required:
+                        - at
+                        - skip
+                      additionalProperties: {}
+                required:
+                  - index
+                  - backfill
+                  - times
+                additionalProperties: {}
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    delete:
+      summary: Stop a backfill and cancel its unfinished runs
+      parameters:
+        - name: id
+          in: path
+          required: true
+          schema:
+            type: string
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  index:
+                    type: number
+                  backfill:
+                    anyOf:
+                      - $ref: "#/components/schemas/Backfill"
+                      - type: "null"
+                required:
+                  - index
+                  - backfill
                 additionalProperties: {}
         default:
           description: error
@@ -6221,12 +6358,18 @@ components:
                     - id
                     - state
                   additionalProperties: {}
+              flowState:
+                type: string
+                description: "The state of the run's flow, if it has one"
             required:
               - at
               - outcome
               - detail
               - jobs
+              - flowState
             additionalProperties: {}
+        backfill:
+          $ref: "#/components/schemas/Backfill"
       required:
         - name
         - cron
@@ -6250,4 +6393,52 @@ components:
         - parameters
         - jobs
         - history
+      additionalProperties: {}
+    Backfill:
+      type: object
+      properties:
+        id:
+          type: string
+        state:
+          type: string
+          description: "running, completed, failed, cancelled or stopped"
+        from:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+        to:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+        timezone:
+          type: string
+        maxParallel:
+          type: number
+        total:
+          type: number
+        running:
+          type: number
+        completed:
+          type: number
+        failed:
+          type: number
+        skipped:
+          type: number
+          description: Times that had already succeeded
+        detail:
+          type: string
+          description: Why the next run could not be submitted
+      required:
+        - id
+        - state
+        - from
+        - to
+        - timezone
+        - maxParallel
+        - total
+        - running
+        - completed
+        - failed
+        - skipped
+        - detail
       additionalProperties: {}

@@ -47,6 +47,8 @@ export const COMMAND_OPERATIONS: Readonly<Record<string, string>> = {
   "schedule history": "Schedules.GetSchedule",
   "schedule run": "Schedules.RunSchedule",
   "schedule run --param": "Schedules.PutSchedule",
+  "schedule backfill": "Schedules.BackfillSchedule",
+  "schedule backfill --cancel": "Schedules.CancelBackfill",
   "schedule pause": "Schedules.PauseSchedule",
   "schedule resume": "Schedules.PauseSchedule",
   "schedule rm": "Schedules.RemoveSchedule",

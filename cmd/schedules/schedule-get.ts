@@ -1,5 +1,6 @@
+import type { Schedule } from "../../engine/client/client.ts";
 import { scheduleRecord } from "../../engine/records/schedule-record.ts";
-import { firingText } from "../../engine/ui/view/schedule-text.ts";
+import { backfillText, firingText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
 import { orFail } from "../cli/nl-failure.ts";
 import { withClient } from "../connection/with-client.ts";
@@ -33,6 +34,7 @@ export const scheduleGet = command({
         ...schedule.alerts.map(({ detail }) => ["alert", detail] as const),
         ["overlap", waiting.length === 0 ? overlap : `${overlap}, ${waiting.length} waiting`],
         ...schedule.parameters.map((one) => ["parameter", `${one.name}=${one.default}`] as const),
+        ...backfillFields(schedule),
         ["jobs", jobs.map((job) => job.name).join(", ")],
         ["by", principal.replace("user/", "")],
       ] as const;
@@ -40,3 +42,6 @@ export const scheduleGet = command({
       return 0;
     }),
 });
+
+const backfillFields = ({ backfill }: Schedule) =>
+  backfill === undefined ? [] : [["backfill", backfillText(backfill)] as const];

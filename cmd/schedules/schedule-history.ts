@@ -1,4 +1,5 @@
 import type { ScheduleFiring } from "../../engine/client/client.ts";
+import { HISTORY_PAGE_MAX } from "../../engine/model/schedule.ts";
 import { firingRecord } from "../../engine/records/schedule-record.ts";
 import { firingText } from "../../engine/ui/view/schedule-text.ts";
 import { command } from "../cli/command.ts";
@@ -9,15 +10,28 @@ import { zonedTime } from "../print/zoned-time.ts";
 
 export const scheduleHistory = command({
   name: "history",
-  summary: "Show a schedule's last 20 runs, their jobs, and why any did not start",
+  summary: "Show a schedule's runs, their jobs, and why any did not start",
   examples: ["nl schedule history nightly", "nl schedule history nightly -o json"],
+  args: {
+    limit: { type: "string", valueHint: "N", description: "Show only the latest N runs" },
+  },
   positionals: { name: "NAME", min: 1, max: 1 },
   run: (invocation, world) =>
     withClient({ invocation, world }, async (client) => {
-      const { schedule } = orFail(await client.getSchedule(invocation.first()));
-      const timezone = schedule?.definition?.timezone ?? "UTC";
-      const newest = (schedule?.history ?? []).toReversed();
-      printRows(newest, printing(timezone), { invocation, world });
+      const wanted = invocation.integer("limit", 1, 1_000_000) ?? Number.POSITIVE_INFINITY;
+      const newest: ScheduleFiring[] = [];
+      let timezone = "UTC";
+      for (let hasMore = true; hasMore; ) {
+        const limit = Math.min(wanted - newest.length, HISTORY_PAGE_MAX);
+        const page = { limit, before: newest.at(-1)?.instant ?? 0 };
+        const { schedule } = orFail(await client.getScheduleHistory(invocation.first(), page));
+        const history = schedule?.history ?? [];
+        timezone = schedule?.definition?.timezone ?? timezone;
+        newest.push(...history.toReversed());
+        hasMore = history.length === limit && newest.length < wanted;
+      }
+      // An older server ignores the limit.
+      printRows(newest.slice(0, wanted), printing(timezone), { invocation, world });
       return 0;
     }),
 });

@@ -40,7 +40,7 @@ export type { FlowInfo, FlowStep } from "../../proto/gen/nl/v1/flows.ts";
 export type { ArtifactPiece, Attempt, Job, OutputChunk } from "../../proto/gen/nl/v1/jobs.ts";
 export type { Node } from "../../proto/gen/nl/v1/nodes.ts";
 export type { QueuedJob } from "../../proto/gen/nl/v1/queue.ts";
-export type { Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
+export type { Backfill, Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
 export type { QuotaInfo, UsageOfDay } from "../../proto/gen/nl/v1/shares.ts";
 export type { Template } from "../../proto/gen/nl/v1/templates.ts";
 export type { ClusterEvent } from "../../proto/gen/nl/v1/watch.ts";

@@ -8,7 +8,6 @@ import type { AttemptReport, RegisterNode } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
 import { AssignJobs } from "./assign-jobs.ts";
 import { CollectJobs } from "./collect-jobs.ts";
-import { FireSchedules } from "./fire-schedules.ts";
 import { HandOver } from "./hand-over.ts";
 import { Heartbeats, noLeader } from "./heartbeats.ts";
 import { type LeaderDutiesOptions, Leadership } from "./leadership.ts";
@@ -19,6 +18,8 @@ import { RaiseLevel } from "./raise-level.ts";
 import { RecomputeLostOutputs } from "./recompute-lost-outputs.ts";
 import { ReconcileMembers } from "./reconcile-members.ts";
 import { ReportBatcher } from "./report-batcher.ts";
+import { FireSchedules } from "./schedules/fire-schedules.ts";
+import { RunBackfills } from "./schedules/run-backfills.ts";
 import { startFlowTimeouts } from "./time-out-flows.ts";
 import { unreachablePeers } from "./unreachable-peers.ts";
 import { FanOutArrays } from "./waits/fan-out-arrays.ts";
@@ -77,6 +78,7 @@ type Duties = {
   readonly level: RaiseLevel;
   readonly telling: NotifyDuty;
   readonly schedules: FireSchedules;
+  readonly backfills: RunBackfills;
 };
 
 class RunningDuties implements LeaderDuties {
@@ -184,15 +186,17 @@ class RunningDuties implements LeaderDuties {
     const members = new ReconcileMembers(leadership);
     const level = new RaiseLevel(leadership);
     const schedules = new FireSchedules(leadership);
+    const backfills = new RunBackfills(leadership);
     new CollectJobs(leadership).start();
     startFlowTimeouts(leadership);
     new RecomputeLostOutputs(leadership, () => nodes.suspects).start();
     const telling = new NotifyDuty(leadership);
     const workerSessions = new WorkerSessions(leadership, heartbeats, reports);
     const watching = { nodes, disks, lowOnDisk, heartbeats, reports, workerSessions };
-    const others = { handOver, members, level, telling, schedules };
+    const others = { handOver, members, level, telling, backfills, schedules };
     this.#duties = { leadership, ...watching, placing, fanOut, ...others };
     schedules.start();
+    backfills.start();
     watchSchedules(leadership);
   }
 
@@ -216,6 +220,7 @@ class RunningDuties implements LeaderDuties {
     duties.level.onFacts(facts);
     duties.telling.onFacts(facts);
     duties.schedules.onFacts(facts);
+    duties.backfills.onFacts(facts);
     for (const fact of facts) {
       if (fact.kind !== "node-changed") continue;
       duties.nodes.onNodeChanged(fact.nodeId);

@@ -101,6 +101,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "Schedules.RemoveSchedule": { roles: OWNERS, runsOn: "leader", retry: "never", rest: ["DELETE /v1/schedules/{id}"] },
   "Schedules.PauseSchedule": { roles: OWNERS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/schedules/{id}/pause", "POST /v1/schedules/{id}/resume"] },
   "Schedules.RunSchedule": { roles: OWNERS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/schedules/{id}/run"] },
+  "Schedules.BackfillSchedule": { roles: OWNERS_OR_ADMINS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/schedules/{id}/backfill"] },
+  "Schedules.CancelBackfill": { roles: OWNERS, runsOn: "leader", retry: "idempotent", rest: ["DELETE /v1/schedules/{id}/backfill"] },
 
   // Operators only, because other users submit jobs from templates.
   "Templates.PutTemplate": { roles: OPERATORS, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/templates/{id}"] },

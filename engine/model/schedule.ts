@@ -22,8 +22,11 @@ export const OVERLAPS = ["skip", "queue", "replace", "allow"] as const;
 /** What happens to a firing while the jobs of an earlier one are unfinished. */
 export type Overlap = (typeof OVERLAPS)[number];
 
-/** How many of the latest missed firings are started late. 0 means none. */
-export const CATCH_UP_MAX = 100;
+/** The highest `catchUpMax`, which means no limit: released clients send it for `catch_up: all`. */
+export const CATCH_UP_ALL = 100;
+
+/** Limit on the runs that one backfill has in progress. */
+export const BACKFILL_PARALLEL_MAX = 100;
 
 /** A schedule as the user defines it. */
 export type ScheduleDefinition = Pick<Timing, "when" | "timezone"> & {
@@ -76,3 +79,6 @@ export type AlertEvent = Alert & {
   readonly schedule: string;
   readonly state: "firing" | "resolved";
 };
+
+/** Limit on the scheduled times in one page of the history. */
+export const HISTORY_PAGE_MAX = 1_000;

@@ -1,6 +1,6 @@
-import type { Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
+import type { Backfill, Schedule, ScheduleFiring } from "../../proto/gen/nl/v1/schedules.ts";
 import { timeOrNull } from "./job-record.ts";
-import type { FiringRecord, ScheduleRecord } from "./schedule-schema.ts";
+import type { BackfillRecord, FiringRecord, ScheduleRecord } from "./schedule-schema.ts";
 
 /** A schedule. Its jobs' specs are included only when a single schedule is requested. */
 export function scheduleRecord(schedule: Schedule): ScheduleRecord {
@@ -32,8 +32,12 @@ export function scheduleRecord(schedule: Schedule): ScheduleRecord {
     parameters: schedule.parameters.map((one) => ({ ...one })),
     jobs: (definition?.jobs ?? []).map(({ name, spec }) => ({ name, spec: spec ?? null })),
     history: schedule.history.map(firingRecord),
+    ...backfillOf(schedule),
   };
 }
+
+const backfillOf = ({ backfill }: Schedule) =>
+  backfill === undefined ? {} : { backfill: backfillRecord(backfill) };
 
 export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
   at: new Date(firing.instant).toISOString(),
@@ -41,4 +45,10 @@ export const firingRecord = (firing: ScheduleFiring): FiringRecord => ({
   detail: firing.detail,
   jobs: firing.jobs.map(({ id, state }) => ({ id, state })),
   flowState: firing.flowState,
+});
+
+export const backfillRecord = (backfill: Backfill): BackfillRecord => ({
+  ...backfill,
+  from: new Date(backfill.from).toISOString(),
+  to: new Date(backfill.to).toISOString(),
 });

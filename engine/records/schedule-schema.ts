@@ -19,6 +19,23 @@ const parameter = z.strictObject({
   description: text,
 });
 
+export const backfill = z
+  .strictObject({
+    id: text,
+    state: text.describe("running, completed, failed, cancelled or stopped"),
+    from: time,
+    to: time,
+    timezone: text,
+    maxParallel: number,
+    total: number,
+    running: number,
+    completed: number,
+    failed: number,
+    skipped: number.describe("Times that had already succeeded"),
+    detail: text.describe("Why the next run could not be submitted"),
+  })
+  .meta({ id: "Backfill" });
+
 const scheduleFields = z.strictObject({
   name: text,
   cron: text.nullable(),
@@ -42,11 +59,13 @@ const scheduleFields = z.strictObject({
   parameters: z.array(parameter).describe("The parameters that a run can set"),
   jobs: z.array(z.strictObject({ name: text, spec: spec.nullable() })),
   history: z.array(firing),
+  backfill: backfill.exactOptional(),
 });
 
 export const schedule = scheduleFields.meta({ id: "Schedule" });
 
 export const scheduleWithNextRuns = scheduleFields.extend({ next: z.array(time) });
 
+export type BackfillRecord = z.infer<typeof backfill>;
 export type FiringRecord = z.infer<typeof firing>;
 export type ScheduleRecord = z.infer<typeof schedule>;

@@ -3,6 +3,7 @@ import { mayStillUse, ownerRights } from "../state/access/owner-rights.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { rejectExcess } from "../state/jobs/submit-jobs.ts";
+import { rejectOverlap } from "../state/schedules/overlap.ts";
 import { SECRET } from "../state/secrets/secret.ts";
 
 /**
@@ -17,6 +18,8 @@ export function rerunObstacle(view: ClusterView, job: Job): string | null {
   if (excess !== null) {
     return `${nameOf(excess.principal)} has reached the job quota of ${excess.limit}`;
   }
+  const overlap = rejectOverlap(view, job);
+  if (overlap !== null) return `schedule ${overlap.name} is still running job ${overlap.jobId}`;
   for (const name of secretsOf({ ...specOf(job.spec), notify: [] })) {
     const secret = view.records(SECRET).get(name);
     if (secret === undefined) return `secret ${name} does not exist`;

@@ -32,6 +32,8 @@ import { UNDRAIN_NODE } from "./nodes/undrain-node.ts";
 import { DROP_NOTIFICATIONS } from "./notifications/drop-notifications.ts";
 import { RECORD_DELIVERY } from "./notifications/record-delivery.ts";
 import { SET_QUOTA } from "./quotas/set-quota.ts";
+import { ADVANCE_BACKFILL } from "./schedules/advance-backfill.ts";
+import { CANCEL_BACKFILL, START_BACKFILL } from "./schedules/change-backfill.ts";
 import { PAUSE_SCHEDULE, REMOVE_SCHEDULE } from "./schedules/change-schedule.ts";
 import { FIRE_SCHEDULE } from "./schedules/fire-schedule.ts";
 import { PUT_SCHEDULE } from "./schedules/put-schedule.ts";
@@ -65,6 +67,9 @@ export const COMMANDS = {
   removeSchedule: REMOVE_SCHEDULE,
   pauseSchedule: PAUSE_SCHEDULE,
   fireSchedule: FIRE_SCHEDULE,
+  startBackfill: START_BACKFILL,
+  advanceBackfill: ADVANCE_BACKFILL,
+  cancelBackfill: CANCEL_BACKFILL,
   reviewAlerts: REVIEW_ALERTS,
 
   putTemplate: PUT_TEMPLATE,

@@ -83,7 +83,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     noticedBy: "node",
     edits: [
       {
-        file: "engine/leader/fire-schedules.ts",
+        file: "engine/leader/schedules/fire-schedules.ts",
         find: "if (this.#proposed.has(schedule.id)) continue;",
         replace: "",
       },
@@ -91,6 +91,23 @@ export const NODE_MUTANTS: readonly Mutant[] = [
         file: "engine/state/schedules/fire-schedule.ts",
         find: "? instant > schedule.lastAt",
         replace: "? true",
+      },
+    ],
+  },
+  {
+    id: "B1",
+    what: "a time of a backfill is proposed until it is decided, and each proposal starts it",
+    noticedBy: "node",
+    edits: [
+      {
+        file: "engine/leader/schedules/run-backfills.ts",
+        find: "this.#busy.add(name);",
+        replace: "",
+      },
+      {
+        file: "engine/state/schedules/advance-backfill.ts",
+        find: " && instant === counted.nextAt",
+        replace: "",
       },
     ],
   },

@@ -4,6 +4,7 @@ import type { Checker, Membership } from "./checker.ts";
 import { arraysKeepTheirLimit } from "./checkers/jobs/arrays-keep-their-limit.ts";
 import { attemptsDoNotOverlap } from "./checkers/jobs/attempts-do-not-overlap.ts";
 import { attemptsStartOnce } from "./checkers/jobs/attempts-start-once.ts";
+import { backfillsRunOnce } from "./checkers/jobs/backfills-run-once.ts";
 import { fanOutHappensOnce } from "./checkers/jobs/fan-out-happens-once.ts";
 import { featureLevels } from "./checkers/jobs/feature-levels.ts";
 import { finallyRunsLast } from "./checkers/jobs/finally-runs-last.ts";
@@ -65,6 +66,7 @@ export function raftCheckers(
 /** The guarantees about jobs and attempts. `now` is the true time. */
 export const jobCheckers = (now: () => UnixMillis): readonly Checker[] => [
   schedulesFireOnce(now),
+  backfillsRunOnce(),
   attemptsStartOnce(),
   attemptsDoNotOverlap(),
   resultsFinal(),

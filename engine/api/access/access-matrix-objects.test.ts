@@ -34,6 +34,8 @@ const PLAIN_PATHS = [
   /^(Jobs\.ListJobs|Flows\.ListFlows|Flows\.SubmitFlow) name$/,
   // Shared by all users on purpose: a key is a lock across the cluster.
   /spec\.concurrency\.key$/,
+  // Dates, and an id that is compared only with the last backfill of the same schedule.
+  /^Schedules\.BackfillSchedule (from|backfill_id)$/,
   // Only within the job that `job_id` names.
   /^Programs\.Exchange program_id$/,
   // They give something to a user, and reach nothing of theirs.

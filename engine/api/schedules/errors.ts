@@ -24,6 +24,12 @@ export function scheduleRejection(
         `the cluster has reached its limit of ${rejection.limit} schedules`,
         "remove a schedule first: nl schedule rm NAME",
       );
+    case "backfill-running":
+      return nlError(
+        "wrong_state",
+        `schedule ${rejection.name} already has a running backfill`,
+        `wait for it, or cancel it: nl schedule backfill ${rejection.name} --cancel`,
+      );
     case "firing-outdated":
       return nlError(
         "wrong_state",

@@ -8,15 +8,18 @@ import { nextInstants } from "../../calendar/instants.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
 import type { UnixMillis } from "../../model/ids.ts";
+import { HISTORY_PAGE_MAX } from "../../model/schedule.ts";
 import { SCHEDULE } from "../../state/schedules/schedule.ts";
 import { maySeeValues } from "../jobs/redact-job.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
 import { unknownSchedule } from "./errors.ts";
+import { scheduleHistory } from "./schedule-history.ts";
 import { scheduleMessage } from "./schedule-message.ts";
 
 const NEXT_MAX = 1_000;
+const HISTORY_DEFAULT = 20;
 
 export async function listSchedules(
   context: ApiContext,
@@ -35,7 +38,7 @@ export async function listSchedules(
 export async function getSchedule(
   context: ApiContext,
   caller: Caller,
-  { name, nextCount, after }: GetScheduleRequest,
+  { name, nextCount, after, historyLimit, historyBefore }: GetScheduleRequest,
 ): Promise<Result<GetScheduleResponse, NlError>> {
   const reading = await readView(context, caller, false);
   if (!reading.ok) return reading;
@@ -45,6 +48,10 @@ export async function getSchedule(
   const from = (after || context.platform.clock.now()) as UnixMillis;
   const next = nextCount === 0 ? [] : nextInstants(schedule, from, Math.min(nextCount, NEXT_MAX));
   const detail = maySeeValues(caller, schedule) ? "all" : "hidden";
-  const message = scheduleMessage(schedule, view, detail);
+  const history = scheduleHistory(view, schedule, {
+    limit: Math.min(historyLimit || HISTORY_DEFAULT, HISTORY_PAGE_MAX),
+    before: historyBefore || Number.POSITIVE_INFINITY,
+  });
+  const message = { ...scheduleMessage(schedule, view, detail), history };
   return ok({ schedule: message, next: [...next], index: view.appliedIndex });
 }

@@ -1,14 +1,18 @@
 import { z } from "zod";
-import { SchedulesService } from "../../../proto/gen/nl/v1/schedules.ts";
+import {
+  type CancelBackfillResponse,
+  SchedulesService,
+} from "../../../proto/gen/nl/v1/schedules.ts";
 import { scheduleDocument } from "../../documents/published-schemas.ts";
 import { readSchedule } from "../../documents/schedules/read-schedule.ts";
 import { givenTexts } from "../../documents/templates/typed-jobs.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
+import { BACKFILL_PARALLEL_MAX, HISTORY_PAGE_MAX } from "../../model/schedule.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import { done } from "../../records/cluster-schema.ts";
-import { scheduleRecord } from "../../records/schedule-record.ts";
-import { schedule, scheduleWithNextRuns } from "../../records/schedule-schema.ts";
+import { backfillRecord, scheduleRecord } from "../../records/schedule-record.ts";
+import { backfill, schedule, scheduleWithNextRuns } from "../../records/schedule-schema.ts";
 import { time } from "../../records/schema-parts.ts";
 import { chosenId } from "../http/chosen-id.ts";
 import { count, flag, queryOf, readSpecDocument, validate } from "../http/input.ts";
@@ -48,6 +52,13 @@ const runBody = z.strictObject({
     .describe("values for this run, by name"),
 });
 
+const backfillAnswer = z.looseObject({ index: z.number(), backfill: backfill.nullable() });
+
+const showBackfill = (response: CancelBackfillResponse) => ({
+  index: response.index,
+  backfill: response.backfill === undefined ? null : backfillRecord(response.backfill),
+});
+
 export const SCHEDULE_ROUTES: readonly Route[] = [
   translated(SchedulesService.listSchedules, {
     summary: "List schedules and their next runs",
@@ -57,8 +68,20 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
   }),
   translated(SchedulesService.getSchedule, {
     summary: "Get a schedule with its history and next runs",
-    query: z.strictObject({ next: count(NEXT_MAX).default(0) }),
-    request: ({ id, query }) => ({ name: id, nextCount: query.next, after: 0 }),
+    query: z.strictObject({
+      next: count(NEXT_MAX).default(0),
+      history: count(HISTORY_PAGE_MAX)
+        .describe("how many runs to return; 20 by default")
+        .optional(),
+      before: z.iso.datetime({ offset: true }).describe("only runs for earlier times").optional(),
+    }),
+    request: ({ id, query }) => ({
+      name: id,
+      nextCount: query.next,
+      after: 0,
+      historyLimit: query.history,
+      historyBefore: query.before === undefined ? undefined : Math.max(1, Date.parse(query.before)),
+    }),
     answer: scheduleWithNextRuns,
     show: ({ schedule: found, next }) => ({
       ...(found === undefined ? {} : scheduleRecord(found)),
@@ -100,6 +123,29 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
     answer: { "application/json": done.extend({ jobIds: z.array(z.string()) }) },
     handle: runSchedule,
   },
+  translated(SchedulesService.backfillSchedule, {
+    summary: "Run a schedule for a range of past times; the schedule shows the progress",
+    header: IDEMPOTENCY_KEY,
+    body: z.strictObject({
+      from: z.string().describe("the first date or time, in the schedule's time zone"),
+      to: z.string().describe("the last date or time, inclusive"),
+      maxParallel: z.int().min(1).max(BACKFILL_PARALLEL_MAX).default(1),
+      rerun: z.boolean().describe("also run the times that have succeeded").default(false),
+      dryRun: z.boolean().describe("only list the times").default(false),
+    }),
+    request: ({ id, body, newId }) => ({ name: id, backfillId: newId, ...body }),
+    answer: backfillAnswer.extend({ times: z.array(z.object({ at: time, skip: z.boolean() })) }),
+    show: (response) => ({
+      ...showBackfill(response),
+      times: response.times.map(({ at, skip }) => ({ at: new Date(at).toISOString(), skip })),
+    }),
+  }),
+  translated(SchedulesService.cancelBackfill, {
+    summary: "Stop a backfill and cancel its unfinished runs",
+    request: ({ id }) => ({ name: id }),
+    answer: backfillAnswer,
+    show: showBackfill,
+  }),
 ];
 
 async function putSchedule(call: Call): Promise<Response> {

@@ -1,4 +1,5 @@
 import type {
+  Backfill as BackfillMessage,
   ScheduleDefinition as DefinitionMessage,
   Schedule as ScheduleMessage,
 } from "../../../proto/gen/nl/v1/schedules.ts";
@@ -7,12 +8,12 @@ import type { UnixMillis } from "../../model/ids.ts";
 import { withoutRestriction } from "../../model/restricted.ts";
 import { SCHEDULE_DEFAULTS, type When } from "../../model/schedule.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
-import { flowById } from "../../state/flows/flow.ts";
-import { flowState } from "../../state/flows/flow-state.ts";
-import type { Firing, Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
+import { BACKFILL } from "../../state/schedules/backfill.ts";
+import type { Schedule, ScheduledJob } from "../../state/schedules/schedule.ts";
 import { specWithoutSecrets } from "../jobs/job-message.ts";
 import { withoutDefault } from "../templates/template-values.ts";
 import { healthMessage } from "./alerts.ts";
+import { firingMessage } from "./schedule-history.ts";
 import { declaredParameters } from "./schedule-parameters.ts";
 
 /** The number of recent runs included for each schedule in a list. */
@@ -36,11 +37,12 @@ export const scheduleMessage = (
   history: schedule.history
     .toSorted((a, b) => a.instant - b.instant)
     .slice(detail === "names" ? -LISTED_MAX : 0)
-    .map((one) => firingMessage(one, view)),
+    .map((one) => firingMessage(view, schedule, one)),
   waiting: [...schedule.waiting],
   parameters: declaredParameters(schedule).map((one) =>
     detail === "all" ? one : withoutDefault(one),
   ),
+  backfill: backfillMessage(view, schedule.id),
 });
 
 function definitionMessage(schedule: Schedule, detail: Detail): DefinitionMessage {
@@ -68,19 +70,13 @@ function specMessage({ spec }: ScheduledJob, detail: Detail): SpecMessage | unde
   return detail === "all" ? message : specWithoutSecrets(message);
 }
 
-const firingMessage = ({ instant, outcome, detail, jobIds }: Firing, view: ClusterView) => ({
-  instant,
-  outcome,
-  detail,
-  jobs: jobIds.map((id) => ({ id, state: (view.jobs.get(id) ?? view.expired(id))?.state ?? "" })),
-  flowState: flowStateOf(view, jobIds),
-});
-
-/** The states of the jobs do not show it: a flow completes in spite of skipped steps. */
-function flowStateOf(view: ClusterView, jobIds: Firing["jobIds"]): string {
-  const job = jobIds.map((id) => view.jobs.get(id)).find((one) => one !== undefined);
-  const flow = flowById(view, job?.links?.flow ?? "");
-  return flow === undefined ? "" : flowState(view, flow);
+export function backfillMessage(view: ClusterView, name: string): BackfillMessage | undefined {
+  const backfill = view.records(BACKFILL).get(name);
+  if (backfill === undefined) return undefined;
+  const { backfillId: id, state, from, to, timezone, maxParallel, detail } = backfill;
+  const { total, completed, failed, skipped } = backfill;
+  const counts = { total, running: backfill.running.length, completed, failed, skipped };
+  return { id, state, from, to, timezone, maxParallel, ...counts, detail };
 }
 
 /** Zero and empty mean unset: the times of a schedule are never zero. */

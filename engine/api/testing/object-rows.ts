@@ -210,6 +210,13 @@ const RECORD_ROWS: readonly Row[] = [
     name: await named.schedule(),
     jobId: newJobId(),
   })),
+  row(SchedulesService.backfillSchedule, "name", "admin", async (named) => ({
+    name: await named.schedule(),
+    from: "2020-01-01",
+    to: "2020-12-31",
+    dryRun: true,
+  })),
+  row(SchedulesService.cancelBackfill, "name", "operator", schedule),
   row(SchedulesService.putSchedule, "schedule.name", "admin", async (named) => ({
     schedule: scheduleToMessage({ ...scheduleOf(await named.schedule()), paused: true }),
   })),

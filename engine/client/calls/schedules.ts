@@ -1,4 +1,7 @@
 import {
+  type BackfillScheduleRequest,
+  type BackfillScheduleResponse,
+  type CancelBackfillResponse,
   type GetScheduleResponse,
   type ListSchedulesResponse,
   type PauseScheduleResponse,
@@ -13,6 +16,9 @@ import type { ScheduleDefinition } from "../../model/schedule.ts";
 import { scheduleToMessage } from "../../model/wire/schedule-message.ts";
 import type { UnaryCalls } from "../unary-calls.ts";
 import { levelOfJobs, requireLevel } from "./require-level.ts";
+
+/** The feature level that introduced backfills. */
+const BACKFILL_LEVEL = 5;
 
 type Answer<T> = Promise<Result<T, NlError>>;
 
@@ -35,6 +41,15 @@ export interface ScheduleCalls {
     name: string,
     next?: { readonly nextCount: number; readonly after: number },
   ): Answer<GetScheduleResponse>;
+  /** Includes the latest `limit` runs (at most 1,000) for times before `before`; 0 means any time. */
+  getScheduleHistory(
+    name: string,
+    page: { readonly limit: number; readonly before: number },
+  ): Answer<GetScheduleResponse>;
+  /** Runs a range of past times. `backfillId` makes it idempotent; `getSchedule` has the progress. */
+  backfillSchedule(request: BackfillScheduleRequest): Answer<BackfillScheduleResponse>;
+  /** Stops a backfill and cancels its unfinished runs. */
+  cancelBackfill(name: string): Answer<CancelBackfillResponse>;
   removeSchedule(name: string): Answer<{ readonly index: number }>;
   pauseSchedule(name: string, paused: boolean): Answer<PauseScheduleResponse>;
   /** Runs a schedule now. Its first job gets `jobId`, which makes the call idempotent. */
@@ -57,6 +72,15 @@ export const scheduleCalls = (calls: UnaryCalls): ScheduleCalls => ({
   listSchedules: () => calls.call(SchedulesService.listSchedules, {}),
   getSchedule: (name, next = { nextCount: 0, after: 0 }) =>
     calls.call(SchedulesService.getSchedule, { name, ...next }),
+  getScheduleHistory: (name, { limit: historyLimit, before: historyBefore }) => {
+    const request = { name, nextCount: 0, after: 0, historyLimit, historyBefore };
+    return calls.call(SchedulesService.getSchedule, request);
+  },
+  backfillSchedule: async (request) => {
+    const tooOld = await requireLevel(calls, BACKFILL_LEVEL);
+    return tooOld === null ? calls.call(SchedulesService.backfillSchedule, request) : err(tooOld);
+  },
+  cancelBackfill: (name) => calls.call(SchedulesService.cancelBackfill, { name }),
   removeSchedule: (name) => calls.call(SchedulesService.removeSchedule, { name }),
   pauseSchedule: (name, paused) => calls.call(SchedulesService.pauseSchedule, { name, paused }),
   runSchedule: async (name, jobId, parameters = {}) => {

@@ -6,8 +6,7 @@ export const SCHEDULE_DESCRIPTIONS = {
   timezone: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)",
   overlap:
     "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both",
-  catch_up:
-    "Which missed runs to start: `latest`, `all` (up to 100), `none`, or a number of the most recent",
+  catch_up: "Which missed runs to start: `latest`, `all`, `none`, or up to 99 of the most recent",
   jitter: "Maximum delay added to each run, to spread out start times (default 0)",
   alert:
     "When to alert: `no_success_for` (no run has succeeded for this long) and `running_for` (a run is still running after this long)",

@@ -3,7 +3,7 @@ import { instantOf, timezoneError } from "../../calendar/time-zones.ts";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import {
-  CATCH_UP_MAX,
+  CATCH_UP_ALL,
   hasAlertRules,
   OVERLAPS,
   type Overlap,
@@ -177,7 +177,7 @@ class FieldReader {
 const CATCH_UPS: ReadonlyMap<string, number> = new Map([
   ...([
     ["latest", 1],
-    ["all", CATCH_UP_MAX],
+    ["all", CATCH_UP_ALL],
     ["none", 0],
   ] as const),
 ]);

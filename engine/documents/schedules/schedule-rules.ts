@@ -2,7 +2,7 @@ import { cronError } from "../../calendar/cron-error.ts";
 import { nextInstants } from "../../calendar/instants.ts";
 import { timezoneError } from "../../calendar/time-zones.ts";
 import type { UnixMillis } from "../../model/ids.ts";
-import { CATCH_UP_MAX, type ScheduleDefinition } from "../../model/schedule.ts";
+import { CATCH_UP_ALL, type ScheduleDefinition } from "../../model/schedule.ts";
 import { type SpecError, specError } from "../jobs/spec-error.ts";
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/;
@@ -60,10 +60,8 @@ function checkWhen({ when, timezone }: Ruled): SpecError | null {
 }
 
 function checkCatchUp({ catchUpMax }: Ruled): SpecError | null {
-  const isFine = Number.isSafeInteger(catchUpMax) && catchUpMax >= 0 && catchUpMax <= CATCH_UP_MAX;
-  return isFine
-    ? null
-    : specError("catch_up", `must be at most ${CATCH_UP_MAX}`, "catch_up: latest");
+  const isFine = Number.isSafeInteger(catchUpMax) && catchUpMax >= 0 && catchUpMax <= CATCH_UP_ALL;
+  return isFine ? null : specError("catch_up", `must be at most ${CATCH_UP_ALL}`, "catch_up: all");
 }
 
 /** A larger jitter could start a run after the next one. */

@@ -10,6 +10,7 @@ import { NO_LINKS } from "../flows/arrays.ts";
 import { reconsider } from "../flows/follow-jobs.ts";
 import { type LogCommand, summarize, type WireMessage } from "../log-command.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../quotas/quota.ts";
+import { rejectOverlap } from "../schedules/overlap.ts";
 import type { ScheduleLink } from "../schedules/schedule-link.ts";
 import { isUserOf, SECRET } from "../secrets/secret.ts";
 import { hashBytes } from "../snapshot/record-hash.ts";
@@ -109,7 +110,8 @@ export function rejectionOf(
   const { state } = applying;
   const limit = state.limits.jobsMax;
   if (state.jobs.size + others.size >= limit) return { kind: "queue-full", limit };
-  const rejection = rejectSecrets(applying, submitted, mayUseAll);
+  const original = submitted.rerunOf === undefined ? undefined : state.jobs.get(submitted.rerunOf);
+  const rejection = rejectSecrets(applying, submitted, mayUseAll) ?? rejectOverlap(state, original);
   if (rejection !== null) return rejection;
   const spec = state.internSpec(submitted.spec);
   const excess = rejectExcess(applying, spec, others.size);

@@ -30,11 +30,12 @@ const fenced = (spec: JobSpec): JobSpec =>
   spec.onLost === "fail" ? { ...spec, onLost: "rerun" } : spec;
 
 /** False after a demotion, and for schedules that an earlier version stored without the mark. */
-function hasAdminRights(view: ClusterView, { id, principal, links }: Job): boolean {
+function hasAdminRights(view: ClusterView, { id, principal, links, scheduled }: Job): boolean {
   if (!ownerRights(view, principal).mayBeAdmin) return false;
   const fired = links?.array || id;
   for (const schedule of view.records(SCHEDULE).values()) {
     if (schedule.mayUseAll || schedule.principal !== principal) continue;
+    if (scheduled?.schedule === schedule.id) return false;
     if (schedule.running.some((jobId) => jobId === fired)) return false;
   }
   return true;

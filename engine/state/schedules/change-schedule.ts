@@ -3,6 +3,7 @@ import { noteScheduleChange } from "../alerts/watch-schedule.ts";
 import type { Applying } from "../applying.ts";
 import type { Outcome } from "../command.ts";
 import type { LogCommand } from "../log-command.ts";
+import { BACKFILL } from "./backfill.ts";
 import { SCHEDULE, type Schedule } from "./schedule.ts";
 
 type RemoveSchedule = {
@@ -42,6 +43,7 @@ export const PAUSE_SCHEDULE: LogCommand<PauseSchedule, "pauseSchedule"> = {
 function applyRemoveSchedule(applying: Applying, command: RemoveSchedule): Outcome {
   return change(applying, command, (schedule) => {
     applying.remove(SCHEDULE, command.name);
+    applying.remove(BACKFILL, command.name);
     noteScheduleChange(applying, command.name, schedule);
     return applying.done();
   });

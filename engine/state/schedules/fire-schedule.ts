@@ -1,6 +1,7 @@
 import { assert } from "../../lib/assert.ts";
 import type { Index, JobId, UnixMillis } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import type { Overlap } from "../../model/schedule.ts";
 import { mayAccess } from "../../security/ownership.ts";
 import { rejectFlowIds } from "../access/id-owners.ts";
 import { ownerRights } from "../access/owner-rights.ts";
@@ -11,15 +12,17 @@ import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../feature-level.ts";
 import { bindFlow } from "../flows/bind-flow.ts";
 import { elementId } from "../flows/element-id.ts";
 import { submitFlow } from "../flows/submit-flow.ts";
-import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { applyCancelJob } from "../jobs/cancel-job.ts";
 import { decodeSpec } from "../jobs/spec-codec.ts";
 import { submitJob } from "../jobs/submit-jobs.ts";
 import { type LogCommand, summarize } from "../log-command.ts";
 import { parseEnum } from "../parse-enum.ts";
+import { activeJobs, isLive } from "./overlap.ts";
 import { scheduledToWire } from "./put-schedule.ts";
+import { runsAt } from "./runs.ts";
 import { type Firing, SCHEDULE, type Schedule, type ScheduledJob } from "./schedule.ts";
 import type { RunLink } from "./schedule-link.ts";
+import { keepUnstartedRuns } from "./unstarted-run.ts";
 
 /** Decides one scheduled time. The leader chose the job ids and the next time. */
 export type FireSchedule = {
@@ -73,7 +76,7 @@ export const FIRE_SCHEDULE: LogCommand<FireSchedule, "fireSchedule"> = {
 };
 
 const HISTORY_MAX = 20;
-const WAITING_MAX = 100;
+export const WAITING_MAX = 100;
 /** Limit on tracked jobs of a schedule that allows overlap. The oldest are no longer tracked. */
 const RUNNING_MAX = 100;
 
@@ -92,12 +95,14 @@ function applyFireSchedule(applying: Applying, command: FireSchedule): Outcome {
     if (taken !== null) return rejected(taken);
     if (isSubmitted(applying, jobIds)) return applying.done(true);
   }
-  const running = known.running.filter((jobId) => isLive(applying, jobId));
-  const rejection = reject(applying, known, { command, running });
+  const { regular, backfill } = activeJobs(applying.state, known);
+  const request = { command, running: [...regular, ...backfill] };
+  const rejection = reject(applying, known, request);
   if (rejection !== null) return rejected(rejection);
-  const schedule = { ...advance(known, command), running };
-  if (jobIds.length === 0) applying.put(SCHEDULE, schedule);
-  else applying.put(SCHEDULE, decide(applying, schedule, command));
+  const schedule = { ...advance(known, command), running: regular };
+  const decided = jobIds.length === 0 ? schedule : decide(applying, schedule, request);
+  applying.put(SCHEDULE, decided);
+  keepUnstartedRuns(applying, known, decided);
   noteFiring(applying, known, command);
   return applying.done();
 }
@@ -108,11 +113,7 @@ const rejected = (rejection: Rejection): Outcome => ({ kind: "refused", rejectio
 const isSubmitted = ({ state }: Applying, [first]: readonly JobId[]): boolean =>
   first !== undefined && (state.jobs.has(first) || state.expired(first) !== undefined);
 
-function isLive({ state }: Applying, jobId: JobId): boolean {
-  const job = state.jobs.get(jobId);
-  return job !== undefined && !isJobFinished(job);
-}
-
+/** `running` includes the jobs of a backfill, which `Schedule.running` does not. */
 type FireRequest = { readonly command: FireSchedule; readonly running: readonly JobId[] };
 
 function reject(applying: Applying, schedule: Schedule, request: FireRequest): Rejection | null {
@@ -159,48 +160,94 @@ function advance(schedule: Schedule, command: FireSchedule): Schedule {
 }
 
 /** Applies the overlap policy: starts the jobs, or records why they did not start. */
-function decide(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
-  const { overlap, running, waiting } = schedule;
+function decide(applying: Applying, schedule: Schedule, request: FireRequest): Schedule {
+  const { command, running } = request;
+  const { waiting } = schedule;
   const { instant } = command;
+  const backfilled = backfilledFiring(applying, schedule, command);
+  if (backfilled !== null) return recorded(schedule, backfilled);
+  const overlap = overlapFor(applying, schedule, request);
   const isBehindOthers = overlap === "queue" && command.cause !== "waiting" && waiting.length > 0;
   if (overlap === "allow" || (running.length === 0 && !isBehindOthers)) {
     return start(applying, schedule, command);
   }
   const skipped = { instant, outcome: "skipped", jobIds: [], detail: running[0] ?? "" } as const;
-  if (overlap === "skip") return recorded(schedule, skipped);
-  if (overlap === "replace") {
-    for (const jobId of running) applyCancelJob(applying, { kind: "cancel-job", jobId });
-    const left = running.filter((jobId) => isLive(applying, jobId));
-    if (left.length === 0) return start(applying, { ...schedule, running: left }, command);
-    return recorded({ ...schedule, waiting: [instant] }, { ...skipped, outcome: "waiting" });
-  }
-  if (waiting.length >= WAITING_MAX) return recorded(schedule, skipped);
+  if (overlap === "replace") return replace(applying, schedule, request);
+  if (overlap === "skip" || waiting.length >= WAITING_MAX) return recorded(schedule, skipped);
   const queued = { ...schedule, waiting: [...waiting, instant] };
   return recorded(queued, { ...skipped, outcome: "waiting" });
 }
 
+/** A backfill can run a time before the schedule catches up with it. */
+function backfilledFiring(
+  { state }: Applying,
+  schedule: Schedule,
+  { cause, instant }: FireSchedule,
+): Firing | null {
+  const run = cause === "asked" ? undefined : runsAt(state, schedule, instant).at(-1);
+  if (run?.state !== "running" && run?.state !== "completed") return null;
+  return { instant, outcome: "started", jobIds: run.jobs.map(({ id }) => id), detail: "" };
+}
+
+/** `skip` and `replace` are about a run that is still busy when the next one becomes due. */
+function overlapFor({ state }: Applying, schedule: Schedule, request: FireRequest): Overlap {
+  const { overlap, running, waiting, catchUpMax } = schedule;
+  if (overlap === "allow" || state.featureLevel < PIPELINES_LEVEL) return overlap;
+  const isBehindBackfill = running.length === 0 && request.running.length > 0;
+  if (isBehindBackfill && waiting.length === 0) return "queue";
+  const submittedAt = running[0] === undefined ? 0 : (state.jobs.get(running[0])?.submittedAt ?? 0);
+  const isCatchingUp = catchUpMax > 1 && request.command.instant < submittedAt;
+  return isCatchingUp ? "queue" : overlap;
+}
+
+/** Cancels the previous run, but not the runs of a backfill. */
+function replace(applying: Applying, schedule: Schedule, request: FireRequest): Schedule {
+  const { command, running } = request;
+  const { instant } = command;
+  for (const jobId of schedule.running) applyCancelJob(applying, { kind: "cancel-job", jobId });
+  if (!running.some((jobId) => isLive(applying.state, jobId))) {
+    return start(applying, { ...schedule, running: [] }, command);
+  }
+  const firing = { instant, outcome: "waiting", jobIds: [], detail: running[0] ?? "" } as const;
+  return recorded({ ...schedule, waiting: [instant] }, firing);
+}
+
 function start(applying: Applying, schedule: Schedule, command: FireSchedule): Schedule {
   const { instant, jobIds } = command;
-  const { maySubmit, mayBeAdmin } = ownerRights(applying.state, schedule.principal);
-  if (!maySubmit) {
-    const detail = `${schedule.principal} may not submit jobs any more`;
-    return recorded(schedule, { instant, outcome: "refused", jobIds: [], detail });
-  }
-  const mayUseAll = schedule.mayUseAll && mayBeAdmin;
-  const run = applying.state.featureLevel >= PIPELINES_LEVEL ? runLink(schedule, command) : null;
-  const outcome = submit(applying.inNameOf(schedule.principal, run), schedule, {
-    command,
-    mayUseAll,
-  });
-  if (outcome.kind === "refused") {
-    const detail = describeRejection(outcome.rejection);
+  const rejection = submitRun(applying, schedule, command);
+  if (rejection !== null) {
+    const { detail } = rejection;
     return recorded(schedule, { instant, outcome: "refused", jobIds: [], detail });
   }
   const running = [...schedule.running, ...jobIds].slice(-RUNNING_MAX);
   return recorded({ ...schedule, running }, { instant, outcome: "started", jobIds, detail: "" });
 }
 
-const runLink = (schedule: Schedule, { instant, flowId, jobIds }: FireSchedule): RunLink => ({
+type NewRun = Pick<FireSchedule, "instant" | "flowId" | "jobIds" | "jobs">;
+
+/** These rejections end when other jobs finish. */
+const TEMPORARY: readonly Rejection["kind"][] = ["over-quota", "queue-full", "key-taken"];
+
+/** Submits the jobs of one run with the owner's current rights. Returns null, or why it could not. */
+export function submitRun(
+  applying: Applying,
+  schedule: Schedule,
+  command: NewRun,
+): { readonly detail: string; readonly isTemporary: boolean } | null {
+  const { maySubmit, mayBeAdmin } = ownerRights(applying.state, schedule.principal);
+  if (!maySubmit) {
+    return { detail: `${schedule.principal} may not submit jobs any more`, isTemporary: false };
+  }
+  const mayUseAll = schedule.mayUseAll && mayBeAdmin;
+  const run = applying.state.featureLevel >= PIPELINES_LEVEL ? runLink(schedule, command) : null;
+  const asOwner = applying.inNameOf(schedule.principal, run);
+  const outcome = submit(asOwner, schedule, { command, mayUseAll });
+  if (outcome.kind !== "refused") return null;
+  const { rejection } = outcome;
+  return { detail: describeRejection(rejection), isTemporary: TEMPORARY.includes(rejection.kind) };
+}
+
+const runLink = (schedule: Schedule, { instant, flowId, jobIds }: NewRun): RunLink => ({
   schedule: schedule.id,
   createdIndex: schedule.createdIndex,
   at: instant,
@@ -213,7 +260,7 @@ const runLink = (schedule: Schedule, { instant, flowId, jobIds }: FireSchedule):
 function submit(
   applying: Applying,
   schedule: Schedule,
-  { command, mayUseAll }: { readonly command: FireSchedule; readonly mayUseAll: boolean },
+  { command, mayUseAll }: { readonly command: NewRun; readonly mayUseAll: boolean },
 ): Outcome {
   const name = schedule.id;
   const jobs = command.jobs ?? schedule.jobs;

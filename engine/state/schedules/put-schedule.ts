@@ -164,13 +164,13 @@ function putFromWire(value: PutMessage): PutSchedule {
 
 type WireWhen = Pick<PutMessage, "cron" | "everyMillis" | "at">;
 
-const whenToWire = (when: When): WireWhen => ({
+export const whenToWire = (when: When): WireWhen => ({
   cron: when.kind === "cron" ? when.cron : "",
   everyMillis: when.kind === "every" ? when.everyMillis : 0,
   at: when.kind === "at" ? when.at : 0,
 });
 
-function whenFromWire({ cron, everyMillis, at }: WireWhen): When {
+export function whenFromWire({ cron, everyMillis, at }: WireWhen): When {
   if (cron !== "") return { kind: "cron", cron };
   return everyMillis > 0 ? { kind: "every", everyMillis } : { kind: "at", at: at as UnixMillis };
 }

@@ -1,5 +1,7 @@
 import type { JobId, UnixMillis } from "../../model/ids.ts";
 import type { ClusterView, Job } from "../cluster-state.ts";
+import { flowById } from "../flows/flow.ts";
+import { flowState } from "../flows/flow-state.ts";
 import { isSkipped } from "../flows/skip-step.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -27,12 +29,19 @@ export function runsAt(view: ClusterView, schedule: Named, at: UnixMillis): read
     const steps = new Map<JobId, Job>();
     for (const job of all) if (job.scheduled?.step) steps.set(job.scheduled.step, job);
     const newest = [...steps.values()];
-    return { id, at, state: all.every(isJobFinished) ? resultOf(newest) : "running", jobs: newest };
+    return {
+      id,
+      at,
+      state: all.every(isJobFinished) ? resultOf(view, newest) : "running",
+      jobs: newest,
+    };
   });
 }
 
-function resultOf(jobs: readonly Job[]): RunState {
+function resultOf(view: ClusterView, jobs: readonly Job[]): RunState {
   if (jobs.some((job) => job.state === "failed" && !specOf(job.spec).allowFailure)) return "failed";
   if (jobs.some((job) => job.state === "cancelled" && !isSkipped(job))) return "cancelled";
-  return jobs.length === jobs[0]?.scheduled?.jobCount ? "completed" : "expired";
+  if (jobs.length === jobs[0]?.scheduled?.jobCount) return "completed";
+  const flow = flowById(view, jobs.at(-1)?.links?.flow ?? "");
+  return flow !== undefined && flowState(view, flow) === "completed" ? "completed" : "expired";
 }

@@ -70,7 +70,7 @@ export type Schedule = ScheduleSpec &
     readonly waiting: readonly UnixMillis[];
     /** Its jobs that were unfinished at the last firing. */
     readonly running: readonly JobId[];
-    /** The most recent firings, oldest first. */
+    /** The most recent firings, oldest first. Older ones are in its jobs and in `UNSTARTED_RUN`. */
     readonly history: readonly Firing[];
     /** The index of its creation; 0 if that was below `PIPELINES_LEVEL`. */
     readonly createdIndex: Index;
@@ -79,7 +79,7 @@ export type Schedule = ScheduleSpec &
 const WHEN_KINDS = choice<When["kind"]>({ cron: 0, every: 1, at: 2 });
 const at = number<UnixMillis>();
 
-const when: Field<When> = {
+export const WHEN_FIELD: Field<When> = {
   write(writer, value) {
     WHEN_KINDS.write(writer, value.kind);
     if (value.kind === "cron") writer.text(value.cron);
@@ -108,6 +108,13 @@ const outcome = choice<FiringOutcome>({
   refused: 4,
 });
 
+export const FIRING_FIELD = group<Firing>({
+  instant: at,
+  outcome,
+  jobIds: list(text<JobId>()),
+  detail: text(),
+});
+
 export const SCHEDULE = recordKind<Schedule>({
   name: "schedule",
   number: 30,
@@ -116,7 +123,7 @@ export const SCHEDULE = recordKind<Schedule>({
   isRestored: true,
   fields: {
     id: text(),
-    when,
+    when: WHEN_FIELD,
     timezone: word(),
     startsAt: number(),
     overlap: choice({ skip: 0, queue: 1, replace: 2, allow: 3 }),
@@ -132,9 +139,7 @@ export const SCHEDULE = recordKind<Schedule>({
     lastAt: number(),
     waiting: list(at),
     running: list(text<JobId>()),
-    history: list(
-      group<Firing>({ instant: at, outcome, jobIds: list(text<JobId>()), detail: text() }),
-    ),
+    history: list(FIRING_FIELD),
     createdIndex: later(PIPELINES_LEVEL, 0 as Index, number()),
     parameters: later<string>(PIPELINES_LEVEL, "", text()),
     source: later<string>(PIPELINES_LEVEL, "", text()),

@@ -10,7 +10,9 @@ import { FAILING_RECEIVER } from "../notifications/failing-receiver.ts";
 import { NOTIFICATION } from "../notifications/notification.ts";
 import { QUOTA } from "../quotas/quota.ts";
 import { LABEL_USAGE, USAGE } from "../quotas/usage.ts";
+import { BACKFILL } from "../schedules/backfill.ts";
 import { SCHEDULE } from "../schedules/schedule.ts";
+import { UNSTARTED_RUN } from "../schedules/unstarted-run.ts";
 import { SECRET } from "../secrets/secret.ts";
 import { TEMPLATE } from "../templates/template.ts";
 import type { RecordKind } from "./record-kind.ts";
@@ -31,6 +33,8 @@ export const RECORD_KINDS: readonly RecordKind[] = [
   LABEL_USAGE,
   TEMPLATE,
   SCHEDULE,
+  BACKFILL,
+  UNSTARTED_RUN,
   RUNNING_FLOW,
   SCHEDULE_HEALTH,
   FAILING_RECEIVER,

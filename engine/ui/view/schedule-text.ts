@@ -1,4 +1,4 @@
-import type { ScheduleFiring } from "../../client/client.ts";
+import type { Backfill, ScheduleFiring } from "../../client/client.ts";
 import { cleanLine } from "../../lib/clean-text.ts";
 import type { Tone } from "./format.ts";
 import { stateTone } from "./job-rows.ts";
@@ -42,6 +42,20 @@ export function firingText(firing: Pick<ScheduleFiring, "outcome" | "detail"> & 
     default:
       return `${outcome}: ${detail}`;
   }
+}
+
+/** `running: 3 of 7 done (2 completed, 1 skipped), 2 running` */
+export function backfillText(backfill: Omit<Backfill, "from" | "to">): string {
+  const { state, total, running, completed, failed, skipped, detail } = backfill;
+  const results = Object.entries({ completed, failed, skipped })
+    .filter(([, count]) => count > 0)
+    .map(([result, count]) => `${count} ${result}`);
+  return [
+    `${state}: ${completed + failed + skipped} of ${total} done`,
+    results.length === 0 ? "" : ` (${results.join(", ")})`,
+    running === 0 ? "" : `, ${running} running`,
+    detail === "" ? "" : `; cannot start the next run: ${detail}`,
+  ].join("");
 }
 
 /** The glyph and tone of the worst state among a run's jobs. */

@@ -6,8 +6,10 @@ import { FakeSnapshotNetwork } from "../../../engine/replica/testing/fake-snapsh
 import type { ClusterView } from "../../../engine/state/cluster-state.ts";
 import type { Fact } from "../../../engine/state/fact.ts";
 import { FEATURE_LEVEL_FIRST } from "../../../engine/state/feature-level.ts";
+import { BACKFILL } from "../../../engine/state/schedules/backfill.ts";
 import { SCHEDULE } from "../../../engine/state/schedules/schedule.ts";
 import { type Member, must } from "../checker.ts";
+import { unfinishedBackfill } from "../checkers/jobs/backfills-run-once.ts";
 import { whatStays } from "../checkers/jobs/jobs-end.ts";
 import { jobCheckers, raftCheckers } from "../checkers.ts";
 import { SimCluster } from "../cluster.ts";
@@ -118,6 +120,7 @@ export class NodeSimulation implements World {
     const jobs = { ...this.#profile.theme.jobs, count, relatedShare };
     this.#workload.start({ jobs, withinMillis: FAULTY_MILLIS - 1_000 });
     if (this.#profile.featureLevel >= SCHEDULE.level) this.#workload.schedule(jobs);
+    if (this.#profile.featureLevel >= BACKFILL.level) this.#workload.backfill();
     this.#operator?.start();
     this.#nemesis.start();
     if (this.#profile.isUpgraded) this.#raiseLater();
@@ -301,7 +304,7 @@ export class NodeSimulation implements World {
     const change = this.#operator?.trouble(first) ?? "";
     if (change !== "") return change;
     if (this.#workload.unanswered > 0) return `${this.#workload.unanswered} calls have no answer`;
-    const open = whatStays(first);
+    const open = whatStays(first) || unfinishedBackfill(first);
     if (open !== "") return open;
     const running = this.#machines.find(({ host }) => host.runningCount > 0);
     if (running !== undefined) return `${running.nodeId} still runs a task`;

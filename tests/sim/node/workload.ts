@@ -8,6 +8,7 @@ import { PropertyViolated } from "../checker.ts";
 import type { SimCluster } from "../cluster.ts";
 import { EPOCH_MILLIS } from "../world/sim-process.ts";
 import type { SimRandom } from "../world/sim-random.ts";
+import { startBackfill } from "./backfill-workload.ts";
 import { contendingJobs, OUTLASTING_MILLIS, relatedJobs, type Submission } from "./related-jobs.ts";
 import { RepeatedCommands } from "./repeated-commands.ts";
 import type { SimNode } from "./sim-node.ts";
@@ -119,6 +120,11 @@ export class Workload {
       },
       () => {},
     );
+  }
+
+  backfill(): void {
+    const delayMillis = this.#random.between(200, 4_000);
+    this.#cluster.time.after(delayMillis, () => startBackfill(this.#commands, this.#random));
   }
 
   #submit(mix: JobMix): void {

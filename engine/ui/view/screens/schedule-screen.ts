@@ -5,7 +5,13 @@ import type { Scene } from "../frame.ts";
 import { windowAround } from "../job-list.ts";
 import { inverted, type Line, plainLine, span } from "../line.ts";
 import { chosenSchedule, nameOfSchedule } from "../schedule-selection.ts";
-import { alertKinds, firingMark, firingText, shortestSpan } from "../schedule-text.ts";
+import {
+  alertKinds,
+  backfillText,
+  firingMark,
+  firingText,
+  shortestSpan,
+} from "../schedule-text.ts";
 
 const [NEXT, MARKS] = [12, 11];
 /** Widths of the name and schedule columns. Like the result column, they grow with the screen. */
@@ -43,12 +49,15 @@ function scheduleLine(schedule: Schedule, { model: { jobs }, size, now }: Scene)
     jobs: firing.jobs.map(({ id, state }) => ({ id, state: jobs.get(id)?.state ?? state })),
   }));
   const last = history.at(-1);
+  const { backfill } = schedule;
+  const latest = last === undefined ? "" : firingText(last);
+  const status = backfill?.state === "running" ? `backfill ${backfillText(backfill)}` : latest;
   return [
     span(`${fit(nameOfSchedule(schedule), name - 1)} ${fit(whenOf(schedule), when - 1)} `),
     span(`${fit(next, NEXT - 1)} `, tone),
     ...marksOf(history.slice(-(MARKS - 1))),
     ...(schedule.alerts.length === 0 ? [] : [span(`! ${alertKinds(schedule.alerts)} `, "error")]),
-    span(last === undefined ? "" : cleanLine(firingText(last)), "muted"),
+    span(cleanLine(status), "muted"),
   ];
 }
 

@@ -2,7 +2,13 @@ import { useState } from "react";
 import type { Job } from "../../../client/client.ts";
 import type { FiringRecord, ScheduleRecord } from "../../../records/schedule-schema.ts";
 import type { Model } from "../../view/model.ts";
-import { alertKinds, firingMark, firingText, shortestSpan } from "../../view/schedule-text.ts";
+import {
+  alertKinds,
+  backfillText,
+  firingMark,
+  firingText,
+  shortestSpan,
+} from "../../view/schedule-text.ts";
 import { changeSchedule } from "../actions.ts";
 import { Link } from "../parts/link.tsx";
 import { RunSchedule } from "../parts/run-schedule.tsx";
@@ -18,14 +24,18 @@ export function SchedulesPage({ model, now }: SchedulesPageProps) {
   const [formFor, setFormFor] = useState<string | null>(null);
   const refresh = (): void => setActs((count) => count + 1);
   const [dueAt, setDueAt] = useState(Number.POSITIVE_INFINITY);
+  const [isBackfilling, setBackfilling] = useState(false);
   const late = Math.max(0, Math.ceil((now - dueAt) / LATE_MILLIS));
+  const poll = isBackfilling ? Math.floor(now / LATE_MILLIS) : 0;
   const path = "/v1/schedules";
   const asked = useRequest<{ readonly schedules: readonly ScheduleRecord[] }>(
     path,
-    `${acts} ${late} ${alertKinds(model.status?.alerts ?? [])}`,
+    `${acts} ${late} ${poll} ${alertKinds(model.status?.alerts ?? [])}`,
   );
   const schedules = asked.value?.schedules ?? null;
   const next = Math.min(...(schedules ?? []).map(dueOf));
+  const hasBackfill = (schedules ?? []).some(({ backfill }) => backfill?.state === "running");
+  if (hasBackfill !== isBackfilling) setBackfilling(hasBackfill);
   if (next !== dueAt) setDueAt(next);
   if (schedules === null) {
     const words = asked.problem === null ? "Loading …" : sentenceOf(asked.problem);
@@ -118,6 +128,7 @@ function ScheduleItem({ schedule, jobs, now, onChange }: ItemProps) {
             Last success {relativeTime(Date.parse(schedule.lastSuccessAt), now)}
           </p>
         )}
+        {schedule.backfill && <p className="muted">Backfill {backfillText(schedule.backfill)}</p>}
         {schedule.alerts.map(({ kind, detail }) => (
           <p key={kind} className="tone-error">
             Alert: {detail}

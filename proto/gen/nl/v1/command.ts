@@ -6,7 +6,16 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
-import { FireSchedule, PauseSchedule, PutSchedule, RemoveSchedule, ReviewAlerts } from "./schedule_command.ts";
+import {
+  AdvanceBackfill,
+  CancelBackfill,
+  FireSchedule,
+  PauseSchedule,
+  PutSchedule,
+  RemoveSchedule,
+  ReviewAlerts,
+  StartBackfill,
+} from "./schedule_command.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -65,6 +74,9 @@ export interface Command {
     | { $case: "removeSchedule"; value: RemoveSchedule }
     | { $case: "pauseSchedule"; value: PauseSchedule }
     | { $case: "fireSchedule"; value: FireSchedule }
+    | { $case: "startBackfill"; value: StartBackfill }
+    | { $case: "advanceBackfill"; value: AdvanceBackfill }
+    | { $case: "cancelBackfill"; value: CancelBackfill }
     | { $case: "reviewAlerts"; value: ReviewAlerts }
     | undefined;
 }
@@ -511,6 +523,15 @@ export const Command: MessageFns<Command> = {
       case "fireSchedule":
         FireSchedule.encode(message.kind.value, writer.uint32(426).fork()).join();
         break;
+      case "startBackfill":
+        StartBackfill.encode(message.kind.value, writer.uint32(434).fork()).join();
+        break;
+      case "advanceBackfill":
+        AdvanceBackfill.encode(message.kind.value, writer.uint32(442).fork()).join();
+        break;
+      case "cancelBackfill":
+        CancelBackfill.encode(message.kind.value, writer.uint32(450).fork()).join();
+        break;
       case "reviewAlerts":
         ReviewAlerts.encode(message.kind.value, writer.uint32(602).fork()).join();
         break;
@@ -883,6 +904,30 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "fireSchedule", value: FireSchedule.decode(reader, reader.uint32()) };
             continue;
           }
+          case 54: {
+            if (tag !== 434) {
+              break;
+            }
+
+            message.kind = { $case: "startBackfill", value: StartBackfill.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 55: {
+            if (tag !== 442) {
+              break;
+            }
+
+            message.kind = { $case: "advanceBackfill", value: AdvanceBackfill.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 56: {
+            if (tag !== 450) {
+              break;
+            }
+
+            message.kind = { $case: "cancelBackfill", value: CancelBackfill.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 75: {
             if (tag !== 602) {
               break;
@@ -1155,6 +1200,24 @@ export const Command: MessageFns<Command> = {
       case "fireSchedule": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "fireSchedule", value: FireSchedule.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "startBackfill": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "startBackfill", value: StartBackfill.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "advanceBackfill": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "advanceBackfill", value: AdvanceBackfill.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "cancelBackfill": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "cancelBackfill", value: CancelBackfill.fromPartial(object.kind.value) };
         }
         break;
       }

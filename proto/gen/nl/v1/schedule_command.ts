@@ -97,6 +97,43 @@ export interface FireSchedule {
   jobs: ScheduledSpec[];
 }
 
+/** Starts running the past times of a schedule. Since feature level 5. */
+export interface StartBackfill {
+  name: string;
+  revision: number;
+  backfillId: string;
+  /** The timing, as in PutSchedule. */
+  cron: string;
+  everyMillis: number;
+  at: number;
+  timezone: string;
+  startsAt: number;
+  /** The first and the last scheduled time, and the number of times. */
+  from: number;
+  to: number;
+  total: number;
+  maxParallel: number;
+  rerun: boolean;
+}
+
+/** Counts the finished runs of a backfill, and starts or skips `instant` if it is the next time. */
+export interface AdvanceBackfill {
+  name: string;
+  backfillId: string;
+  instant?: number | undefined;
+  nextAt?:
+    | number
+    | undefined;
+  /** The id from which the job ids are derived. */
+  runId: string;
+}
+
+export interface CancelBackfill {
+  name: string;
+  backfillId: string;
+  mayChangeAny: boolean;
+}
+
 function createBasePutSchedule(): PutSchedule {
   return {
     name: "",
@@ -838,6 +875,401 @@ export const FireSchedule: MessageFns<FireSchedule> = {
     message.mayChangeAny = object.mayChangeAny ?? false;
     message.flowId = object.flowId ?? "";
     message.jobs = object.jobs?.map((e) => ScheduledSpec.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseStartBackfill(): StartBackfill {
+  return {
+    name: "",
+    revision: 0,
+    backfillId: "",
+    cron: "",
+    everyMillis: 0,
+    at: 0,
+    timezone: "",
+    startsAt: 0,
+    from: 0,
+    to: 0,
+    total: 0,
+    maxParallel: 0,
+    rerun: false,
+  };
+}
+
+export const StartBackfill: MessageFns<StartBackfill> = {
+  encode(message: StartBackfill, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.revision !== 0) {
+      writer.uint32(16).uint64(message.revision);
+    }
+    if (message.backfillId !== "") {
+      writer.uint32(26).string(message.backfillId);
+    }
+    if (message.cron !== "") {
+      writer.uint32(34).string(message.cron);
+    }
+    if (message.everyMillis !== 0) {
+      writer.uint32(40).uint64(message.everyMillis);
+    }
+    if (message.at !== 0) {
+      writer.uint32(48).uint64(message.at);
+    }
+    if (message.timezone !== "") {
+      writer.uint32(58).string(message.timezone);
+    }
+    if (message.startsAt !== 0) {
+      writer.uint32(64).uint64(message.startsAt);
+    }
+    if (message.from !== 0) {
+      writer.uint32(72).uint64(message.from);
+    }
+    if (message.to !== 0) {
+      writer.uint32(80).uint64(message.to);
+    }
+    if (message.total !== 0) {
+      writer.uint32(88).uint32(message.total);
+    }
+    if (message.maxParallel !== 0) {
+      writer.uint32(96).uint32(message.maxParallel);
+    }
+    if (message.rerun !== false) {
+      writer.uint32(104).bool(message.rerun);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StartBackfill {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStartBackfill();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.revision = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.backfillId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.cron = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.everyMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.startsAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.from = longToNumber(reader.uint64());
+            continue;
+          }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.to = longToNumber(reader.uint64());
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.total = reader.uint32();
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.maxParallel = reader.uint32();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.rerun = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StartBackfill>): StartBackfill {
+    return StartBackfill.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StartBackfill>): StartBackfill {
+    const message = createBaseStartBackfill();
+    message.name = object.name ?? "";
+    message.revision = object.revision ?? 0;
+    message.backfillId = object.backfillId ?? "";
+    message.cron = object.cron ?? "";
+    message.everyMillis = object.everyMillis ?? 0;
+    message.at = object.at ?? 0;
+    message.timezone = object.timezone ?? "";
+    message.startsAt = object.startsAt ?? 0;
+    message.from = object.from ?? 0;
+    message.to = object.to ?? 0;
+    message.total = object.total ?? 0;
+    message.maxParallel = object.maxParallel ?? 0;
+    message.rerun = object.rerun ?? false;
+    return message;
+  },
+};
+
+function createBaseAdvanceBackfill(): AdvanceBackfill {
+  return { name: "", backfillId: "", instant: undefined, nextAt: undefined, runId: "" };
+}
+
+export const AdvanceBackfill: MessageFns<AdvanceBackfill> = {
+  encode(message: AdvanceBackfill, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.backfillId !== "") {
+      writer.uint32(18).string(message.backfillId);
+    }
+    if (message.instant !== undefined) {
+      writer.uint32(24).uint64(message.instant);
+    }
+    if (message.nextAt !== undefined) {
+      writer.uint32(32).uint64(message.nextAt);
+    }
+    if (message.runId !== "") {
+      writer.uint32(42).string(message.runId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AdvanceBackfill {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAdvanceBackfill();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.backfillId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.instant = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.nextAt = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.runId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<AdvanceBackfill>): AdvanceBackfill {
+    return AdvanceBackfill.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<AdvanceBackfill>): AdvanceBackfill {
+    const message = createBaseAdvanceBackfill();
+    message.name = object.name ?? "";
+    message.backfillId = object.backfillId ?? "";
+    message.instant = object.instant ?? undefined;
+    message.nextAt = object.nextAt ?? undefined;
+    message.runId = object.runId ?? "";
+    return message;
+  },
+};
+
+function createBaseCancelBackfill(): CancelBackfill {
+  return { name: "", backfillId: "", mayChangeAny: false };
+}
+
+export const CancelBackfill: MessageFns<CancelBackfill> = {
+  encode(message: CancelBackfill, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.backfillId !== "") {
+      writer.uint32(18).string(message.backfillId);
+    }
+    if (message.mayChangeAny !== false) {
+      writer.uint32(24).bool(message.mayChangeAny);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CancelBackfill {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCancelBackfill();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.backfillId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.mayChangeAny = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CancelBackfill>): CancelBackfill {
+    return CancelBackfill.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CancelBackfill>): CancelBackfill {
+    const message = createBaseCancelBackfill();
+    message.name = object.name ?? "";
+    message.backfillId = object.backfillId ?? "";
+    message.mayChangeAny = object.mayChangeAny ?? false;
     return message;
   },
 };

@@ -95,6 +95,12 @@ export interface GetScheduleRequest {
   /** How many upcoming run times to return, and the time after which they start (0 = now). */
   nextCount: number;
   after: number;
+  /**
+   * How many scheduled times the history has (absent = 20, at most 1000), and the time before
+   * which they lie (absent = the latest).
+   */
+  historyLimit?: number | undefined;
+  historyBefore?: number | undefined;
 }
 
 export interface GetScheduleResponse {
@@ -124,6 +130,8 @@ export interface Schedule {
   waiting: number[];
   /** The parameters that a run can set. */
   parameters: TemplateParameter[];
+  /** The latest backfill, if any. */
+  backfill?: Backfill | undefined;
 }
 
 export interface ScheduleFiring {
@@ -189,6 +197,64 @@ export interface RunScheduleResponse {
   index: number;
   /** Empty if the run is queued until the previous run finishes. */
   jobIds: string[];
+}
+
+export interface BackfillScheduleRequest {
+  name: string;
+  /** Chosen by the caller, in the format of a job id. A retry with the same id starts nothing twice. */
+  backfillId: string;
+  /** An inclusive range in the schedule's time zone: "2026-12-01", "2026-12-01 18:00", or RFC 3339. */
+  from: string;
+  to: string;
+  /** The maximum number of runs at a time; 0 = 1. */
+  maxParallel: number;
+  /** Also run the times that have already succeeded. */
+  rerun: boolean;
+  /** Only list the times. */
+  dryRun: boolean;
+}
+
+export interface BackfillScheduleResponse {
+  index: number;
+  timezone: string;
+  /** Only for a dry run. */
+  times: BackfillTime[];
+  /** Absent for a dry run. */
+  backfill?: Backfill | undefined;
+}
+
+export interface BackfillTime {
+  at: number;
+  /** It has already succeeded. */
+  skip: boolean;
+}
+
+export interface Backfill {
+  id: string;
+  /** "running", "completed", "failed" (a run did not succeed), "cancelled", "stopped" (see detail) */
+  state: string;
+  /** The first and the last scheduled time. */
+  from: number;
+  to: number;
+  timezone: string;
+  maxParallel: number;
+  /** Numbers of scheduled times. */
+  total: number;
+  running: number;
+  completed: number;
+  failed: number;
+  skipped: number;
+  /** Why the next run could not be submitted. */
+  detail: string;
+}
+
+export interface CancelBackfillRequest {
+  name: string;
+}
+
+export interface CancelBackfillResponse {
+  index: number;
+  backfill?: Backfill | undefined;
 }
 
 function createBaseScheduleDefinition(): ScheduleDefinition {
@@ -766,7 +832,7 @@ export const ListSchedulesResponse: MessageFns<ListSchedulesResponse> = {
 };
 
 function createBaseGetScheduleRequest(): GetScheduleRequest {
-  return { name: "", nextCount: 0, after: 0 };
+  return { name: "", nextCount: 0, after: 0, historyLimit: undefined, historyBefore: undefined };
 }
 
 export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
@@ -779,6 +845,12 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
     }
     if (message.after !== 0) {
       writer.uint32(24).uint64(message.after);
+    }
+    if (message.historyLimit !== undefined) {
+      writer.uint32(32).uint32(message.historyLimit);
+    }
+    if (message.historyBefore !== undefined) {
+      writer.uint32(40).uint64(message.historyBefore);
     }
     return writer;
   },
@@ -820,6 +892,22 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
             message.after = longToNumber(reader.uint64());
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.historyLimit = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.historyBefore = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -840,6 +928,8 @@ export const GetScheduleRequest: MessageFns<GetScheduleRequest> = {
     message.name = object.name ?? "";
     message.nextCount = object.nextCount ?? 0;
     message.after = object.after ?? 0;
+    message.historyLimit = object.historyLimit ?? undefined;
+    message.historyBefore = object.historyBefore ?? undefined;
     return message;
   },
 };
@@ -952,6 +1042,7 @@ function createBaseSchedule(): Schedule {
     history: [],
     waiting: [],
     parameters: [],
+    backfill: undefined,
   };
 }
 
@@ -993,6 +1084,9 @@ export const Schedule: MessageFns<Schedule> = {
     }
     for (const v of message.parameters) {
       TemplateParameter.encode(v!, writer.uint32(162).fork()).join();
+    }
+    if (message.backfill !== undefined) {
+      Backfill.encode(message.backfill, writer.uint32(322).fork()).join();
     }
     return writer;
   },
@@ -1108,6 +1202,14 @@ export const Schedule: MessageFns<Schedule> = {
             message.parameters.push(TemplateParameter.decode(reader, reader.uint32()));
             continue;
           }
+          case 40: {
+            if (tag !== 322) {
+              break;
+            }
+
+            message.backfill = Backfill.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1138,6 +1240,9 @@ export const Schedule: MessageFns<Schedule> = {
     message.history = object.history?.map((e) => ScheduleFiring.fromPartial(e)) || [];
     message.waiting = object.waiting?.map((e) => e) || [];
     message.parameters = object.parameters?.map((e) => TemplateParameter.fromPartial(e)) || [];
+    message.backfill = (object.backfill !== undefined && object.backfill !== null)
+      ? Backfill.fromPartial(object.backfill)
+      : undefined;
     return message;
   },
 };
@@ -1871,6 +1976,617 @@ export const RunScheduleResponse: MessageFns<RunScheduleResponse> = {
   },
 };
 
+function createBaseBackfillScheduleRequest(): BackfillScheduleRequest {
+  return { name: "", backfillId: "", from: "", to: "", maxParallel: 0, rerun: false, dryRun: false };
+}
+
+export const BackfillScheduleRequest: MessageFns<BackfillScheduleRequest> = {
+  encode(message: BackfillScheduleRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.backfillId !== "") {
+      writer.uint32(18).string(message.backfillId);
+    }
+    if (message.from !== "") {
+      writer.uint32(26).string(message.from);
+    }
+    if (message.to !== "") {
+      writer.uint32(34).string(message.to);
+    }
+    if (message.maxParallel !== 0) {
+      writer.uint32(40).uint32(message.maxParallel);
+    }
+    if (message.rerun !== false) {
+      writer.uint32(48).bool(message.rerun);
+    }
+    if (message.dryRun !== false) {
+      writer.uint32(56).bool(message.dryRun);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BackfillScheduleRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBackfillScheduleRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.backfillId = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.from = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.to = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.maxParallel = reader.uint32();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.rerun = reader.bool();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.dryRun = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<BackfillScheduleRequest>): BackfillScheduleRequest {
+    return BackfillScheduleRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<BackfillScheduleRequest>): BackfillScheduleRequest {
+    const message = createBaseBackfillScheduleRequest();
+    message.name = object.name ?? "";
+    message.backfillId = object.backfillId ?? "";
+    message.from = object.from ?? "";
+    message.to = object.to ?? "";
+    message.maxParallel = object.maxParallel ?? 0;
+    message.rerun = object.rerun ?? false;
+    message.dryRun = object.dryRun ?? false;
+    return message;
+  },
+};
+
+function createBaseBackfillScheduleResponse(): BackfillScheduleResponse {
+  return { index: 0, timezone: "", times: [], backfill: undefined };
+}
+
+export const BackfillScheduleResponse: MessageFns<BackfillScheduleResponse> = {
+  encode(message: BackfillScheduleResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    if (message.timezone !== "") {
+      writer.uint32(18).string(message.timezone);
+    }
+    for (const v of message.times) {
+      BackfillTime.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.backfill !== undefined) {
+      Backfill.encode(message.backfill, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BackfillScheduleResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBackfillScheduleResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.times.push(BackfillTime.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.backfill = Backfill.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<BackfillScheduleResponse>): BackfillScheduleResponse {
+    return BackfillScheduleResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<BackfillScheduleResponse>): BackfillScheduleResponse {
+    const message = createBaseBackfillScheduleResponse();
+    message.index = object.index ?? 0;
+    message.timezone = object.timezone ?? "";
+    message.times = object.times?.map((e) => BackfillTime.fromPartial(e)) || [];
+    message.backfill = (object.backfill !== undefined && object.backfill !== null)
+      ? Backfill.fromPartial(object.backfill)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseBackfillTime(): BackfillTime {
+  return { at: 0, skip: false };
+}
+
+export const BackfillTime: MessageFns<BackfillTime> = {
+  encode(message: BackfillTime, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.at !== 0) {
+      writer.uint32(8).uint64(message.at);
+    }
+    if (message.skip !== false) {
+      writer.uint32(16).bool(message.skip);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BackfillTime {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBackfillTime();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.at = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.skip = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<BackfillTime>): BackfillTime {
+    return BackfillTime.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<BackfillTime>): BackfillTime {
+    const message = createBaseBackfillTime();
+    message.at = object.at ?? 0;
+    message.skip = object.skip ?? false;
+    return message;
+  },
+};
+
+function createBaseBackfill(): Backfill {
+  return {
+    id: "",
+    state: "",
+    from: 0,
+    to: 0,
+    timezone: "",
+    maxParallel: 0,
+    total: 0,
+    running: 0,
+    completed: 0,
+    failed: 0,
+    skipped: 0,
+    detail: "",
+  };
+}
+
+export const Backfill: MessageFns<Backfill> = {
+  encode(message: Backfill, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    if (message.state !== "") {
+      writer.uint32(18).string(message.state);
+    }
+    if (message.from !== 0) {
+      writer.uint32(24).uint64(message.from);
+    }
+    if (message.to !== 0) {
+      writer.uint32(32).uint64(message.to);
+    }
+    if (message.timezone !== "") {
+      writer.uint32(42).string(message.timezone);
+    }
+    if (message.maxParallel !== 0) {
+      writer.uint32(48).uint32(message.maxParallel);
+    }
+    if (message.total !== 0) {
+      writer.uint32(56).uint32(message.total);
+    }
+    if (message.running !== 0) {
+      writer.uint32(64).uint32(message.running);
+    }
+    if (message.completed !== 0) {
+      writer.uint32(72).uint32(message.completed);
+    }
+    if (message.failed !== 0) {
+      writer.uint32(80).uint32(message.failed);
+    }
+    if (message.skipped !== 0) {
+      writer.uint32(88).uint32(message.skipped);
+    }
+    if (message.detail !== "") {
+      writer.uint32(98).string(message.detail);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Backfill {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBackfill();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.state = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.from = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.to = longToNumber(reader.uint64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.timezone = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.maxParallel = reader.uint32();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.total = reader.uint32();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.running = reader.uint32();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.completed = reader.uint32();
+            continue;
+          }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.failed = reader.uint32();
+            continue;
+          }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.skipped = reader.uint32();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Backfill>): Backfill {
+    return Backfill.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Backfill>): Backfill {
+    const message = createBaseBackfill();
+    message.id = object.id ?? "";
+    message.state = object.state ?? "";
+    message.from = object.from ?? 0;
+    message.to = object.to ?? 0;
+    message.timezone = object.timezone ?? "";
+    message.maxParallel = object.maxParallel ?? 0;
+    message.total = object.total ?? 0;
+    message.running = object.running ?? 0;
+    message.completed = object.completed ?? 0;
+    message.failed = object.failed ?? 0;
+    message.skipped = object.skipped ?? 0;
+    message.detail = object.detail ?? "";
+    return message;
+  },
+};
+
+function createBaseCancelBackfillRequest(): CancelBackfillRequest {
+  return { name: "" };
+}
+
+export const CancelBackfillRequest: MessageFns<CancelBackfillRequest> = {
+  encode(message: CancelBackfillRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CancelBackfillRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCancelBackfillRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CancelBackfillRequest>): CancelBackfillRequest {
+    return CancelBackfillRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CancelBackfillRequest>): CancelBackfillRequest {
+    const message = createBaseCancelBackfillRequest();
+    message.name = object.name ?? "";
+    return message;
+  },
+};
+
+function createBaseCancelBackfillResponse(): CancelBackfillResponse {
+  return { index: 0, backfill: undefined };
+}
+
+export const CancelBackfillResponse: MessageFns<CancelBackfillResponse> = {
+  encode(message: CancelBackfillResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    if (message.backfill !== undefined) {
+      Backfill.encode(message.backfill, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CancelBackfillResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCancelBackfillResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.backfill = Backfill.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CancelBackfillResponse>): CancelBackfillResponse {
+    return CancelBackfillResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<CancelBackfillResponse>): CancelBackfillResponse {
+    const message = createBaseCancelBackfillResponse();
+    message.index = object.index ?? 0;
+    message.backfill = (object.backfill !== undefined && object.backfill !== null)
+      ? Backfill.fromPartial(object.backfill)
+      : undefined;
+    return message;
+  },
+};
+
 /** Schedules: jobs that are submitted at set times. */
 export type SchedulesService = typeof SchedulesService;
 export const SchedulesService = {
@@ -1935,6 +2651,30 @@ export const SchedulesService = {
     responseSerialize: (value: RunScheduleResponse): Buffer => Buffer.from(RunScheduleResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): RunScheduleResponse => RunScheduleResponse.decode(value),
   },
+  /** Runs the past times in a range. GetSchedule reports the progress. */
+  backfillSchedule: {
+    path: "/nl.v1.Schedules/BackfillSchedule" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: BackfillScheduleRequest): Buffer =>
+      Buffer.from(BackfillScheduleRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): BackfillScheduleRequest => BackfillScheduleRequest.decode(value),
+    responseSerialize: (value: BackfillScheduleResponse): Buffer =>
+      Buffer.from(BackfillScheduleResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): BackfillScheduleResponse => BackfillScheduleResponse.decode(value),
+  },
+  /** Stops a backfill and cancels its unfinished runs. */
+  cancelBackfill: {
+    path: "/nl.v1.Schedules/CancelBackfill" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: CancelBackfillRequest): Buffer =>
+      Buffer.from(CancelBackfillRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CancelBackfillRequest => CancelBackfillRequest.decode(value),
+    responseSerialize: (value: CancelBackfillResponse): Buffer =>
+      Buffer.from(CancelBackfillResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): CancelBackfillResponse => CancelBackfillResponse.decode(value),
+  },
 } as const;
 
 export interface SchedulesServer extends UntypedServiceImplementation {
@@ -1947,6 +2687,10 @@ export interface SchedulesServer extends UntypedServiceImplementation {
   pauseSchedule: handleUnaryCall<PauseScheduleRequest, PauseScheduleResponse>;
   /** Starts a run now, in addition to the scheduled runs. */
   runSchedule: handleUnaryCall<RunScheduleRequest, RunScheduleResponse>;
+  /** Runs the past times in a range. GetSchedule reports the progress. */
+  backfillSchedule: handleUnaryCall<BackfillScheduleRequest, BackfillScheduleResponse>;
+  /** Stops a backfill and cancels its unfinished runs. */
+  cancelBackfill: handleUnaryCall<CancelBackfillRequest, CancelBackfillResponse>;
 }
 
 export interface SchedulesClient extends Client {
@@ -2042,6 +2786,38 @@ export interface SchedulesClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: RunScheduleResponse) => void,
+  ): ClientUnaryCall;
+  /** Runs the past times in a range. GetSchedule reports the progress. */
+  backfillSchedule(
+    request: BackfillScheduleRequest,
+    callback: (error: ServiceError | null, response: BackfillScheduleResponse) => void,
+  ): ClientUnaryCall;
+  backfillSchedule(
+    request: BackfillScheduleRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: BackfillScheduleResponse) => void,
+  ): ClientUnaryCall;
+  backfillSchedule(
+    request: BackfillScheduleRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: BackfillScheduleResponse) => void,
+  ): ClientUnaryCall;
+  /** Stops a backfill and cancels its unfinished runs. */
+  cancelBackfill(
+    request: CancelBackfillRequest,
+    callback: (error: ServiceError | null, response: CancelBackfillResponse) => void,
+  ): ClientUnaryCall;
+  cancelBackfill(
+    request: CancelBackfillRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: CancelBackfillResponse) => void,
+  ): ClientUnaryCall;
+  cancelBackfill(
+    request: CancelBackfillRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: CancelBackfillResponse) => void,
   ): ClientUnaryCall;
 }
 

@@ -1,8 +1,9 @@
-import { countInstants, lastInstants, nextInstant } from "../calendar/instants.ts";
-import type { UnixMillis } from "../model/ids.ts";
-import type { FireSchedule } from "../state/schedules/fire-schedule.ts";
-import type { Schedule } from "../state/schedules/schedule.ts";
-import { fractionOf } from "../state/snapshot/record-hash.ts";
+import { countInstants, lastInstants, nextInstant } from "../../calendar/instants.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import { CATCH_UP_ALL } from "../../model/schedule.ts";
+import { type FireSchedule, WAITING_MAX } from "../../state/schedules/fire-schedule.ts";
+import type { Schedule } from "../../state/schedules/schedule.ts";
+import { fractionOf } from "../../state/snapshot/record-hash.ts";
 
 /** A firing later than this counts as missed. A leader change takes only seconds. */
 const LATE_MILLIS_MAX = 60_000;
@@ -29,7 +30,9 @@ export function nextFiring(schedule: Schedule, now: UnixMillis, isIdle: boolean)
     const instant = { instant: waited, nextAt, missedAt: null } as const;
     return { kind: "fire", starts: true, cause: "waiting", ...instant };
   }
-  if (nextAt === null) return { kind: "wait", until: null };
+  // A firing that does not fit in the queue would be skipped, so it stays undecided until it fits.
+  const isQueueFull = schedule.catchUpMax === CATCH_UP_ALL && waiting.length >= WAITING_MAX;
+  if (nextAt === null || isQueueFull) return { kind: "wait", until: null };
   const startsAt = (nextAt + delayOf(schedule, nextAt)) as UnixMillis;
   return startsAt > now ? { kind: "wait", until: startsAt } : due(schedule, nextAt, now);
 }
@@ -42,8 +45,9 @@ const undecided = (schedule: Schedule): UnixMillis | null => {
 
 function due(schedule: Schedule, nextAt: UnixMillis, now: UnixMillis): NextFiring {
   const { catchUpMax, jitterMillis } = schedule;
-  const newest = lastInstants(schedule, now, Math.max(catchUpMax, 1)).filter((at) => at >= nextAt);
-  const instant = newest.at(-1) ?? nextAt;
+  const newest =
+    catchUpMax === CATCH_UP_ALL ? [] : lastInstants(schedule, now, Math.max(catchUpMax, 1));
+  const instant = newest.findLast((at) => at >= nextAt) ?? nextAt;
   const isLate = now - instant > LATE_MILLIS_MAX + jitterMillis;
   const starts = catchUpMax > 0 || !isLate;
   const missedCount = countInstants(schedule, nextAt, instant) + (starts ? 0 : 1);

@@ -1,10 +1,9 @@
-import { mintJobId } from "../model/ids.ts";
-import type { ClusterView } from "../state/cluster-state.ts";
-import type { Fact } from "../state/fact.ts";
-import { isJobFinished } from "../state/jobs/attempts/attempt-lifecycle.ts";
-import { firingIds } from "../state/schedules/fire-schedule.ts";
-import { SCHEDULE, type Schedule } from "../state/schedules/schedule.ts";
-import type { Leadership } from "./leadership.ts";
+import { mintJobId } from "../../model/ids.ts";
+import type { Fact } from "../../state/fact.ts";
+import { firingIds } from "../../state/schedules/fire-schedule.ts";
+import { isIdle } from "../../state/schedules/overlap.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import type { Leadership } from "../leadership.ts";
 import { type NextFiring, nextFiring } from "./next-firing.ts";
 
 /** Wall clocks can be set, so no timer is trusted for longer than this. */
@@ -60,7 +59,8 @@ export class FireSchedules {
     for (const schedule of schedules.values()) {
       if (schedule.waiting.length > 0) this.#isWaiting = true;
       if (this.#proposed.has(schedule.id)) continue;
-      const next = nextFiring(schedule, now, isIdle(replica.view, schedule));
+      const mayDequeue = schedule.waiting.length > 0 && isIdle(replica.view, schedule);
+      const next = nextFiring(schedule, now, mayDequeue);
       if (next.kind === "fire") this.#fire(schedule, next);
       else if (next.until !== null) millis = Math.min(millis, next.until - now);
     }
@@ -81,10 +81,3 @@ export class FireSchedules {
     });
   }
 }
-
-/** Whether all jobs that the schedule started have finished. */
-const isIdle = ({ jobs }: ClusterView, { running }: Schedule): boolean =>
-  running.every((jobId) => {
-    const job = jobs.get(jobId);
-    return job === undefined || isJobFinished(job);
-  });

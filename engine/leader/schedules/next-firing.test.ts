@@ -1,6 +1,8 @@
 import { expect, test } from "bun:test";
-import type { Index, UnixMillis } from "../model/ids.ts";
-import type { Schedule } from "../state/schedules/schedule.ts";
+import type { Index, UnixMillis } from "../../model/ids.ts";
+import { CATCH_UP_ALL } from "../../model/schedule.ts";
+import { WAITING_MAX } from "../../state/schedules/fire-schedule.ts";
+import type { Schedule } from "../../state/schedules/schedule.ts";
 import { nextFiring } from "./next-firing.ts";
 
 const at = (millis: number): UnixMillis => millis as UnixMillis;
@@ -49,4 +51,17 @@ test("a firing that was decided during a schedule update is neither due nor miss
     instant: at(3_000),
     missedAt: null,
   });
+});
+
+test("catch_up: all starts with the oldest of any number of missed firings", () => {
+  const all = { ...everySecond, catchUpMax: CATCH_UP_ALL };
+
+  expect(nextFiring(all, at(5_000_000), true)).toMatchObject({ instant: 3_000, missedAt: null });
+});
+
+test("catch_up: all decides no more firings while the queue is full", () => {
+  const waiting = Array.from({ length: WAITING_MAX }, (_, i) => at(i));
+  const full = { ...everySecond, catchUpMax: CATCH_UP_ALL, waiting };
+
+  expect(nextFiring(full, at(5_000_000), false)).toEqual({ kind: "wait", until: null });
 });

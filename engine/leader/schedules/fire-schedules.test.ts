@@ -1,14 +1,14 @@
 import { describe, expect, test } from "bun:test";
-import type { UnixMillis } from "../model/ids.ts";
-import type { When } from "../model/schedule.ts";
-import { FakeCluster, type FakeNode } from "../replica/testing/fake-cluster.ts";
-import type { CommandBody } from "../state/command.ts";
-import { encodeSpec } from "../state/jobs/spec-codec.ts";
-import { SCHEDULE, type Schedule } from "../state/schedules/schedule.ts";
-import { nodeInfo, specWith } from "../state/testing/test-cluster.ts";
-import { createLeaderDuties } from "./leader-duties.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { When } from "../../model/schedule.ts";
+import { FakeCluster, type FakeNode } from "../../replica/testing/fake-cluster.ts";
+import type { CommandBody } from "../../state/command.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { SCHEDULE, type Schedule } from "../../state/schedules/schedule.ts";
+import { nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
+import { createLeaderDuties } from "../leader-duties.ts";
+import { LEADER_DEFAULTS } from "../settings.ts";
 import { nextFiring } from "./next-firing.ts";
-import { LEADER_DEFAULTS } from "./settings.ts";
 
 const MINUTE = 60_000;
 /** The initial wall-clock time of a fake world, 20 s before a whole minute. */

@@ -1,0 +1,131 @@
+import type { Backfill, Client } from "../../engine/client/client.ts";
+import { nlError } from "../../engine/model/error-code.ts";
+import { mintJobId } from "../../engine/model/ids.ts";
+import { BACKFILL_PARALLEL_MAX } from "../../engine/model/schedule.ts";
+import { bunRandom } from "../../engine/node/bun-platform.ts";
+import { backfillRecord } from "../../engine/records/schedule-record.ts";
+import { backfillText } from "../../engine/ui/view/schedule-text.ts";
+import { command } from "../cli/command.ts";
+import type { Invocation } from "../cli/invocation.ts";
+import { NlFailure, orFail } from "../cli/nl-failure.ts";
+import { asTyped } from "../cli/program-name.ts";
+import { UsageError } from "../cli/usage-error.ts";
+import type { World } from "../cli/world.ts";
+import { withClient } from "../connection/with-client.ts";
+import { type Printing, printRecord, printRows } from "../print/print.ts";
+import { zonedTime } from "../print/zoned-time.ts";
+
+const POLL_MILLIS = 500;
+
+type Io = { readonly invocation: Invocation; readonly world: World };
+
+export const scheduleBackfill = command({
+  name: "backfill",
+  summary: "Run a schedule for a range of past dates; without a range, show the progress",
+  examples: [
+    "nl schedule backfill etl --from 2026-12-01 --to 2026-12-07 --max-parallel 3 --wait",
+    "nl schedule backfill etl --from 2026-12-01 --to 2026-12-07 --dry-run",
+    "nl schedule backfill etl",
+    "nl schedule backfill etl --cancel",
+  ],
+  args: {
+    from: {
+      type: "string",
+      valueHint: "DATE",
+      description: "First date or time, in the schedule's time zone",
+    },
+    to: { type: "string", valueHint: "DATE", description: "Last date or time, inclusive" },
+    "max-parallel": {
+      type: "string",
+      valueHint: "N",
+      description: "Maximum number of runs at a time (default 1)",
+    },
+    rerun: { type: "boolean", description: "Also run the times that have already succeeded" },
+    "dry-run": { type: "boolean", description: "List the times without starting anything" },
+    wait: {
+      type: "boolean",
+      description: "Show progress until the end; exit 1 unless all runs succeed",
+    },
+    cancel: { type: "boolean", description: "Stop the backfill and cancel its unfinished runs" },
+  },
+  positionals: { name: "NAME", min: 1, max: 1 },
+  run: (invocation, world) => {
+    const options = optionsOf(invocation);
+    const name = invocation.first();
+    const io = { invocation, world };
+    return withClient(io, async (client) => {
+      if (invocation.toggle("cancel")) orFail(await client.cancelBackfill(name));
+      if (options === null) return report(client, io, await progressOf(client, name));
+      const backfillId = mintJobId((n) => bunRandom().below(n));
+      const answer = orFail(await client.backfillSchedule({ name, backfillId, ...options }));
+      if (options.dryRun) {
+        printRows(answer.times, printing(answer.timezone), io);
+        return 0;
+      }
+      const progress = asTyped(`nl schedule backfill ${name}`, world.env);
+      world.err(`backfill started; it continues in the cluster. For its progress: ${progress}\n`);
+      return report(client, io, answer.backfill ?? (await progressOf(client, name)));
+    });
+  },
+});
+
+/** Null if no new backfill is requested. */
+function optionsOf(invocation: Invocation) {
+  const [from, to] = [invocation.text("from"), invocation.text("to")];
+  const maxParallel = invocation.integer("max-parallel", 1, BACKFILL_PARALLEL_MAX);
+  const rerun = invocation.toggle("rerun") === true;
+  const dryRun = invocation.toggle("dry-run") === true;
+  if (from === null && to === null && maxParallel === null && !rerun && !dryRun) return null;
+  if (invocation.toggle("cancel")) {
+    throw new UsageError("--cancel cannot be combined with the options of a new backfill");
+  }
+  if (from === null || to === null) {
+    throw new UsageError("a backfill needs --from and --to", "--from 2026-12-01 --to 2026-12-07");
+  }
+  return { from, to, maxParallel: maxParallel ?? 1, rerun, dryRun };
+}
+
+async function progressOf(client: Client, name: string): Promise<Backfill> {
+  const backfill = orFail(await client.getSchedule(name)).schedule?.backfill;
+  if (backfill !== undefined) return backfill;
+  const hint = `start one: nl schedule backfill ${name} --from DATE --to DATE`;
+  throw new NlFailure(nlError("not_found", `schedule ${name} has no backfill`, hint));
+}
+
+async function report(client: Client, io: Io, first: Backfill): Promise<number> {
+  const name = io.invocation.first();
+  const waits = io.invocation.toggle("wait") === true;
+  const backfill = waits ? await follow(client, io, first) : first;
+  const { from, to, timezone } = backfill;
+  const fields = [
+    ["schedule", name],
+    ["from", zonedTime(from, timezone)],
+    ["to", zonedTime(to, timezone)],
+    ["backfill", backfillText(backfill)],
+  ] as const;
+  printRecord({ fields, data: backfillRecord(backfill), name }, io);
+  return waits && backfill.state !== "completed" ? 1 : 0;
+}
+
+async function follow(client: Client, { invocation, world }: Io, first: Backfill) {
+  const name = invocation.first();
+  let backfill = first;
+  for (let shown = ""; backfill.state === "running"; ) {
+    if (backfillText(backfill) !== shown) world.err(`${backfillText(backfill)}\n`);
+    shown = backfillText(backfill);
+    await Bun.sleep(POLL_MILLIS);
+    backfill = await progressOf(client, name);
+  }
+  if (backfill.id === first.id) return backfill;
+  const message = `another backfill of ${name} has replaced this one, so its result is unknown`;
+  throw new NlFailure(nlError("expired", message, `nl schedule history ${name}`));
+}
+
+const printing = (timezone: string): Printing<{ readonly at: number; readonly skip: boolean }> => ({
+  columns: [
+    { title: "TIME", value: ({ at }) => zonedTime(at, timezone) },
+    { title: "ACTION", value: ({ skip }) => (skip ? "skip: already succeeded" : "run") },
+  ],
+  data: ({ at, skip }) => ({ at: new Date(at).toISOString(), skip }),
+  name: ({ at }) => new Date(at).toISOString(),
+});

@@ -1,0 +1,34 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { LiveCluster, newJobId, value } from "../testing/live-cluster.ts";
+import { scheduleOf } from "../testing/user-objects.ts";
+
+let cluster: LiveCluster;
+
+beforeAll(async () => {
+  cluster = await LiveCluster.start(3);
+}, 60_000);
+afterAll(() => cluster.stop());
+
+test("a backfill continues under the next leader, and a second one skips what succeeded", async () => {
+  const client = await cluster.client();
+  const leader = await cluster.leader(client);
+  value(await client.drainNode({ nodeId: leader.id, deadlineMillis: 1_000, message: "" }));
+  value(await client.putSchedule(scheduleOf("yearly"), false));
+  const range = { name: "yearly", from: "1991-01-01", to: "2020-12-31", maxParallel: 2 };
+  const request = { ...range, backfillId: newJobId(), rerun: false, dryRun: false };
+  const read = async () =>
+    value(await client.getScheduleHistory("yearly", { limit: 100, before: 0 })).schedule;
+
+  value(await client.backfillSchedule(request));
+  await cluster.stopNode(leader.id);
+  while ((await read())?.backfill?.state === "running") await Bun.sleep(20);
+
+  const after = await read();
+  expect(after?.backfill).toMatchObject({ state: "completed", total: 30, completed: 30 });
+  expect(after?.history.map(({ jobs }) => jobs[0]?.state)).toEqual(Array(30).fill("completed"));
+  expect(value(await client.listJobs({ limit: 100 })).jobs).toHaveLength(30);
+  const again = value(
+    await client.backfillSchedule({ ...request, to: "2021-01-01", dryRun: true }),
+  );
+  expect(again.times.filter(({ skip }) => !skip)).toEqual([{ at: Date.UTC(2021, 0), skip: false }]);
+});

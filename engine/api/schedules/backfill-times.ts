@@ -1,0 +1,83 @@
+import { nextInstant } from "../../calendar/instants.ts";
+import { instantOf } from "../../calendar/time-zones.ts";
+import { err, ok, type Result } from "../../lib/result.ts";
+import { type NlError, nlError } from "../../model/error-code.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Timing } from "../../model/schedule.ts";
+import type { Timers } from "../../platform/timers.ts";
+
+const TIMES_MAX = 10_000;
+/** Finding a cron time is slow, so other work gets a turn after this many. */
+const TIMES_PER_TURN = 16;
+/** Leaves space for the longest interval after the start of Unix time. */
+const EARLIEST = Date.UTC(1972, 0, 1);
+const DAY_MILLIS = 86_400_000;
+const DATE = /^\d{4}-\d\d-\d\d$/;
+
+type Range = { readonly from: string; readonly to: string };
+
+export type BackfillTimes = {
+  /** Yields these times, also those from before an interval schedule was created. */
+  readonly timing: Timing;
+  readonly times: readonly UnixMillis[];
+};
+
+/** The scheduled times in an inclusive range of the schedule's time zone, up to `now`. */
+export async function backfillTimes(
+  schedule: Timing,
+  range: Range,
+  { now, timers }: { readonly now: UnixMillis; readonly timers: Pick<Timers, "after"> },
+): Promise<Result<BackfillTimes, NlError>> {
+  const bounds = boundsOf(range, schedule.timezone);
+  if (!bounds.ok) return bounds;
+  const before = (bounds.value.from - 1) as UnixMillis;
+  const until = Math.min(bounds.value.to, now);
+  const timing = extendedTo(schedule, before);
+  const times: UnixMillis[] = [];
+  let at = nextInstant(timing, before);
+  for (; at !== null && at <= until; at = nextInstant(timing, at)) {
+    if (times.push(at) > TIMES_MAX) {
+      return invalid(`the range has more than ${TIMES_MAX} scheduled times`, "use a shorter range");
+    }
+    if (times.length % TIMES_PER_TURN === 0) await new Promise<void>((go) => timers.after(0, go));
+  }
+  if (times.length > 0) return ok({ timing, times });
+  const message = `the schedule has no past times from ${range.from} to ${range.to}`;
+  return invalid(message, `the range is in its time zone, ${schedule.timezone}`);
+}
+
+function boundsOf(
+  range: Range,
+  timezone: string,
+): Result<{ readonly from: number; readonly to: number }, NlError> {
+  const from = startOf(range.from, timezone);
+  const to = endOf(range.to, timezone);
+  const example = 'use a date such as 2026-12-01, or a time such as "2026-12-01 18:00"';
+  if (from === null) return invalid(`from: "${range.from}" is not a date since 1972`, example);
+  if (to === null) return invalid(`to: "${range.to}" is not a date since 1972`, example);
+  if (from > to) return invalid(`from (${range.from}) is after to (${range.to})`, "swap them");
+  return ok({ from, to });
+}
+
+function startOf(text: string, timezone: string): number | null {
+  const at = instantOf(DATE.test(text) ? `${text} 00:00` : text, timezone);
+  return at !== null && at >= EARLIEST ? at : null;
+}
+
+/** A date includes the whole day, however many hours it has, and a time its whole second. */
+function endOf(text: string, timezone: string): number | null {
+  const start = startOf(text, timezone);
+  if (start === null) return null;
+  if (!DATE.test(text)) return start + 999;
+  const [nextDay = ""] = new Date(Date.parse(text) + DAY_MILLIS).toISOString().split("T");
+  return (startOf(nextDay, timezone) ?? start + DAY_MILLIS) - 1;
+}
+
+/** An interval counts from the creation of its schedule, so its origin moves back by whole steps. */
+function extendedTo({ when, timezone, startsAt }: Timing, before: UnixMillis): Timing {
+  if (when.kind !== "every" || startsAt <= before) return { when, timezone, startsAt };
+  const steps = Math.ceil((startsAt - before) / when.everyMillis);
+  return { when, timezone, startsAt: (startsAt - steps * when.everyMillis) as UnixMillis };
+}
+
+const invalid = (message: string, hint: string) => err(nlError("invalid_argument", message, hint));

@@ -1,0 +1,79 @@
+import type { ScheduleFiring } from "../../../proto/gen/nl/v1/schedules.ts";
+import type { UnixMillis } from "../../model/ids.ts";
+import type { ClusterView } from "../../state/cluster-state.ts";
+import { flowById } from "../../state/flows/flow.ts";
+import { flowState } from "../../state/flows/flow-state.ts";
+import { runsAt } from "../../state/schedules/runs.ts";
+import type { Firing, Schedule } from "../../state/schedules/schedule.ts";
+import { UNSTARTED_RUN } from "../../state/schedules/unstarted-run.ts";
+
+/** The latest `limit` scheduled times before `before`. */
+export type HistoryPage = { readonly limit: number; readonly before: number };
+
+/** One entry for each scheduled time, oldest first, with the newest run for that time. */
+export function scheduleHistory(
+  view: ClusterView,
+  schedule: Schedule,
+  { limit, before }: HistoryPage,
+): ScheduleFiring[] {
+  const firings = new Map<number, Firing>();
+  for (const { schedule: name, createdIndex, firing } of view.records(UNSTARTED_RUN).values()) {
+    if (name !== schedule.id || createdIndex !== schedule.createdIndex) continue;
+    firings.set(firing.instant, firing);
+  }
+  for (const instant of schedule.waiting) {
+    firings.set(instant, { instant, outcome: "waiting", jobIds: [], detail: "earlier runs" });
+  }
+  for (const firing of schedule.history) firings.set(firing.instant, firing);
+  const { byTime } = view.scheduledJobs(schedule);
+  const unstarted = [...firings.keys()].filter((at) => !byTime.has(at as UnixMillis));
+  const times = Float64Array.from([...unstarted, ...byTime.keys()])
+    .filter((at) => at < before)
+    .sort()
+    .slice(-limit);
+  return Array.from(times, (at) =>
+    firingMessage(view, schedule, firings.get(at) ?? startedAt(at as UnixMillis)),
+  );
+}
+
+const startedAt = (instant: UnixMillis): Firing => ({
+  instant,
+  outcome: "started",
+  jobIds: [],
+  detail: "",
+});
+
+/** A rerun or a backfill replaces the original result of a scheduled time. */
+export function firingMessage(
+  view: ClusterView,
+  schedule: Schedule,
+  firing: Firing,
+): ScheduleFiring {
+  const { instant, outcome, detail, jobIds } = firing;
+  const run = runsAt(view, schedule, instant).at(-1);
+  const isOriginal = run === undefined || (run.state === "expired" && jobIds.length > 0);
+  const ids = isOriginal ? jobIds : run.jobs.map(({ id }) => id);
+  const jobs = ids.map((id) => ({
+    id,
+    state: (view.jobs.get(id) ?? view.expired(id))?.state ?? "",
+  }));
+  const state = flowStateOf(view, ids);
+  if (isOriginal) return { instant, outcome, detail, jobs, flowState: state };
+  // A step that was rerun by itself is in no flow.
+  const hasOwnState = state === "" && ids.length > 1 && run.state !== "expired";
+  return {
+    instant,
+    outcome: "started",
+    detail: "",
+    jobs,
+    flowState: hasOwnState ? run.state : state,
+  };
+}
+
+/** The states of the jobs do not show it: a flow completes in spite of skipped steps. */
+function flowStateOf(view: ClusterView, jobIds: Firing["jobIds"]): string {
+  const jobs = jobIds.flatMap((id) => view.jobs.get(id) ?? []);
+  const [newest] = jobs.sort((a, b) => b.submittedIndex - a.submittedIndex);
+  const flow = flowById(view, newest?.links?.flow ?? "");
+  return flow === undefined ? "" : flowState(view, flow);
+}

@@ -1,0 +1,75 @@
+import { nextInstant } from "../../calendar/instants.ts";
+import { mintJobId } from "../../model/ids.ts";
+import type { Fact } from "../../state/fact.ts";
+import { canAdvance } from "../../state/schedules/advance-backfill.ts";
+import { BACKFILL, type Backfill } from "../../state/schedules/backfill.ts";
+import { SCHEDULE } from "../../state/schedules/schedule.ts";
+import type { Leadership } from "../leadership.ts";
+
+const RETRY_MILLIS = 500;
+/** Retry delay after a run was rejected for the time being, for example by a quota. */
+const REJECTED_MILLIS = 5_000;
+
+/**
+ * Advances each running backfill, with one entry in flight at a time, so that other users' entries
+ * never wait behind many of them. Apply decides each time once, whichever leader proposed it.
+ */
+export class RunBackfills {
+  readonly #leadership: Leadership;
+  /** The schedules with a proposal in flight, or waiting to retry one. */
+  readonly #busy = new Set<string>();
+  #hasRunning = false;
+  #isCheckPending = false;
+
+  constructor(leadership: Leadership) {
+    this.#leadership = leadership;
+  }
+
+  start(): void {
+    this.#check();
+  }
+
+  onFacts(facts: readonly Fact[]): void {
+    const isChanged = (fact: Fact): boolean =>
+      fact.kind === "record-changed" && fact.recordKind === BACKFILL.name;
+    if (this.#isCheckPending || !(this.#hasRunning || facts.some(isChanged))) return;
+    this.#isCheckPending = true;
+    this.#leadership.after(0, () => {
+      this.#isCheckPending = false;
+      this.#check();
+    });
+  }
+
+  #check(): void {
+    const { view } = this.#leadership.options.replica;
+    this.#hasRunning = false;
+    for (const backfill of view.records(BACKFILL).values()) {
+      if (backfill.state !== "running") continue;
+      this.#hasRunning = true;
+      const schedule = view.records(SCHEDULE).get(backfill.id);
+      if (schedule === undefined || this.#busy.has(backfill.id)) continue;
+      if (canAdvance(view, schedule, backfill)) this.#advance(backfill);
+    }
+  }
+
+  #advance(backfill: Backfill): void {
+    const { replica, random } = this.#leadership.options;
+    const { id: name, backfillId, nextAt: instant, to } = backfill;
+    const following = instant === null ? null : nextInstant(backfill, instant);
+    const nextAt = following !== null && following <= to ? following : null;
+    const runId = mintJobId((n) => random.below(n));
+    const body = { kind: "advance-backfill", name, backfillId, instant, nextAt, runId } as const;
+    this.#busy.add(name);
+    this.#leadership.propose(body, (proposed) => {
+      if (this.#leadership.isOver) return;
+      const now = replica.view.records(BACKFILL).get(name);
+      // With runs in progress, the end of one may be what the rejected run is waiting for.
+      const rejectedMillis = now?.running.length === 0 ? REJECTED_MILLIS : RETRY_MILLIS;
+      const delayMillis = now?.state === "running" && now.detail !== "" ? rejectedMillis : 0;
+      this.#leadership.after(proposed.ok ? delayMillis : RETRY_MILLIS, () => {
+        this.#busy.delete(name);
+        this.#check();
+      });
+    });
+  }
+}

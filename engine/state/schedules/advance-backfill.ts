@@ -1,0 +1,132 @@
+import type { JobId, UnixMillis } from "../../model/ids.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import type { Applying } from "../applying.ts";
+import type { ClusterView } from "../cluster-state.ts";
+import type { Outcome } from "../command.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import type { LogCommand } from "../log-command.ts";
+import { BACKFILL, type Backfill } from "./backfill.ts";
+import { firingIds, submitRun } from "./fire-schedule.ts";
+import { activeJobs } from "./overlap.ts";
+import { runsAt } from "./runs.ts";
+import { SCHEDULE, type Schedule } from "./schedule.ts";
+
+/** Counts the finished runs, and starts or skips one time if the backfill's cursor is still there. */
+export type AdvanceBackfill = {
+  readonly kind: "advance-backfill";
+  readonly name: string;
+  readonly backfillId: string;
+  readonly instant: UnixMillis | null;
+  /** The time after `instant`, which the leader computed. Null after the last one. */
+  readonly nextAt: UnixMillis | null;
+  readonly runId: JobId;
+};
+
+export const ADVANCE_BACKFILL: LogCommand<AdvanceBackfill, "advanceBackfill"> = {
+  kind: "advance-backfill",
+  wireCase: "advanceBackfill",
+  level: PIPELINES_LEVEL,
+  encode: (body) => ({
+    ...body,
+    instant: body.instant ?? undefined,
+    nextAt: body.nextAt ?? undefined,
+  }),
+  decode: (message) => ({
+    kind: "advance-backfill",
+    ...message,
+    instant: (message.instant ?? null) as UnixMillis | null,
+    nextAt: (message.nextAt ?? null) as UnixMillis | null,
+    runId: message.runId as JobId,
+  }),
+  describe: ({ name }) => `advance the backfill of schedule ${name}`,
+  apply: applyAdvanceBackfill,
+};
+
+/** Whether an `advance-backfill` command would do anything now. */
+export const canAdvance = (view: ClusterView, schedule: Schedule, backfill: Backfill): boolean =>
+  countFinishedRuns(view, schedule, backfill).running.length < backfill.running.length ||
+  mayTakeNext(view, schedule, backfill);
+
+export function countFinishedRuns(
+  view: ClusterView,
+  schedule: Schedule,
+  backfill: Backfill,
+): Backfill {
+  let { completed, failed } = backfill;
+  const running: Backfill["running"][number][] = [];
+  for (const run of backfill.running) {
+    const state = runsAt(view, schedule, run.at).find(({ id }) => id === run.runId)?.state;
+    if (state === "running") running.push(run);
+    else if (state === "completed") completed += 1;
+    else failed += 1;
+  }
+  return { ...backfill, running, completed, failed };
+}
+
+function applyAdvanceBackfill(applying: Applying, command: AdvanceBackfill): Outcome {
+  const { state } = applying;
+  const { name, backfillId, instant } = command;
+  const schedule = state.records(SCHEDULE).get(name);
+  const known = state.records(BACKFILL).get(name);
+  if (schedule === undefined || known?.backfillId !== backfillId || known.state !== "running") {
+    return applying.done(true);
+  }
+  const counted = countFinishedRuns(state, schedule, known);
+  const isNext = instant !== null && instant === counted.nextAt;
+  const backfill =
+    isNext && mayTakeNext(state, schedule, counted)
+      ? takeNext(applying, { schedule, backfill: counted }, { ...command, instant })
+      : counted;
+  const isFinished = backfill.nextAt === null && backfill.running.length === 0;
+  const result = backfill.failed === 0 ? "completed" : "failed";
+  applying.put(BACKFILL, isFinished ? { ...backfill, state: result } : backfill);
+  return applying.done();
+}
+
+/** Regular runs go first, unless the schedule allows overlap. No time ever overlaps itself. */
+function mayTakeNext(view: ClusterView, schedule: Schedule, backfill: Backfill): boolean {
+  const { nextAt, running, maxParallel } = backfill;
+  if (nextAt === null || running.length >= maxParallel) return false;
+  if (runsAt(view, schedule, nextAt).some(({ state }) => state === "running")) return false;
+  if (schedule.overlap === "allow") return true;
+  const hasQueue = schedule.waiting.length > 0 && !schedule.paused;
+  return !hasQueue && activeJobs(view, schedule).regular.length === 0;
+}
+
+function takeNext(
+  applying: Applying,
+  { schedule, backfill }: { readonly schedule: Schedule; readonly backfill: Backfill },
+  { instant, nextAt, runId }: AdvanceBackfill & { readonly instant: UnixMillis },
+): Backfill {
+  if (!mayAccess(backfill, schedule)) return stopped(backfill, "the schedule has a new owner");
+  if (!backfill.rerun && hasSucceeded(applying.state, schedule, instant)) {
+    return { ...backfill, nextAt, skipped: backfill.skipped + 1, detail: "" };
+  }
+  const jobIds = firingIds(runId, schedule.jobs.length);
+  const rejection = submitRun(applying, schedule, { instant, flowId: runId, jobIds });
+  if (rejection === null) {
+    const running = [...backfill.running, { at: instant, runId }];
+    return { ...backfill, nextAt, running, detail: "" };
+  }
+  const { detail, isTemporary } = rejection;
+  return isTemporary ? { ...backfill, detail } : stopped(backfill, detail);
+}
+
+/** The newest run of a time decides, because it may have overwritten the work of earlier ones. */
+export const hasSucceeded = (view: ClusterView, schedule: Schedule, at: UnixMillis): boolean => {
+  const newest = runsAt(view, schedule, at).at(-1);
+  if (newest !== undefined) return newest.state === "completed";
+  // Jobs from below `PIPELINES_LEVEL` have no link, and deleted jobs leave only a tombstone.
+  const jobIds = schedule.history.find(({ instant }) => instant === at)?.jobIds ?? [];
+  const isCompleted = (id: JobId): boolean =>
+    (view.jobs.get(id) ?? view.expired(id))?.state === "completed";
+  return jobIds.length > 0 && jobIds.every(isCompleted);
+};
+
+/** Runs that have started continue as regular runs. */
+const stopped = (backfill: Backfill, detail: string): Backfill => ({
+  ...backfill,
+  state: "stopped",
+  running: [],
+  detail,
+});

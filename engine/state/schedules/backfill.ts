@@ -1,0 +1,69 @@
+import type { UnixMillis } from "../../model/ids.ts";
+import type { Timing } from "../../model/schedule.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { choice, flag, group, list, number, optional, text, word } from "../store/record-fields.ts";
+import { recordKind } from "../store/record-kind.ts";
+import { WHEN_FIELD } from "./schedule.ts";
+
+/** What a backfill was asked to do. It keeps its own timing, because the schedule's may change. */
+export type BackfillPlan = Timing & {
+  /** Chosen by the client; the idempotency key. */
+  readonly backfillId: string;
+  /** The first and the last scheduled time. */
+  readonly from: UnixMillis;
+  readonly to: UnixMillis;
+  readonly total: number;
+  readonly maxParallel: number;
+  /** Also runs the times that have already succeeded. */
+  readonly rerun: boolean;
+};
+
+/** `failed`: a run did not succeed. `stopped`: no more runs can be submitted. */
+type BackfillState = "running" | "completed" | "failed" | "cancelled" | "stopped";
+
+/** The latest backfill of a schedule. It has a cursor, so its size does not depend on the range. */
+export type Backfill = BackfillPlan & {
+  /** The name of the schedule. */
+  readonly id: string;
+  /** The owner of the schedule when the backfill started. */
+  readonly principal: string;
+  readonly state: BackfillState;
+  /** The next time to start or skip. Null after the last one. */
+  readonly nextAt: UnixMillis | null;
+  /** The runs whose results have not been counted yet. */
+  readonly running: readonly { readonly at: UnixMillis; readonly runId: string }[];
+  readonly completed: number;
+  readonly failed: number;
+  readonly skipped: number;
+  /** Why the next run was rejected, or empty. */
+  readonly detail: string;
+};
+
+export const BACKFILL = recordKind<Backfill>({
+  name: "backfill",
+  number: 45,
+  level: PIPELINES_LEVEL,
+  deletion: "by-command",
+  // The old cluster may have run more of its times after the snapshot.
+  isRestored: false,
+  fields: {
+    id: text(),
+    backfillId: text(),
+    when: WHEN_FIELD,
+    timezone: word(),
+    startsAt: number(),
+    from: number(),
+    to: number(),
+    total: number(),
+    maxParallel: number(),
+    rerun: flag(),
+    principal: word(),
+    state: choice({ running: 0, completed: 1, failed: 2, cancelled: 3, stopped: 4 }),
+    nextAt: optional(),
+    running: list(group({ at: number<UnixMillis>(), runId: text() })),
+    completed: number(),
+    failed: number(),
+    skipped: number(),
+    detail: text(),
+  },
+});

@@ -1,0 +1,108 @@
+import type { Index, UnixMillis } from "../../model/ids.ts";
+import { mayAccess } from "../../security/ownership.ts";
+import type { Applying } from "../applying.ts";
+import type { Outcome, Rejection } from "../command.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { applyCancelJob } from "../jobs/cancel-job.ts";
+import type { LogCommand } from "../log-command.ts";
+import { countFinishedRuns } from "./advance-backfill.ts";
+import { BACKFILL, type BackfillPlan } from "./backfill.ts";
+import { whenFromWire, whenToWire } from "./put-schedule.ts";
+import { runsAt } from "./runs.ts";
+import { SCHEDULE } from "./schedule.ts";
+
+type StartBackfill = {
+  readonly kind: "start-backfill";
+  readonly name: string;
+  /** The revision of the schedule for which the plan was made and the caller was authorized. */
+  readonly revision: Index;
+  readonly plan: BackfillPlan;
+};
+
+export const START_BACKFILL: LogCommand<StartBackfill, "startBackfill"> = {
+  kind: "start-backfill",
+  wireCase: "startBackfill",
+  level: PIPELINES_LEVEL,
+  encode: ({ name, revision, plan: { when, ...plan } }) => ({
+    name,
+    revision,
+    ...plan,
+    ...whenToWire(when),
+  }),
+  decode: ({ name, revision, cron, everyMillis, at, ...plan }) => ({
+    kind: "start-backfill",
+    name,
+    revision: revision as Index,
+    plan: {
+      ...plan,
+      when: whenFromWire({ cron, everyMillis, at }),
+      startsAt: plan.startsAt as UnixMillis,
+      from: plan.from as UnixMillis,
+      to: plan.to as UnixMillis,
+    },
+  }),
+  describe: ({ name, plan }) => `backfill schedule ${name}: ${plan.total} runs`,
+  apply: applyStartBackfill,
+};
+
+type CancelBackfill = {
+  readonly kind: "cancel-backfill";
+  readonly name: string;
+  readonly backfillId: string;
+  readonly mayChangeAny: boolean;
+};
+
+export const CANCEL_BACKFILL: LogCommand<CancelBackfill, "cancelBackfill"> = {
+  kind: "cancel-backfill",
+  wireCase: "cancelBackfill",
+  level: PIPELINES_LEVEL,
+  encode: (body) => body,
+  decode: (message) => ({ kind: "cancel-backfill", ...message }),
+  describe: ({ name }) => `cancel the backfill of schedule ${name}`,
+  apply: applyCancelBackfill,
+};
+
+const rejected = (rejection: Rejection): Outcome => ({ kind: "refused", rejection });
+
+function applyStartBackfill(applying: Applying, command: StartBackfill): Outcome {
+  const { name, revision, plan } = command;
+  const schedule = applying.state.records(SCHEDULE).get(name);
+  if (schedule === undefined) return rejected({ kind: "unknown-schedule", name });
+  const known = applying.state.records(BACKFILL).get(name);
+  if (known?.backfillId === plan.backfillId) return applying.done(true);
+  if (known?.state === "running") return rejected({ kind: "backfill-running", name });
+  if (revision !== schedule.revision) return rejected({ kind: "firing-outdated", name });
+  applying.put(BACKFILL, {
+    ...plan,
+    id: name,
+    principal: schedule.principal,
+    state: "running",
+    nextAt: plan.from,
+    running: [],
+    completed: 0,
+    failed: 0,
+    skipped: 0,
+    detail: "",
+  });
+  return applying.done();
+}
+
+/** Starts no more runs, and cancels the unfinished ones. */
+function applyCancelBackfill(applying: Applying, command: CancelBackfill): Outcome {
+  const { state, principal } = applying;
+  const { name, backfillId, mayChangeAny } = command;
+  const schedule = state.records(SCHEDULE).get(name);
+  if (schedule === undefined) return rejected({ kind: "unknown-schedule", name });
+  if (!mayAccess({ principal, anyOwner: mayChangeAny }, schedule)) {
+    return rejected({ kind: "not-your-schedule", name });
+  }
+  const known = state.records(BACKFILL).get(name);
+  if (known?.backfillId !== backfillId || known.state !== "running") return applying.done(true);
+  const backfill = countFinishedRuns(state, schedule, known);
+  for (const { at, runId } of backfill.running) {
+    const jobs = runsAt(state, schedule, at).find(({ id }) => id === runId)?.jobs ?? [];
+    for (const { id } of jobs) applyCancelJob(applying, { kind: "cancel-job", jobId: id });
+  }
+  applying.put(BACKFILL, { ...backfill, state: "cancelled", running: [], detail: "" });
+  return applying.done();
+}

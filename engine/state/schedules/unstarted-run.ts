@@ -1,0 +1,35 @@
+import type { Index } from "../../model/ids.ts";
+import type { Applying } from "../applying.ts";
+import { PIPELINES_LEVEL } from "../feature-level.ts";
+import { number, text, word } from "../store/record-fields.ts";
+import { recordKind } from "../store/record-kind.ts";
+import { FIRING_FIELD, type Firing, type Schedule } from "./schedule.ts";
+
+/** A skipped, missed or rejected run that is no longer among the recent firings of its schedule. */
+type UnstartedRun = {
+  readonly id: string;
+  readonly schedule: string;
+  readonly createdIndex: Index;
+  readonly firing: Firing;
+};
+
+export const UNSTARTED_RUN = recordKind<UnstartedRun>({
+  name: "unstarted-run",
+  number: 46,
+  level: PIPELINES_LEVEL,
+  deletion: { newestKept: 10_000 },
+  isRestored: true,
+  fields: { id: text(), schedule: word(), createdIndex: number(), firing: FIRING_FIELD },
+});
+
+/** Keeps what has left the recent firings. Runs that started are found through their jobs. */
+export function keepUnstartedRuns(applying: Applying, before: Schedule, after: Schedule): void {
+  if (applying.state.featureLevel < PIPELINES_LEVEL) return;
+  const { id: schedule, createdIndex } = before;
+  for (const firing of before.history) {
+    const { instant, outcome } = firing;
+    if (outcome === "started" || outcome === "waiting") continue;
+    if (after.history.some((one) => one.instant === instant)) continue;
+    applying.put(UNSTARTED_RUN, { id: `${schedule} ${instant}`, schedule, createdIndex, firing });
+  }
+}

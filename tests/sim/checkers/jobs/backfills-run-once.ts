@@ -1,0 +1,31 @@
+import type { ClusterView } from "../../../../engine/state/cluster-state.ts";
+import { BACKFILL } from "../../../../engine/state/schedules/backfill.ts";
+import { type Checker, must } from "../../checker.ts";
+
+const NAME = "backfills run once";
+
+export const BACKFILLED = { name: "past", everyMillis: 60_000, total: 7 } as const;
+
+/** Each backfilled time gets one run, in order and without gaps, whichever leader proposed it. */
+export function backfillsRunOnce(): Checker {
+  const runs = new Set<string>();
+  return {
+    name: NAME,
+    onJobState: (jobId, _state, job) => {
+      const link = job?.scheduled;
+      if (link?.schedule !== BACKFILLED.name || runs.has(link.runId)) return;
+      const expected = runs.add(link.runId).size * BACKFILLED.everyMillis;
+      must(link.at === expected, NAME, () => `${jobId} runs for ${link.at}, not ${expected}`);
+    },
+  };
+}
+
+/** Empty once every backfill has counted a result for each of its times. */
+export function unfinishedBackfill(view: ClusterView): string {
+  for (const { id, state, completed, failed, total } of view.records(BACKFILL).values()) {
+    if (state === "running" || completed + failed !== total) {
+      return `the backfill of ${id} is ${state} after ${completed + failed} of ${total} runs`;
+    }
+  }
+  return "";
+}
