@@ -7,8 +7,18 @@ import { rejection } from "../spec-values.ts";
 /** Slurm's name for the copy of the script that it runs. */
 export const SCRIPT_PATH = "/tmp/slurm_script";
 
-/** Sets the variables that are known only on the node. Scripts compute with ids, hence cksum. */
-const START = `number() { set -- $(printf %s "$1" | cksum); echo "$1"; }
+/**
+ * Sets the variables that are known only on the node. Scripts compute with Slurm's ids, so `number`
+ * hashes nl's, with builtins only: an image may have no other programs.
+ */
+const START = `number() {
+  n=0 s=$1 all=0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_.-
+  while [ -n "$s" ]; do
+    rest=\${s#?}; before=\${all%%"\${s%"$rest"}"*}; s=$rest
+    n=$(((n * 67 + \${#before} + 1) % 2147483647))
+  done
+  echo $n
+}
 export SLURM_JOB_ID="$(number "$NL_JOB_ID")" SLURM_SUBMIT_DIR="$PWD"
 export SLURM_JOBID="$SLURM_JOB_ID"
 [ -z "$NL_ARRAY_ID" ] || export SLURM_ARRAY_JOB_ID="$(number "$NL_ARRAY_ID")" \

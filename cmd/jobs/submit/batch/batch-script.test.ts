@@ -37,8 +37,10 @@ const jobOf = (...options: readonly string[]) => submit(scriptOf(...options));
 
 /** Runs the job's command with another program in the place of the script. */
 function outputOf({ command, env }: JobSpec, program: string, own: JobSpec["env"] = {}): string {
-  const whole = { ...env, ...own, NL_JOB_ID: "01j9xk5a", PATH: process.env["PATH"] };
-  return Bun.spawnSync(command.with(3, program), { env: whole }).stdout.toString();
+  const whole = { ...env, ...own, NL_JOB_ID: "01j9xk5a", PATH: "/nonexistent" };
+  return Bun.spawnSync(command.with(0, "/bin/sh").with(3, `/usr/bin/${program}`), {
+    env: whole,
+  }).stdout.toString();
 }
 
 test("an sbatch script is sent unchanged and gets Slurm's variables", async () => {
