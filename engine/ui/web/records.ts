@@ -21,6 +21,7 @@ export function jobOf(record: JobRow & Partial<JobDetail>): Job {
     principal: record.by,
     exitCode: record.exitCode ?? undefined,
     submittedAt,
+    scheduledAt: record.scheduledAt === undefined ? undefined : millisOf(record.scheduledAt),
     startedAt: millisOf(record.startedAt),
     finishedAt: millisOf(record.finishedAt),
     // Records have timestamps instead of log indexes, and both sort the same way.
