@@ -88,8 +88,14 @@ function runningLong({ view, schedule, now }: Watched): string | null {
   return null;
 }
 
-export const jobsOf = (view: ClusterView, { running }: Schedule): readonly Job[] =>
-  running.flatMap((jobId) => view.jobs.get(jobId) ?? []);
+/** The jobs since the last firing, and unfinished reruns and backfills, which can hold up a run. */
+export function jobsOf(view: ClusterView, schedule: Schedule): readonly Job[] {
+  const others = [...view.scheduledJobs(schedule).unfinished].filter(
+    (jobId) => view.jobs.get(jobId)?.principal === schedule.principal,
+  );
+  const jobIds = new Set([...schedule.running, ...others]);
+  return [...jobIds].flatMap((jobId) => view.jobs.get(jobId) ?? []);
+}
 
 /** The steps that a partial rerun keeps from an earlier run do not count towards its duration. */
 function submittedWith(view: ClusterView, job: Job): readonly Job[] {

@@ -220,6 +220,18 @@ describe("no_success_for", () => {
 });
 
 describe("running_for", () => {
+  test("also watches a rerun", () => {
+    const cluster = new Watched({ runningForMillis: MINUTE });
+    cluster.fireAt(1);
+    cluster.end(job(1), 1);
+    cluster.rerun(job(1), 11);
+    cluster.begin(job(11));
+
+    cluster.reviewAt(2);
+
+    expect(cluster.messages).toEqual(["running_for firing"]);
+  });
+
   test("counts from the first step's start, does not stop the run, and ends with it", () => {
     const jobs = [step({ name: "a" }), step({ name: "b", after: ["a"] })];
     const cluster = new Watched({ runningForMillis: 10 * MINUTE }, { jobs });
@@ -277,6 +289,17 @@ describe("without any rule", () => {
     cluster.mark(1, "lost");
     cluster.fireAt(3);
     cluster.reviewAt(3);
+    expect(cluster.messages).toEqual(["stuck firing"]);
+  });
+
+  test("a waiting rerun that holds up the schedule raises the alert", () => {
+    const cluster = new Watched();
+    cluster.fireAt(1);
+    cluster.end(job(1), 1);
+    cluster.rerun(job(1), 11);
+
+    cluster.fireAt(2);
+
     expect(cluster.messages).toEqual(["stuck firing"]);
   });
 

@@ -100,7 +100,7 @@ const refusedRun = ({ instant, detail }: Firing): Miss => ({
 function stuckRun(applying: Applying, before: Schedule, firing: Firing): Miss | null {
   const { state, index } = applying;
   const { instant, outcome } = firing;
-  const jobs = jobsOf(state, before);
+  const jobs = jobsOf(state, before).filter(({ submittedIndex }) => submittedIndex < index);
   // `overlap: replace` has cancelled the previous run in this entry.
   const live = jobs.filter((job) => !isJobFinished(job) || job.updatedIndex === index);
   const isWaiting = (job: Job): boolean =>
