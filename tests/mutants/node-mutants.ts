@@ -149,4 +149,14 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     find: "sentAtMillis < this.#gaveUpAtMillis ? [] : starts",
     replace: "starts",
   }),
+  node("N50", "an active alert begins again at every review", {
+    file: "engine/state/alerts/alert-changes.ts",
+    find: "health.alerts.some((alert) => alert.kind === kind) ? null : check(watched)",
+    replace: "check(watched)",
+  }),
+  node("N51", "the alerts of a removed schedule never end", {
+    file: "engine/state/alerts/watch-schedule.ts",
+    find: "for (const alert of health.alerts) {",
+    replace: "for (const alert of health.alerts.slice(0, 0)) {",
+  }),
 ];

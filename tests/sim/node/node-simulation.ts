@@ -22,6 +22,7 @@ import { latestMillisOf, SimNetwork } from "../world/network.ts";
 import { EPOCH_MILLIS, type SimProcess } from "../world/sim-process.ts";
 import { SimRandom } from "../world/sim-random.ts";
 import { VirtualTime } from "../world/virtual-time.ts";
+import { AlertReceiver } from "./alert-receiver.ts";
 import { Machine } from "./machine.ts";
 import { CLOCK_JUMP_MILLIS_MAX, nodeFaults } from "./node-faults.ts";
 import { NodeOperator } from "./node-operator.ts";
@@ -53,6 +54,7 @@ export class NodeSimulation implements World {
   readonly #quorums: Quorums;
   readonly #snapshotNetwork: FakeSnapshotNetwork;
   readonly #workload: Workload;
+  readonly #alerts: AlertReceiver;
   readonly #nemesis: Nemesis;
   readonly #calm: () => void;
   readonly #onHalted: (peer: PeerId) => void;
@@ -66,6 +68,7 @@ export class NodeSimulation implements World {
     this.#faultyMillis = Math.min(FAULTY_MILLIS, limits.untilMillis ?? FAULTY_MILLIS);
     this.#profile = nodeProfile(new SimRandom(seed, "profile"));
     this.observer = this.#observe(trace);
+    this.#alerts = new AlertReceiver(this.#time, new SimRandom(seed, "alerts"));
     const bootstrap = bootstrapBytes(this.#profile.nodeCount, this.#profile.featureLevel);
     this.#machines = this.observer.members.map((member) => this.#machine(member, bootstrap));
     this.#cluster = new SimCluster({
@@ -225,6 +228,7 @@ export class NodeSimulation implements World {
       snapshotNetwork: this.#snapshotNetwork,
       snapshotPolicy: this.#profile.snapshots,
       transport: this.#cluster.network.open(peerId, process, machine),
+      notifier: this.#alerts.notifier(machine.clock.timersOf(process)),
       taskHost: machine.host.connect(process),
       controlLink: simControlLink(this.#cluster, peerId, { process, machine }),
       onFacts: (facts, view) => this.#onFacts(peerId, facts, view),
@@ -272,6 +276,7 @@ export class NodeSimulation implements World {
     this.#applied.set(peer, view.appliedIndex);
     for (const fact of facts) if (fact.kind === "node-removed") this.#former.add(fact.nodeId);
     this.observer.facts(peer, facts, view);
+    this.#alerts.onFacts(facts, view);
     const aheadMillis = view.appliedAt - EPOCH_MILLIS - this.#time.now;
     must(aheadMillis <= LOG_AHEAD_MILLIS_MAX, "the log keeps the time of most", () => {
       return `index ${view.appliedIndex} is stamped ${aheadMillis} ms ahead`;
@@ -304,7 +309,7 @@ export class NodeSimulation implements World {
     const change = this.#operator?.trouble(first) ?? "";
     if (change !== "") return change;
     if (this.#workload.unanswered > 0) return `${this.#workload.unanswered} calls have no answer`;
-    const open = whatStays(first) || unfinishedBackfill(first);
+    const open = whatStays(first) || unfinishedBackfill(first) || this.#alerts.trouble(first);
     if (open !== "") return open;
     const running = this.#machines.find(({ host }) => host.runningCount > 0);
     if (running !== undefined) return `${running.nodeId} still runs a task`;

@@ -7,6 +7,7 @@ import type { Clock } from "../../../engine/platform/clock.ts";
 import type { ControlLink } from "../../../engine/platform/control-link.ts";
 import type { LogStore, StorageError } from "../../../engine/platform/log-store.ts";
 import type { Logger } from "../../../engine/platform/logger.ts";
+import type { Notifier } from "../../../engine/platform/notifier.ts";
 import type { Random } from "../../../engine/platform/random.ts";
 import type { TaskHost } from "../../../engine/platform/task-host.ts";
 import type { Timers } from "../../../engine/platform/timers.ts";
@@ -46,6 +47,7 @@ export type SimNodeOptions = {
   readonly snapshotNetwork: FakeSnapshotNetwork;
   readonly snapshotPolicy: SnapshotPolicy;
   readonly taskHost: TaskHost;
+  readonly notifier: Notifier;
   readonly controlLink: ControlLink;
   readonly onFacts: (facts: readonly Fact[], view: ClusterView) => void;
   readonly onRestored: (view: ClusterView) => void;
@@ -102,7 +104,7 @@ export class SimNode implements Driver {
       logger,
       settings: { ...tenth(LEADER_DEFAULTS), reportBatchMillis: 5, ...SOON_GONE },
       leaderLink: { greet: (_node, done) => timers.soon(done) },
-      notifier: { send: () => {} },
+      notifier: options.notifier,
       isDiskLow: () => false,
       results: simResults(timers, random),
     });

@@ -100,11 +100,20 @@ export class Workload {
     const spec = { ...SPEC_DEFAULTS, name: "scheduled", image: "", env: {}, labels: {} };
     const command = scriptCommand(script);
     const onLost = random.pick(["rerun", "fail"] as const);
-    const bytes = encodeSpec({ ...spec, driver: "plain", command, onLost, killGraceMillis: 50 });
+    const notify = [{ to: "command", when: "failure", secret: "" }] as const;
+    const bytes = encodeSpec({
+      ...spec,
+      driver: "plain",
+      command,
+      onLost,
+      notify,
+      killGraceMillis: 50,
+    });
     this.#commands.until(
       {
         kind: "put-schedule",
         name: SCHEDULE_NAME,
+        alert: { noSuccessForMillis: 1_500, runningForMillis: 1_000 },
         paused: null,
         mayUseAll: true,
         nextAt: (startsAt + everyMillis) as UnixMillis,
