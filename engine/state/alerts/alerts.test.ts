@@ -292,6 +292,16 @@ describe("without any rule", () => {
     expect(cluster.messages).toEqual(["stuck firing"]);
   });
 
+  test("a run that its node does not pick up raises the alert", () => {
+    const cluster = new Watched();
+    cluster.fireAt(1);
+    cluster.assign(1);
+
+    cluster.fireAt(2);
+
+    expect(cluster.messages).toEqual(["stuck firing"]);
+  });
+
   test("a waiting rerun that holds up the schedule raises the alert", () => {
     const cluster = new Watched();
     cluster.fireAt(1);

@@ -103,12 +103,9 @@ function stuckRun(applying: Applying, before: Schedule, firing: Firing): Miss | 
   const jobs = jobsOf(state, before).filter(({ submittedIndex }) => submittedIndex < index);
   // `overlap: replace` has cancelled the previous run in this entry.
   const live = jobs.filter((job) => !isJobFinished(job) || job.updatedIndex === index);
-  const isWaiting = (job: Job): boolean =>
-    job.links?.elements == null
-      ? job.state === "cancelled" || (job.state === "pending" && job.reason !== "backoff")
-      : lastStartOf(state, job) === null;
   const job = live.find(({ reason }) => reason !== "blocked") ?? live[0];
-  if (job === undefined || outcome === "missed" || !live.every(isWaiting)) return null;
+  if (job === undefined || outcome === "missed" || !live.every((one) => isWaiting(applying, one)))
+    return null;
   const waits = `job ${job.id} of the previous run`;
   if (outcome === "skipped") {
     const detail = `skipped the run of ${utcTime(instant)}: ${waits} is still waiting to start`;
@@ -119,4 +116,15 @@ function stuckRun(applying: Applying, before: Schedule, firing: Firing): Miss | 
   if (outcome === "started" && jobs.some((one) => lastStartOf(state, one) !== null)) return null;
   const detail = `the run of ${utcTime(instant)} was due, but ${waits} had not started`;
   return { kind: "stuck", count: 0, detail };
+}
+
+/** A working node acknowledges an assignment much sooner, even if it then has to pull an image. */
+const PICKUP_MILLIS_MAX = 10_000;
+
+function isWaiting({ state, at }: Applying, job: Job): boolean {
+  if (job.links?.elements != null) return lastStartOf(state, job) === null;
+  if (job.state === "pending") return job.reason !== "backoff";
+  const attempt = state.attemptsOf(job.id).at(-1);
+  if (attempt?.state === "assigned") return at - attempt.assignedAt >= PICKUP_MILLIS_MAX;
+  return job.state === "cancelled";
 }
