@@ -274,6 +274,12 @@ paths:
                     - capacity-aware
                     - binpack
                     - spread
+                here:
+                  description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
+                  type: string
+                machine:
+                  description: "Host name of the machine that has the `here` directory; the CLI sets its own"
+                  type: string
                 notify:
                   description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
                   anyOf:
@@ -2899,6 +2905,12 @@ paths:
                     - capacity-aware
                     - binpack
                     - spread
+                here:
+                  description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
+                  type: string
+                machine:
+                  description: "Host name of the machine that has the `here` directory; the CLI sets its own"
+                  type: string
                 notify:
                   description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
                   anyOf:
@@ -4979,6 +4991,14 @@ components:
             - capacity-aware
             - binpack
             - spread
+        here:
+          type: string
+        machine:
+          type: string
+        givenLimits:
+          type: array
+          items:
+            type: string
         notify:
           type: array
           items:
@@ -5103,6 +5123,9 @@ components:
         - require
         - prefer
         - placement
+        - here
+        - machine
+        - givenLimits
         - notify
         - after
         - allowFailure
@@ -5355,6 +5378,12 @@ components:
             - capacity-aware
             - binpack
             - spread
+        here:
+          description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
+          type: string
+        machine:
+          description: "Host name of the machine that has the `here` directory; the CLI sets its own"
+          type: string
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
           anyOf:
@@ -5962,6 +5991,12 @@ components:
             - capacity-aware
             - binpack
             - spread
+        here:
+          description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
+          type: string
+        machine:
+          description: "Host name of the machine that has the `here` directory; the CLI sets its own"
+          type: string
         notify:
           description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
           anyOf:

@@ -1,3 +1,4 @@
+import { ownUser } from "../agent/settings/account-flags.ts";
 import { programName, shellWord } from "../cli/program-name.ts";
 import type { World } from "../cli/world.ts";
 import type { Up } from "./bring-up.ts";
@@ -22,7 +23,7 @@ export function printEndpoints(printing: Printing): void {
   world.err(`
 Cluster is up${without}.
   rpc    ${nodes.map(addressOf).join(" ")}${webLine(up)}
-  logs   ${forPeople(root, world.env)}/${ids}/nl.log${settingsLine(cluster, world)}
+  logs   ${forPeople(root, world.env)}/${ids}/nl.log${settingsLine(cluster, world)}${hereLine(cluster)}
 
 Try
 ${tries(printing).join("\n")}
@@ -31,6 +32,12 @@ ${tries(printing).join("\n")}
 
 const webLine = ({ webAddress }: Up): string =>
   webAddress === "" ? "" : `\n  web    ${webAddress}`;
+
+/** With these settings, the owner may have another account or none. */
+const hereLine = ({ settings = {} }: LocalCluster): string =>
+  "NL_ACCOUNT" in settings || "NL_PROFILE" in settings
+    ? ""
+    : `\n  --here runs your jobs as ${ownUser().name}, in your directory and without a sandbox`;
 
 /** Prints only names, because values may be long. */
 function settingsLine({ settings = {} }: LocalCluster, { env }: World): string {

@@ -30,6 +30,10 @@ async function documentOf({
   if (file === undefined) {
     if (type === null)
       throw new UsageError("no flow specified", "nl flow run FILE, or --type NAME");
+    if (invocation.isSet("here")) {
+      const hint = `review it first: nl template render ${type} >flow.yaml`;
+      throw new UsageError("--here cannot be used with --type", hint);
+    }
     const document = { value: { type }, written: () => null, lineOf: () => 0 };
     return { document, where: `template ${type}` };
   }

@@ -36,6 +36,10 @@ export const flowRun = command({
     ...WAIT,
     type: { ...TYPE_ARGS.type, description: "Run this template instead of a file" },
     param: { ...TYPE_ARGS.param, description: "Set a parameter; may be repeated" },
+    here: {
+      type: "boolean",
+      description: "Run the steps in the current directory as your Unix account, without a sandbox",
+    },
     id: {
       type: "string",
       valueHint: "ID",

@@ -1,22 +1,31 @@
+import { hostname } from "node:os";
+import { resolve } from "node:path";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
+import { ownUser } from "../agent/settings/account-flags.ts";
 import { command } from "../cli/command.ts";
 import { EXIT_FAILED, EXIT_PARTLY_FAILED } from "../cli/report-error.ts";
+import { UsageError } from "../cli/usage-error.ts";
 import { withChange } from "../jobs/rerun.ts";
 import { nameOf, readText } from "../jobs/submit/spec-file.ts";
 import { rejection } from "../jobs/submit/spec-values.ts";
 import { formatOf, isJsonFormat } from "../print/print.ts";
 import { asSchedules, errorIn } from "./crontab/as-schedules.ts";
 import { type Crontab, type Fields, readCrontab } from "./crontab/read-crontab.ts";
+import { runHere } from "./crontab/run-here.ts";
 
 export const scheduleImport = command({
   name: "import",
   summary: "Convert crontabs to a file for nl apply, without contacting a cluster",
   examples: [
-    "crontab -l | nl schedule import - > jobs.yaml",
+    "crontab -l | nl schedule import --here - > jobs.yaml",
     "nl schedule import /etc/crontab /etc/cron.d/*",
     "crontab -l | nl schedule import --set network=bridge - | nl apply -f -",
   ],
   args: {
+    here: {
+      type: "boolean",
+      description: "Run your entries as cron did: as you, in your home directory on this machine",
+    },
     set: {
       type: "string",
       valueHint: "FIELD=VALUE",
@@ -32,6 +41,9 @@ export const scheduleImport = command({
   run: async (invocation, world) => {
     const complete = (fields: Fields): Fields => invocation.list("set").reduce(withChange, fields);
     const sample = complete({ cron: "@daily", run: "true", driver: "process" });
+    if ("here" in sample) {
+      throw new UsageError("--set here would also apply to other users' entries", "use --here");
+    }
     const error = errorIn("sample", sample);
     if (error !== null) throw rejection(error);
     const timezone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -40,15 +52,27 @@ export const scheduleImport = command({
     for (const file of invocation.positionals) {
       crontabs.push({ file: nameOf(file), text: await readText(file, world), hasUsers, timezone });
     }
-    const items = crontabs.flatMap(readCrontab);
+    const isHere = invocation.isSet("here");
+    const importer = { ...ownUser(), machine: hostname() };
+    const items = crontabs.flatMap((crontab) => {
+      const read = readCrontab(crontab);
+      return isHere ? runHere(read, { path: resolve(crontab.file), importer }) : read;
+    });
     const { schedules, yaml, refused, warnings } = asSchedules(items, complete);
     const isJson = isJsonFormat(formatOf(invocation));
-    world.out(isJson ? `${JSON.stringify({ schedules })}\n` : `${headOf(timezone)}${yaml}`);
+    const head = isHere ? headForHere(timezone) : headOf(timezone);
+    world.out(isJson ? `${JSON.stringify({ schedules })}\n` : `${head}${yaml}`);
     for (const sentence of [...warnings, ...refused]) world.err(`${cleanLine(sentence)}\n`);
     if (refused.length === 0) return 0;
     return Object.keys(schedules).length === 0 ? EXIT_FAILED : EXIT_PARTLY_FAILED;
   },
 });
+
+const headForHere = (timezone: string): string => `\
+# For nl apply -f. Times use this machine's zone, ${timezone}; change it with --set timezone=ZONE.
+# Entries with here: run on this machine as your Unix account; the others run in a sandbox.
+# A run is skipped while the previous one is still running.
+`;
 
 /** The header that explains, once for all entries, how jobs differ from cron's environment. */
 const headOf = (timezone: string): string => `\
@@ -56,6 +80,7 @@ const headOf = (timezone: string): string => `\
 #
 # Cron ran these entries on one machine, with full access to it. nl runs each on any node, as nobody
 # in a sandbox: no network, no files of the node, half a core, 256 MiB and a timeout of one hour.
+# To run your own entries as cron did, import them with --here.
 # A run is skipped while the previous one is still running. Add fields for what an entry needs
 # (nl help jobs), or set them on all entries with nl schedule import:
 #   --set 'volumes=["/srv/data:/srv/data"]'    mount a directory of the node

@@ -6,6 +6,7 @@ import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { credentialPaths } from "../connection/connect.ts";
 import { dataRoot } from "../dev-cluster/data-root.ts";
+import { withHere } from "../jobs/submit/here.ts";
 import type { PackedUpload } from "./pack-upload.ts";
 
 type Asked = { readonly invocation: Invocation; readonly world: World };
@@ -52,7 +53,7 @@ export class Uploads {
     this.#unsent.set(packed.hash, packed);
   }
 
-  /** Replaces each `upload:` path, which is relative to `file`, with its hash. */
+  /** Resolves the paths that are relative to `file`: `here:`, and `upload:`, which becomes a hash. */
   async packDocument(
     document: SpecDocument,
     file: string,
@@ -66,7 +67,8 @@ export class Uploads {
       const whole = isAbsolute(path) || base === "." ? path : `${base}/${path}`;
       return { ...job, upload: await this.pack(whole) };
     };
-    return { ...document, value: await eachJob(document.value, withHash, { parts }) };
+    const located = await withHere(document.value, file, this.#asked);
+    return { ...document, value: await eachJob(located, withHash, { parts }) };
   }
 
   /** Sends what was packed, each once; with `only`, just the upload of that hash. */

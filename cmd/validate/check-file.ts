@@ -14,6 +14,7 @@ import { templates } from "../apply/templates.ts";
 import type { Invocation } from "../cli/invocation.ts";
 import type { World } from "../cli/world.ts";
 import { rejectDependencies } from "../flows/reject-dependencies.ts";
+import { withHere } from "../jobs/submit/here.ts";
 import { locateError } from "../jobs/submit/locate-error.ts";
 import {
   batchFields,
@@ -52,7 +53,8 @@ export async function checkFile(
   }
   const warn = (sentence: string) =>
     asked.world.err(`warning: ${cleanLine(`${where}: ${sentence}`)}\n`);
-  await CHECKS[kind](await withoutCluster(read, { file, kind, warn }), file);
+  const located = { ...read, value: await withHere(read.value, file, asked) };
+  await CHECKS[kind](await withoutCluster(located, { file, kind, warn }), file);
   return kind;
 }
 

@@ -8,6 +8,8 @@ import type { Permissions } from "./permissions.ts";
  */
 export type Need = {
   readonly label: string;
+  /** Replaces the test for `label`, which then only identifies the need. */
+  readonly isMet?: (labels: NodeLabels) => boolean;
   /** Whether write access is needed, so that a read-only directory does not qualify. */
   readonly writes: boolean;
   /** Whether the machine's owner may use it without a permission. */
@@ -70,7 +72,8 @@ export const firstLack = (
   labels: NodeLabels,
   principal: string,
 ): Need | null =>
-  needs.find(({ label, writes, isFreeToOwner }) => {
+  needs.find(({ label, writes, isFreeToOwner, isMet }) => {
+    if (isMet !== undefined) return !isMet(labels);
     if (isFreeToOwner && labels[OWNER] === principal) return false;
     const has = labels[label];
     return has === undefined || (writes && has === "ro");

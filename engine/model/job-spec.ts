@@ -65,6 +65,12 @@ export type JobSpec = {
   readonly prefer: readonly string[];
   /** How to choose among nodes with capacity; empty = the cluster's policy. */
   readonly placement: Placement | "";
+  /** The directory of a job that runs as its owner's Unix account; empty = an ordinary job. */
+  readonly here: string;
+  /** The host name of the machine that has `here`; empty = only nodes that share it. */
+  readonly machine: string;
+  /** With `here`, the limits that are enforced even at their default values. */
+  readonly givenLimits: readonly string[];
   /** Jobs that must finish before this one starts. */
   readonly after: readonly Dependency[];
   /** Runs the job as an array; null = a single job. */

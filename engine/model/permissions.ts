@@ -16,6 +16,12 @@ export type Permissions = {
   readonly plainAsRoot: boolean;
   /** The owner of this machine, or null. */
   readonly owner: Owner | null;
+  /** The users whose jobs may use `here`. */
+  readonly accounts: readonly Account[];
+  /** The host name, which jobs with `here` use to select the machine they were submitted from. */
+  readonly machine: string;
+  /** Directories that have the same contents on other machines, with their subdirectories. */
+  readonly shared: readonly string[];
   /** nl's own directories, which are never mounted. */
   readonly sealed: readonly string[];
 };
@@ -28,6 +34,17 @@ export type Owner = {
   readonly gid: number;
 };
 
+/** The Unix account that runs one user's jobs with `here`. */
+export type Account = {
+  readonly principal: string;
+  readonly name: string;
+  readonly uid: number;
+  readonly gid: number;
+  readonly home: string;
+  /** It is root or nl's own account, which can read nl's keys. */
+  readonly needsAdmin: boolean;
+};
+
 export const NO_PERMISSIONS: Permissions = {
   rootUser: false,
   hostNetwork: false,
@@ -38,5 +55,8 @@ export const NO_PERMISSIONS: Permissions = {
   plain: false,
   plainAsRoot: false,
   owner: null,
+  accounts: [],
+  machine: "",
+  shared: [],
   sealed: [],
 };

@@ -11,12 +11,12 @@ import { EXECUTOR_DEFAULTS } from "../executor/settings.ts";
 import { createLeaderDuties } from "../leader/leader-duties.ts";
 import { LEADER_DEFAULTS } from "../leader/settings.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { labelsOfNode } from "../model/constraints.ts";
 import { type NlError, nlError } from "../model/error-code.ts";
 import { NOBODY, type NodeId, type PeerId } from "../model/ids.ts";
 import type { DriverChoice } from "../model/job-spec.ts";
 import { COPIES_DIRECTORY, UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
+import { nodeLabels } from "../model/node/node-labels.ts";
 import { TASK_HOST_AWAY } from "../model/node-warnings.ts";
 import type { ControlLink } from "../platform/control-link.ts";
 import type { DiskSpace } from "../platform/disk-space.ts";
@@ -391,8 +391,7 @@ function startExecutor(executing: Executing): Executor {
         return worker === null ? 0 : config.slots;
       },
       get labels() {
-        const offered = labelsOfNode(config.permissions, config.drivers.plainFor);
-        return { ...config.labels, ...offered, "nl.web": webAddress };
+        return { ...nodeLabels(config), "nl.web": webAddress };
       },
       get featureLevel() {
         return supportedLevel(config.holdLevel, replica.view.featureLevel);

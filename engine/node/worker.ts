@@ -9,11 +9,11 @@ import { createWorkerApi, type WorkerApiOptions } from "../api/pipeline/worker-a
 import { RemoteExecutor } from "../executor/remote-executor.ts";
 import { EXECUTOR_DEFAULTS } from "../executor/settings.ts";
 import { err, ok, type Result } from "../lib/result.ts";
-import { labelsOfNode } from "../model/constraints.ts";
 import type { NlError } from "../model/error-code.ts";
 import { NOBODY } from "../model/ids.ts";
 import { UPLOADS_DIRECTORY } from "../model/node/host-directories.ts";
 import type { NodeConfig } from "../model/node/node-config.ts";
+import { nodeLabels } from "../model/node/node-labels.ts";
 import { FEATURE_LEVEL } from "../state/feature-level.ts";
 import { UploadFiles } from "../storage/job-data/upload-files.ts";
 import type { TaskHosts } from "../task-host/client/task-hosts.ts";
@@ -157,7 +157,7 @@ const registrationOf = ({ identity, config, rpcAddress, version }: WorkerParts) 
     return config.slots;
   },
   get labels() {
-    return { ...config.labels, ...labelsOfNode(config.permissions, config.drivers.plainFor) };
+    return nodeLabels(config);
   },
   featureLevel: FEATURE_LEVEL,
   version,

@@ -4,6 +4,7 @@ import {
   type Field,
   type Fields,
   isNumeric,
+  type NumberField,
   type Values,
 } from "../model/job-fields/field.ts";
 import type { CustomKey } from "../model/job-fields/field-list.ts";
@@ -40,10 +41,16 @@ function printField(key: string, field: Field, message: Values): unknown {
   }
   if (value === undefined) return undefined;
   if (field.type === "custom") return CUSTOM_PRINTERS[key as CustomKey](value as never);
-  if (!isNumeric(field)) return value === field.default ? undefined : value;
+  if (isNumeric(field)) return printNumber(key, field, message);
+  return value === field.default ? undefined : value;
+}
+
+function printNumber(key: string, field: NumberField, message: Values): unknown {
+  const value = message[key];
+  const isGiven = (message["givenLimits"] as readonly string[] | undefined)?.includes(key);
   const isDefault =
     value === defaultAmong(field, message) || (value === 0 && field.level !== undefined);
-  return isDefault ? undefined : formatNumber(field.type, value as number);
+  return isDefault && !isGiven ? undefined : formatNumber(field.type, value as number);
 }
 
 /** The number 0 is a value; empty text, lists and mappings are not. */

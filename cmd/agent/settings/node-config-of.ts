@@ -13,6 +13,7 @@ import { durationFlag } from "../../cli/input/duration-flag.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import { parseAddresses } from "../../connection/connect.ts";
+import { accountFlags } from "./account-flags.ts";
 import { compatFlags } from "./compat-flags.ts";
 import { issuerFlags } from "./issuer-flags.ts";
 import { labelFlags } from "./label-flags.ts";
@@ -43,7 +44,7 @@ export function nodeConfigOf(given: Invocation): NodeConfig {
       plainFor: plainAccessOf(given),
       defaultImage: imageOf(given) ?? base.drivers.defaultImage,
     },
-    permissions: permissionFlags(given),
+    permissions: permissionsOf(given),
     notifications: notificationFlags(given),
     snapshots: snapshotSettings(given, base.snapshots),
     record: recordOf(given),
@@ -73,6 +74,13 @@ function plainAccessOf(given: Invocation): PlainAccess {
   const isLocal = profileOf(given) === "development";
   if (owner !== null && (isLocal || isChosen)) return owner.principal;
   return isLocal && given.isSet("ephemeral") ? "admins" : "nobody";
+}
+
+/** Only in development does the owner get nl's own account without asking for it. */
+function permissionsOf(given: Invocation): NodeConfig["permissions"] {
+  const permissions = permissionFlags(given);
+  const owner = profileOf(given) === "development" ? permissions.owner : null;
+  return { ...permissions, ...accountFlags(given, owner?.principal) };
 }
 
 export function imageOf(given: Invocation): string | null {

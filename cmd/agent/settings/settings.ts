@@ -2,6 +2,7 @@ import type { ArgDef, ArgsDef } from "citty";
 import { DEFAULT_IMAGE, DRIVERS, PLACEMENTS } from "../../../engine/model/job-spec.ts";
 import { type NodeConfig, PROFILES } from "../../../engine/model/node/node-config.ts";
 import type { Invocation } from "../../cli/invocation.ts";
+import { ACCOUNT_ARGS, ACCOUNT_REPEAT, accountFlags } from "./account-flags.ts";
 import { COMPAT_ARGS, compatFlags } from "./compat-flags.ts";
 import { ISSUER_ARGS, ISSUER_REPEAT, issuerFlags } from "./issuer-flags.ts";
 import { labelFlags } from "./label-flags.ts";
@@ -191,6 +192,7 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
     description: "Maximum size of the recording; the newest data is kept (default 256Mi)",
   },
   ...rows(PERMISSION_ARGS, permissionFlags),
+  ...rows(ACCOUNT_ARGS, accountFlags),
   ...rows(NOTIFICATION_ARGS, notificationFlags, { reloads: "notifications" }),
   ...rows(SNAPSHOT_ARGS, (given) => snapshotSettings(given, NO_SNAPSHOTS)),
   ...rows(ISSUER_ARGS, issuerFlags, {
@@ -214,6 +216,7 @@ const NO_SNAPSHOTS = { entries: null, logBytes: null, keepEntries: 0 };
 export const SETTINGS_REPEAT = [
   "label",
   ...PERMISSION_REPEAT,
+  ...ACCOUNT_REPEAT,
   ...NOTIFICATION_REPEAT,
   ...ISSUER_REPEAT,
 ];

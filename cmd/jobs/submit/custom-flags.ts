@@ -22,6 +22,7 @@ import { NlFailure } from "../../cli/nl-failure.ts";
 import { UsageError } from "../../cli/usage-error.ts";
 import type { World } from "../../cli/world.ts";
 import { parseArrayIndexes } from "./array-indexes.ts";
+import { hereFlag } from "./here.ts";
 import { oneOf, pairs, rejection, type SpecChange } from "./spec-values.ts";
 
 export type Caller = Pick<World, "env" | "err">;
@@ -31,6 +32,7 @@ export type Caller = Pick<World, "env" | "err">;
  * not among them: it needs the cluster, so `cmd/uploads` handles it.
  */
 export const customFlags = (invocation: Invocation, world: Caller): readonly SpecChange[] => [
+  hereFlag(invocation, world.env),
   envFlags(invocation, world),
   sandboxFlags(invocation),
   relationFlags(invocation),

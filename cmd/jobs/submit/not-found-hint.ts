@@ -14,11 +14,12 @@ export function notFoundHint({ exitCode, spec, attempts }: Job): string {
   }
   if (/\.(?:ya?ml|json|sbatch|slurm)$/.test(program))
     return "pass a job file with -f: nl submit --wait -f FILE";
+  if (spec.here) return "";
   if (!program.includes("/") && existsSync(program)) {
     return `${program} is in your current directory: use --upload . and run it as ./${program}`;
   }
   if (/^\.\.?\//.test(program) && spec.upload === "") {
-    return "jobs cannot see your current directory: send it with --upload .";
+    return "jobs cannot see your current directory: use --here, or send it with --upload .";
   }
   const isDefaultImage = spec.image === "" && attempts.at(-1)?.driver === "docker";
   return isDefaultImage

@@ -242,6 +242,7 @@ export function finish(job: Job, world: World): number {
   const hint = notFoundHint(job);
   if (hint !== "") world.err(`hint: ${asTyped(hint, world.env)}\n`);
   const ranPlain = job.attempts.at(-1)?.driver === "plain" && job.reason !== "not-started";
-  if (ranPlain) world.err("nl: the job ran as a plain process, without isolation\n");
+  if (ranPlain && !job.spec?.here)
+    world.err("nl: the job ran as a plain process, without isolation\n");
   return jobExitCode(job);
 }

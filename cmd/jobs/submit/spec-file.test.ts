@@ -5,9 +5,10 @@ import { readFlowFile } from "../../flows/flow-file.ts";
 import { Uploads } from "../../uploads/uploads.ts";
 import { parseSpec, readSpecFile } from "./spec-file.ts";
 
+const invocation = new Invocation({ flags: new Map(), positionals: ["-"], command: [] });
 const asked = (text: string) => ({
-  invocation: {} as Invocation,
-  uploads: new Uploads({} as never),
+  invocation,
+  uploads: new Uploads({ invocation } as never),
   world: { readInput: async () => text } as unknown as World,
 });
 
@@ -15,8 +16,7 @@ const job = async (text: string) => {
   const { fields, written, faultOf } = await readSpecFile("-", asked(text));
   return parseSpec(fields, written, faultOf);
 };
-const invocation = new Invocation({ flags: new Map(), positionals: ["-"], command: [] });
-const flow = (text: string) => readFlowFile({ ...asked(text), invocation });
+const flow = (text: string) => readFlowFile(asked(text));
 
 test.each([
   [job, "run: echo\ntimeout: 2:15\n", "standard input, line 2: timeout: must be a duration"],

@@ -19,6 +19,7 @@ import { withTypes } from "../../templates/typed-jobs.ts";
 import type { Uploads } from "../../uploads/uploads.ts";
 import { readBatchScript } from "./batch/batch-script.ts";
 import { hasDirectives } from "./batch/directives.ts";
+import { batchScriptHere } from "./here.ts";
 import { locateError } from "./locate-error.ts";
 import { rejection } from "./spec-values.ts";
 
@@ -78,6 +79,10 @@ export function batchFields(
     world.err(
       `--array ${count} runs the indexes 0 to ${count - 1}; for others: --array 1-${count}\n`,
     );
+  }
+  if (invocation.isSet("here")) {
+    const fields = batchScriptHere(script.value.fields, world.env);
+    return { fields, written: () => null, faultOf, isScript: true };
   }
   // A batch script expects the programs of the host.
   const driver = invocation.isGiven("image") ? "docker" : "process";

@@ -103,7 +103,7 @@ function parseValue({ field, path }: FieldEntry, name: string, invocation: Invoc
 function argOf(field: Field, flag: Flag, repeats: boolean): ArgsDef[string] {
   const description = helpOf(field, flag) + (repeats ? "; may be repeated" : "");
   const alias = flag.alias === undefined ? [] : [flag.alias];
-  if (field.type === "boolean") return { type: "boolean", description, alias };
+  if (field.type === "boolean" || flag.isSwitch) return { type: "boolean", description, alias };
   return {
     type: "string",
     description,

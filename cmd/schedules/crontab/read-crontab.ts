@@ -24,7 +24,13 @@ export type Item =
   | { readonly kind: "comment"; readonly text: string }
   /** A guess, or a line that probably does not do what its author meant. */
   | { readonly kind: "warning"; readonly where: string; readonly message: string }
-  | (SourceLine & { readonly kind: "entry"; readonly command: string; readonly fields: Fields })
+  | (SourceLine & {
+      readonly kind: "entry";
+      readonly user: string;
+      readonly variables: Settings["written"];
+      readonly command: string;
+      readonly fields: Fields;
+    })
   | (SourceLine & { readonly kind: "fault"; readonly message: string });
 
 export function readCrontab(crontab: Crontab): readonly Item[] {
@@ -48,7 +54,7 @@ const warnings = (where: string, messages: readonly string[]): readonly Item[] =
   messages.filter(Boolean).map((message) => ({ kind: "warning", where, message }));
 
 function readLines({ file, text, timezone }: Crontab, isOfSystem: boolean): readonly Item[] {
-  let settings: Settings = { env: {}, shell: "/bin/sh", timezone };
+  let settings: Settings = { env: {}, written: {}, shell: "/bin/sh", timezone };
   return withoutManual(text)
     .split("\n")
     .flatMap((line, at): readonly Item[] => {
@@ -69,7 +75,8 @@ function readLines({ file, text, timezone }: Crontab, isOfSystem: boolean): read
         }
         case "entry": {
           const { kind, user, command } = read;
-          const entry = { ...place, kind, command, fields: fieldsOf(read, settings) };
+          const fields = fieldsOf(read, settings);
+          const entry = { ...place, kind, user, command, fields, variables: settings.written };
           const notes = user === "" ? [] : [comment(`ran as ${user}`)];
           return [...notes, ...warnings(place.where, doubtsAbout(read)), entry];
         }

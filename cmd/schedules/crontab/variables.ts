@@ -1,6 +1,8 @@
 /** The crontab variables seen so far, which apply to the lines after them. */
 export type Settings = {
   readonly env: Readonly<Record<string, string>>;
+  /** Every variable as it was written, including those that a sandboxed job does not get. */
+  readonly written: Readonly<Record<string, string>>;
   readonly shell: string;
   readonly timezone: string;
 };
@@ -21,7 +23,8 @@ const SYSTEM_PATH = /^(?:\/(?:usr\/(?:local\/)?)?s?bin(?::|$))+$/;
 export const insteadOf = ({ name, value }: Variable): string =>
   value !== "" && Object.hasOwn(INSTEAD, name) ? (INSTEAD[name] ?? "") : "";
 
-export function withVariable(settings: Settings, { name, value }: Variable): Settings {
+export function withVariable(before: Settings, { name, value }: Variable): Settings {
+  const settings = { ...before, written: { ...before.written, [name]: value } };
   if (Object.hasOwn(INSTEAD, name)) return settings;
   if (name === "SHELL") return { ...settings, shell: value };
   if (name === "CRON_TZ") return { ...settings, timezone: value };

@@ -1,5 +1,7 @@
+import { isMapping, JOB_PARTS } from "../../documents/flows/each-job.ts";
 import { firstLack, needsOf } from "../../model/constraints.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
+import { accountNeedsAdmin } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import { isPlainReserved } from "../../model/node/plain-access.ts";
 import { isRestricted } from "../../model/restricted.ts";
@@ -10,7 +12,7 @@ import { decodeSpec } from "../../state/jobs/spec-codec.ts";
 import { specOf } from "../../state/jobs/spec-of.ts";
 import { submittedSpec } from "../../state/jobs/submitted-spec.ts";
 import { isSameBytes } from "../../state/store/spec-table.ts";
-import type { Caller } from "../pipeline/caller.ts";
+import { authorOf, type Caller } from "../pipeline/caller.ts";
 
 /** Whatever runs under a node's own account can read the CA key, so it needs the admin role. */
 
@@ -50,7 +52,12 @@ function specToStore(job: SubmittedJob, caller: Caller, view: ClusterView): Uint
 export function rejectEntry(caller: Caller, view: ClusterView, attempt: Attempt): NlError | null {
   const job = view.jobs.get(attempt.jobId);
   const node = view.nodes.get(attempt.nodeId);
-  if (isAdmin(caller) || job === undefined || node === undefined) return null;
+  if (job === undefined) return null;
+  const foreign = rejectForeignAccount(caller, specOf(job.spec), {
+    subject: `job ${job.id}`,
+    principal: job.principal,
+  });
+  if (foreign !== null || isAdmin(caller) || node === undefined) return foreign;
   // Until the node has reported its driver, it may be plain.
   const mayBePlain = attempt.driver === "plain" || attempt.driver === "";
   return usesAccount(specOf(job.spec), node, { principal: job.principal, mayBePlain })
@@ -67,20 +74,54 @@ type StoredWork = {
 
 /** Starting stored work submits its jobs with the rights of the credential that defined it. */
 export function rejectStart(caller: Caller, view: ClusterView, work: StoredWork): NlError | null {
-  if (isAdmin(caller)) return null;
   const { subject, principal, specs } = work;
   for (const bytes of specs) {
     const spec = decodeSpec(bytes);
     if (!spec.ok) continue;
-    for (const node of view.nodes.values()) {
-      const hasSandbox = node.drivers.some((name) => name !== "plain" && name !== "docker");
-      const mayBePlain = spec.value.driver === "plain" || !hasSandbox;
-      if (usesAccount(spec.value, node, { principal, mayBePlain })) {
-        return needsAdmin(subject, node);
-      }
-    }
+    const foreign = rejectForeignAccount(caller, spec.value, work);
+    if (foreign !== null) return foreign;
+    const node = isAdmin(caller) ? undefined : nodeWithAccess(view, spec.value, principal);
+    if (node !== undefined) return needsAdmin(subject, node);
   }
   return null;
+}
+
+/** A node on which the job would run under nl's own account. */
+function nodeWithAccess(
+  view: ClusterView,
+  spec: JobSpec,
+  principal: string,
+): NodeRecord | undefined {
+  return [...view.nodes.values()].find((node) => {
+    const hasSandbox = node.drivers.some((name) => name !== "plain" && name !== "docker");
+    const mayBePlain = spec.driver === "plain" || !hasSandbox;
+    return usesAccount(spec, node, { principal, mayBePlain });
+  });
+}
+
+/** No role lets a caller act as another user's Unix account. */
+function rejectForeignAccount(
+  caller: Caller,
+  { here }: JobSpec,
+  { subject, principal }: Omit<StoredWork, "specs">,
+): NlError | null {
+  if (here === "" || authorOf(caller.principal) === principal) return null;
+  const owner = principal.replace(/^user\//, "");
+  const message = `${subject} runs as the Unix account of ${owner}: only ${owner} can start or enter it`;
+  return nlError("forbidden", message, "submit a copy under your own name");
+}
+
+/** Otherwise the author of a template would get the Unix account of every user who submits it. */
+export function rejectHereInTemplate(job: unknown): NlError | null {
+  if (!setsHere(job)) return null;
+  const hint = "remove it; users can pass --here when they submit the template";
+  return nlError("invalid_spec", "here: cannot be set in a template", hint);
+}
+
+function setsHere(job: unknown): boolean {
+  if (!isMapping(job)) return false;
+  const steps = JOB_PARTS.flatMap((part) => (isMapping(job[part]) ? Object.values(job[part]) : []));
+  return "here" in job || [job["defaults"], ...steps].some(setsHere);
 }
 
 function usesAccount(
@@ -89,6 +130,7 @@ function usesAccount(
   { principal, mayBePlain }: { readonly principal: string; readonly mayBePlain: boolean },
 ): boolean {
   if (isRestricted(spec)) return false;
+  if (spec.here !== "") return accountNeedsAdmin(labels, principal);
   const acceptsPlain = spec.image === "" && (spec.driver === "auto" || spec.driver === "plain");
   if (mayBePlain && acceptsPlain && isPlainReserved(labels)) return true;
   const needs = needsOf(spec);

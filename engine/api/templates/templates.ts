@@ -24,6 +24,7 @@ import { mayCall } from "../../security/roles.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
 import { TEMPLATE, type TemplateRecord, versionId } from "../../state/templates/template.ts";
 import { needsLevel } from "../access/errors.ts";
+import { rejectHereInTemplate } from "../access/node-account.ts";
 import { dependencyError } from "../flows/dependency-error.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
@@ -85,6 +86,8 @@ async function rejectPut(
   }
   const template = await read(definition);
   if (!template.ok) return wrong(name, template.error);
+  const setsHere = rejectHereInTemplate(template.value.job);
+  if (setsHere !== null) return setsHere;
   const { checkTemplate } = await import("../../documents/templates/check-template.ts");
   const templates = templatesBy((type) => {
     const record = find(view, type);

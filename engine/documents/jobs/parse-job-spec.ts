@@ -1,6 +1,7 @@
 import type { z } from "zod";
 import { nearest } from "../../lib/nearest.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { type Limit, withGivenLimits } from "../../model/here.ts";
 import {
   defaultAmong,
   type Field,
@@ -14,6 +15,7 @@ import type { JobSpec } from "../../model/job-spec.ts";
 import type { Written } from "../document-error.ts";
 import { CUSTOM_SYNTAX } from "./custom-syntax.ts";
 import { FIELD_DESCRIPTIONS } from "./field-descriptions.ts";
+import { HERE_HAS_NETWORK } from "./here-rules.ts";
 import { jobFileSchema } from "./job-file-schema.ts";
 import { NUMBER_PARSERS } from "./number-parsers.ts";
 import { nameOfProgram } from "./plain-spec.ts";
@@ -41,9 +43,15 @@ export function parseJobSpec(
   if (!result.success) return err(firstIssue(result.error.issues, written));
   const fields = readFields(JOB_FIELDS, "", { document: result.data, written });
   if (!fields.ok) return fields;
-  const spec = fields.value as JobSpec;
+  const spec = withGivenLimits(fields.value as JobSpec, (limit) => hasLimit(result.data, limit));
   const { name, run } = result.data as { readonly name?: string; readonly run?: string };
   return validateSpec({ ...spec, name: name ?? nameOfProgram(run ?? spec.command[0] ?? "") });
+}
+
+function hasLimit(document: Values, limit: Limit): boolean {
+  if (limit === "timeoutMillis") return document["timeout"] !== undefined;
+  const resources = (document["resources"] ?? {}) as Values;
+  return resources[JOB_FIELDS.resources.fields[limit].name] !== undefined;
 }
 
 /** The paths at which `input` has a value of the wrong type, such as text for a number. */
@@ -60,6 +68,8 @@ function checkInput(input: unknown): SpecError | null {
   }
   const isPlain = Reflect.get(input, "driver") === "plain";
   if (isPlain && Reflect.get(input, "network") === "none") return PLAIN_HAS_NETWORK;
+  if (Reflect.get(input, "here") && Reflect.get(input, "network") === "none")
+    return HERE_HAS_NETWORK;
   return rejectLossy(input, []);
 }
 

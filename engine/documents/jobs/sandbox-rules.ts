@@ -45,7 +45,7 @@ export function nodeLabelError(field: string, labels: readonly string[]): SpecEr
 }
 
 /** Requires an absolute path without `..`. */
-function pathError(path: string): string | null {
+export function pathError(path: string): string | null {
   if (!path.startsWith("/")) return "must be an absolute path";
   if (path.length > PATH_LENGTH_MAX) return `is longer than ${PATH_LENGTH_MAX} characters`;
   // biome-ignore lint/suspicious/noControlCharactersInRegex: the check is for control characters.

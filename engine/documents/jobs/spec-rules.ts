@@ -4,6 +4,7 @@ import { COMMAND_BYTES_MAX, type JobSpec, SPEC_BYTES_MAX } from "../../model/job
 import { withoutRestriction } from "../../model/restricted.ts";
 import { isVariableName } from "../../model/variable-name.ts";
 import { checkFields, tooMany } from "./field-rules.ts";
+import { checkHere } from "./here-rules.ts";
 import { imageError } from "./image-reference.ts";
 import { checkRedacted } from "./redacted-rule.ts";
 import { RELATION_RULES } from "./relation-rules.ts";
@@ -59,6 +60,7 @@ const RULES: readonly Rule[] = [
   checkFields,
   checkExitCodes,
   checkOnce,
+  checkHere,
   ...SANDBOX_RULES,
   ...RELATION_RULES,
   checkTotal,

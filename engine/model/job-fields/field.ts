@@ -9,6 +9,8 @@ export type Flag = {
   readonly description?: string;
   /** Lists and mappings always repeat. */
   readonly repeats?: true;
+  /** The flag takes no value, although its field is not a boolean. */
+  readonly isSwitch?: true;
 };
 
 type Common<T> = {

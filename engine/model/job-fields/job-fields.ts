@@ -467,6 +467,41 @@ export const JOB_FIELDS = {
       "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy",
     flag: { name: "placement", value: "POLICY", description: "Placement policy" },
   },
+  here: {
+    type: "text",
+    name: "here",
+    default: "",
+    level: 5,
+    description:
+      "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)",
+    customFlags: [
+      {
+        name: "here",
+        isSwitch: true,
+        description: "Run in the current directory as your Unix account, without a sandbox",
+      },
+    ],
+  },
+  machine: {
+    type: "text",
+    name: "machine",
+    default: "",
+    level: 5,
+    format: { pattern: /^[!-~]{1,255}$/, message: "must be a host name", hint: "machine: build-1" },
+    description: "Host name of the machine that has the `here` directory; the CLI sets its own",
+  },
+  givenLimits: {
+    type: "list",
+    default: [],
+    maxItems: 4,
+    level: 5,
+    format: {
+      pattern: /^(?:cpuMillis|memoryBytes|pids|timeoutMillis)$/,
+      message: "must name limits",
+      hint: "cpuMillis, memoryBytes, pids or timeoutMillis",
+    },
+    description: "Limits of a job with `here` that are enforced even at their default values",
+  },
   notify: {
     type: "custom",
     name: "notify",

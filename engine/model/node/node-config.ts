@@ -325,6 +325,14 @@ const SAFETY: readonly Rule[] = [
       "instead",
   },
   {
+    field: "permissions",
+    setting: "account",
+    // The rule above already reports the owner.
+    holds: ({ permissions: { accounts, owner } }) =>
+      accounts.every(({ needsAdmin, principal }) => !needsAdmin || principal === owner?.principal),
+    message: () => "jobs that run as root or as nl's own account can read its keys: use another",
+  },
+  {
     field: "issuer",
     setting: "oidc-issuer",
     holds: ({ issuer }) => issuer === null || issuer.url.startsWith("https:"),

@@ -43,6 +43,7 @@ export function placementOf(bytes: Uint8Array): Placement {
       case SPEC_FIELD.require:
       case SPEC_FIELD.prefer:
       case SPEC_FIELD.placement:
+      case SPEC_FIELD.here:
         isPlain = false;
         break;
     }

@@ -22,6 +22,7 @@ export const SPEC_FIELD = {
   prefer: 35,
   placement: 36,
   pendingTimeoutMillis: 37,
+  here: 40,
   notify: 49,
   after: 50,
   array: 51,

@@ -1,4 +1,5 @@
 import { type Need, needsOf } from "../../model/constraints.ts";
+import { hereNeeds } from "../../model/here.ts";
 import type { DriverChoice, JobSpec, Placement } from "../../model/job-spec.ts";
 import { PLAIN_FOR_EVERYONE } from "../../model/node/plain-access.ts";
 import { isRestrictedSpec } from "../access/restricted-spec.ts";
@@ -99,8 +100,10 @@ function readAsks(
   if (!decoded.ok) return { asks: ASKS_FOR_DRIVER[driver], key: driver };
   const { require: requires, prefer, placement } = decoded.value;
   const isRestricted = isRestrictedSpec(bytes);
-  const base = (isRestricted ? ASKS_IF_RESTRICTED : ASKS_FOR_DRIVER)[driver];
-  const wanted = needsOf(decoded.value);
+  const isHere = decoded.value.here !== "";
+  // The account decides whether a job with `here` may run, not the permission for the plain driver.
+  const base = (isRestricted && !isHere ? ASKS_IF_RESTRICTED : ASKS_FOR_DRIVER)[driver];
+  const wanted = isHere ? hereNeeds(decoded.value, submitter) : needsOf(decoded.value);
   const onlyRoot = asksOnlyForRoot(decoded.value, wanted);
   const needs = onlyRoot ? [] : wanted;
   const prefers = [
@@ -109,7 +112,7 @@ function readAsks(
     ...(onlyRoot ? wanted.map(({ label }) => label) : []),
   ];
   const mayBeOwner = !isRestricted && needs.some(({ isFreeToOwner }) => isFreeToOwner);
-  const principal = mayBeOwner ? submitter : "";
+  const principal = mayBeOwner || isHere ? submitter : "";
   const labels = needs.map(({ label, writes }) => [label, writes]);
   const key = JSON.stringify([
     driver,

@@ -80,6 +80,7 @@ export class DriverLadder {
    */
   async choose(job: Chooser, signal: AbortSignal): Promise<Result<TaskDriver, StartFailure>> {
     const { spec } = job;
+    if (spec.here !== "") return this.#withoutSandbox();
     const steps = stepsFor(spec);
     if (spec.image !== "" && !steps.includes("docker")) {
       const detail = `an image requires Docker, but the job specifies the driver ${spec.driver}`;
@@ -94,6 +95,14 @@ export class DriverLadder {
       await Bun.sleep(DOCKER_POLL_MILLIS);
       this.#known.delete("docker");
     }
+  }
+
+  /** A job with `here` needs an account instead of a driver permission: see `prepareSandbox`. */
+  async #withoutSandbox(): Promise<Result<TaskDriver, StartFailure>> {
+    const driver = this.#drivers.get("plain");
+    const { status } = await this.#probe("plain");
+    if (driver !== undefined && status.usable) return ok(driver);
+    return err({ kind: "not-started", detail: `here: ${status.detail}` });
   }
 
   /** Returns the first driver that works, or else why each one does not. */

@@ -1,6 +1,7 @@
 import type { Result } from "../../lib/result.ts";
 import type { AttemptId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import type { Account } from "../../model/permissions.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
 
@@ -47,6 +48,8 @@ export type TaskLaunch = {
   readonly gid: number;
   /** The node allows user and group 0. */
   readonly mayBeRoot: boolean;
+  /** Set for a job with `here`, after the node's settings have been checked. */
+  readonly account?: Account;
 };
 
 export type TaskExit = {

@@ -1,4 +1,5 @@
 import { realpathSync } from "node:fs";
+import { assert } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { startDirectory, WORK_DIRECTORY } from "../../model/artifact-paths.ts";
 import {
@@ -8,6 +9,7 @@ import {
   needsOf,
   plainPath,
 } from "../../model/constraints.ts";
+import { hereLabels, hereNeeds } from "../../model/here.ts";
 import type { JobSpec, Volume } from "../../model/job-spec.ts";
 import { RUNTIME_PATH } from "../../model/node/runtime-path.ts";
 import type { Owner, Permissions } from "../../model/permissions.ts";
@@ -30,7 +32,7 @@ import { writeFiles } from "./write-files.ts";
 /** The part of a task launch that describes the sandbox. */
 export type PreparedSandbox = Pick<
   TaskLaunch,
-  "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot"
+  "spec" | "mounts" | "stdin" | "uid" | "gid" | "mayBeRoot" | "account"
 > &
   Pick<GivenSecrets, "variables">;
 
@@ -62,6 +64,7 @@ export async function prepareSandbox(
   const { request, permissions } = preparing;
   const { spec, principal, missing = "" } = request;
   if (missing !== "") return err({ kind: "not-started", detail: missing });
+  if (spec.here !== "") return prepareHere(preparing);
   // The leader has also checked this, but the node may have been reconfigured since.
   const privileged = privilegedPrincipal(spec, principal);
   const lack = firstLack(needsOf(spec), labelsOfNode(permissions), privileged);
@@ -90,9 +93,37 @@ export async function prepareSandbox(
       byDepth,
     ),
     variables: secrets.value.variables,
-    stdin: spec.stdin === "" ? null : once(Buffer.from(spec.stdin, "base64")),
+    stdin: stdinOf(spec),
   });
 }
+
+/** Selects the account, and does not touch the directory: only the account itself may do that. */
+function prepareHere({
+  request,
+  permissions,
+  secrets,
+}: Preparing): Result<PreparedSandbox, StartFailure> {
+  const { spec, principal, attemptId } = request;
+  const lack = firstLack(hereNeeds(spec, principal), hereLabels(permissions), "");
+  if (lack !== null) return refused("here", `this node does not offer ${lack.what}`, lack.remedy);
+  const account = permissions.accounts.find((one) => one.principal === principal);
+  assert(account !== undefined, "an account label comes from an account");
+  const given = secrets.give(attemptId, spec);
+  if (!given.ok) return given;
+  return ok({
+    spec,
+    account,
+    uid: account.uid,
+    gid: account.gid,
+    mayBeRoot: false,
+    mounts: [],
+    variables: given.value.variables,
+    stdin: stdinOf(spec),
+  });
+}
+
+const stdinOf = ({ stdin }: JobSpec): TaskLaunch["stdin"] =>
+  stdin === "" ? null : once(Buffer.from(stdin, "base64"));
 
 /** The nl executable itself, as the runtime of a script that needs no image. */
 const runtimeOf = ({ entrypoint, command }: JobSpec): readonly Mount[] =>

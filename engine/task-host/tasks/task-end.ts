@@ -1,4 +1,5 @@
 import { unreachable } from "../../lib/assert.ts";
+import { enforcedLimit } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { StopReason, TaskStatus } from "../../platform/task-host.ts";
 import type { StartFailure, TaskExit } from "../drivers/task-driver.ts";
@@ -38,7 +39,9 @@ export function outcomeOf(exit: TaskExit, ending: Ending | null, spec: JobSpec):
   if (exit.lostDetail !== "") {
     return { ...NOTHING_RAN, end: "agent-fault", detail: exit.lostDetail, peakMemoryBytes };
   }
-  if (exit.oomKilled) {
+  // Without a limit, it was the machine that ran out of memory.
+  const hasLimit = Number.isFinite(enforcedLimit(spec, "memoryBytes", spec.resources.memoryBytes));
+  if (exit.oomKilled && hasLimit) {
     const limit = mebibytes(spec.resources.memoryBytes);
     const peak = peakMemoryBytes > 0 ? ` (peak ${mebibytes(peakMemoryBytes)})` : "";
     // A program that survives the end of one of its children has not been killed.

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
+import { enforcedLimit } from "../../model/here.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { parseAttemptId } from "../../model/ids.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
@@ -249,7 +250,9 @@ export class Task {
     this.#running = running;
     this.#began = began;
     const { outputAtLeast } = running;
-    const { timeoutMillis, killGraceMillis } = this.request.spec;
+    const { spec } = this.request;
+    const { killGraceMillis } = spec;
+    const timeoutMillis = enforcedLimit(spec, "timeoutMillis", spec.timeoutMillis);
     // A task stopped before this host adopted it gets no grace period. One that only the previous
     // host had started to stop may still exit gracefully.
     const graceMillis = this.#ending === null ? killGraceMillis : 0;

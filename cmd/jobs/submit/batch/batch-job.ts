@@ -38,6 +38,9 @@ export const batchCommand = (args: readonly string[]): readonly string[] => [
  * how it differs from a Slurm job. Returns any other job unchanged.
  */
 export function completeBatchJob(spec: JobSpec, world: Pick<World, "err">): JobSpec {
+  if (spec.here !== "" && spec.command.includes(START)) {
+    return { ...spec, env: { ...variablesOf(spec), ...spec.env } };
+  }
   if (spec.command[2] !== START) return spec;
   if (spec.gpus !== "" && spec.driver !== "docker" && spec.driver !== "auto") {
     const message = `the script needs --gpus ${spec.gpus}, and only containers can use GPUs`;
@@ -45,6 +48,7 @@ export function completeBatchJob(spec: JobSpec, world: Pick<World, "err">): JobS
   }
   const keepsAll = spec.artifacts.length === 0 && startsInWorkDirectory(spec);
   const defaults = defaultsOf(spec);
+  world.err("the script does not run in your directory; to run it as sbatch does, add --here\n");
   if (defaults.length > 0) world.err(`the script runs with ${defaults.join(", ")}\n`);
   if (keepsAll) {
     world.err("its working directory is kept for nl cp; keep less with --artifact GLOB\n");

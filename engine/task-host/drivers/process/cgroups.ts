@@ -59,15 +59,19 @@ export class Cgroups {
     }
   }
 
-  /** Throws if the kernel rejects a limit: a task never runs with fewer limits than announced. */
+  /**
+   * Throws if the kernel rejects a limit: a task never runs with fewer limits than announced. An
+   * infinite limit is not set.
+   */
   create(name: string, resources: Resources): TaskCgroup {
     const directories = this.#directoriesOf(name);
     for (const directory of directories) mkdirSync(directory, { recursive: true });
     for (const [controller, file, value] of this.#settings(resources)) {
       const directory = directories[controller];
-      if (directory !== undefined) writeFileSync(join(directory, file), value);
+      if (directory === undefined || value.startsWith(`${Number.POSITIVE_INFINITY}`)) continue;
+      writeFileSync(join(directory, file), value);
     }
-    this.#limitSwap(directories[0] ?? "", resources);
+    if (Number.isFinite(resources.memoryBytes)) this.#limitSwap(directories[0] ?? "", resources);
     return this.#handle(directories);
   }
 

@@ -74,8 +74,9 @@ export async function launchProcess(start: Start): Promise<Result<LaunchedProces
   await start.cgroup?.remove();
   if (start.signal.aborted) return ABORTED;
   const complaint = spawned.value.complaint();
-  const detail = `cannot enter the ${start.sandbox.name} sandbox: ${complaint}`;
-  return err({ kind: "not-started", detail });
+  const isHere = start.launch.account !== undefined;
+  const subject = isHere ? "here" : `cannot enter the ${start.sandbox.name} sandbox`;
+  return err({ kind: "not-started", detail: `${subject}: ${complaint}` });
 }
 
 /** The command may have started just as the start was aborted. */
@@ -130,7 +131,7 @@ function spawn(entry: SandboxEntry, start: Start): Result<Spawned, StartFailure>
   const own = [input.readFd, stdout.writeFd, stderr.writeFd] as const;
   const given = [...own, status.writeFd, ...entry.fds] as const;
   try {
-    const child = Bun.spawn([...limited(entry.argv, start.cgroup)], {
+    const child = Bun.spawn([...limited(entry.argv, start)], {
       cwd: entry.cwd,
       env: entry.env,
       stdio: [...given],
@@ -152,9 +153,9 @@ function spawn(entry: SandboxEntry, start: Start): Result<Spawned, StartFailure>
 function spawnOn(
   { columns: cols, rows }: TerminalSize,
   entry: SandboxEntry,
-  { launch, cgroup }: Start,
+  start: Start,
 ): Result<Spawned, StartFailure> {
-  const { onOutput, stdin } = launch;
+  const { onOutput, stdin } = start.launch;
   const status = createPipe();
   const early = new EarlyOutput((bytes) => onOutput("stdout", bytes));
   const { promise: ended, resolve: end } = Promise.withResolvers<void>();
@@ -162,7 +163,7 @@ function spawnOn(
   let bytes = 0;
   const given = [status.writeFd, ...entry.fds];
   try {
-    const child = Bun.spawn([...limited(entry.argv, cgroup)], {
+    const child = Bun.spawn([...limited(entry.argv, start)], {
       cwd: entry.cwd,
       env: entry.env,
       stdio: [null, null, null, ...given],
@@ -241,11 +242,13 @@ function taskPipe(launch: TaskLaunch): ReturnType<typeof createPipe> {
 }
 
 /** Joins the cgroups first, so that everything the task does happens inside them. */
-function limited(argv: readonly string[], cgroup: TaskCgroup | null): readonly string[] {
+function limited(argv: readonly string[], { cgroup, launch }: Start): readonly string[] {
   const join = 'while [ "$1" != -- ]; do echo $$ >"$1" || exit 1; shift; done; shift; ';
   // When memory is short, the kernel should kill tasks before nl.
   const first = "echo 500 >/proc/self/oom_score_adj 2>/dev/null; ";
-  const script = `${join}${first}umask 022; ulimit -c 0; ulimit -n 1024 2>/dev/null; exec "$@"`;
+  // As in a shell, a job with `here` may raise its limit of open files.
+  const files = `ulimit ${launch.account === undefined ? "-n" : "-S -n"} 1024 2>/dev/null; `;
+  const script = `${join}${first}umask 022; ulimit -c 0; ${files}exec "$@"`;
   return ["/bin/sh", "-c", script, "nl", ...(cgroup?.joinFiles ?? []), "--", ...argv];
 }
 

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { err, ok } from "../../../lib/result.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import type { TaskLaunch } from "../task-driver.ts";
+import { accountEntry } from "./account-entry.ts";
 import { entryEnvironment, mainProgram, openEnvironment, verifyIds } from "./main-program.ts";
 import { becomeUser, isRoot, type Sandbox, type SandboxEntry, SYSTEM_PATH } from "./sandbox.ts";
 import { isImageUser } from "./unsupported-options.ts";
@@ -35,6 +36,7 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
     ownLimits: [],
     programs: ["setpriv"],
     enter(launch) {
+      if (launch.account !== undefined) return ok(accountEntry(launch, launch.account));
       const fault = plainError(launch);
       if (fault !== null) return err(`${fault}: use --driver process or docker`);
       const isNobody = isGivenUp();
@@ -43,7 +45,8 @@ export function plainSandbox(mayBeRoot: () => boolean = () => false): Sandbox {
       if (isNobody) chownSync(home, launch.uid, launch.gid);
       return ok(entryOf(launch));
     },
-    join: entryOf,
+    join: (launch) =>
+      launch.account === undefined ? entryOf(launch) : accountEntry(launch, launch.account),
     remove: removeDirectory,
   };
 }

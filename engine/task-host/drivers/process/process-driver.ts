@@ -1,4 +1,5 @@
 import { err, ok, type Result } from "../../../lib/result.ts";
+import { enforcedLimit } from "../../../model/here.ts";
 import type { AttemptId } from "../../../model/ids.ts";
 import type {
   DriverProbe,
@@ -99,10 +100,14 @@ export class ProcessDriver implements TaskDriver {
 
   #limit({ attemptId, spec }: TaskLaunch): Result<TaskCgroup | null, StartFailure> {
     const { resources, tmpBytes } = spec;
-    // Files in /tmp also count as memory.
-    const memoryBytes = resources.memoryBytes + tmpBytes;
+    const limits = {
+      cpuMillis: enforcedLimit(spec, "cpuMillis", resources.cpuMillis),
+      // Files in /tmp also count as memory.
+      memoryBytes: enforcedLimit(spec, "memoryBytes", resources.memoryBytes) + tmpBytes,
+      pids: enforcedLimit(spec, "pids", resources.pids),
+    };
     try {
-      return ok(this.#cgroups?.create(attemptId, { ...resources, memoryBytes }) ?? null);
+      return ok(this.#cgroups?.create(attemptId, limits) ?? null);
     } catch (error) {
       const detail = `the kernel rejected the limits of this job: ${String(error)}`;
       return err({ kind: "not-started", detail });

@@ -1,4 +1,5 @@
 import type { Attempt, Job } from "../../../client/client.ts";
+import { enforcedLimit } from "../../../model/here.ts";
 import type { JobDetail } from "../../../records/job-schema.ts";
 import { formatBytes, formatClock } from "../../view/format.ts";
 import { labelsOf } from "../../view/job-columns.ts";
@@ -134,6 +135,9 @@ type Fact = readonly [string, string, Route?];
 
 function Facts({ job, now }: RunProps) {
   const { spec } = job;
+  const timeout = spec?.here
+    ? enforcedLimit(spec, "timeoutMillis", spec.timeoutMillis)
+    : (spec?.timeoutMillis ?? 0);
   const facts: readonly Fact[] = [
     ["ID", job.id],
     [
@@ -143,10 +147,10 @@ function Facts({ job, now }: RunProps) {
     job.nodeId === ""
       ? ["Node", "-"]
       : ["Node", job.nodeId, { view: "jobs", filter: `node:${job.nodeId}` }],
-    ["Image", spec?.image || "node default"],
+    spec?.here ? ["Directory", spec.here] : ["Image", spec?.image || "node default"],
     ["CPUs", String((spec?.cpuMillis ?? 0) / 1000)],
     ["Memory", formatBytes(spec?.memoryBytes ?? 0)],
-    ["Timeout", shortestSpan(spec?.timeoutMillis ?? 0)],
+    ["Timeout", Number.isFinite(timeout) ? shortestSpan(timeout) : "none"],
     ["Retries", String(spec?.retries?.count ?? 0)],
     ...(labelsOf(job) === "" ? [] : [["Labels", labelsOf(job)] as const]),
     ...linksOf(job),

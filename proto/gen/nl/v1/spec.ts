@@ -61,6 +61,15 @@ export interface JobSpec {
   placement: string;
   /** 0 = no limit. Requires feature level 5. */
   pendingTimeoutMillis: number;
+  /** The directory of a job that runs as its owner's Unix account; since feature level 5. */
+  here: string;
+  /** The host name of the machine that has that directory; empty = only shared storage. */
+  machine: string;
+  /**
+   * Limits to enforce on such a job even at their default values: cpuMillis, memoryBytes, pids
+   * or timeoutMillis.
+   */
+  givenLimits: string[];
   /** Add new fields above, in numerical order: 50 and higher mean a relation to other jobs. */
   result: string;
   notify: Notify[];
@@ -191,6 +200,9 @@ function createBaseJobSpec(): JobSpec {
     prefer: [],
     placement: "",
     pendingTimeoutMillis: 0,
+    here: "",
+    machine: "",
+    givenLimits: [],
     result: "",
     notify: [],
     after: [],
@@ -314,6 +326,15 @@ export const JobSpec: MessageFns<JobSpec> = {
     }
     if (message.pendingTimeoutMillis !== 0) {
       writer.uint32(296).uint64(message.pendingTimeoutMillis);
+    }
+    if (message.here !== "") {
+      writer.uint32(322).string(message.here);
+    }
+    if (message.machine !== "") {
+      writer.uint32(330).string(message.machine);
+    }
+    for (const v of message.givenLimits) {
+      writer.uint32(338).string(v!);
     }
     if (message.result !== "") {
       writer.uint32(386).string(message.result);
@@ -657,6 +678,30 @@ export const JobSpec: MessageFns<JobSpec> = {
             message.pendingTimeoutMillis = longToNumber(reader.uint64());
             continue;
           }
+          case 40: {
+            if (tag !== 322) {
+              break;
+            }
+
+            message.here = reader.string();
+            continue;
+          }
+          case 41: {
+            if (tag !== 330) {
+              break;
+            }
+
+            message.machine = reader.string();
+            continue;
+          }
+          case 42: {
+            if (tag !== 338) {
+              break;
+            }
+
+            message.givenLimits.push(reader.string());
+            continue;
+          }
           case 48: {
             if (tag !== 386) {
               break;
@@ -793,6 +838,9 @@ export const JobSpec: MessageFns<JobSpec> = {
     message.prefer = object.prefer?.map((e) => e) || [];
     message.placement = object.placement ?? "";
     message.pendingTimeoutMillis = object.pendingTimeoutMillis ?? 0;
+    message.here = object.here ?? "";
+    message.machine = object.machine ?? "";
+    message.givenLimits = object.givenLimits?.map((e) => e) || [];
     message.result = object.result ?? "";
     message.notify = object.notify?.map((e) => Notify.fromPartial(e)) || [];
     message.after = object.after?.map((e) => Dependency.fromPartial(e)) || [];

@@ -1,0 +1,81 @@
+import { homedir, hostname } from "node:os";
+import type { ArgsDef } from "citty";
+import type { Account, Permissions } from "../../../engine/model/permissions.ts";
+import { isUserId } from "../../../engine/model/user-ids.ts";
+import { isName } from "../../../engine/security/identity.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import { UsageError } from "../../cli/usage-error.ts";
+
+/** Flags that control whose jobs may use `here` on this machine, and where. */
+export const ACCOUNT_ARGS = {
+  account: {
+    type: "string",
+    valueHint: "USER=ACCOUNT",
+    description: "Unix account that runs this user's --here jobs; may be repeated",
+  },
+  shared: {
+    type: "string",
+    valueHint: "DIR",
+    description: "Shared storage, for --here jobs from other machines; may be repeated",
+  },
+} as const satisfies ArgsDef;
+
+export const ACCOUNT_REPEAT: readonly string[] = ["account", "shared"];
+
+type UnixUser = Pick<Account, "name" | "uid" | "gid" | "home">;
+
+/** `owner` gets nl's own account, unless `--account` names another. */
+export function accountFlags(
+  invocation: Invocation,
+  owner: string | null = null,
+): Pick<Permissions, "accounts" | "machine" | "shared"> {
+  const accounts = invocation.list("account").map(parseAccount);
+  const principals = accounts.map(({ principal }) => principal);
+  const twice = principals.find((principal, i) => principals.indexOf(principal) !== i);
+  if (twice !== undefined) {
+    throw new UsageError(`--account: ${twice} is listed twice`, "give each user one account");
+  }
+  if (owner !== null && !principals.includes(owner)) accounts.push(accountOf(owner, ownUser()));
+  return { accounts, machine: hostname(), shared: invocation.list("shared").map(parseShared) };
+}
+
+/** The account of this process. In a container it may have no name. */
+export function ownUser(): UnixUser {
+  const [uid, gid] = [process.getuid?.() ?? 0, process.getgid?.() ?? 0];
+  return findUser(`${uid}`) ?? { name: process.env["USER"] ?? `${uid}`, uid, gid, home: homedir() };
+}
+
+function parseAccount(text: string): Account {
+  const [, user = "", name = ""] = /^([^=]+)=(\w[\w.@$-]*)$/.exec(text) ?? [];
+  if (!isName(user)) {
+    throw new UsageError(`--account: "${text}" is not USER=ACCOUNT`, "--account alice=alice");
+  }
+  const found = findUser(name);
+  if (found === null) {
+    throw new UsageError(`--account: this machine has no account ${name}`, "create it first");
+  }
+  const own = process.getuid?.();
+  if (own === 0 || own === found.uid) return accountOf(`user/${user}`, found);
+  throw new UsageError(`--account: only root can run jobs as ${name}`, "run nl agent as root");
+}
+
+const accountOf = (principal: string, user: UnixUser): Account => ({
+  ...user,
+  principal,
+  needsAdmin: user.uid === 0 || user.gid === 0 || user.uid === process.getuid?.(),
+});
+
+/** Uses `getent`, which also knows the accounts of a directory service. */
+function findUser(key: string): UnixUser | null {
+  const getent = Bun.which("getent", { PATH: "/usr/bin:/bin" });
+  if (getent === null) return null;
+  const line = Bun.spawnSync([getent, "passwd", key]).stdout.toString();
+  const [name = "", , uid, gid, , home = "/"] = line.split(":");
+  const user = { name, uid: Number(uid), gid: Number(gid), home };
+  return isUserId(user.uid) && isUserId(user.gid) ? user : null;
+}
+
+function parseShared(path: string): string {
+  if (path.startsWith("/") && !path.split("/").includes("..")) return path;
+  throw new UsageError(`--shared: ${path} is not an absolute path without ..`, "--shared /home");
+}

@@ -1,0 +1,97 @@
+import { hostname } from "node:os";
+import { dirname, resolve } from "node:path";
+import { eachJob, isMapping } from "../../../engine/documents/flows/each-job.ts";
+import { HERE_HAS_NETWORK } from "../../../engine/documents/jobs/here-rules.ts";
+import { type Limit, withGivenLimits } from "../../../engine/model/here.ts";
+import { inheritedValue } from "../../cli/input/invalid-utf8.ts";
+import type { Invocation } from "../../cli/invocation.ts";
+import type { World } from "../../cli/world.ts";
+import { rejection, type SpecChange } from "./spec-values.ts";
+
+/** What the client adds to a job with `here`: its directory, its machine and some variables. */
+
+type Fields = Readonly<Record<string, unknown>>;
+type Asked = { readonly invocation: Invocation; readonly world: World };
+
+/** Other variables may hold credentials, and a job's variables are stored in the cluster. */
+const INHERITED =
+  /^(?:PATH|HOME|LANG|LANGUAGE|LC_[A-Z]+|TZ|VIRTUAL_ENV|CONDA_(?:PREFIX|DEFAULT_ENV)|PYENV_(?:ROOT|VERSION))$/;
+
+function inheritedVariables(own: World["env"]): Readonly<Record<string, string>> {
+  const names = Object.keys(own).filter((name) => INHERITED.test(name) && own[name] !== undefined);
+  return Object.fromEntries(names.map((name) => [name, inheritedValue(name, own) ?? ""]));
+}
+
+const LIMIT_FLAGS: Readonly<Record<Limit, string>> = {
+  cpuMillis: "cpu",
+  memoryBytes: "memory",
+  pids: "pids",
+  timeoutMillis: "timeout",
+};
+
+export function hereFlag(invocation: Invocation, own: World["env"]): SpecChange {
+  // A rendered template does not show which limits it specified, so all of them apply.
+  const isGiven = (limit: Limit): boolean =>
+    invocation.isGiven(LIMIT_FLAGS[limit]) || invocation.isGiven("type");
+  const isHere = invocation.isSet("here");
+  return (before) => {
+    if (!isHere && before.here === "") return before;
+    if (invocation.text("network") === "none") throw rejection(HERE_HAS_NETWORK);
+    if (before.here !== "") return withGivenLimits(before, isGiven);
+    const env = { ...inheritedVariables(own), ...before.env };
+    return withGivenLimits({ ...before, here: process.cwd(), machine: hostname(), env }, isGiven);
+  };
+}
+
+/**
+ * Resolves each `here:` relative to `file`, and applies `--here` to the jobs without one. A job that
+ * names its `machine` is complete, so a printed definition is submitted unchanged.
+ */
+export function withHere(document: unknown, file: string, asked: Asked): Promise<unknown> {
+  const isFlagged = asked.invocation.isSet("here");
+  return eachJob(document, (job, path) => {
+    const defaults = mappingAt(document, [...path.slice(0, -2), "defaults"]);
+    const isJob = ["run", "command", "type"].some((field) => field in job);
+    const wantsFlag = isFlagged && isJob && !("here" in defaults);
+    const written = job["here"] ?? (wantsFlag ? process.cwd() : "");
+    const { env = {} } = job;
+    if (typeof written !== "string" || written === "" || !isMapping(env)) return job;
+    // A placeholder is filled in later, and must then be an absolute path.
+    const here = written.startsWith("$") ? written : resolve(dirname(file), written);
+    if ("machine" in job || "machine" in defaults) return { ...job, here };
+    const inherited = Object.entries(inheritedVariables(asked.world.env)).filter(
+      ([name]) => !(name in mappingAt(defaults, ["env"])),
+    );
+    return { ...job, here, machine: hostname(), env: { ...Object.fromEntries(inherited), ...env } };
+  });
+}
+
+function mappingAt(value: unknown, [name, ...rest]: readonly string[]): Fields {
+  if (!isMapping(value)) return {};
+  return name === undefined ? value : mappingAt(value[name], rest);
+}
+
+/** The script stays readable through its descriptor, so no file is left behind. */
+const OPEN_SCRIPT = `f=$(mktemp) && printf %s "$SBATCH_SCRIPT" | base64 -d >"$f" && chmod 700 "$f" &&
+exec 9<"$f" && rm "$f" && unset SBATCH_SCRIPT && exec "$@"`;
+
+type BatchFields = {
+  readonly command: readonly string[];
+  readonly env?: Fields;
+  readonly files: Readonly<Record<string, { readonly text?: string; readonly base64?: string }>>;
+};
+
+/** A job with `here` has no private files, so its batch script travels in a variable. */
+export function batchScriptHere(fields: Fields, own: World["env"]): Fields {
+  const { files, command, env, ...rest } = fields as BatchFields;
+  const [path, { text = "", base64 = Buffer.from(text).toBase64() } = {}] =
+    Object.entries(files)[0] ?? [];
+  const words = command.map((word) => (word === path ? "/dev/fd/9" : word));
+  return {
+    ...rest,
+    command: ["sh", "-c", OPEN_SCRIPT, "sh", ...words],
+    env: { ...inheritedVariables(own), ...env, SBATCH_SCRIPT: base64 },
+    here: process.cwd(),
+    machine: hostname(),
+  };
+}

@@ -1,0 +1,19 @@
+import { expect, test } from "bun:test";
+import { readCrontab } from "./read-crontab.ts";
+import { runHere } from "./run-here.ts";
+
+const importer = { name: "alice", home: "/home/alice", machine: "desk" };
+
+test.each([
+  ["/tmp/crontab", "@daily true", false, "/home/alice"],
+  ["/tmp/crontab", "HOME=/srv\n@daily true", false, "/srv"],
+  ["/etc/crontab", "@daily alice true", true, "/home/alice"],
+  ["/etc/crontab", "@daily bob true", true, undefined],
+  ["/var/spool/cron/crontabs/bob", "@daily true", false, undefined],
+])("only the importer's own entries get here: %s, %s", (path, text, hasUsers, here) => {
+  const items = readCrontab({ file: path, text, hasUsers, timezone: "UTC" });
+
+  const entries = runHere(items, { path, importer }).filter((item) => item.kind === "entry");
+
+  expect(entries.map(({ fields }) => fields["here"])).toEqual([here]);
+});

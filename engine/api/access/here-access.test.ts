@@ -1,0 +1,102 @@
+import { expect, test } from "bun:test";
+import { PutScheduleRequest, RunScheduleRequest } from "../../../proto/gen/nl/v1/schedules.ts";
+import { PutTemplateRequest } from "../../../proto/gen/nl/v1/templates.ts";
+import { firstLack } from "../../model/constraints.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { JobSpec } from "../../model/job-spec.ts";
+import { restricted } from "../../model/restricted.ts";
+import { specToMessage } from "../../model/wire/spec-message.ts";
+import type { Role } from "../../security/identity.ts";
+import type { Attempt } from "../../state/cluster-state.ts";
+import { encodeSpec } from "../../state/jobs/spec-codec.ts";
+import { readDemand } from "../../state/store/demand.ts";
+import { nodeInfo, specWith } from "../../state/testing/test-cluster.ts";
+import { rerunJob } from "../jobs/rerun-job.ts";
+import { submitJob } from "../jobs/submit/submit-job.ts";
+import { runSchedule } from "../schedules/change-schedule.ts";
+import { putSchedule } from "../schedules/put-schedule.ts";
+import { putTemplate } from "../templates/templates.ts";
+import { FakeNode } from "../testing/fake-node.ts";
+import { rejectEntry } from "./node-account.ts";
+
+const id = (number: number) => `${number}`.padStart(12, "0") as JobId;
+const HERE = specWith({ name: "a", driver: "auto", here: "/home/alice/x", machine: "desk" });
+const LABELS = {
+  "nl.machine": "desk",
+  "nl.shared//data": "",
+  "nl.account/user/alice": "",
+  "nl.account/user/root": "admin",
+};
+
+function cluster(featureLevel = 5) {
+  const fake = new FakeNode();
+  const { context, peerId } = fake;
+  const { nodeId } = context;
+  const node = nodeInfo(1, { nodeId, peerId, labels: LABELS, featureLevel });
+  fake.apply({ kind: "register-node", node });
+  fake.apply({ kind: "raise-feature-level", featureLevel });
+  const as = (name: string, role: Role) => ({
+    ...fake.caller,
+    principal: { kind: "user", name, role } as const,
+  });
+  const submit = (name: string, role: Role) =>
+    fake.settle(submitJob(context, as(name, role), { jobId: id(1), spec: encodeSpec(HERE) }));
+  return { fake, context, as, submit };
+}
+
+test.each<[string, Partial<JobSpec>, boolean]>([
+  ["alice", {}, true],
+  ["alice", restricted(HERE), true],
+  ["bob", {}, false],
+  ["root", {}, true],
+  ["root", restricted(HERE), false],
+  ["alice", { machine: "laptop" }, false],
+  ["alice", { machine: "laptop", here: "/data/x" }, true],
+  ["alice", { machine: "", here: "/database" }, false],
+])("placement needs an account and the directory (%#)", (user, change, fits) => {
+  const { asks } = readDemand(encodeSpec({ ...HERE, ...change }), `user/${user}`);
+
+  expect(firstLack(asks.needs, LABELS, asks.principal) === null).toBe(fits);
+  // Otherwise users with the same spec would share one demand.
+  expect(asks.principal).toBe(`user/${user}`);
+});
+
+test("here is rejected below its feature level", async () => {
+  expect(await cluster(4).submit("alice", "admin")).toMatchObject({ error: { code: "refused" } });
+});
+
+test.each<[string, string, Role, boolean]>([
+  ["alice", "alice", "submitter", true],
+  ["alice", "root", "admin", false],
+  ["root", "root", "admin", true],
+  ["root", "root", "operator", false],
+])("the work of %s can be entered and started by %s (%s): %p", async (owner, name, role, may) => {
+  const { fake, context, as, submit } = cluster();
+  await submit(owner, "admin");
+  const jobs = [{ name: "a", spec: specToMessage(HERE) }];
+  const put = PutScheduleRequest.fromPartial({ schedule: { name: "s", everyMillis: 1e7, jobs } });
+  await fake.settle(putSchedule(context, as(owner, "admin"), put));
+  const caller = as(name, role);
+  const attempt = { jobId: id(1), nodeId: context.nodeId, driver: "plain" } as Attempt;
+
+  const entry = rejectEntry(caller, context.replica.view, attempt);
+  const again = { jobId: id(1), newJobId: id(2), onlyFailed: false, spec: undefined };
+  const rerun = await fake.settle(rerunJob(context, caller, again));
+  const start = RunScheduleRequest.fromPartial({ name: "s", jobId: id(3) });
+  const run = await fake.settle(runSchedule(context, caller, start));
+
+  expect([entry === null, rerun.ok, run.ok]).toEqual([may, may, may]);
+});
+
+test.each([
+  { run: "id", here: "/" },
+  { jobs: { a: { run: "id", here: "/" } } },
+  { defaults: { here: "/" }, jobs: { a: { run: "id" } } },
+])("a template cannot set here (%#)", async (job) => {
+  const { context, as } = cluster();
+  const request = { name: "t", definition: JSON.stringify(job), onlyCheck: true };
+
+  const put = putTemplate(context, as("eve", "operator"), PutTemplateRequest.fromPartial(request));
+
+  expect(await put).toMatchObject({ error: { message: "here: cannot be set in a template" } });
+});

@@ -1,0 +1,44 @@
+import type { JobSpec } from "../../model/job-spec.ts";
+import { pathError } from "./sandbox-rules.ts";
+import { type SpecError, specError } from "./spec-error.ts";
+
+const conflict = (field: string, hint: string): SpecError =>
+  specError(field, "cannot be used with here, which runs the job without a sandbox", hint);
+
+/** `none` is also the default, so only the reader of a file or flags knows that it was written. */
+export const HERE_HAS_NETWORK = conflict("network", "remove it: the job has the host's network");
+
+const USE_DIRECTORY = "remove it: the job reads and writes its directory directly";
+
+/** The fields that need a sandbox, with the alternative. */
+const CONFLICTS: readonly (readonly [string, (spec: JobSpec) => boolean, string])[] = [
+  ["image", ({ image }) => image !== "", "keep one of them"],
+  ["driver", ({ driver }) => driver !== "auto", "keep one of them"],
+  ["user", ({ user }) => user !== "", "remove it: the node's settings choose the account"],
+  ["workdir", ({ workdir }) => workdir !== "", "remove it: here is the working directory"],
+  ["tmp", ({ tmpBytes }) => tmpBytes > 0, "remove it: the job uses the host's /tmp"],
+  ["upload", ({ upload }) => upload !== "", USE_DIRECTORY],
+  ["volumes", ({ volumes }) => volumes.length > 0, USE_DIRECTORY],
+  ["files", ({ files }) => files.length > 0, USE_DIRECTORY],
+  ["artifacts", ({ artifacts }) => artifacts.length > 0, USE_DIRECTORY],
+  ["result", ({ result }) => result !== "", USE_DIRECTORY],
+  ["devices", ({ devices }) => devices.length > 0, "remove it: the job has its account's devices"],
+  ["gpus", ({ gpus }) => gpus !== "", "select a node that has GPUs with require"],
+];
+
+export function checkHere(spec: JobSpec): SpecError | null {
+  if (spec.here === "") {
+    if (spec.givenLimits.length > 0) return specError("givenLimits", "requires here");
+    return spec.machine === ""
+      ? null
+      : specError("machine", "requires here", "require: {node: n1}");
+  }
+  const error = pathError(spec.here);
+  if (error !== null) return specError("here", error, "here: /home/alice/reports");
+  if (spec.network === "bridge") return HERE_HAS_NETWORK;
+  if (spec.secrets.some(({ variable }) => variable === "")) {
+    return specError("secrets", "cannot be files in a job with here", "use NAME:VARIABLE");
+  }
+  const found = CONFLICTS.find(([, isSet]) => isSet(spec));
+  return found === undefined ? null : conflict(found[0], found[2]);
+}

@@ -1,0 +1,86 @@
+import { type Need, type NodeLabels, plainPath } from "./constraints.ts";
+import { SPEC_DEFAULTS } from "./job-fields/spec-defaults.ts";
+import type { JobSpec, Resources } from "./job-spec.ts";
+import type { Permissions } from "./permissions.ts";
+import { isRestricted } from "./restricted.ts";
+
+/** The rules for jobs with `here`, which run without a sandbox as their owner's Unix account. */
+
+const MACHINE = "nl.machine";
+const SHARED = "nl.shared/";
+const ADMIN_ONLY = "admin";
+const accountLabel = (principal: string): string => `nl.account/${principal}`;
+
+export function hereLabels({ accounts, machine, shared }: Permissions): NodeLabels {
+  if (accounts.length === 0) return {};
+  return Object.fromEntries([
+    [MACHINE, machine],
+    ...accounts.map((one) => [accountLabel(one.principal), one.needsAdmin ? ADMIN_ONLY : ""]),
+    ...shared.map((path) => [`${SHARED}${plainPath(path)}`, ""]),
+  ]);
+}
+
+/** Whether the user's account on this node is root or nl's own, and so can read nl's keys. */
+export const accountNeedsAdmin = (labels: NodeLabels, principal: string): boolean =>
+  labels[accountLabel(principal)] === ADMIN_ONLY;
+
+/** What the job of `principal` needs from a node. The scheduler and the task host both check it. */
+export function hereNeeds(spec: JobSpec, principal: string): readonly Need[] {
+  const { here, machine } = spec;
+  const user = principal.replace(/^user\//, "");
+  const common = { field: "here", writes: false, isFreeToOwner: false };
+  const account: Need = {
+    ...common,
+    label: accountLabel(principal),
+    what: `a Unix account for ${user}`,
+    remedy: `nl agent --account ${user}=ACCOUNT`,
+  };
+  const unprivileged: Need = {
+    ...account,
+    isMet: (labels) => !accountNeedsAdmin(labels, principal),
+    what: `${user} an account other than root or nl's own`,
+    remedy: "those need a credential with the admin role",
+  };
+  const directory: Need = {
+    ...common,
+    label: `${MACHINE}=${machine}:${here}`,
+    isMet: (labels) => (machine !== "" && labels[MACHINE] === machine) || isShared(here, labels),
+    what: machine === "" ? `the directory ${here}` : `the directory ${here} of ${machine}`,
+    remedy: `if it is on shared storage, nl agent --shared ${here}`,
+  };
+  return isRestricted(spec) ? [account, unprivileged, directory] : [account, directory];
+}
+
+function isShared(directory: string, labels: NodeLabels): boolean {
+  const label = `${SHARED}${plainPath(directory)}/`;
+  return Object.keys(labels).some(
+    (one) => one.startsWith(SHARED) && label.startsWith(one.endsWith("/") ? one : `${one}/`),
+  );
+}
+
+const LIMITS = ["cpuMillis", "memoryBytes", "pids", "timeoutMillis"] as const;
+export type Limit = (typeof LIMITS)[number];
+
+type Limits = Resources & Pick<JobSpec, "timeoutMillis">;
+
+const DEFAULT_LIMITS: Limits = {
+  ...SPEC_DEFAULTS.resources,
+  timeoutMillis: SPEC_DEFAULTS.timeoutMillis,
+};
+
+/** Records the limits that the user specified, because a value alone can look like the default. */
+export function withGivenLimits(spec: JobSpec, isGiven: (limit: Limit) => boolean): JobSpec {
+  if (spec.here === "") return spec;
+  const givenLimits = LIMITS.filter((limit) => spec.givenLimits.includes(limit) || isGiven(limit));
+  return { ...spec, givenLimits };
+}
+
+/** The value to enforce: infinite for a limit that a job with `here` did not specify. */
+export function enforcedLimit(
+  { here, givenLimits }: Pick<JobSpec, "here" | "givenLimits">,
+  limit: Limit,
+  value: number,
+): number {
+  const isEnforced = here === "" || value !== DEFAULT_LIMITS[limit] || givenLimits.includes(limit);
+  return isEnforced ? value : Number.POSITIVE_INFINITY;
+}
