@@ -8,7 +8,7 @@ import { NO_NOTIFICATIONS } from "../../model/notifications/notification-setting
 import { issueClientCertificate } from "../../security/certificates/certificates.ts";
 import { ROLES, type Role } from "../../security/identity.ts";
 import { mayCall, TABLE } from "../../security/roles.ts";
-import { ACCESS_LEVEL } from "../../state/feature-level.ts";
+import { ACCESS_LEVEL, PIPELINES_LEVEL } from "../../state/feature-level.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 import { ROWS, type Row, type Rpc } from "../testing/object-rows.ts";
 import { requestFields } from "../testing/request-fields.ts";
@@ -60,7 +60,7 @@ test("every text field that a user without the admin role can send has a row, or
   expect(rows.filter((field) => !all.includes(field))).toEqual([]);
 });
 
-describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (holdLevel) => {
+describe.each([ACCESS_LEVEL - 1, PIPELINES_LEVEL])("at feature level %d", (holdLevel) => {
   let cluster: LiveCluster;
   let root: GrpcClient;
 
@@ -72,6 +72,11 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (holdLeve
   }, 60_000);
   afterAll(() => cluster.stop());
 
+  // Below its level, a field is rejected before any access check.
+  const rows = ROWS.filter(
+    ({ field }) => holdLevel >= PIPELINES_LEVEL || !field.endsWith("items_from"),
+  );
+
   const objectsOf = async (user: string, role: Role) =>
     new Objects(user, await cluster.client({ user, role }), root);
 
@@ -80,12 +85,12 @@ describe.each([ACCESS_LEVEL - 1, ACCESS_LEVEL])("at feature level %d", (holdLeve
     const user = `${standing}-${target}`;
     const mine = await objectsOf(user, "admin");
     const named = target === "own" ? mine : await objectsOf(`victim-of-${standing}`, "submitter");
-    const requests = await Promise.all(ROWS.map((row) => row.request(named, mine)));
+    const requests = await Promise.all(rows.map((row) => row.request(named, mine)));
     const channel = await openChannel(cluster, user);
     const change = standing === "disabled" ? { role: "", disabled: true } : { role: standing };
     value(await root.setUser({ name: user, ...change }));
     const answers = await Promise.all(
-      ROWS.map(async (row, i) => ({ row, ...(await ask(channel, row.rpc, requests[i] ?? {})) })),
+      rows.map(async (row, i) => ({ row, ...(await ask(channel, row.rpc, requests[i] ?? {})) })),
     );
     channel.close();
     return answers;

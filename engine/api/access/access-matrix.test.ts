@@ -10,6 +10,7 @@ import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { NotificationsService } from "../../../proto/gen/nl/v1/notifications.ts";
 import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
 import {
+  BackfillScheduleRequest,
   PutScheduleRequest,
   RemoveScheduleRequest,
   RunScheduleRequest,
@@ -63,6 +64,7 @@ const longAgo = (now - 20 * 365 * DAY) as UnixMillis;
 /** Every caller has this name, so that they all own the same objects. */
 const ME = "mia";
 const OTHER = "otto";
+const BACKFILL = { from: "2020-01-01", to: "2020-12-31", dryRun: true };
 
 let cluster: LiveCluster;
 let stranger: Authority;
@@ -256,6 +258,15 @@ function requestFor(method: string, target: Target): Uint8Array {
     }
     case SchedulesService.removeSchedule.path:
       return RemoveScheduleRequest.encode({ name: removed(target) }).finish();
+    case SchedulesService.backfillSchedule.path:
+      return BackfillScheduleRequest.encode({
+        ...BACKFILL,
+        name: target,
+        backfillId: newJobId(),
+        maxParallel: 1,
+        rerun: false,
+      }).finish();
+    case SchedulesService.cancelBackfill.path:
     case SchedulesService.pauseSchedule.path:
     case SchedulesService.runSchedule.path:
       return RunScheduleRequest.encode({
@@ -282,7 +293,7 @@ async function statusOf(path: string, init: RequestInit): Promise<number> {
 function questionFor({ verb, path }: Route, target: Target): readonly [string, RequestInit] {
   const thing = path.startsWith("/v1/jobs/") ? jobs[target] : "nobody";
   const isNamed = /^\/v1\/(secrets|flows|schedules)\//.test(path);
-  const isRemoved = path.startsWith("/v1/schedules/") && verb === "delete";
+  const isRemoved = path === "/v1/schedules/{id}" && verb === "delete";
   const named = isRemoved ? removed(target) : target;
   const id = isNamed ? named : path.startsWith("/v1/dead-letters/") ? jobs[target] : thing;
   const method = verb.toUpperCase();
@@ -293,6 +304,7 @@ function questionFor({ verb, path }: Route, target: Target): readonly [string, R
     const place = path.replace("{id}", lasting[target]);
     return [place, { method, body: '{"command": ["true"]}' }];
   }
+  if (path.endsWith("/backfill")) return [where, { method, body: JSON.stringify(BACKFILL) }];
   if (path.endsWith("/signal")) return [where, { method, body: "{}" }];
   if (path === "/v1/schedules/{id}") {
     return [where, { method, body: '{"cron": "@daily", "run": "true"}' }];

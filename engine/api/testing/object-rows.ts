@@ -121,6 +121,16 @@ const SPEC_FIELDS: readonly {
     others: "submitter",
     change: async (named) => ({ after: [{ job: await named.job(), when: "any" }] }),
   },
+  // The array is accepted, and fails unless that job has the same owner (`items-source.ts`).
+  {
+    field: "array.items_from",
+    others: "submitter",
+    change: async (named) => {
+      const job = await named.job();
+      const array = { count: 0, maxParallel: 0, items: [], only: [], itemsFrom: job };
+      return { after: [{ job, when: "success" }], array };
+    },
+  },
 ];
 
 const SPEC_ROWS = SPEC_CALLS.flatMap(({ rpc, at, around }) =>

@@ -41,10 +41,17 @@ describe("reading spec bytes without decoding them", () => {
     expect(numbers).toEqual(numbers.toSorted((a, b) => a - b));
   });
 
-  test("finds a relation to other jobs only in after, array and concurrency", () => {
+  test("finds a relation to other jobs only in dependencies, arrays, keys and flow roles", () => {
     const relating = SAMPLES.filter((sample) => relatesToOthers(bytesOf([sample])));
 
-    expect(relating.map(([key]) => key)).toEqual(["after", "array", "concurrency"]);
+    expect(relating.map(([key]) => key)).toEqual([
+      "after",
+      "array",
+      "concurrency",
+      "allowFailure",
+      "isFinally",
+      "flowTimeoutMillis",
+    ]);
   });
 
   test("a job that only asks to run as root prefers a node that allows it, but never waits", () => {
