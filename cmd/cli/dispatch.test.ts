@@ -174,3 +174,18 @@ test("an entrypoint may be empty, as with docker run; any other flag needs a val
   expect(given.kind === "run" && given.invocation.text("entrypoint")).toBe("");
   await expect(dispatch(root, ["submit", "--image", ""])).rejects.toThrow("--image needs a value");
 });
+
+test("parsing adds no spellings to a flag's declaration", async () => {
+  const args = { "dry-run": { type: "boolean" as const, alias: ["n"] } };
+  const apply = command({
+    name: "apply",
+    summary: "Apply",
+    examples: [],
+    args,
+    run: async () => 0,
+  });
+  const given = await dispatch(group({ subCommands: { apply } }), ["apply", "-n"]);
+
+  expect(given.kind === "run" && given.invocation.flag("dry-run")).toBe(true);
+  expect(args["dry-run"].alias).toEqual(["n"]);
+});

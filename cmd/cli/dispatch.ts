@@ -1,4 +1,4 @@
-import { type CommandDef, parseArgs, runCommand } from "citty";
+import { type ArgsDef, type CommandDef, parseArgs, runCommand } from "citty";
 import { nearest } from "../../engine/lib/nearest.ts";
 import { TOPIC_ALIASES, TOPICS } from "../help/topics.ts";
 import { checkFlags, missingValue, spellingsOf } from "./check-flags.ts";
@@ -59,12 +59,13 @@ const runnable = (command: NlCommand, line: CheckedLine): Runnable => ({
   kind: "run",
   command,
   get invocation() {
-    return invocationOf(command, parseArgs(line.rawArgs, command.args), line);
+    return invocationOf(command, parseArgs(line.rawArgs, copyFlags(command.args)), line);
   },
   // Called on the leaf: citty passes neither `data` nor the result through parent commands.
   async run(start) {
     const data: RunData = { line, start };
-    const { result } = await runCommand(command, { rawArgs: line.rawArgs, data });
+    const definition = { ...command, args: copyFlags(command.args) };
+    const { result } = await runCommand(definition, { rawArgs: line.rawArgs, data });
     return Number(result);
   },
 });
@@ -182,4 +183,14 @@ function checkWord(word: string): void {
   if (Buffer.byteLength(word) > ARGUMENT_BYTES_MAX) {
     throw new UsageError(`an argument is longer than ${ARGUMENT_BYTES_MAX} bytes`);
   }
+}
+
+/** citty appends camelCase spellings to the alias arrays that it is given, and commands share those. */
+function copyFlags(args: ArgsDef): ArgsDef {
+  const copy = { ...args };
+  for (const [name, flag] of Object.entries(args)) {
+    if ("alias" in flag && Array.isArray(flag.alias))
+      copy[name] = { ...flag, alias: [...flag.alias] };
+  }
+  return copy;
 }
