@@ -299,19 +299,17 @@ function questionFor({ verb, path }: Route, target: Target): readonly [string, R
   const method = verb.toUpperCase();
   const where = path.replace("{id}", id);
   if (verb !== "post") return [where, { method }];
-  if (path.endsWith("/rerun")) return [where, { method, body: JSON.stringify({ id: newJobId() }) }];
-  if (path.endsWith("/exec")) {
-    const place = path.replace("{id}", lasting[target]);
-    return [place, { method, body: '{"command": ["true"]}' }];
-  }
-  if (path.endsWith("/backfill")) return [where, { method, body: JSON.stringify(BACKFILL) }];
-  if (path.endsWith("/signal")) return [where, { method, body: "{}" }];
-  if (path === "/v1/schedules/{id}") {
-    return [where, { method, body: '{"cron": "@daily", "run": "true"}' }];
-  }
-  const isRevoking = path === "/v1/credentials/revoke";
-  const body = isRevoking ? JSON.stringify({ id: `token/${tokens[target]}` }) : '{"to": "nobody"}';
-  return [where, { method, body }];
+  const body = JSON.stringify(bodyFor(path, target));
+  return [path.endsWith("/exec") ? path.replace("{id}", lasting[target]) : where, { method, body }];
+}
+
+function bodyFor(path: string, target: Target): object {
+  if (path.endsWith("/rerun")) return { id: newJobId() };
+  if (path.endsWith("/exec")) return { command: ["true"] };
+  if (path.endsWith("/backfill")) return BACKFILL;
+  if (path.endsWith("/signal")) return {};
+  if (path === "/v1/schedules/{id}") return { cron: "@daily", run: "true" };
+  return path === "/v1/credentials/revoke" ? { id: `token/${tokens[target]}` } : { to: "nobody" };
 }
 
 /** Null if no certificate is presented. */
