@@ -186,6 +186,6 @@ test("parsing adds no spellings to a flag's declaration", async () => {
   });
   const given = await dispatch(group({ subCommands: { apply } }), ["apply", "-n"]);
 
-  expect(given.kind === "run" && given.invocation.flag("dry-run")).toBe(true);
+  expect(given.kind === "run" && given.invocation.isGiven("dry-run")).toBe(true);
   expect(args["dry-run"].alias).toEqual(["n"]);
 });
