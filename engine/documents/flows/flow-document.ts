@@ -99,20 +99,10 @@ function parseSection(
     const whole = isMapping(document) ? { name, ...shared, ...document } : document;
     const spec = parseJobSpec(whole, (path) => written([section, name, ...path]));
     if (!spec.ok) return err({ ...spec.error, field: placeOf(spec.error.field, field, document) });
-    const notified = notifiedOf(spec.value, document);
-    jobs.push({
-      name,
-      spec: { ...spec.value, notify: notified, isFinally: section === "finally" },
-    });
+    jobs.push({ name, spec: { ...spec.value, isFinally: section === "finally" } });
   }
   return ok(jobs);
 }
-
-/** An allowed failure is not one of the flow, so the flow's failure notifications leave it out. */
-const notifiedOf = ({ notify, allowFailure }: JobSpec, document: unknown): JobSpec["notify"] =>
-  allowFailure && !hasOwnNotify(document)
-    ? notify.filter(({ when }) => when !== "failure")
-    : notify;
 
 const hasOwnNotify = (document: unknown): boolean =>
   isMapping(document) && document["notify"] !== undefined;

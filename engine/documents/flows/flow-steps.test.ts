@@ -18,13 +18,12 @@ describe.each([
     ]);
   });
 
-  test("reports an allowed failure only to the job's own recipients", () => {
-    const allowed = { ...JOB, allow_failure: true };
-    const jobs = { work: JOB, quiet: allowed, own: { ...allowed, notify: "command" } };
+  test("passes notify to a step with allow_failure, which may be the one that times out", () => {
+    const jobs = { work: JOB, stats: { ...JOB, allow_failure: true } };
 
     const parsed = parse({ jobs, notify: "command" });
 
-    expect(parsed.ok && parsed.value.jobs.map(({ spec }) => spec.notify.length)).toEqual([1, 0, 1]);
+    expect(parsed.ok && parsed.value.jobs.map(({ spec }) => spec.notify.length)).toEqual([1, 1]);
   });
 
   test.each([

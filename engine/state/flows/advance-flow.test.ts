@@ -173,6 +173,23 @@ test("a timeout cancels and notifies the released steps only when the deadline h
   expect(cluster.state.records(NOTIFICATION).size).toBe(1);
 });
 
+test("a step with allow_failure notifies the flow's receiver of a timeout, not of a failure", () => {
+  const notify = [{ to: "command", when: "failure", secret: "" }] as const;
+  const required = { flowTimeoutMillis: 1_000, notify };
+  const allowed = { ...required, allowFailure: true };
+  const { cluster, flow } = submitted({ work: required, fails: allowed, hangs: allowed });
+
+  flow.finish("work", 0);
+  flow.finish("fails", 1);
+  cluster.wait(1_000);
+  flow.timeOut();
+
+  expect(flow.state).toBe("failed");
+  expect([...cluster.state.records(NOTIFICATION).values()]).toMatchObject([
+    { jobId: flow.job("hangs")?.id },
+  ]);
+});
+
 test("a flow is rejected if a job outside it has the id of a step", () => {
   const cluster = new TestCluster({ featureLevel: PIPELINES_LEVEL });
   const taken = { jobId: elementId(job(1), 0), spec: encodeSpec(specWith()) };
