@@ -151,6 +151,14 @@ test("the plain JSON keeps its released fields, and adds the context", () => {
   });
 });
 
+test("the exit code is reported although a failed job wrote no result file", () => {
+  const job = sampleJob({ exitCode: 7, detail: "artifacts: no files match parts.json" });
+
+  expect(jsonOf(sampleMessage("command", { jobs: [job] })).text).toContain(
+    "failed: exit code 7; artifacts: no files match parts.json\n",
+  );
+});
+
 test("the text of the plain JSON contains no mention or markup", () => {
   const message = sampleMessage("command", { jobs: [sampleJob({ name: MARKUP })] });
 

@@ -74,6 +74,10 @@ function jobLines(cluster: string, job: ReportedJob): readonly string[] {
 
 function causeOf(job: Pick<FailedElement, "detail" | "exitCode" | "reason">): string {
   const { detail, exitCode, reason } = job;
+  // After a nonzero exit the detail is not the cause, but for example a missing result file.
+  if (reason === "exit-code" && exitCode !== null && detail !== "") {
+    return `: exit code ${exitCode}; ${detail}`;
+  }
   if (detail !== "") return `: ${detail}`;
   if (reason !== "" && reason !== "exit-code") return `: ${reason}`;
   return exitCode === null ? "" : `: exit code ${exitCode}`;
