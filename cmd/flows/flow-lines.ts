@@ -1,11 +1,14 @@
 import type { FlowInfo, FlowStep } from "../../engine/client/client.ts";
 import { cleanLine } from "../../engine/lib/clean-text.ts";
 import { parametersOf } from "../../engine/model/run-parameters.ts";
-import { flowCounts, stepRows, stepTexts } from "../../engine/ui/view/flow-steps.ts";
+import { flowCounts, scheduledFor, stepRows, stepTexts } from "../../engine/ui/view/flow-steps.ts";
 
 /** `nightly 01j9xk5a2b3c: running, 3 completed, 1 running`. */
 export const flowLine = (flow: FlowInfo): string =>
   `${cleanLine(flow.name)} ${flow.id}: ${flow.state}, ${flowCounts(flow)}`;
+
+export const scheduleLines = ({ schedule }: FlowInfo, steps: readonly FlowStep[]): string[] =>
+  schedule === "" ? [] : [`schedule: ${cleanLine(schedule)}${scheduledFor(steps)}`];
 
 /** The values that all steps share: a step from a template also has the template's. */
 export function parameterLines(steps: readonly FlowStep[]): readonly string[] {

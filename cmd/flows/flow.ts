@@ -17,7 +17,7 @@ import { printData } from "../print/print-data.ts";
 import { TYPE_ARGS, TYPE_REPEAT } from "../templates/type-flags.ts";
 import { Uploads } from "../uploads/uploads.ts";
 import { readFlowFile } from "./flow-file.ts";
-import { flowLine, flowLines, parameterLines } from "./flow-lines.ts";
+import { flowLine, flowLines, parameterLines, scheduleLines } from "./flow-lines.ts";
 import { finishedFlow, flowExitCode, waitForFlow } from "./wait-for-flow.ts";
 
 const WAIT = {
@@ -86,7 +86,8 @@ export const flowShow = command({
       const { flow, steps } = orFail(await client.getFlow(invocation.first()));
       if (flow === undefined) return 0;
       if (isForPeople(formatOf(invocation))) {
-        const lines = [flowLine(flow), ...parameterLines(steps), ...flowLines(steps, world.now())];
+        const about = [...scheduleLines(flow, steps), ...parameterLines(steps)];
+        const lines = [flowLine(flow), ...about, ...flowLines(steps, world.now())];
         world.out(`${lines.join("\n")}\n`);
         return 0;
       }

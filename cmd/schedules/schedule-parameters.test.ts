@@ -132,6 +132,17 @@ test("a value cannot select a secret or an upload that the owner may not use", a
   expect(upload).toMatchObject({ out: "", err: expect.stringContaining("not uploaded") });
 });
 
+test("flow show names the schedule and the time of a run", async () => {
+  await sam("apply -", file("dated"));
+
+  const job = await firstJob((await sam("schedule run dated")).out);
+
+  const time = new Date(job?.scheduledAt ?? 0).toISOString().replace(/\.\d+/, "");
+  expect((await sam("flow show dated")).out).toContain(
+    `\nschedule: dated, scheduled for ${time}\n`,
+  );
+});
+
 test("a template with jobs runs as a flow, and hides its values from viewers", async () => {
   const template = { ...FLOW, defaults: { env: { TOKEN: "s3cret" } } };
   await olga("template apply --name report -", template);

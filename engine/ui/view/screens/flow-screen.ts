@@ -1,5 +1,5 @@
 import { cleanLine } from "../../../lib/clean-text.ts";
-import { flowCounts, type StepRow, stepRows, stepTexts } from "../flow-steps.ts";
+import { flowCounts, type StepRow, scheduledFor, stepRows, stepTexts } from "../flow-steps.ts";
 import type { Scene } from "../frame.ts";
 import { windowAround } from "../job-list.ts";
 import { bold, EMPTY_LINE, inverted, type Line, plainLine, span } from "../line.ts";
@@ -23,11 +23,11 @@ export function flowScreen(scene: Scene, rows: number): readonly Line[] {
   return [...top, ...lines];
 }
 
-function facts({ info }: OpenFlow): readonly Line[] {
+function facts({ info, steps }: OpenFlow): readonly Line[] {
   const from = info.schedule === "" ? info.principal : `schedule ${info.schedule}`;
   return [
     [bold(` flow ${cleanLine(info.name)}`), span(`  ${info.id}`)],
-    plainLine(` ${info.state}   ${flowCounts(info)}   by ${cleanLine(from)}`),
+    plainLine(` ${info.state}   ${flowCounts(info)}   by ${cleanLine(from)}${scheduledFor(steps)}`),
   ];
 }
 

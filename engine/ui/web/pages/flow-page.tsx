@@ -1,7 +1,14 @@
 import { useRef } from "react";
 import type { FlowStep } from "../../../client/client.ts";
 import type { FlowDetail, FlowRecord } from "../../../records/flow-schema.ts";
-import { flowCounts, flowMark, orderText, type StepRow, stepRows } from "../../view/flow-steps.ts";
+import {
+  flowCounts,
+  flowMark,
+  orderText,
+  type StepRow,
+  scheduledFor,
+  stepRows,
+} from "../../view/flow-steps.ts";
 import { stateTone } from "../../view/job-rows.ts";
 import type { Model } from "../../view/model.ts";
 import { cancelFlow, rerunFlow } from "../actions.ts";
@@ -52,6 +59,7 @@ export function FlowPage({ model, id, now, onAsk }: FlowPageProps) {
       <p className="muted">
         <span className="id">{flow.id}</span> {relativeTime(Date.parse(flow.submittedAt), now)} by{" "}
         {flow.schedule === "" ? flow.by.replace(/^user\//, "") : `schedule ${flow.schedule}`}
+        {scheduledFor(steps)}
       </p>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard */}
       <section className="wide" aria-label="Steps in dependency order" tabIndex={0}>
