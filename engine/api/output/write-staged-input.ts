@@ -5,6 +5,7 @@ import { resultVariable } from "../../model/variable-name.ts";
 import type { ArtifactChunk } from "../../platform/artifact-reader.ts";
 import type { Attempt } from "../../state/cluster-state.ts";
 import { isJobFinished } from "../../state/jobs/attempts/attempt-lifecycle.ts";
+import { predatesRestore } from "../../state/snapshot/restore-state.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import type { Input, InputPart } from "./job-inputs.ts";
 import { artifactsOf } from "./read-artifacts.ts";
@@ -135,8 +136,11 @@ function unread(
     `recreate them with nl rerun ${attempt.jobId}`;
   const { view } = replica;
   const array = view.jobs.get(attempt.jobId)?.links?.array || attempt.jobId;
-  const isComing = view.rerunsOf(array).some((again) => !isJobFinished(again));
-  const mayCome = isComing || view.nodes.has(attempt.nodeId);
+  const runs = [view.jobs.get(attempt.jobId) ?? [], view.rerunsOf(array)].flat();
+  const isComing = runs.some((run) => !isJobFinished(run));
+  // A restored cluster reuses node names, but its nodes have none of the old files.
+  const isOnNode = view.nodes.has(attempt.nodeId) && !predatesRestore(view, attempt.fence);
+  const mayCome = isComing || isOnNode;
   return mayCome ? new Error(words) : new PermanentError(words);
 }
 
