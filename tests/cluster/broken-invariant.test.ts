@@ -55,7 +55,7 @@ test("the other nodes continue, and replaying the recording reproduces the failu
 
   expect(code).toBe(EXIT_BUG);
   expect(said).toContain(`replay with: bun run replay ${file}`);
-  expect(said).toContain("a bug in nl, please report it: broken by the test");
+  expect(said).toContain("internal error, please report it: broken by the test");
   expect(said).not.toMatch(/^\s+at .+:\d+/m);
   expect(existsSync(file)).toBe(true);
   expect(await replayed.exited).toBe(0);

@@ -169,29 +169,6 @@ test.skipIf(drivers.length === 0)("a schedule keeps the upload next to its file"
   expect((await cluster.nl(["logs", "-f", id])).stdout).toBe("first\n");
 });
 
-test.skipIf(drivers.length === 0)(
-  "a job's output and artifacts survive the loss of its node",
-  async () => {
-    await Promise.all(["n2", "n3"].map((id) => cluster.nl(["drain", id])));
-    const script = "echo said; echo wrong >&2; mkdir out; echo result >out/a; echo $NL_JOB_ID";
-    const job = await run(["--artifact", "out/*", "--", "sh", "-c", script]);
-    const id = job.stdout.trim().split("\n").at(-1) ?? "";
-    const copy = join(cluster.root, "n2", "copies", `${id}.1`);
-    await until("n2 has a copy", () => existsSync(copy));
-
-    await cluster.nl(["node", "kill", "n1"]);
-    const addr = ["--addr", cluster.addressOf("n3")];
-    const logs = await cluster.nl(["logs", id, ...addr]);
-    const result = await cluster.nl(["cp", `${id}:out/a`, "-", ...addr]);
-
-    expect(logs).toMatchObject({ code: 0, stdout: job.stdout, stderr: "wrong\n" });
-    expect(result).toMatchObject({ code: 0, stdout: "result\n", stderr: "" });
-    await cluster.nl(["rm", id, ...addr]);
-    await until("the copy is gone with its job", () => !existsSync(copy));
-  },
-  120_000,
-);
-
 test("a fan-out passes each item on, and its reruns keep or reread the list", async () => {
   const shared = lab.path("shared");
   const write = (name: string, text: string) => writeFileSync(join(shared, name), text);
@@ -226,3 +203,27 @@ test("a fan-out passes each item on, and its reruns keep or reread the list", as
   const part = (await cluster.nl(["ps", "--all", "-q", "--name", "part"])).stdout.split("\n")[0];
   expect((await cluster.nl(["result", `${part}`])).stderr).toContain("is an array");
 });
+
+// Last, because it leaves one node dead and the others drained.
+test.skipIf(drivers.length === 0)(
+  "a job's output and artifacts survive the loss of its node",
+  async () => {
+    await Promise.all(["n2", "n3"].map((id) => cluster.nl(["drain", id])));
+    const script = "echo said; echo wrong >&2; mkdir out; echo result >out/a; echo $NL_JOB_ID";
+    const job = await run(["--artifact", "out/*", "--", "sh", "-c", script]);
+    const id = job.stdout.trim().split("\n").at(-1) ?? "";
+    const copy = join(cluster.root, "n2", "copies", `${id}.1`);
+    await until("n2 has a copy", () => existsSync(copy));
+
+    await cluster.nl(["node", "kill", "n1"]);
+    const addr = ["--addr", cluster.addressOf("n3")];
+    const logs = await cluster.nl(["logs", id, ...addr]);
+    const result = await cluster.nl(["cp", `${id}:out/a`, "-", ...addr]);
+
+    expect(logs).toMatchObject({ code: 0, stdout: job.stdout, stderr: "wrong\n" });
+    expect(result).toMatchObject({ code: 0, stdout: "result\n", stderr: "" });
+    await cluster.nl(["rm", id, ...addr]);
+    await until("the copy is gone with its job", () => !existsSync(copy));
+  },
+  120_000,
+);

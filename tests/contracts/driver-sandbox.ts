@@ -131,7 +131,10 @@ export function givesArtifacts(lab: DriverLab): void {
     const said = await collectArtifacts(spec, { directory, target });
 
     const found = await Array.fromAsync(readArtifacts(target, { path: "", list: false }));
-    expect({ stderr, said }).toEqual({ stderr: "", said: "" });
+    expect({ stderr, said }).toEqual({
+      stderr: "",
+      said: "artifacts: symbolic links are not kept (1 skipped)",
+    });
     expect(found.map(({ path, data }) => [path, Buffer.from(data).toString()])).toEqual([
       ["/tmp/report", "r\n"],
       ["out/a", "a\n"],
