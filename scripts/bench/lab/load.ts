@@ -34,7 +34,7 @@ export class LoadGenerator {
   readonly #lines: AsyncIterator<string>;
 
   constructor() {
-    const script = join(import.meta.dir, "..", "bench.ts");
+    const script = join(import.meta.dir, "../../bench.ts");
     this.#child = Bun.spawn([process.execPath, "--no-env-file", script, "load-program"], {
       stdin: "pipe",
       stdout: "pipe",
