@@ -21,8 +21,14 @@ export const ACCESS_LEVEL = 4;
 /** From this level on flows have skipped and `finally` steps, and schedules backfills and alerts. */
 export const PIPELINES_LEVEL = 5;
 
+/**
+ * From this level on the state records job data and its copies, attempts can be assigned ahead of
+ * free slots, and resources are counted and measured.
+ */
+export const STORE_LEVEL = 6;
+
 /** The highest feature level that this version supports. */
-export const FEATURE_LEVEL = 5;
+export const FEATURE_LEVEL: number = STORE_LEVEL;
 
 /**
  * The level that a node advertises: at most the configured hold level, but at least the cluster's

@@ -2,7 +2,7 @@
  * Increases with every field of a spec or start request that a task host must obey. A host of an
  * earlier version would silently drop the field, so each version has its own directory.
  */
-export const HOST_PROTOCOL = 4;
+export const HOST_PROTOCOL = 5;
 
 /** The first protocol version whose hosts renew the lease while their agent is down. */
 export const LEASE_PROXY_SINCE = 3;
