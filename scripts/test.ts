@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import knownFlaky from "../tests/flaky.json";
+import { findTool, TOOLS } from "../tests/support/requirements.ts";
 import { reject } from "./command-line.ts";
 import {
   addTallies,
@@ -28,6 +29,8 @@ type Suite = {
   readonly lanes: number;
   /** Failed files are rerun alone, to tell a flaky test from a broken one. */
   readonly rerunsFailures?: boolean;
+  /** The tests run the built binary instead of the source. */
+  readonly usesBinary?: boolean;
 };
 
 const SUITES: readonly Suite[] = [
@@ -51,7 +54,22 @@ const SUITES: readonly Suite[] = [
   { name: "simulator", paths: ["tests/sim"], limit: 600, lanes: 2 },
   { name: "scenarios", paths: ["tests/scenarios"], limit: 120, lanes: 1 },
   { name: "contracts", paths: ["tests/contracts"], limit: 600, lanes: 2, rerunsFailures: true },
-  { name: "cluster", paths: ["tests/cluster"], limit: 1200, lanes: 3, rerunsFailures: true },
+  {
+    name: "cluster",
+    paths: ["tests/cluster"],
+    limit: 1200,
+    lanes: 3,
+    rerunsFailures: true,
+    usesBinary: true,
+  },
+  {
+    name: "integrations",
+    paths: ["tests/integrations"],
+    limit: 600,
+    lanes: 3,
+    rerunsFailures: true,
+    usesBinary: true,
+  },
 ];
 /** More failed files than this are not flakiness. */
 const RERUN_FILES_MAX = 3;
@@ -66,6 +84,7 @@ const names = ["checks", ...SUITES.map(({ name }) => name)];
 const unknown = wanted.find((name) => !names.includes(name));
 if (unknown !== undefined) reject(`there is no suite ${unknown}; there are ${names.join(", ")}`);
 let total = EMPTY_TALLY;
+let program: string | undefined;
 const missing = missingRequirements();
 if (missing.length > 0) reportMissing();
 
@@ -80,7 +99,7 @@ function add(name: string, { tally, millis, output }: Outcome): void {
   if (tally.failed + tally.flaky > 0) console.log(output.trimEnd());
   const mark = tally.failed > 0 ? "✗" : tally.flaky > 0 ? "!" : "✓";
   console.log(
-    `${mark} ${name.padEnd(10)} ${formatTally(tally)} in ${(millis / 1000).toFixed(1)} s`,
+    `${mark} ${name.padEnd(12)} ${formatTally(tally)} in ${(millis / 1000).toFixed(1)} s`,
   );
   total = addTallies(total, tally);
 }
@@ -104,7 +123,7 @@ async function run(suite: Suite): Promise<Outcome> {
     NO_PROXY: "localhost,127.0.0.1",
     no_proxy: "localhost,127.0.0.1",
     NL_TEST_MISSING: missing.map(({ name }) => name).join(","),
-    ...(suite.name === "cluster" ? { NL_TEST_PROGRAM: builtProgram() } : {}),
+    ...(suite.usesBinary ? { NL_TEST_PROGRAM: builtProgram() } : {}),
   };
   const first = await runFiles(suite, env);
   const failed = parseFailedFiles(first.output);
@@ -148,9 +167,10 @@ async function runFiles(suite: Suite, env: Record<string, string | undefined>): 
 
 /** The binary starts in a fifth of the time of the source, and the tests start it hundreds of times. */
 function builtProgram(): string {
+  if (program !== undefined) return program;
   const directory = mkdtempSync(join(tmpdir(), "nl-built-"));
   process.on("exit", () => rmSync(directory, { recursive: true, force: true }));
-  const program = join(directory, "nl");
+  program = join(directory, "nl");
   const { exitCode, stderr } = Bun.spawnSync([...bun, "scripts/build.ts", program], { cwd: root });
   if (exitCode !== 0) console.log(`nl could not be built: ${stderr}`);
   return program;
@@ -159,28 +179,22 @@ function builtProgram(): string {
 type Missing = { readonly name: string; readonly why: string };
 
 function missingRequirements(): readonly Missing[] {
-  const found: Missing[] = [];
-  if (!dockerHasImage()) found.push({ name: "docker", why: "no Docker with alpine:latest" });
-  if (Bun.which("docker-registry") === null) {
-    found.push({ name: "registry", why: "no docker-registry" });
-  }
-  if (Bun.which("bwrap") === null) found.push({ name: "bubblewrap", why: "no bwrap" });
-  if (Bun.which("tmux") === null) found.push({ name: "tmux", why: "no tmux" });
-  if (Bun.which("prometheus") === null) found.push({ name: "prometheus", why: "no prometheus" });
-  if (Bun.which("chromium") === null) found.push({ name: "chromium", why: "no chromium" });
-  if (Bun.which("strace") === null) found.push({ name: "strace", why: "no strace" });
-  if (Bun.which("pasta") === null) found.push({ name: "pasta", why: "no pasta (passt)" });
+  const found = Object.entries(TOOLS).flatMap(([name, tool]): Missing[] => {
+    if (findTool(tool) === null) return [{ name, why: `no ${tool.program}` }];
+    return name === "docker" && !dockerHasImage() ? [{ name, why: "no alpine:latest" }] : [];
+  });
   if (process.getuid?.() !== 0) found.push({ name: "root", why: "not root" });
   return found;
 }
 
 function dockerHasImage(): boolean {
-  if (!existsSync("/var/run/docker.sock") || Bun.which("docker") === null) return false;
+  if (!existsSync("/var/run/docker.sock")) return false;
   return Bun.spawnSync(["docker", "image", "inspect", "alpine:latest"]).exitCode === 0;
 }
 
 function reportMissing(): void {
   const list = missing.map(({ name, why }) => `${name} (${why})`).join(", ");
   console.log(`${isCi ? "✗" : "!"} skipping the tests that need: ${list}`);
+  console.log("  to install the tools: scripts/bun scripts/install-test-tools.ts");
   if (isCi) total = addTallies(total, { ...EMPTY_TALLY, failed: missing.length });
 }

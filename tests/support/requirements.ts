@@ -1,20 +1,72 @@
-/**
- * A tool or privilege that a test needs. `scripts/test` lists the missing ones in NL_TEST_MISSING,
- * and only then are their tests skipped (in CI that is a failure). Run by hand, a test assumes that
- * everything is installed.
- */
-export type Requirement =
-  | "docker"
-  | "registry"
-  | "bubblewrap"
-  | "tmux"
-  | "strace"
-  | "chromium"
-  | "prometheus"
-  | "pasta"
-  | "root";
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
+
+/** An outside program that tests run, and where `scripts/install-test-tools.ts` gets it. */
+export type Tool = {
+  readonly program: string;
+  readonly from: "debian" | "python" | "conda";
+  /** Python and conda packages are pinned to a version. */
+  readonly packages: readonly string[];
+};
+
+/** A tool or privilege that a test needs. */
+export type Requirement = keyof typeof TOOLS | "root";
+
+export const TOOLS = {
+  docker: debian("docker", "docker.io", "busybox-static"),
+  registry: debian("docker-registry", "docker-registry"),
+  bubblewrap: debian("bwrap", "bubblewrap"),
+  pasta: debian("pasta", "passt"),
+  tmux: debian("tmux", "tmux"),
+  strace: debian("strace", "strace"),
+  chromium: debian("chromium", "chromium"),
+  prometheus: debian("prometheus", "prometheus"),
+  nginx: debian("nginx", "nginx-light"),
+  lintian: debian("lintian", "lintian"),
+  make: debian("make", "make"),
+  parallel: debian("parallel", "parallel"),
+  node: debian("node", "nodejs"),
+  "openapi-python-client": python("openapi-python-client", "openapi-python-client==0.29.1"),
+  schemathesis: python("schemathesis", "schemathesis==4.32.5"),
+  snakemake: python(
+    "snakemake",
+    "snakemake==9.27.2",
+    "snakemake-executor-plugin-cluster-generic==1.0.9",
+  ),
+  seaweedfs: { program: "weed", from: "conda", packages: ["seaweedfs=4.18"] },
+} as const satisfies Record<string, Tool>;
+
+const cache = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "nl", "test-tools");
+
+/** Outside the repository, so that all checkouts share them and no tool scans them. */
+export const ENVIRONMENTS = { python: join(cache, "python"), conda: join(cache, "conda") } as const;
 
 const missing = new Set((process.env["NL_TEST_MISSING"] ?? "").split(",").filter(Boolean));
 
+/**
+ * `scripts/test` lists the missing requirements in NL_TEST_MISSING, and only then are their tests
+ * skipped (in CI that is a failure). Run by hand, a test assumes that everything is installed.
+ */
 export const isMissing = (...needed: readonly Requirement[]): boolean =>
   needed.some((requirement) => missing.has(requirement));
+
+/** The program to run. The name of a missing one is returned as it is, so that running it fails. */
+export const toolPath = (name: keyof typeof TOOLS): string =>
+  findTool(TOOLS[name]) ?? TOOLS[name].program;
+
+export function findTool({ program, from }: Tool): string | null {
+  if (from === "debian") return Bun.which(program, { PATH: `${process.env["PATH"]}:/usr/sbin` });
+  const pinned = join(ENVIRONMENTS[from], "bin", program);
+  if (existsSync(pinned)) return pinned;
+  // Python tools need their plugins and libraries, which only the pinned environment is sure to have.
+  return from === "conda" ? Bun.which(program) : null;
+}
+
+function debian(program: string, ...packages: readonly string[]): Tool {
+  return { program, from: "debian", packages };
+}
+
+function python(program: string, ...packages: readonly string[]): Tool {
+  return { program, from: "python", packages };
+}
