@@ -20,7 +20,7 @@ type ListenersOptions = {
   readonly tls: HeldCertificates;
   readonly config: Pick<
     NodeConfig,
-    "bindHost" | "webPort" | "bindHost" | "compat" | "ownCertificate" | "issuer"
+    "bindHost" | "webPort" | "proxyUrl" | "compat" | "ownCertificate" | "issuer"
   >;
   readonly logger: Logger;
   readonly platform: WebDeps["platform"];
@@ -69,6 +69,7 @@ export class Listeners {
       clusterId,
       nodeId,
       platform,
+      proxyUrl: config.proxyUrl === null ? null : new URL(`${config.proxyUrl}/`),
       loadAssets,
       metrics,
       onBug,

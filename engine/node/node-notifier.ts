@@ -22,7 +22,8 @@ export function createNotifier(options: NotifierOptions): Notifier {
     settings: () => config.notifications,
     // A local cluster is used from this machine, where plain HTTP avoids a certificate warning.
     ownDashboard: () =>
-      (LOOPBACK.test(httpAddress) && listeners.webAddress) || `https://${httpAddress}`,
+      config.proxyUrl ??
+      ((LOOPBACK.test(httpAddress) && listeners.webAddress) || `https://${httpAddress}`),
     open: ({ name, ...sealed }) => listeners.vault.open(name, sealed),
     readStderr: (request) => api().readStderr(request),
     now: () => clock.now(),

@@ -306,6 +306,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     access: listeners.access,
     vault: listeners.vault,
     webAddress: () => listeners.webAddress,
+    proxyUrl: config.proxyUrl,
     warnings: () => [...diskWarnings(parts, replica), ...parts.tls.warnings(), ...warnings],
     notifications: () => config.notifications,
     notifier,

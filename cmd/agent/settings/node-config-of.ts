@@ -20,6 +20,7 @@ import { labelFlags } from "./label-flags.ts";
 import { notificationFlags } from "./notification-flags.ts";
 import { permissionFlags } from "./permission-flags.ts";
 import { snapshotSettings } from "./snapshot-settings.ts";
+import { urlFlag } from "./url-flag.ts";
 
 /** Applies the given settings over the profile's defaults. Each reader throws a UsageError. */
 export function nodeConfigOf(given: Invocation): NodeConfig {
@@ -29,6 +30,7 @@ export function nodeConfigOf(given: Invocation): NodeConfig {
     slots: slotsOf(given) ?? base.slots,
     bindHost: bindHostOf(given),
     webPort: webPortOf(given) ?? base.webPort,
+    proxyUrl: proxyUrlOf(given),
     ownCertificate: ownCertificateOf(given),
     minFreeBytes: minFreeOf(given) ?? base.minFreeBytes,
     drainOnExitMillis: drainOnExitOf(given),
@@ -134,6 +136,8 @@ export function bindHostOf(given: Invocation): string | null {
 
 export const webPortOf = (given: Invocation): NodeConfig["webPort"] | null =>
   given.text("web") === "off" ? "off" : given.integer("web", 1, 65_535);
+
+export const proxyUrlOf = (given: Invocation): string | null => urlFlag(given, "proxy-url");
 
 export function ownCertificateOf(given: Invocation): NodeConfig["ownCertificate"] {
   const certificate = given.text("https-cert");

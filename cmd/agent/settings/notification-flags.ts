@@ -2,6 +2,7 @@ import type { ArgsDef } from "citty";
 import type { NotificationSettings } from "../../../engine/model/notifications/notification-settings.ts";
 import type { Invocation } from "../../cli/invocation.ts";
 import { UsageError } from "../../cli/usage-error.ts";
+import { urlFlag } from "./url-flag.ts";
 
 /** Allowed notification targets. The leader sends notifications, so set these on all nodes. */
 export const NOTIFICATION_ARGS = {
@@ -33,18 +34,10 @@ export function notificationFlags(given: Invocation): NotificationSettings {
   if (wrong !== undefined) {
     throw new UsageError(`--notify-host must be a host name, not "${wrong}"`, "hooks.example.com");
   }
-  const url = given.text("dashboard-url");
+  const url = urlFlag(given, "dashboard-url");
   return {
     hosts: hosts.map((host) => host.toLowerCase()),
     command: given.text("notify-command"),
-    ...(url !== null && { dashboardUrl: dashboardUrlOf(url) }),
+    ...(url !== null && { dashboardUrl: url }),
   };
-}
-
-function dashboardUrlOf(url: string): string {
-  if (!/^https?:\/\/[\w.:[\]-]{1,200}\/?$/.test(url) || !URL.canParse(url)) {
-    const message = `--dashboard-url must be an http or https URL without a path, not "${url}"`;
-    throw new UsageError(message, "https://nl.example.com");
-  }
-  return new URL(url).origin;
 }

@@ -19,6 +19,7 @@ import {
   ownCertificateOf,
   placementOf,
   profileOf,
+  proxyUrlOf,
   recordOf,
   rolesOf,
   slotsOf,
@@ -81,6 +82,12 @@ export const SETTINGS: Readonly<Record<string, Setting>> = {
     valueHint: "PORT|off",
     read: webPortOf,
     description: "Plain HTTP port, on loopback only (default: the --http port + 10)",
+  },
+  "proxy-url": {
+    type: "string",
+    valueHint: "URL",
+    read: proxyUrlOf,
+    description: "Public address of a reverse proxy for the dashboard (nl help dashboard)",
   },
   "https-cert": {
     reloads: "ownCertificate",

@@ -74,7 +74,7 @@ export function createLogin(
 ): Promise<Result<CreateLoginResponse, NlError>> {
   const grant = grantCredential(context, caller, { kind: "session" });
   if (!grant.ok) return Promise.resolve(grant);
-  const address = context.webAddress();
+  const address = context.proxyUrl ?? context.webAddress();
   if (address === "") {
     const sentence = "the dashboard is not enabled on this node";
     return Promise.resolve(err(nlError("refused", sentence, "use another node: --addr HOST:PORT")));
@@ -83,7 +83,8 @@ export function createLogin(
   const made = context.access.createCode({ user, serial: caller.shown?.id ?? "", until });
   if (!made.ok) return Promise.resolve(made);
   const { code, expiresAt } = made.value;
-  return Promise.resolve(ok({ url: `${address}/login?code=${code}`, expiresAt }));
+  const node = context.proxyUrl === null ? "" : `&node=${context.nodeId}`;
+  return Promise.resolve(ok({ url: `${address}/login?code=${code}${node}`, expiresAt }));
 }
 
 /** Returns the caller's identity after a linearizable read, so every node gives the same answer. */

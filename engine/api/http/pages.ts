@@ -35,10 +35,20 @@ export function servePages(app: Hono<any>, loadAssets: () => Promise<Assets>): v
   for (const path of [...PAGES, "/assets/:name"]) {
     app.get(path, async ({ req }) => {
       const assets = await loadAssets();
-      const asset = assets.get(path.startsWith("/assets") ? req.path : "/");
-      return asset === undefined ? new Response(null, { status: 404 }) : answer(req.raw, asset);
+      const isPage = !path.startsWith("/assets");
+      const asset = assets.get(isPage ? "/" : req.path);
+      if (asset === undefined) return new Response(null, { status: 404 });
+      return answer(req.raw, isPage ? withRelativeLinks(asset, req.url) : asset);
     });
   }
+}
+
+/** Relative links work under any path prefix of a reverse proxy. */
+function withRelativeLinks({ type, body }: Asset, url: string): Asset {
+  const depth = new URL(url).pathname.split("/").length - 2;
+  const page = new TextDecoder().decode(body);
+  const relative = page.replaceAll('"/assets/', `"${"../".repeat(depth)}assets/`);
+  return { type, body: new TextEncoder().encode(relative) };
 }
 
 function answer(request: Request, { type, body }: Asset): Response {

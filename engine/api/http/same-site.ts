@@ -9,27 +9,37 @@ const LOOPBACK = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d{1,5})?$/i;
  */
 export function rejectOtherSites(
   request: Request,
-  { onLoopback }: { readonly onLoopback: boolean },
+  { onLoopback, proxyUrl }: { readonly onLoopback: boolean; readonly proxyUrl: URL | null },
 ): NlError | null {
   const host = request.headers.get("host") ?? "";
-  if (onLoopback && !LOOPBACK.test(host)) {
+  const isRenamed = onLoopback && !LOOPBACK.test(host);
+  if (isRenamed && !namesProxy(host, proxyUrl)) {
     return refused(
       "this listener accepts only local requests addressed to localhost or 127.0.0.1",
-      "configure a reverse proxy to send Host: localhost",
+      "behind a reverse proxy, set its address: nl agent --proxy-url URL",
     );
   }
   const origin = request.headers.get("origin");
   // A link may be followed from any site: it only loads a page and changes nothing.
   if (request.method === "GET" && request.headers.get("sec-fetch-mode") === "navigate") return null;
   const site = request.headers.get("sec-fetch-site");
-  if (origin !== null && originHost(origin) !== host.toLowerCase()) return foreign();
+  // Behind a proxy, Host may lack the port and never has the scheme, so it does not prove the origin.
+  const isOwn = !isRenamed && originHost(origin ?? "") === host.toLowerCase();
+  if (origin !== null && origin !== proxyUrl?.origin && !isOwn) return foreign();
   return site === null || site === "same-origin" || site === "none" ? null : foreign();
 }
+
+/** A proxy may send the public name with or without its port. */
+const namesProxy = (host: string, proxyUrl: URL | null): boolean =>
+  proxyUrl !== null && URL.parse(`http://${host}`)?.hostname === proxyUrl.hostname;
 
 const originHost = (origin: string): string =>
   /^https?:\/\/([^/]+)$/.exec(origin.toLowerCase())?.[1] ?? "";
 
 const foreign = (): NlError =>
-  refused("cross-origin request rejected", "open the dashboard at this node's address");
+  refused(
+    "cross-origin request rejected",
+    "open the dashboard at this node's address, or set that of its proxy: nl agent --proxy-url URL",
+  );
 
 const refused = (sentence: string, hint: string): NlError => nlError("forbidden", sentence, hint);

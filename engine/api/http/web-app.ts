@@ -28,10 +28,6 @@ export type WebApp = (request: Request, arrival: Arrival) => Promise<Response>;
 /** Pages, REST and events of a node: the same on each of its listeners. */
 export function createWebApp(deps: WebDeps): WebApp {
   const app = new Hono<{ Bindings: Arrival }>({ strict: false });
-  app.use(async ({ req, env }, next) => {
-    const rejection = rejectOtherSites(req.raw, env) ?? rejectInvalidUtf8(req.raw);
-    return rejection === null ? next() : problemResponse(rejection);
-  });
   for (const path of ["/health/live", "/health"]) app.get(path, () => new Response("OK\n"));
   for (const path of ["/health/ready", "/ready"]) app.get(path, () => health(deps));
   app.get("/metrics", ({ req, env }) => metrics(deps, req.raw, env));
@@ -50,7 +46,14 @@ export function createWebApp(deps: WebDeps): WebApp {
     return problemResponse(internalError());
   });
   return async (request, arrival) => {
-    const response = await app.fetch(request, arrival);
+    const { proxyUrl } = deps;
+    const { onLoopback } = arrival;
+    const rejection =
+      rejectOtherSites(request, { onLoopback, proxyUrl }) ?? rejectInvalidUtf8(request);
+    // A proxy connects over loopback too, and nothing reliably tells its requests from local ones.
+    const trusted = { ...arrival, onLoopback: onLoopback && proxyUrl === null };
+    const response =
+      rejection === null ? await app.fetch(request, trusted) : problemResponse(rejection);
     // JSON and events contain other users' text, too.
     response.headers.set("x-content-type-options", "nosniff");
     return response;

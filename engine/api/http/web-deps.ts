@@ -14,6 +14,8 @@ export type WebDeps = {
   readonly clusterId: string;
   readonly nodeId: NodeId;
   readonly platform: { readonly clock: Clock; readonly timers: Timers; readonly random: Random };
+  /** The public address of a reverse proxy in front of this node, or null. */
+  readonly proxyUrl: URL | null;
   /** Loads the dashboard's static assets. */
   readonly loadAssets: () => Promise<Assets>;
   readonly metrics: {

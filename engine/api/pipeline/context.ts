@@ -66,6 +66,8 @@ export type ApiDeps = {
   readonly vault: Vault;
   /** The address of this node's web listener, `http://127.0.0.1:PORT`; empty if it has none. */
   readonly webAddress: () => string;
+  /** The public address of a reverse proxy in front of this node, or null. */
+  readonly proxyUrl: string | null;
   /** Warnings about this node, one sentence each. */
   readonly warnings: () => readonly string[];
   /** The settings for the notifications that this node sends while it is the leader. */

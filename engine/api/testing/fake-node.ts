@@ -104,6 +104,7 @@ export class FakeNode {
       access: new Access({ clock, authorities: noAuthority }),
       vault: new Vault(noAuthority),
       webAddress: () => "",
+      proxyUrl: null,
       diskShortage: () => null,
       warnings: () => [],
       callsPerSecond: () => 100_000,

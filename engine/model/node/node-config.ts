@@ -21,6 +21,8 @@ export type NodeConfig = {
    * The files of a certificate that browsers trust. If null, they get the cluster's certificate.
    */
   readonly ownCertificate: { readonly certificate: string; readonly key: string } | null;
+  /** The public address of a reverse proxy, without a trailing slash, or null. */
+  readonly proxyUrl: string | null;
   /** An external OpenID Connect issuer whose tokens are also accepted, or null. */
   readonly issuer: IssuerSettings | null;
   readonly tickMillis: number;
@@ -148,6 +150,7 @@ export function defaultNodeConfig(machine: {
     bindHost: null,
     webPort: "beside",
     ownCertificate: null,
+    proxyUrl: null,
     issuer: null,
     tickMillis: 100,
     electionTicksMin: 10,

@@ -6,6 +6,7 @@ import { nameOf } from "../view/job-rows.ts";
 import type { Action } from "../view/keymap.ts";
 import type { View } from "../view/ui-state.ts";
 import { cancelJob } from "./actions.ts";
+import { urlOf } from "./base-path.ts";
 import type { Live } from "./live.ts";
 import { ClusterPage } from "./pages/cluster-page.tsx";
 import { FlowPage } from "./pages/flow-page.tsx";
@@ -52,7 +53,7 @@ export function App({ live, samples }: AppProps) {
   }, [title]);
   const icon = iconOf(place, live.model);
   useEffect(() => {
-    document.querySelector("link[rel=icon]")?.setAttribute("href", `/assets/${icon}.svg`);
+    document.querySelector("link[rel=icon]")?.setAttribute("href", urlOf(`/assets/${icon}.svg`));
   }, [icon]);
   if (live.isLocked) return <LockedPage />;
   const common = { model: live.model, now: Date.now(), onAsk: setQuestion };

@@ -1,5 +1,6 @@
 import type { ClusterEvent, ClusterStatus, Node } from "../../client/client.ts";
 import { createModel, type Model, reduce } from "../view/model.ts";
+import { urlOf } from "./base-path.ts";
 import { type JobRow, jobOf } from "./records.ts";
 import { type Problem, request } from "./request.ts";
 
@@ -84,7 +85,7 @@ export class Live {
       finished: String(FINISHED_MAX),
       since: this.#lastId,
     });
-    const source = new EventSource(`/v1/watch?${query}`);
+    const source = new EventSource(urlOf(`/v1/watch?${query}`));
     this.#source = source;
     this.#apply({ kind: "connecting", address: location.host });
     const on = <N extends Name>(name: N, take: (data: Frame[N]) => void): void =>

@@ -1,5 +1,6 @@
 import { formatCount } from "../view/format.ts";
 import { lastWritten } from "../view/logs/output-text.ts";
+import { urlOf } from "./base-path.ts";
 
 /** Maximum output lines kept in the page. Older lines are available from `nl logs`. */
 const LINES_MAX = 20_000;
@@ -35,7 +36,7 @@ export class OutputLines {
 
   constructor(jobId: string, onChange: () => void) {
     this.#onChange = onChange;
-    this.#source = new EventSource(`/v1/jobs/${encodeURIComponent(jobId)}/output?follow=1`);
+    this.#source = new EventSource(urlOf(`/v1/jobs/${encodeURIComponent(jobId)}/output?follow=1`));
     this.#source.addEventListener("output", ({ data }: MessageEvent<string>) =>
       this.#take(JSON.parse(data) as Written),
     );

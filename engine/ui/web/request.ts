@@ -1,3 +1,5 @@
+import { urlOf } from "./base-path.ts";
+
 /** An API error, in the format of RFC 9457. */
 export type Problem = {
   readonly status: number;
@@ -30,7 +32,7 @@ export async function request<T>(
   { body, key }: Sent = {},
 ): Promise<Answer<T>> {
   try {
-    const response = await fetch(path, {
+    const response = await fetch(urlOf(path), {
       method: verb,
       credentials: "same-origin",
       headers: {

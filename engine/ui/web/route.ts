@@ -1,4 +1,5 @@
 import { useSyncExternalStore } from "react";
+import { currentPath, urlOf } from "./base-path.ts";
 
 /** The current route. It is stored entirely in the URL, so links and the back button work. */
 export type Route =
@@ -50,7 +51,7 @@ const MOVED = "nl-moved";
 
 /** `replace` overwrites the current history entry, for example while a filter is typed. */
 export function go(place: Route, replace = false): void {
-  const path = pathOf(place);
+  const path = urlOf(pathOf(place));
   if (replace) history.replaceState(null, "", path);
   else {
     const rows = document.querySelector(`.${ROWS}`)?.scrollTop ?? 0;
@@ -75,7 +76,7 @@ const subscribe = (listener: () => void): (() => void) => {
 };
 
 export function useRoute(): Route {
-  const address = useSyncExternalStore(subscribe, () => location.pathname + location.search);
+  const address = useSyncExternalStore(subscribe, currentPath);
   const [path = "", search = ""] = address.split("?", 2);
   return routeOf(path, search);
 }

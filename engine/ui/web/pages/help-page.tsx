@@ -1,4 +1,5 @@
 import { useEffect, useState } from "react";
+import { urlOf } from "../base-path.ts";
 import { type Block, blocksOf } from "../markdown.ts";
 import { Link } from "../parts/link.tsx";
 
@@ -105,7 +106,7 @@ function useText(path: string): string {
   const [text, setText] = useState("");
   useEffect(() => {
     let isWanted = true;
-    void fetch(path)
+    void fetch(urlOf(path))
       .then((response) => (response.ok ? response.text() : "Page not found."))
       .catch(() => "This node is not responding.")
       .then((content) => {

@@ -1,5 +1,6 @@
 import type { Job } from "../../../client/client.ts";
 import { formatBytes } from "../../view/format.ts";
+import { urlOf } from "../base-path.ts";
 import { sentenceOf } from "../request.ts";
 import { useRequest } from "../use-request.ts";
 
@@ -25,7 +26,7 @@ function LeftFiles({ job: { id, state } }: FilesProps) {
       <ul className="files">
         {files.map((file) => (
           <li key={file.path}>
-            <a href={`${path}/${encodeURIComponent(file.path)}`} download="">
+            <a href={urlOf(`${path}/${encodeURIComponent(file.path)}`)} download="">
               {file.path}
             </a>{" "}
             <span className="muted">{formatBytes(file.sizeBytes)}</span>

@@ -1,6 +1,7 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { formatCount } from "../../view/format.ts";
 import { type Chunk, chunksOf } from "../../view/logs/output-text.ts";
+import { urlOf } from "../base-path.ts";
 import { OutputLines, type OutputState } from "../output-lines.ts";
 import { type Finder, useFinder } from "./use-finder.ts";
 import { useRows } from "./use-rows.ts";
@@ -39,7 +40,7 @@ export function JobLog({ jobId }: { readonly jobId: string }) {
         <span className="muted">{titleOf(output)}</span>
         <Switch name="follow" isOn={follows} onSwitch={setFollows} />
         <Switch name="wrap" isOn={wraps} onSwitch={setWraps} />
-        <a href={`/v1/jobs/${encodeURIComponent(jobId)}/output`} download={`${jobId}.log`}>
+        <a href={urlOf(`/v1/jobs/${encodeURIComponent(jobId)}/output`)} download={`${jobId}.log`}>
           Download
         </a>
         <Find finder={finder} onFound={show} />

@@ -1,4 +1,5 @@
 import type { ReactNode } from "react";
+import { urlOf } from "../base-path.ts";
 import { go, pathOf, type Route } from "../route.ts";
 
 type LinkProps = {
@@ -12,7 +13,7 @@ type LinkProps = {
 export function Link({ to, current = false, className, children }: LinkProps) {
   return (
     <a
-      href={pathOf(to)}
+      href={urlOf(pathOf(to))}
       className={className}
       aria-current={current ? "page" : undefined}
       onClick={(event) => {

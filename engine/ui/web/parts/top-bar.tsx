@@ -1,4 +1,5 @@
 import type { Model } from "../../view/model.ts";
+import { currentPath } from "../base-path.ts";
 import type { Route } from "../route.ts";
 import { Link } from "./link.tsx";
 
@@ -74,7 +75,7 @@ function Stale({ model, now }: { readonly model: Model; readonly now: number }) 
     const address = labels["nl.web"] ?? "";
     return address === "" || address === location.origin ? [] : [{ id, address }];
   });
-  const here = location.pathname + location.search;
+  const here = currentPath();
   return (
     <div className="stale" role="alert">
       This node is not responding ({connection.reason}). The data is{" "}
