@@ -4,6 +4,7 @@ import { benchFailover } from "./bench/failover.ts";
 import { reportJobRates } from "./bench/job-rate.ts";
 import { Lab } from "./bench/lab/lab.ts";
 import { runLoadProgram } from "./bench/lab/load-program.ts";
+import { benchMap } from "./bench/map.ts";
 import { parseOptions } from "./bench/options.ts";
 import { benchRaft } from "./bench/raft.ts";
 import { benchSlowDisk } from "./bench/slow-disk.ts";
@@ -15,7 +16,7 @@ import { benchTop } from "./bench/top.ts";
 
 /** `bun run bench submit`, `bun run bench up`, …: see scripts/bench/README.md. */
 
-const USAGE = `usage: bun run bench submit|raft|up|jobs|snapshot|failover|soak|slow-disk|top [options]
+const USAGE = `usage: bun run bench submit|raft|up|jobs|map|snapshot|failover|soak|slow-disk|top [options]
 options: --rounds N --seconds S --only TEXT --no-etcd --distinct --binary PATH
          --profile DIR --data DIR --kills N --minutes N --jobs N`;
 
@@ -23,6 +24,7 @@ const BENCHES = new Map([
   ["submit", benchSubmit],
   ["raft", benchRaft],
   ["jobs", reportJobRates],
+  ["map", benchMap],
   ["up", benchUp],
   ["snapshot", benchSnapshot],
   ["failover", benchFailover],

@@ -42,13 +42,13 @@ export const nlCommand = (binary: string | null, ...words: readonly string[]): r
 export type Ran = { readonly millis: number; readonly exitCode: number; readonly output: string };
 
 /** Runs a command to its end, and kills it when that takes too long. */
-export async function run(argv: readonly string[]): Promise<Ran> {
+export async function run(argv: readonly string[], millisMax = COMMAND_MILLIS_MAX): Promise<Ran> {
   const from = performance.now();
   const child = Bun.spawn([...argv], {
     stdin: "ignore",
     stdout: "pipe",
     stderr: "pipe",
-    timeout: COMMAND_MILLIS_MAX,
+    timeout: millisMax,
     killSignal: "SIGKILL",
   });
   const exitCode = await child.exited;

@@ -1,0 +1,59 @@
+import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Lab } from "./lab.ts";
+
+const ROOTS = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"];
+const TICK_MILLIS = 10;
+
+/** CPU time of one process and its threads, without its children. */
+export function processCpuMillis(pid: number): number {
+  const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
+  const [user, system] = stat
+    .slice(stat.lastIndexOf(")") + 2)
+    .split(" ")
+    .slice(11, 13);
+  return (Number(user) + Number(system)) * TICK_MILLIS;
+}
+
+/**
+ * Measures the CPU time of whole process trees with cgroup v2. The times that a parent collects
+ * are no substitute: bubblewrap exits without waiting for its children. Needs root; otherwise all
+ * results are NaN.
+ */
+export class CpuMeter {
+  readonly #root = ROOTS.find((root) => existsSync(join(root, "cgroup.controllers"))) ?? "/none";
+  readonly #name = `nl-bench-${process.pid}`;
+
+  /** Create it before anything is started, so that everything inherits the cgroup. */
+  constructor(lab: Lab) {
+    const own = join(this.#root, this.#name);
+    const before = /^0::(.*)$/m.exec(readFileSync("/proc/self/cgroup", "latin1"))?.[1] ?? "";
+    try {
+      mkdirSync(own);
+      writeFileSync(join(own, "cgroup.procs"), "0");
+    } catch {
+      return;
+    }
+    lab.onClose(async () => {
+      writeFileSync(join(this.#root, before, "cgroup.procs"), "0");
+      if (readFileSync(join(own, "cgroup.procs"), "latin1") === "") rmdirSync(own);
+    });
+  }
+
+  /** The benchmark and all that it started, except task hosts, which leave their cgroup. */
+  startedMillis(): number {
+    return this.#millisOf(this.#name);
+  }
+
+  /** A task host and its tasks. */
+  hostTreeMillis(hostPid: number): number {
+    const own = /^0::(.*)$/m.exec(readFileSync(`/proc/${hostPid}/cgroup`, "latin1"))?.[1] ?? "";
+    return own.startsWith("/nl/") ? this.#millisOf(join(own, "..")) : Number.NaN;
+  }
+
+  #millisOf(cgroup: string): number {
+    const path = join(this.#root, cgroup, "cpu.stat");
+    if (!existsSync(path)) return Number.NaN;
+    return Number(/^usage_usec (\d+)/.exec(readFileSync(path, "latin1"))?.[1]) / 1000;
+  }
+}
