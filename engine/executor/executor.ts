@@ -270,7 +270,7 @@ class RunningExecutor implements Executor {
     const request = { attemptId: attempt.id, fence: attempt.fence, clusterId, principal };
     const spec = taskSpec(feed.view, job, specOf(job.spec));
     const returned = this.#pendingStarts.add(request);
-    taskHost.startTask({ ...request, spec }, (started) => {
+    taskHost.startTask({ ...request, spec, array: job.links?.array ?? "" }, (started) => {
       returned();
       if (started.ok) return;
       const { kind, detail } = started.error;

@@ -64,5 +64,7 @@ function requestOf(view: ClusterView, { attempt }: WantedAttempt): readonly Task
   const { id: attemptId, fence } = attempt;
   const { clusterId } = view;
   const spec = taskSpec(view, job, specOf(job.spec));
-  return [{ attemptId, fence, clusterId, principal: job.principal, spec }];
+  return [
+    { attemptId, fence, clusterId, principal: job.principal, spec, array: job.links?.array ?? "" },
+  ];
 }

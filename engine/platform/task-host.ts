@@ -14,6 +14,8 @@ export type TaskRequest = {
   readonly principal: string;
   /** Why the task's requirements cannot be met. If set, the task does not start. */
   readonly missing?: string;
+  /** The array that the job is an element of. Only its elements may share a warm sandbox. */
+  readonly array?: string;
 };
 
 /** A secret of the job. It is sent separately, because the request is written to disk. */

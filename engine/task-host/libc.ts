@@ -1,12 +1,15 @@
 import { dlopen, FFIType, ptr } from "bun:ffi";
+import { closeSync, writeSync } from "node:fs";
 import { assert } from "../lib/assert.ts";
 
 /**
  * What Bun does not offer: real pipes (its own are sockets, so `echo x >/dev/stderr` would fail
- * in a task), a file lock that the kernel drops when its holder dies, and the parent of a namespace.
+ * in a task), a file lock that the kernel drops when its holder dies, files without a name, and the
+ * parent of a namespace.
  */
 type Libc = {
   pipe2(ends: ReturnType<typeof ptr>, flags: number): number;
+  memfd_create(name: Uint8Array, flags: number): number;
   flock(fd: number, operation: number): number;
   fcntl(fd: number, command: number, value: number): number;
   ioctl(fd: number, request: number): number;
@@ -15,12 +18,15 @@ type Libc = {
 const CANDIDATES = ["libc.so.6", "libc.musl-x86_64.so.1", "libc.musl-aarch64.so.1"];
 const SYMBOLS = {
   pipe2: { args: [FFIType.ptr, FFIType.i32], returns: FFIType.i32 },
+  memfd_create: { args: [FFIType.ptr, FFIType.u32], returns: FFIType.i32 },
   flock: { args: [FFIType.i32, FFIType.i32], returns: FFIType.i32 },
   fcntl: { args: [FFIType.i32, FFIType.i32, FFIType.i32], returns: FFIType.i32 },
   ioctl: { args: [FFIType.i32, FFIType.u64], returns: FFIType.i32 },
 } as const;
 
 const O_CLOEXEC = 0o2000000;
+const MFD_CLOEXEC = 1;
+const MEMORY_FILE_NAME = Buffer.from("nl\0");
 const LOCK_EX_NB = 2 | 4;
 const F_SETPIPE_SZ = 1031;
 const NS_GET_PARENT = 0xb702;
@@ -33,6 +39,20 @@ export function createPipe(): { readonly readFd: number; readonly writeFd: numbe
   const status = libc().pipe2(ptr(ends), O_CLOEXEC);
   assert(status === 0, "pipe creation succeeds unless the process is out of file descriptors");
   return { readFd: ends[0] ?? -1, writeFd: ends[1] ?? -1 };
+}
+
+/** An open in-memory file that no directory lists, positioned at its start. */
+export function openContent(content: Uint8Array | string): number {
+  const fd = libc().memfd_create(MEMORY_FILE_NAME, MFD_CLOEXEC);
+  if (fd < 0) throw new Error("cannot create an in-memory file");
+  const bytes = typeof content === "string" ? Buffer.from(content) : content;
+  try {
+    for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at, bytes.length - at, at);
+    return fd;
+  } catch (error) {
+    closeSync(fd);
+    throw error;
+  }
 }
 
 /** Enlarges a pipe's buffer. Does nothing if the user's pipe buffer limit is reached. */

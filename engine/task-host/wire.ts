@@ -29,7 +29,7 @@ export function encodeRequest(
   request: TaskRequest,
   opened: readonly TaskSecret[] = [],
 ): StartTaskRequest {
-  const { attemptId, fence, clusterId, spec, principal, missing = "" } = request;
+  const { attemptId, fence, clusterId, spec, principal, missing = "", array = "" } = request;
   const attemptNumber = parseAttemptId(attemptId).number;
   const secrets = opened.map((one) =>
     one.kind === "open"
@@ -38,7 +38,7 @@ export function encodeRequest(
   );
   const message = specToMessage(spec);
   const ids = { attemptId, fence, clusterId, attemptNumber };
-  return { ...ids, spec: message, principal, secrets, missing };
+  return { ...ids, spec: message, principal, secrets, missing, array };
 }
 
 export const decodeSecrets = ({ secrets }: StartTaskRequest): readonly TaskSecret[] =>
@@ -49,10 +49,11 @@ export const decodeSecrets = ({ secrets }: StartTaskRequest): readonly TaskSecre
 /** Returns null if the request has no spec, no command, or an unknown enum value. */
 export function decodeRequest(wire: StartTaskRequest): TaskRequest | null {
   if (wire.spec === undefined || wire.spec.command.length === 0) return null;
-  const { fence, clusterId, principal, missing } = wire;
+  const { fence, clusterId, principal, missing, array } = wire;
   const attemptId = wire.attemptId as AttemptId;
   const spec = specFromMessage(wire.spec);
-  return spec.ok ? { attemptId, fence, clusterId, principal, spec: spec.value, missing } : null;
+  if (!spec.ok) return null;
+  return { attemptId, fence, clusterId, principal, spec: spec.value, missing, array };
 }
 
 export const decodeLease = ({ servers, ...times }: RenewLeaseRequest): Lease => ({

@@ -52,7 +52,7 @@ async function makeMachine(name: string, isUser: boolean): Promise<void> {
 
 async function runJob(name: string, ownPort: number): Promise<void> {
   const lab = new DriverLab((hostDirectory) => {
-    const sandbox = name === "unshare" ? unshareSandbox() : bubblewrapSandbox(hostDirectory);
+    const sandbox = name === "unshare" ? unshareSandbox() : bubblewrapSandbox();
     return new ProcessDriver({ sandbox, cgroups: null, hostDirectory });
   });
   // A reachable host may respond late on a busy machine. Two seconds suffice for an unreachable

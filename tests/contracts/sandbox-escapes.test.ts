@@ -61,7 +61,7 @@ if (!isMissing("bubblewrap") && process.arch === "x64") {
   const lab = new DriverLab(
     (hostDirectory) =>
       new ProcessDriver({
-        sandbox: bubblewrapSandbox(hostDirectory),
+        sandbox: bubblewrapSandbox(),
         cgroups: null,
         hostDirectory,
       }),

@@ -12,7 +12,7 @@ import { DriverLab, firstOutput } from "./driver-lab.ts";
 const [sandboxName = "", pids = "", ...scripts] = process.argv.slice(2);
 const cgroups = Cgroups.open("never");
 const lab = new DriverLab((hostDirectory) => {
-  const sandboxes = [bubblewrapSandbox(hostDirectory), unshareSandbox(), plainSandbox()];
+  const sandboxes = [bubblewrapSandbox(), unshareSandbox(), plainSandbox()];
   const sandbox = sandboxes.find(({ name }) => name === sandboxName) ?? plainSandbox();
   return new ProcessDriver({ sandbox, cgroups, hostDirectory });
 });

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { artifactName, artifactPattern, resultName } from "../../model/artifact-paths.ts";
 import { type JobSpec, RESULT_VARIABLE_BYTES_MAX } from "../../model/job-spec.ts";
@@ -26,6 +26,7 @@ type Directories = {
 export async function collectArtifacts(spec: JobSpec, directories: Directories): Promise<string> {
   if (spec.artifacts.length === 0) return "";
   try {
+    await mkdir(directories.target, { recursive: true, mode: 0o700 });
     const missing = await collect(spec, directories);
     for (const { source } of artifactDirectories(spec, directories.directory)) {
       // The other files here are not needed. What remains is removed with the task.

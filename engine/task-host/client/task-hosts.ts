@@ -141,8 +141,11 @@ export class TaskHosts
       .filter(isHostDirectory)
       .map((name) => outputDirectory(join(directory, name), attemptId));
     const folder = directories.find((path) => existsSync(path));
-    if (folder === undefined) throw new Error("this node has no record of that attempt");
-    yield* readArtifacts(folder, wanted);
+    if (folder !== undefined) return yield* readArtifacts(folder, wanted);
+    // An attempt without output and artifacts has no directory. Reading throws if it is unknown.
+    const { signal } = new AbortController();
+    const end = { attemptId, offset: 0, tailBytes: 1, follow: false, holds: false, signal };
+    await Array.fromAsync(this.read(end));
   }
 
   async #start(): Promise<void> {

@@ -28,7 +28,9 @@ export type TaskLaunch = {
   readonly fence: number;
   readonly clusterId: string;
   readonly spec: JobSpec;
-  /** The task's private directory, mode 0700. It exists until the task is removed. */
+  /** The array that the job is an element of, or empty. Unlike a variable, a job cannot set it. */
+  readonly array?: string;
+  /** The task's private directory. Its first user creates it; it is removed with the task. */
   readonly directory: string;
   /** The spec's environment and the NL_ variables. The driver adds PATH and HOME. */
   readonly env: Readonly<Record<string, string>>;

@@ -9,7 +9,10 @@ export function bootMillis(): number {
   return Math.round(Number(uptime) * 1000);
 }
 
+let knownBootId: string | null = null;
+
 /** Changes with every boot. Times from another boot are meaningless. */
 export function bootId(): string {
-  return readFileSync("/proc/sys/kernel/random/boot_id", "latin1").trim();
+  knownBootId ??= readFileSync("/proc/sys/kernel/random/boot_id", "latin1").trim();
+  return knownBootId;
 }

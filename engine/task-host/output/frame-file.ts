@@ -3,11 +3,13 @@ import {
   constants,
   fstatSync,
   ftruncateSync,
+  mkdirSync,
   openSync,
   readSync,
   rmSync,
   writevSync,
 } from "node:fs";
+import { dirname } from "node:path";
 import { asBuffer } from "../../lib/as-buffer.ts";
 import { assert } from "../../lib/assert.ts";
 import { crc32c } from "../../lib/crc32c.ts";
@@ -64,7 +66,7 @@ export class FrameFile {
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     try {
       // What a short write left behind lies beyond `size`, so the next frame overwrites it.
-      if (writevSync(this.#open(), parts, this.size) !== length) return false;
+      if (writevSync(this.#create(), parts, this.size) !== length) return false;
     } catch {
       // A full or failing disk costs output, never the task.
       return false;
@@ -159,7 +161,15 @@ export class FrameFile {
   }
 
   #open(): number {
-    this.#fd ??= openSync(this.#path, constants.O_RDWR | constants.O_CREAT, 0o600);
+    this.#fd ??= openSync(this.#path, constants.O_RDWR);
+    return this.#fd;
+  }
+
+  /** The file and its directory exist only once there is output. */
+  #create(): number {
+    if (this.#fd !== null) return this.#fd;
+    mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 });
+    this.#fd = openSync(this.#path, constants.O_RDWR | constants.O_CREAT, 0o600);
     return this.#fd;
   }
 

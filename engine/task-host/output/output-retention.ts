@@ -1,4 +1,4 @@
-import { readdirSync, rmSync, statfsSync, statSync } from "node:fs";
+import { existsSync, readdirSync, rmSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { HostSettings } from "../server/host-settings.ts";
 import { trimOutput } from "./trim-output.ts";
@@ -61,13 +61,15 @@ export class OutputRetention {
       if (i % MEASURED_AT_ONCE === 0) await Bun.sleep(0);
       if (this.#whole.get(directory) !== 0) continue;
       const bytes = sizeOf(directory);
-      this.#whole.set(directory, bytes);
+      if (existsSync(directory)) this.#whole.set(directory, bytes);
+      else this.#whole.delete(directory);
       this.#bytes += bytes;
     }
   }
 
   /** Registers a directory whose output is complete. */
   add(directory: string): void {
+    if (!existsSync(directory)) return;
     const bytes = sizeOf(directory);
     this.#whole.set(directory, bytes);
     this.#bytes += bytes;

@@ -1,4 +1,4 @@
-import { readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { OutputStream } from "../drivers/task-driver.ts";
 import { FRAME_BYTES_MAX, type Frame, FrameFile } from "./frame-file.ts";
@@ -80,7 +80,7 @@ export class StreamFiles {
     this.#head.find();
     const prefix = `${this.stream}.tail-`;
     const found: { readonly file: FrameFile; readonly offset: number }[] = [];
-    for (const name of readdirSync(this.#directory)) {
+    for (const name of existsSync(this.#directory) ? readdirSync(this.#directory) : []) {
       if (!name.startsWith(prefix)) continue;
       const file = new FrameFile(join(this.#directory, name), 0);
       found.push({ file, offset: file.find()?.offset ?? -1 });

@@ -1,4 +1,3 @@
-import { mkdirSync } from "node:fs";
 import type { OutputChunk, SkipCause } from "../../platform/output-reader.ts";
 import type { OutputStream } from "../drivers/task-driver.ts";
 import { FrameReader } from "./read-frames.ts";
@@ -41,7 +40,6 @@ export class TaskOutput {
 
   constructor(directory: string, options: OutputOptions) {
     const { keepBytes, hasRoom: hasCapacity = () => true, hold = null, now = Date.now } = options;
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
     this.directory = directory;
     this.#hold = hold;
     this.#now = now;
@@ -68,9 +66,11 @@ export class TaskOutput {
 
   /** Opens the output of a finished task that wrote `totalBytes`. */
   find(totalBytes: number): void {
-    if (isTrimmed(this.directory)) this.#usualCause = "quota";
-    this.#streams.stdout.find();
-    this.#streams.stderr.find();
+    if (totalBytes > 0) {
+      if (isTrimmed(this.directory)) this.#usualCause = "quota";
+      this.#streams.stdout.find();
+      this.#streams.stderr.find();
+    }
     this.#totalBytes = totalBytes;
     this.complete();
   }

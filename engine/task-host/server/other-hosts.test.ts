@@ -1,9 +1,10 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AttemptId } from "../../model/ids.ts";
 import { attemptDirectory, hostDirectory } from "../../model/node/host-directories.ts";
+import { JOURNAL_FILE } from "../tasks/journal.ts";
 import { lockDirectory } from "./host-lock.ts";
 import { beginsOnlyHere, olderHostLives } from "./other-hosts.ts";
 
@@ -32,6 +33,12 @@ test("an attempt may have started in another host, or start in a newer one", () 
   expect(beginsOnlyHere(directoryOf(1), ATTEMPT)).toBe(false);
 
   mkdirSync(attemptDirectory(directoryOf(1), ATTEMPT), { recursive: true });
+
+  expect(beginsOnlyHere(directoryOf(), ATTEMPT)).toBe(false);
+});
+
+test("an attempt that left only a journal record may have started", () => {
+  writeFileSync(join(directoryOf(1), JOURNAL_FILE), JSON.stringify([{ attemptId: ATTEMPT }]));
 
   expect(beginsOnlyHere(directoryOf(), ATTEMPT)).toBe(false);
 });

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { AttemptId } from "../../model/ids.ts";
 import {
@@ -6,6 +6,7 @@ import {
   hostProtocolOf,
   LEASE_PROXY_SINCE,
 } from "../../model/node/host-directories.ts";
+import { JOURNAL_FILE } from "../tasks/journal.ts";
 import { lockDirectory } from "./host-lock.ts";
 
 /**
@@ -17,13 +18,19 @@ export const olderHostLives = (directory: string): boolean =>
 
 /**
  * Whether only this host can start an attempt that it does not know. New tasks go to the newest
- * host, and an attempt that an older host started has left a directory.
+ * host, and an attempt that an older host started has left a directory or a journal record.
  */
 export function beginsOnlyHere(directory: string, attemptId: AttemptId): boolean {
   const own = hostProtocolOf(basename(directory)) ?? 0;
   return othersOf(directory).every(
-    ({ protocol, path }) => protocol < own && !existsSync(attemptDirectory(path, attemptId)),
+    ({ protocol, path }) => protocol < own && !hasTrace(path, attemptId),
   );
+}
+
+function hasTrace(directory: string, attemptId: AttemptId): boolean {
+  if (existsSync(attemptDirectory(directory, attemptId))) return true;
+  const journal = join(directory, JOURNAL_FILE);
+  return existsSync(journal) && readFileSync(journal).includes(`"${attemptId}"`);
 }
 
 type Other = { readonly protocol: number; readonly path: string };

@@ -23,7 +23,7 @@ import { LeaseFile } from "../lease/lease-file.ts";
 import { LeaseProxy } from "../lease/lease-proxy.ts";
 import { OutputRetention } from "../output/output-retention.ts";
 import { socketAddress, socketFile } from "../socket-path.ts";
-import { Journal } from "../tasks/journal.ts";
+import { JOURNAL_FILE, Journal } from "../tasks/journal.ts";
 import { Tasks } from "../tasks/tasks.ts";
 import { hostKeyOf } from "./host-key.ts";
 import { type HostLock, lockDirectory } from "./host-lock.ts";
@@ -67,7 +67,7 @@ export async function runTaskHost(options: TaskHostOptions): Promise<number> {
   const directory = realpathSync(options.directory);
   const lock = lockDirectory(directory);
   if (!lock.ok) return EXIT_HELD;
-  const journal = await Journal.open(join(directory, "tasks.journal"));
+  const journal = await Journal.open(join(directory, JOURNAL_FILE));
   if (!journal.ok) {
     console.error(journal.error.detail);
     return EXIT_DAMAGED;
@@ -153,7 +153,7 @@ function ladderOf(
   { directory, hostKey, cgroups }: HostContext,
 ): DriverLadder {
   const plain = plainSandbox(() => readPermissions(directory).plainAsRoot);
-  const sandboxes = [bubblewrapSandbox(directory), unshareSandbox(), plain];
+  const sandboxes = [bubblewrapSandbox(), unshareSandbox(), plain];
   const processDrivers = sandboxes.map(
     (sandbox) => new ProcessDriver({ sandbox, cgroups, hostDirectory: directory }),
   );

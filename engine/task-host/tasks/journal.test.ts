@@ -196,6 +196,30 @@ test("writes many waiting records with few syncs, in order", async () => {
   expect([...(await opened()).tasks.keys()] as string[]).toEqual(ids);
 });
 
+test("records of one turn, and deferred records before them, share one sync", async () => {
+  const journal = await opened();
+  await journal.append({ kind: "intent", request: request("a.1"), at });
+  const lines = () => readFileSync(path, "utf8").split("\n").length;
+  const before = lines();
+
+  await Promise.all([
+    journal.appendDeferred({ kind: "removed", attemptId: "a.1" as AttemptId }),
+    journal.append({ kind: "intent", request: request("b.1"), at }),
+    journal.append({ kind: "intent", request: request("c.1"), at }),
+  ]);
+
+  expect(lines()).toBe(before + 1);
+  expect([...(await opened()).tasks.keys()] as string[]).toEqual(["b.1", "c.1"]);
+});
+
+test("a deferred record becomes durable even if no other follows", async () => {
+  const journal = await opened();
+
+  await journal.appendDeferred({ kind: "exit", status: exited("a.1") });
+
+  expect((await opened()).tasks.size).toBe(1);
+});
+
 test("stays small however many tasks come and go", async () => {
   const journal = await opened();
   const padding = "x".repeat(64 * 1024);

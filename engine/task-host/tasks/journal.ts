@@ -1,5 +1,7 @@
+import { appendFileSync } from "node:fs";
 import { type FileHandle, open, readFile, rename } from "node:fs/promises";
 import { dirname } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { assert, unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
@@ -55,8 +57,17 @@ export type JournalledTask =
 
 export type JournalError = { readonly kind: "damaged"; readonly detail: string };
 
-/** After this many appended bytes, the file is rewritten without the removed tasks. */
+/** Relative to the host's directory. */
+export const JOURNAL_FILE = "tasks.journal";
+
+/**
+ * The file is rewritten without the removed tasks once it has grown by this much and has doubled,
+ * so that the cost per record does not depend on the number of tasks.
+ */
 const COMPACT_BYTES = 4 * 1024 * 1024;
+
+/** How long a deferred record waits for another one whose sync it can share. */
+const DEFER_MILLIS = 20;
 
 type Waiting = { readonly record: JournalRecord; readonly done: (written: boolean) => void };
 
@@ -71,9 +82,13 @@ export class Journal {
   #file: FileHandle | null = null;
   /** Bytes appended since the last rewrite. */
   #addedBytes = 0;
+  #rewrittenBytes = 0;
+  #deferral: Timer | null = null;
   #mustRewrite = true;
   #waiting: Waiting[] = [];
-  #isWriting = false;
+  /** Whether the waiting records must be written without further delay. */
+  #isDue = false;
+  #writing: Promise<void> | null = null;
 
   private constructor(path: string, tasks: Map<AttemptId, JournalledTask>) {
     this.#path = path;
@@ -104,40 +119,58 @@ export class Journal {
 
   /** Resolves to true once the record is durable, or to false on a disk error; retry then. */
   append(record: JournalRecord): Promise<boolean> {
-    note(this.tasks, record);
-    return new Promise((done) => {
-      this.#waiting.push({ record, done });
-      if (!this.#isWriting) this.#isWriting = this.#startWriting();
-    });
+    const written = this.#enqueue(record);
+    this.#startWriting();
+    return written;
+  }
+
+  /** Like `append`, for a record that neither a start nor a report waits for. */
+  appendDeferred(record: JournalRecord): Promise<boolean> {
+    this.#deferral ??= setTimeout(() => this.#startWriting(), DEFER_MILLIS);
+    return this.#enqueue(record);
   }
 
   async close(): Promise<void> {
+    if (this.#waiting.length > 0) this.#startWriting();
+    await this.#writing;
     await this.#file?.close();
     this.#file = null;
     this.#mustRewrite = true;
   }
 
-  #startWriting(): true {
-    void this.#writeAll();
-    return true;
+  #enqueue(record: JournalRecord): Promise<boolean> {
+    note(this.tasks, record);
+    return new Promise((done) => this.#waiting.push({ record, done }));
+  }
+
+  #startWriting(): void {
+    this.#isDue = true;
+    this.#writing ??= this.#writeAll();
   }
 
   async #writeAll(): Promise<void> {
-    while (this.#waiting.length > 0) {
+    // The other events of this turn add their records to the batch.
+    await setImmediate();
+    while (this.#isDue) {
       const batch = this.#waiting;
       this.#waiting = [];
+      this.#isDue = false;
+      clearTimeout(this.#deferral ?? undefined);
+      this.#deferral = null;
       const written = await this.#write(batch).catch(() => false);
       if (!written) this.#mustRewrite = true;
       for (const { done } of batch) done(written);
     }
-    this.#isWriting = false;
+    this.#writing = null;
   }
 
   async #write(batch: readonly Waiting[]): Promise<boolean> {
-    if (this.#mustRewrite || this.#addedBytes > COMPACT_BYTES) return this.#rewrite();
+    const isLarge = this.#addedBytes > Math.max(COMPACT_BYTES, this.#rewrittenBytes);
+    if (this.#mustRewrite || isLarge) return this.#rewrite();
     assert(this.#file !== null, "the journal is open unless it is being rewritten");
     const text = formatLine(batch.map(({ record }) => record));
-    await this.#file.appendFile(text);
+    // Only the sync waits for the disk, so only it is worth a switch to another thread.
+    appendFileSync(this.#file.fd, text);
     await this.#file.datasync();
     this.#addedBytes += Buffer.byteLength(text);
     return true;
@@ -161,6 +194,7 @@ export class Journal {
     await syncDirectory(dirname(this.#path));
     this.#file = await open(this.#path, "a", 0o600);
     this.#addedBytes = 0;
+    this.#rewrittenBytes = Buffer.byteLength(text);
     this.#mustRewrite = false;
     return true;
   }

@@ -155,7 +155,7 @@ export class Task {
 
   /** Omits the sandbox, which already exists when a task is adopted. */
   launch(): TaskLaunch {
-    const { attemptId, fence, clusterId, spec } = this.request;
+    const { attemptId, fence, clusterId, spec, array = "" } = this.request;
     const { jobId, number } = parseAttemptId(attemptId);
     const own = {
       NL_JOB_ID: jobId,
@@ -168,6 +168,7 @@ export class Task {
       fence,
       clusterId,
       spec,
+      array,
       directory: this.#directory,
       env: { ...spec.env, ...own },
       onOutput: (stream, bytes) => this.output.write(stream, bytes),

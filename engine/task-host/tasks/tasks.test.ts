@@ -1,12 +1,16 @@
 import { afterEach, beforeEach, expect, spyOn, test } from "bun:test";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isMissing } from "../../../tests/support/requirements.ts";
 import { err, ok } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import { attemptDirectory } from "../../model/node/host-directories.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { DriverLadder } from "../drivers/driver-ladder.ts";
+import { bubblewrapSandbox } from "../drivers/process/bubblewrap.ts";
+import { ProcessDriver } from "../drivers/process/process-driver.ts";
 import type { RunningTask, TaskDriver, TaskExit } from "../drivers/task-driver.ts";
 import { bootMillis } from "../lease/boot-clock.ts";
 import { LeaseFile } from "../lease/lease-file.ts";
@@ -105,15 +109,27 @@ test("an attempt that has started is not declined", async () => {
   expect(tasks.list()).not.toMatchObject([{ end: "drained" }]);
 });
 
-test("a task is rejected if its directory cannot be created", async () => {
-  const { tasks, journal } = await opened();
-  writeFileSync(join(directory, "tasks"), "in the way");
+test.skipIf(isMissing("bubblewrap")).each([
+  ["true", []],
+  ["echo x >&2", ["output", "output/stderr.head"]],
+])("a sandboxed `%s` creates only the files that it needs", async (script, expected) => {
+  const sandbox = bubblewrapSandbox();
+  const driver = new ProcessDriver({ sandbox, cgroups: null, hostDirectory: directory });
+  const { tasks } = await opened([driver]);
+  const ended = new Promise<TaskStatus>((resolve) => {
+    tasks.listen((status) => status.phase === "exited" && resolve(status));
+  });
 
-  const started = await tasks.start(request);
+  await tasks.start({ ...request, spec: { ...spec, command: ["sh", "-c", script] } });
+  const { exitCode } = await ended;
+  tasks.output(request.attemptId);
 
-  expect(started).toMatchObject({ ok: false, error: { kind: "refused" } });
-  expect(tasks.list()).toEqual([]);
-  expect(journal.tasks.size).toBe(0);
+  const own = attemptDirectory(directory, request.attemptId);
+  expect(exitCode).toBe(0);
+  expect(existsSync(own)).toBe(expected.length > 0);
+  expect(
+    [...new Bun.Glob("tasks/*/**").scanSync({ cwd: directory, onlyFiles: false })].sort(),
+  ).toEqual(expected.map((name) => `tasks/${request.attemptId}/${name}`));
 });
 
 test("an attempt about to start when its host died ends, even without Docker", async () => {

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
+import { existsSync, readdirSync, renameSync } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { err, ok, type Result } from "../../lib/result.ts";
@@ -58,6 +58,8 @@ type Options = {
 export class Tasks {
   readonly #options: Options;
   readonly #entries = new Map<AttemptId, Entry>();
+  /** The live entries, so that no start depends on the number of finished tasks. */
+  readonly #liveTasks = new Map<AttemptId, Task>();
   readonly #listeners = new Set<(status: TaskStatus) => void>();
   readonly #leftovers = new Leftovers();
   readonly #secrets: SecretFiles;
@@ -78,7 +80,7 @@ export class Tasks {
   }
 
   get liveCount(): number {
-    return this.#live().length;
+    return this.#liveTasks.size;
   }
 
   list(): readonly TaskStatus[] {
@@ -110,9 +112,7 @@ export class Tasks {
     if (known !== undefined) return sameFence(known, request);
     if (this.#isEnding) return err(refused("the task host is shutting down"));
     if (!this.#lease.holds()) return err(refused("this node has no valid lease"));
-    const created = this.#tryCreate(request);
-    if (!created.ok) return created;
-    const task = created.value;
+    const task = this.#create(request);
     const { journal } = this.#options;
     const at = Date.now() as UnixMillis;
     const writing = journal.append({ kind: "intent", request, at });
@@ -178,7 +178,7 @@ export class Tasks {
     const entry = this.#entries.get(attemptId);
     if (entry === undefined) return ok(undefined);
     if (entry.kind === "live") return err(refused("the task has not finished"));
-    if (!(await this.#options.journal.append({ kind: "removed", attemptId }))) {
+    if (!(await this.#options.journal.appendDeferred({ kind: "removed", attemptId }))) {
       return err(refused("cannot write the task journal of this node: is its disk full?"));
     }
     this.#entries.delete(attemptId);
@@ -247,28 +247,17 @@ export class Tasks {
     if (!isWritten) {
       this.#options.journal.tasks.delete(attemptId);
       this.#entries.delete(attemptId);
+      this.#liveTasks.delete(attemptId);
     }
     return isWritten;
   }
 
   #live(): readonly Task[] {
-    const live: Task[] = [];
-    for (const entry of this.#entries.values()) if (entry.kind === "live") live.push(entry.task);
-    return live;
-  }
-
-  /** Rejects the start instead of failing the task, so that the agent does not wait for it. */
-  #tryCreate(request: TaskRequest): Result<Task, TaskHostError> {
-    try {
-      return ok(this.#create(request));
-    } catch (error) {
-      return err(refused(`cannot create the task's directory: ${String(error)}`));
-    }
+    return [...this.#liveTasks.values()];
   }
 
   #create(request: TaskRequest): Task {
     const directory = this.#directoryOf(request.attemptId);
-    mkdirSync(directory, { recursive: true, mode: 0o700 });
     const { outputKeepBytes: keepBytes, held } = request.spec;
     const hold = held ? new ReaderHold() : null;
     const { hasRoom: hasCapacity } = this.#options.outputRetention;
@@ -279,6 +268,7 @@ export class Tasks {
     });
     const task: Task = new Task({ request, directory, output, world: this.#worldOf(() => task) });
     this.#entries.set(request.attemptId, { kind: "live", task });
+    this.#liveTasks.set(request.attemptId, task);
     return task;
   }
 
@@ -290,8 +280,12 @@ export class Tasks {
       leaseHolds: () => this.#lease.holds(),
       hasRoom: this.#options.outputRetention.hasRoom,
       prepare: (...asked) => this.#prepare(...asked),
-      onStarted: (attemptId, driver, began) =>
-        journal.append({ kind: "started", attemptId, driver, ...began }),
+      onStarted: (attemptId, driver, began) => {
+        const record = { kind: "started", attemptId, driver, ...began } as const;
+        // A task that dies with its host needs the record only for the report of that death.
+        const isNeeded = ladder.driver(driver)?.outlivesHost ?? true;
+        return isNeeded ? journal.append(record) : journal.appendDeferred(record);
+      },
       onChange: () => this.#tell(task().status),
       onEnd: (status) => this.#onEnd(status),
     };
@@ -323,6 +317,7 @@ export class Tasks {
       await Bun.sleep(RETRY_MILLIS);
     }
     this.#entries.set(status.attemptId, { kind: "finished", status });
+    this.#liveTasks.delete(status.attemptId);
     this.#options.outputRetention.add(this.#outputOf(status.attemptId));
     const driver = this.#options.ladder.driver(status.driver);
     if (driver !== null) this.#leftovers.removeSoon(driver, status.attemptId);

@@ -23,7 +23,7 @@ export async function openBareDriver(
     name === "docker"
       ? new DockerDriver({ hostKey: HOST_KEY, directory })
       : new ProcessDriver({
-          sandbox: bubblewrapSandbox(directory),
+          sandbox: bubblewrapSandbox(),
           cgroups: Cgroups.open(HOST_KEY),
           hostDirectory: directory,
         });

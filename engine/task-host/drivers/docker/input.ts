@@ -1,4 +1,4 @@
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
 import type { RunningTask, TaskLaunch } from "../task-driver.ts";
@@ -43,6 +43,7 @@ const hasEnded = (stream: NodeJS.WritableStream): Promise<boolean> =>
 /** Ignores disk errors, which would otherwise crash the task host and every task. */
 function remember(directory: string): void {
   try {
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
     writeFileSync(markOf(directory), "");
   } catch {
     // Without the marker the input counts as interrupted, which is safe.

@@ -1,5 +1,5 @@
-import { join } from "node:path";
 import { err, ok, type Result } from "../../../lib/result.ts";
+import { openContent } from "../../libc.ts";
 import { seccompFilter } from "../seccomp/seccomp-filter.ts";
 import type { Mount, TaskLaunch } from "../task-driver.ts";
 import {
@@ -7,7 +7,6 @@ import {
   FIRST_SANDBOX_FD,
   limitProcesses,
   mainProgram,
-  openContent,
   openEnvironment,
   verifyIds,
 } from "./main-program.ts";
@@ -33,7 +32,8 @@ const HOME = "/tmp";
  * bubblewrap provides namespaces without a daemon, in about 12 ms per task. Root creates them as
  * root and drops its privileges inside (ADR-0018); other users need a user namespace.
  */
-export function bubblewrapSandbox(hostDirectory: string): Sandbox {
+export function bubblewrapSandbox(): Sandbox {
+  const filter = seccompFilter(process.arch === "arm64" ? "arm64" : "x64");
   return {
     name: "bubblewrap",
     caveat: "",
@@ -46,12 +46,10 @@ export function bubblewrapSandbox(hostDirectory: string): Sandbox {
       }
       const fault = unsupportedOption(launch) ?? pastaError(launch);
       if (fault !== null) return err(fault);
-      const filter = seccompFilter(process.arch);
-      return enter(launch, openContent(join(hostDirectory, "seccomp.bpf"), filter));
+      return enter(launch, filter);
     },
     join(launch, { pid, hasTerminal }) {
-      const filter = seccompFilter(process.arch === "arm64" ? "arm64" : "x64");
-      const filterFd = openContent(join(hostDirectory, "seccomp.bpf"), filter);
+      const filterFd = openContent(filter);
       const place = nsenterCommand(pid, FILTER_FD + 1);
       return {
         argv: [
@@ -70,14 +68,17 @@ export function bubblewrapSandbox(hostDirectory: string): Sandbox {
   };
 }
 
-function enter(launch: TaskLaunch, filter: number): Result<SandboxEntry, string> {
+function enter(launch: TaskLaunch, filter: Uint8Array): Result<SandboxEntry, string> {
   const network = launch.spec.network === "bridge" ? pastaNetwork(launch) : null;
+  const own = ownSystemFiles(launch);
   return ok({
     argv: [
-      ...["setpriv", "--pdeathsig=KILL", ...(network?.argv ?? []), "bwrap"],
+      // bubblewrap itself dies with its parent, but the programs before it would not.
+      ...(network === null ? [] : ["setpriv", "--pdeathsig=KILL", ...network.argv]),
+      "bwrap",
       ...(isRoot() ? AS_ROOT : asUser(launch)),
       ...namespaces(launch),
-      ...files(launch),
+      ...files(launch, Object.keys(own)),
       "--",
       ...(isRoot() ? [...openDirectories(), "setpriv", ...becomeUser(launch), ...GIVE_UP] : []),
       // Processes are counted per user and user namespace, so this limit needs a user namespace.
@@ -87,7 +88,7 @@ function enter(launch: TaskLaunch, filter: number): Result<SandboxEntry, string>
         isRoot() ? verifyIds(launch) : limitProcesses(launch.spec.resources.pids),
       ),
     ],
-    fds: [openEnvironment(launch, HOME), filter],
+    fds: [openEnvironment(launch, HOME), ...[filter, ...Object.values(own)].map(openContent)],
     cwd: "/",
     env: entryEnvironment(launch),
     logFile: network?.logFile ?? "",
@@ -120,14 +121,20 @@ const namespaces = ({ spec }: TaskLaunch): readonly string[] => [
   ...["--die-with-parent", "--new-session", "--hostname", "job", "--seccomp", `${FILTER_FD}`],
 ];
 
-function files(launch: TaskLaunch): readonly string[] {
+/** `ownNames` are files in /etc, whose contents follow the filter. Copies are cheaper than mounts. */
+function files(launch: TaskLaunch, ownNames: readonly string[]): readonly string[] {
   return [
     ...["--ro-bind", "/usr", "/usr"],
     ...mergedDirectories().flatMap(({ path, link }) =>
       link === null ? ["--ro-bind", path, path] : ["--symlink", link, path],
     ),
     ...["--dir", "/etc", ...SYSTEM_FILES.flatMap((path) => ["--ro-bind-try", path, path])],
-    ...ownSystemFiles(launch).flatMap(bind),
+    ...ownNames.flatMap((name, at) => [
+      ...readable(),
+      "--file",
+      `${FILTER_FD + 1 + at}`,
+      `/etc/${name}`,
+    ]),
     // Root owns the kernel settings and could write them even without capabilities.
     ...["--proc", "/proc", ...(isRoot() ? ["--ro-bind", "/proc/sys", "/proc/sys"] : [])],
     ...[
@@ -157,6 +164,9 @@ function parentsOf(mounts: readonly Mount[]): readonly string[] {
   });
   return [...new Set(parents)];
 }
+
+/** The default mode allows writing, which only the read-only root then prevents. */
+const readable = (): readonly string[] => (knowsSizes() ? ["--perms", "0644"] : []);
 
 const directoryInMemory = (path: string, bytes: number): readonly string[] => [
   ...(knowsSizes() ? ["--perms", "1777", "--size", `${bytes}`] : []),

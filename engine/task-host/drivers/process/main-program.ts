@@ -1,10 +1,7 @@
-import { randomUUID } from "node:crypto";
-import { openSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { isShellName } from "../../../model/variable-name.ts";
-import { hasMemoryDirectory, MEMORY_DIRECTORY } from "../../files/memory-directory.ts";
+import { openContent } from "../../libc.ts";
 import type { TaskLaunch } from "../task-driver.ts";
-import { giveToTask, MARKS, type SandboxEntry, STATUS_FD, SYSTEM_PATH } from "./sandbox.ts";
+import { MARKS, type SandboxEntry, STATUS_FD, SYSTEM_PATH } from "./sandbox.ts";
 
 /** The job's environment, passed to the innermost shell as the first extra file descriptor. */
 const ENVIRONMENT_FD = STATUS_FD + 1;
@@ -36,11 +33,11 @@ const BECOME = `echo $$ >&${STATUS_FD}; exec ${STATUS_FD}>&-; exec "$@"`;
  * the kernel reads as "leave unchanged".
  */
 export const verifyIds = ({ uid, gid }: Pick<TaskLaunch, "uid" | "gid">): string => `
-( ids=; while read -r key a b c d; do
+{ ids=; while read -r key a b c d; do
     case $key in Uid:|Gid:) ids="$ids$a $b $c $d ";; esac; [ "$key" != Gid: ] || break
   done </proc/self/status
   [ "$ids" = "${`${uid} `.repeat(4)}${`${gid} `.repeat(4)}" ]
-) || { echo "the process did not become user ${uid}:${gid}" >&2; exit 1; }
+} || { echo "the process did not become user ${uid}:${gid}" >&2; exit 1; }
 `;
 
 /** The innermost process limit, for machines without cgroups. The option differs between shells. */
@@ -65,10 +62,7 @@ export function openEnvironment(launch: TaskLaunch, home: string): number {
     // The shell sources this file, so these arguments are prepended to the command that it execs.
     lines.push(`set -- /usr/bin/env ${words} "$@"\n`);
   }
-  const directory = hasMemoryDirectory() ? MEMORY_DIRECTORY : launch.directory;
-  const fd = openContent(join(directory, `nl-${randomUUID()}`), lines.join(""));
-  giveToTask(fd, launch);
-  return fd;
+  return openContent(lines.join(""));
 }
 
 /** Quotes a string as one shell word. */
@@ -90,11 +84,3 @@ const SHELL_OWN: readonly string[] = [
   "BASHOPTS",
   "BASH_VERSINFO",
 ];
-
-/** The file is unlinked immediately and stays readable through its descriptor. */
-export function openContent(path: string, content: Uint8Array | string): number {
-  writeFileSync(path, content, { mode: 0o600, flag: "wx" });
-  const fd = openSync(path, "r");
-  rmSync(path);
-  return fd;
-}

@@ -1,4 +1,4 @@
-import { accessSync, constants } from "node:fs";
+import { accessSync, constants, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { TaskLaunch } from "../task-driver.ts";
 import { isInstalled, isRoot } from "./sandbox.ts";
@@ -16,6 +16,7 @@ export type NetworkEntry = {
  * loopback and other ports are not reachable through it.
  */
 export function pastaNetwork({ directory }: TaskLaunch): NetworkEntry {
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
   const attach = isRoot() ? ATTACH_AS_ROOT : ATTACH_AS_USER;
   const inside = ["/bin/sh", "-c", INSIDE, "nl", ...(isRoot() ? [] : WITHOUT_CAPABILITIES)];
   return {

@@ -7,7 +7,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { type Mount, NOBODY_ID, type TaskLaunch } from "../task-driver.ts";
+import { NOBODY_ID, type TaskLaunch } from "../task-driver.ts";
 
 /** Links into /usr on most systems, and real directories on others. */
 const MERGED = ["/bin", "/sbin", "/lib", "/lib32", "/lib64"];
@@ -31,30 +31,35 @@ export function mergedDirectories(): readonly {
   });
 }
 
-/**
- * The task's own files in /etc, which give its user a name and resolve hostnames. Without a
- * network, only `localhost` resolves.
- */
-export function ownSystemFiles(launch: TaskLaunch): readonly Mount[] {
+/** Writes `ownSystemFiles` to the task's directory, and returns their paths. */
+export function writeSystemFiles(launch: TaskLaunch): readonly string[] {
   const directory = join(launch.directory, "etc");
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  return Object.entries(contents(launch)).map(([name, content]) => {
+  return Object.entries(ownSystemFiles(launch)).map(([name, content]) => {
     const source = join(directory, name);
     writeFileSync(source, content);
     // The host's umask would make the file unreadable for the task.
     chmodSync(source, 0o644);
-    return { source, target: `/etc/${name}`, readOnly: true };
+    return source;
   });
 }
 
-function contents({ spec, uid, gid }: TaskLaunch): Readonly<Record<string, string>> {
+/**
+ * The task's own files in /etc, which give its user a name and resolve hostnames. Without a
+ * network, only `localhost` resolves.
+ */
+export function ownSystemFiles({ spec, uid, gid }: TaskLaunch): Readonly<Record<string, string>> {
   const hosts = spec.network === "host" ? readText("/etc/hosts") : LOCALHOST;
-  const resolvers = { none: "", host: readText("/etc/resolv.conf"), bridge: outerResolvers() };
+  const resolvers = {
+    none: () => "",
+    host: () => readText("/etc/resolv.conf"),
+    bridge: outerResolvers,
+  };
   const user = uid === NOBODY_ID ? "" : `job:x:${uid}:${gid}:job:/tmp:/bin/sh\n`;
   const group = gid === NOBODY_ID ? "" : `job:x:${gid}:\n`;
   return {
     hosts: `${hosts}127.0.0.1 job\n`,
-    "resolv.conf": resolvers[spec.network],
+    "resolv.conf": resolvers[spec.network](),
     "nsswitch.conf": "passwd: files\ngroup: files\nhosts: files dns\nservices: files\n",
     passwd: `${user}nobody:x:${NOBODY_ID}:${NOBODY_ID}:nobody:/tmp:/bin/sh\n`,
     group: `${group}nogroup:x:${NOBODY_ID}:\n`,

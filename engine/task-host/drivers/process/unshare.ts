@@ -13,7 +13,7 @@ import {
 import { nsenterCommand } from "./nsenter.ts";
 import { pastaError, pastaNetwork } from "./pasta.ts";
 import { GIVE_UP, isRoot, type Sandbox, SHARED_MEMORY_BYTES, tmpBytesOf } from "./sandbox.ts";
-import { ownSystemFiles, SYSTEM_FILES } from "./system-files.ts";
+import { SYSTEM_FILES, writeSystemFiles } from "./system-files.ts";
 import { unsupportedOption } from "./unsupported-options.ts";
 
 const HOME = "/tmp";
@@ -128,9 +128,7 @@ files=
 for path in ${SYSTEM_FILES.join(" ")}; do
   if [ -d $path ]; then place $path $path ro; elif [ -e $path ]; then files="$files $path"; fi
 done
-cp -L $files ${ownSystemFiles(launch)
-  .map(({ source }) => quoted(source))
-  .join(" ")} etc
+cp -L $files ${writeSystemFiles(launch).map(quoted).join(" ")} etc
 for name in null zero full random urandom; do
   : > dev/$name; mount --bind /dev/$name dev/$name
 done

@@ -60,6 +60,8 @@ export interface StartTaskRequest {
   secrets: TaskSecret[];
   /** If set, why the task's inputs are unavailable; the task does not start. */
   missing: string;
+  /** The array that the job is an element of, or empty. */
+  array: string;
 }
 
 export interface TaskSecret {
@@ -409,6 +411,7 @@ function createBaseStartTaskRequest(): StartTaskRequest {
     principal: "",
     secrets: [],
     missing: "",
+    array: "",
   };
 }
 
@@ -437,6 +440,9 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
     }
     if (message.missing !== "") {
       writer.uint32(66).string(message.missing);
+    }
+    if (message.array !== "") {
+      writer.uint32(1162).string(message.array);
     }
     return writer;
   },
@@ -518,6 +524,14 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
             message.missing = reader.string();
             continue;
           }
+          case 145: {
+            if (tag !== 1162) {
+              break;
+            }
+
+            message.array = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -543,6 +557,7 @@ export const StartTaskRequest: MessageFns<StartTaskRequest> = {
     message.principal = object.principal ?? "";
     message.secrets = object.secrets?.map((e) => TaskSecret.fromPartial(e)) || [];
     message.missing = object.missing ?? "";
+    message.array = object.array ?? "";
     return message;
   },
 };
