@@ -3662,6 +3662,23 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/usage/live:
+    get:
+      summary: Get the used and reserved CPU and memory of nodes and running jobs
+      parameters: []
+      responses:
+        2XX:
+          description: done
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/LiveUsage"
+        default:
+          description: error
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
   /v1/quotas:
     get:
       summary: List quotas
@@ -4779,6 +4796,30 @@ components:
             - cancelled
           additionalProperties: {}
           description: The progress of an array that has started
+        used:
+          type: object
+          properties:
+            peakMemoryBytes:
+              description: Null if it was not measured
+              type:
+                - number
+                - "null"
+            cpuTimeMillis:
+              description: Null if it was not measured
+              type:
+                - number
+                - "null"
+            throttledMillis:
+              description: Null if it was not measured
+              type:
+                - number
+                - "null"
+          required:
+            - peakMemoryBytes
+            - cpuTimeMillis
+            - throttledMillis
+          additionalProperties: {}
+          description: "What the latest attempt used, once it has ended"
         spec:
           anyOf:
             - $ref: "#/components/schemas/JobSpec"
@@ -5633,6 +5674,30 @@ components:
             - cancelled
           additionalProperties: {}
           description: The progress of an array that has started
+        used:
+          type: object
+          properties:
+            peakMemoryBytes:
+              description: Null if it was not measured
+              type:
+                - number
+                - "null"
+            cpuTimeMillis:
+              description: Null if it was not measured
+              type:
+                - number
+                - "null"
+            throttledMillis:
+              description: Null if it was not measured
+              type:
+                - number
+                - "null"
+          required:
+            - peakMemoryBytes
+            - cpuTimeMillis
+            - throttledMillis
+          additionalProperties: {}
+          description: "What the latest attempt used, once it has ended"
         spec:
           anyOf:
             - $ref: "#/components/schemas/JobSpec"
@@ -5725,7 +5790,25 @@ components:
         driver:
           type: string
         peakMemoryBytes:
-          type: number
+          description: Null if it was not measured
+          type:
+            - number
+            - "null"
+        cpuTimeMillis:
+          description: Null if it was not measured
+          type:
+            - number
+            - "null"
+        throttledMillis:
+          description: Null if it was not measured
+          type:
+            - number
+            - "null"
+        memoryBytes:
+          description: "The memory reserved, if the job has memory_max"
+          type:
+            - number
+            - "null"
       required:
         - id
         - number
@@ -5745,6 +5828,9 @@ components:
         - outputAtLeast
         - driver
         - peakMemoryBytes
+        - cpuTimeMillis
+        - throttledMillis
+        - memoryBytes
       additionalProperties: {}
     JobDocument:
       type: object
@@ -6476,4 +6562,104 @@ components:
         - failed
         - skipped
         - detail
+      additionalProperties: {}
+    LiveUsage:
+      type: object
+      properties:
+        nodes:
+          type: array
+          items:
+            type: object
+            properties:
+              nodeId:
+                type: string
+              cpuMillis:
+                type: number
+              memoryBytes:
+                type: number
+              cpuReservedMillis:
+                type: number
+                description: Thousandths of a core
+              memoryReservedBytes:
+                type: number
+              cpuUsedMillis:
+                description: Null if it was not measured
+                type:
+                  - number
+                  - "null"
+              memoryUsedBytes:
+                description: Null if it was not measured
+                type:
+                  - number
+                  - "null"
+            required:
+              - nodeId
+              - cpuMillis
+              - memoryBytes
+              - cpuReservedMillis
+              - memoryReservedBytes
+              - cpuUsedMillis
+              - memoryUsedBytes
+            additionalProperties: {}
+        jobs:
+          type: array
+          items:
+            type: object
+            properties:
+              jobId:
+                type: string
+              attemptId:
+                type: string
+              nodeId:
+                type: string
+              cpuReservedMillis:
+                type: number
+                description: Thousandths of a core
+              memoryReservedBytes:
+                type: number
+              cpuUsedMillis:
+                description: Null if it was not measured
+                type:
+                  - number
+                  - "null"
+              memoryUsedBytes:
+                description: Null if it was not measured
+                type:
+                  - number
+                  - "null"
+              peakMemoryBytes:
+                description: Null if it was not measured
+                type:
+                  - number
+                  - "null"
+              cpuTimeMillis:
+                description: Null if it was not measured
+                type:
+                  - number
+                  - "null"
+              throttledMillis:
+                description: Null if it was not measured
+                type:
+                  - number
+                  - "null"
+            required:
+              - jobId
+              - attemptId
+              - nodeId
+              - cpuReservedMillis
+              - memoryReservedBytes
+              - cpuUsedMillis
+              - memoryUsedBytes
+              - peakMemoryBytes
+              - cpuTimeMillis
+              - throttledMillis
+            additionalProperties: {}
+        measuredAt:
+          type: string
+          format: date-time
+          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+      required:
+        - nodes
+        - jobs
+        - measuredAt
       additionalProperties: {}

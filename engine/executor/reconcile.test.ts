@@ -286,6 +286,7 @@ function attemptIn(state: AttemptState): Attempt {
     state,
     cause: "first",
     assignedAt: NOW,
+    memoryBytes: null,
     ...NOTHING_RAN,
   };
 }

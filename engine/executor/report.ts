@@ -1,6 +1,7 @@
 import { assert } from "../lib/assert.ts";
 import type { NodeId } from "../model/ids.ts";
 import { type AttemptEnd, NOTHING_RAN, type RunFacts } from "../model/run-facts.ts";
+import { measuredUseOf } from "../model/usage/measured-use.ts";
 import type { TaskStatus } from "../platform/task-host.ts";
 import type { Attempt } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
@@ -39,7 +40,7 @@ export function taskReport(nodeId: NodeId, attempt: Attempt, task: TaskStatus): 
 
 function factsOf(task: TaskStatus): RunFacts {
   const { startedAt, finishedAt, end, exitCode, signal, stdoutBytes, stderrBytes } = task;
-  const { outputAtLeast, driver, peakMemoryBytes } = task;
+  const { outputAtLeast, driver } = task;
   return {
     startedAt,
     finishedAt,
@@ -51,7 +52,7 @@ function factsOf(task: TaskStatus): RunFacts {
     stderrBytes,
     outputAtLeast,
     driver,
-    peakMemoryBytes,
+    ...measuredUseOf(task),
   };
 }
 

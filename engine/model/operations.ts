@@ -123,6 +123,8 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
 
   // Offline tools query the cluster with the certificate of a stopped node.
   "Nodes.ListNodes": { roles: USERS_AND_NODES, runsOn: "any", retry: "safe", rest: ["GET /v1/nodes"] },
+  "Nodes.GetLiveUsage": { roles: USERS, runsOn: "any", retry: "safe", rest: ["GET /v1/usage/live"] },
+  "Nodes.ReadLocalUsage": { roles: SERVERS, runsOn: "any", retry: "safe", rest: [] },
   // A node drains itself before it shuts down.
   "Nodes.DrainNode": { roles: OPERATORS_OR_OWN_NODE, runsOn: "leader", retry: "idempotent", rest: ["POST /v1/nodes/{id}/drain"] },
   "Nodes.UndrainNode": { roles: OPERATORS_OR_OWN_NODE, runsOn: "leader", retry: "never", rest: ["POST /v1/nodes/{id}/undrain"] },
@@ -192,6 +194,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
   "TaskHost.WriteInput": TASK_HOST_ONLY,
   "TaskHost.Signal": TASK_HOST_ONLY,
   "TaskHost.Exchange": TASK_HOST_ONLY,
+  "TaskHost.ReadUsage": TASK_HOST_ONLY,
   "TaskHost.Shutdown": TASK_HOST_ONLY,
 };
 

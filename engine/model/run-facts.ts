@@ -1,4 +1,5 @@
 import type { UnixMillis } from "./ids.ts";
+import { type MeasuredUse, NOT_MEASURED } from "./usage/measured-use.ts";
 
 /**
  * How an attempt ended. `exited` has a code, `signalled` a signal; `not-started`, `no-docker` and
@@ -20,7 +21,7 @@ export type AttemptEnd =
   | "agent-fault";
 
 /** What is known about one run of a command, in the same form from task host to job record. */
-export type RunFacts = {
+export type RunFacts = MeasuredUse & {
   readonly startedAt: UnixMillis | null;
   readonly finishedAt: UnixMillis | null;
   /** Null until it has ended. */
@@ -35,7 +36,6 @@ export type RunFacts = {
   readonly outputAtLeast: boolean;
   /** docker, bubblewrap, unshare, plain; empty before one was chosen. */
   readonly driver: string;
-  readonly peakMemoryBytes: number;
 };
 
 export const NOTHING_RAN: RunFacts = {
@@ -49,7 +49,7 @@ export const NOTHING_RAN: RunFacts = {
   stderrBytes: 0,
   outputAtLeast: false,
   driver: "",
-  peakMemoryBytes: 0,
+  ...NOT_MEASURED,
 };
 
 /** Whether the task host ended the attempt before it even chose a driver. */

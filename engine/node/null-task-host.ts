@@ -1,4 +1,5 @@
 import { err } from "../lib/result.ts";
+import type { TaskUsageReader } from "../model/usage/local-usage.ts";
 import type { ArtifactReader } from "../platform/artifact-reader.ts";
 import type { InputWriter } from "../platform/input-writer.ts";
 import type { OutputReader } from "../platform/output-reader.ts";
@@ -6,7 +7,12 @@ import type { TaskExec } from "../platform/task-exec.ts";
 import type { TaskSignaller } from "../platform/task-signaller.ts";
 
 /** All operations on a machine's tasks, other than starting and stopping them. */
-export type Reaching = OutputReader & ArtifactReader & InputWriter & TaskSignaller & TaskExec;
+export type Reaching = OutputReader &
+  ArtifactReader &
+  InputWriter &
+  TaskSignaller &
+  TaskExec &
+  TaskUsageReader;
 
 const REFUSED = err({ kind: "refused", detail: "this node does not run jobs" } as const);
 
@@ -16,6 +22,7 @@ export const NULL_TASK_HOST: Reaching = {
   readArtifacts: nothingRanHere,
   writeInput: async () => err("this node does not run jobs"),
   signalTask: async () => REFUSED,
+  readUsage: async () => [],
   exchange: async () => REFUSED,
 };
 

@@ -47,6 +47,7 @@ import { TlsSnapshotLink } from "../transport/snapshots/tls-snapshot-link.ts";
 import { TlsTransport } from "../transport/tls-transport.ts";
 import { bunClock, bunRandom, bunTimers } from "./bun-platform.ts";
 import { Listeners } from "./listeners.ts";
+import { localUsageReader } from "./local-usage.ts";
 import { memoryBytes, memoryUsedBytes } from "./machine-memory.ts";
 import { addressOfEndpoint, type Endpoint, listeningEndpoint } from "./node-addresses.ts";
 import { type NodeAudit, startAudit } from "./node-audit.ts";
@@ -296,6 +297,7 @@ function serve({ parts, platform, replica, links, server, listeners, metrics, au
     inputWriter: working,
     taskSignaller: working,
     taskPrograms: working,
+    readLocalUsage: localUsageReader(working),
     copies: new CopyFiles(join(parts.directory, COPIES_DIRECTORY)),
     uploads: new UploadFiles(join(parts.directory, UPLOADS_DIRECTORY), () =>
       neededUploads(replica.view),

@@ -22,6 +22,7 @@ import { GrpcServer } from "../transport/grpc/grpc-server.ts";
 import { bunClock, bunTimers } from "./bun-platform.ts";
 import { KnownServers } from "./known-servers.ts";
 import { WEB_OFFSET } from "./listeners.ts";
+import { localUsageReader } from "./local-usage.ts";
 import { memoryBytes, memoryUsedBytes } from "./machine-memory.ts";
 import { listeningEndpoint, splitAddress } from "./node-addresses.ts";
 import { channelOf, holdCertificates } from "./node-links.ts";
@@ -137,6 +138,7 @@ const workerApi = (
     inputWriter: worker,
     taskSignaller: worker,
     taskPrograms: worker,
+    readLocalUsage: localUsageReader(worker),
     reloadSettings: reload,
     givenSettings: () => config.given,
     copies: { find: async () => null },

@@ -1,4 +1,4 @@
-import type { Attempt, Job } from "../../proto/gen/nl/v1/jobs.ts";
+import type { Attempt, Job, MeasuredUse } from "../../proto/gen/nl/v1/jobs.ts";
 import { definitionOf } from "./definition.ts";
 import type { AttemptRecord, JobDetail, JobRecord } from "./job-schema.ts";
 
@@ -21,6 +21,7 @@ export function jobRecord(job: Job): JobRecord {
     waitingFor: job.waitingFor,
     ...linksOf(job),
     ...scheduleOf(job),
+    ...(job.used === undefined ? {} : { used: usedRecord(job.used) }),
     spec: spec ?? null,
     definition: spec === undefined ? null : definitionOf(spec),
   };
@@ -48,10 +49,18 @@ const nameOf = ({ spec }: Job): string =>
 
 const attemptRecord = (attempt: Attempt): AttemptRecord => ({
   ...attempt,
+  ...usedRecord(attempt),
+  memoryBytes: attempt.memoryBytes ?? null,
   exitCode: attempt.exitCode ?? null,
   assignedAt: timeOrNull(attempt.assignedAt),
   startedAt: timeOrNull(attempt.startedAt),
   finishedAt: timeOrNull(attempt.finishedAt),
+});
+
+const usedRecord = (used: MeasuredUse) => ({
+  peakMemoryBytes: used.peakMemoryBytes || null,
+  cpuTimeMillis: used.cpuTimeMillis ?? null,
+  throttledMillis: used.throttledMillis ?? null,
 });
 
 export const timeOrNull = (millis: number): string | null =>

@@ -1,7 +1,7 @@
 import { z } from "zod";
-import type { ArrayProgress, Attempt } from "../../proto/gen/nl/v1/jobs.ts";
+import type { ArrayProgress, Attempt, MeasuredUse } from "../../proto/gen/nl/v1/jobs.ts";
 import { jobFileSchema } from "../documents/jobs/job-file-schema.ts";
-import { boolean, number, oneOf, type ShapeOf, text, time } from "./schema-parts.ts";
+import { boolean, measured, number, oneOf, type ShapeOf, text, time } from "./schema-parts.ts";
 import { spec } from "./spec-schema.ts";
 
 export const JOB_STATES = [
@@ -12,6 +12,12 @@ export const JOB_STATES = [
   "failed",
   "cancelled",
 ] as const;
+
+const used = z.strictObject({
+  peakMemoryBytes: measured,
+  cpuTimeMillis: measured,
+  throttledMillis: measured,
+} satisfies ShapeOf<MeasuredUse>);
 
 const attempt = z
   .strictObject({
@@ -32,7 +38,8 @@ const attempt = z
     stderrBytes: number,
     outputAtLeast: boolean.describe("The byte counts are lower bounds"),
     driver: text,
-    peakMemoryBytes: number,
+    ...used.shape,
+    memoryBytes: number.nullable().describe("The memory reserved, if the job has memory_max"),
   } satisfies ShapeOf<Attempt>)
   .meta({ id: "Attempt" });
 
@@ -70,6 +77,7 @@ const jobFields = z.strictObject({
   array: text.describe("The array that the job is an element of").exactOptional(),
   arrayIndex: number.exactOptional(),
   elements: elements.describe("The progress of an array that has started").exactOptional(),
+  used: used.describe("What the latest attempt used, once it has ended").exactOptional(),
   spec: spec.nullable(),
   definition: definition.nullable(),
 });

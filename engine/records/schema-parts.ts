@@ -3,6 +3,7 @@ import { z } from "zod";
 export const text = z.string();
 export const texts = z.array(text);
 export const number = z.number();
+export const measured = z.number().nullable().describe("Null if it was not measured");
 export const boolean = z.boolean();
 export const time = z.iso.datetime();
 

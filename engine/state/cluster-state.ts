@@ -103,6 +103,8 @@ export type Attempt = RunFacts & {
   readonly state: AttemptState;
   readonly cause: AttemptCause;
   readonly assignedAt: UnixMillis;
+  /** The memory that it reserved if its job has `memory_max`. Otherwise null: see the spec. */
+  readonly memoryBytes: number | null;
 };
 
 /** A spec as its canonical bytes, interned: equal specs share one record. */

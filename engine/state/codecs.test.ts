@@ -127,6 +127,8 @@ const report = {
   outputAtLeast: true,
   driver: "docker",
   peakMemoryBytes: 7,
+  cpuTimeMillis: 0,
+  throttledMillis: null,
 } as const;
 
 const EXAMPLES: readonly (readonly [CommandBody, string])[] = [

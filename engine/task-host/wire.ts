@@ -6,8 +6,10 @@ import type {
   DriverStatus as WireDriver,
   TaskStatus as WireStatus,
 } from "../../proto/gen/nl/v1/task_host.ts";
+import type { TaskUsage as WireUsage } from "../../proto/gen/nl/v1/usage.ts";
 import { asBuffer } from "../lib/as-buffer.ts";
 import { type AttemptId, type NodeId, parseAttemptId, type UnixMillis } from "../model/ids.ts";
+import type { TaskUsage } from "../model/usage/local-usage.ts";
 import { specFromMessage, specToMessage } from "../model/wire/spec-message.ts";
 import { type OutputChunk, skipCauseOf } from "../platform/output-reader.ts";
 import type { ExecCall, ExecUpdate } from "../platform/task-exec.ts";
@@ -72,6 +74,8 @@ export function encodeStatus(status: TaskStatus): WireStatus {
     finishedAt: status.finishedAt ?? 0,
     end: status.end ?? "",
     exitCode: exitCode ?? undefined,
+    cpuTimeMillis: status.cpuTimeMillis ?? undefined,
+    throttledMillis: status.throttledMillis ?? undefined,
     snapshotDone: false,
   };
 }
@@ -104,8 +108,15 @@ export function decodeStatus(wire: WireStatus): TaskStatus {
     startedAt: startedAt === 0 ? null : (startedAt as UnixMillis),
     finishedAt: finishedAt === 0 ? null : (finishedAt as UnixMillis),
     exitCode: exitCode ?? null,
+    cpuTimeMillis: wire.cpuTimeMillis ?? null,
+    throttledMillis: wire.throttledMillis ?? null,
   };
 }
+
+export const decodeUsage = (wire: WireUsage): TaskUsage => ({
+  ...wire,
+  attemptId: wire.attemptId as AttemptId,
+});
 
 export const encodeDriver = (driver: DriverStatus): WireDriver => ({
   ...driver,

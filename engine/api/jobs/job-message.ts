@@ -10,6 +10,7 @@ import { startProgress } from "../../scheduler/why-waiting.ts";
 import type { Attempt, ClusterView, Job, JobRun, SpecRecord } from "../../state/cluster-state.ts";
 import { sizeOf } from "../../state/flows/arrays.ts";
 import { isElement } from "../../state/flows/job-relations.ts";
+import { usedBy } from "../usage/used-by.ts";
 
 /** In a summary a command is cut after about this many characters. */
 const SUMMARY_COMMAND_LENGTH = 256;
@@ -40,6 +41,7 @@ export function jobMessage(job: Job, view: ClusterView, waitingFor = ""): JobMes
   return {
     ...row(job, specMessage(job.spec)),
     attempts: view.attemptsOf(job.id).map(attemptMessage),
+    used: usedBy(job, view),
     waitingFor,
   };
 }
@@ -178,5 +180,8 @@ function attemptMessage(attempt: Attempt): AttemptMessage {
     outputAtLeast: attempt.outputAtLeast,
     driver: attempt.driver,
     peakMemoryBytes: attempt.peakMemoryBytes,
+    cpuTimeMillis: attempt.cpuTimeMillis ?? undefined,
+    throttledMillis: attempt.throttledMillis ?? undefined,
+    memoryBytes: attempt.memoryBytes ?? undefined,
   };
 }

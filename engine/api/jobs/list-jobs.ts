@@ -7,6 +7,7 @@ import { DEAD_LETTER } from "../../state/jobs/dead-letter.ts";
 import type { Caller } from "../pipeline/caller.ts";
 import type { ApiContext } from "../pipeline/context.ts";
 import { readView } from "../pipeline/read.ts";
+import { usedBy } from "../usage/used-by.ts";
 import { jobMatcher } from "./job-matcher.ts";
 import { jobListMessage } from "./job-message.ts";
 import { redactJob } from "./redact-job.ts";
@@ -45,7 +46,11 @@ export async function listJobs(
   const page = collect(view, chosen(view, request, cursor.value), request);
   const isAll = cursor.value === null && page.nextCursor === "";
   const why = whyWaiting(context);
-  const row = (job: Job) => ({ ...jobListMessage(job), waitingFor: why.inWords(job.id) });
+  const row = (job: Job) => ({
+    ...jobListMessage(job),
+    waitingFor: why.inWords(job.id),
+    used: usedBy(job, view),
+  });
   return ok({
     jobs: page.jobs.map((job) => redactJob(caller, job, row(job))),
     nextCursor: page.nextCursor,

@@ -33,6 +33,7 @@ import { readResult } from "../output/read-result.ts";
 import { stageInputs } from "../output/stage-inputs.ts";
 import { UserGate } from "../quotas/user-gate.ts";
 import { openSecrets } from "../secrets/secrets.ts";
+import { LiveUsage } from "../usage/live-usage.ts";
 import type { WatchSink } from "../watch/subscriber.ts";
 import { watch } from "../watch/watch.ts";
 import { WatchHub, type WatchSession } from "../watch/watch-hub.ts";
@@ -108,6 +109,7 @@ export function createApi(deps: ApiDeps): Api {
     ...deps,
     leadership,
     digests,
+    liveUsage: new LiveUsage(deps),
     jobChanges: new JobChanges(),
     removals: new Gate(1),
     rotations: new Gate(1),

@@ -1,5 +1,6 @@
 import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { NotificationSettings } from "../../model/notifications/notification-settings.ts";
+import type { ReadLocalUsage } from "../../model/usage/local-usage.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { ArtifactReader } from "../../platform/artifact-reader.ts";
 import type { Clock } from "../../platform/clock.ts";
@@ -23,6 +24,7 @@ import type { Vault } from "../../security/secrets/vault.ts";
 import type { Access } from "../../security/tokens/access.ts";
 import type { DigestCache } from "../cluster/digest-cache.ts";
 import type { JobChanges } from "../jobs/job-changes.ts";
+import type { LiveUsage } from "../usage/live-usage.ts";
 import type { Gate } from "./gate.ts";
 import type { KeyedQueue } from "./keyed-queue.ts";
 import type { LeaderDuties } from "./leader-duties.ts";
@@ -47,6 +49,7 @@ export type ApiDeps = {
   readonly taskSignaller: TaskSignaller;
   /** Runs exec sessions in attempts on this machine. */
   readonly taskPrograms: TaskExec;
+  readonly readLocalUsage: ReadLocalUsage;
   readonly uploads: UploadStore;
   /** Copies of the output and artifacts of attempts on other nodes. */
   readonly copies: CopyStore;
@@ -101,6 +104,7 @@ export type ApiContext = ApiDeps & {
   /** The uploads that this node has built for attempts on workers, from what earlier jobs left. */
   readonly gatheredFor: Map<AttemptId, Set<string>>;
   readonly digests: DigestCache;
+  readonly liveUsage: LiveUsage;
   readonly rates: CallRates;
   readonly startedAtMillis: number;
   /** Aborted when this node stops accepting calls; waiting callers are sent to another node. */

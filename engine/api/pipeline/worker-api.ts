@@ -1,9 +1,11 @@
 import { JobsService } from "../../../proto/gen/nl/v1/jobs.ts";
+import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { ProgramsService } from "../../../proto/gen/nl/v1/programs.ts";
 import { UpkeepService } from "../../../proto/gen/nl/v1/upkeep.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import { type NlError, nlError } from "../../model/error-code.ts";
 import type { AttemptId, NodeId } from "../../model/ids.ts";
+import type { ReadLocalUsage } from "../../model/usage/local-usage.ts";
 import type { GivenSettings } from "../../model/wire/backup-manifest.ts";
 import type { InputWriter } from "../../platform/input-writer.ts";
 import type { ReloadSettings } from "../../platform/reload-settings.ts";
@@ -17,6 +19,7 @@ import { reloadHere } from "../nodes/reload-settings.ts";
 import { renewHere, trustHere } from "../nodes/renew-worker.ts";
 import { type HeldHere, readLocalOutput } from "../output/output-source.ts";
 import { readLocalArtifacts } from "../output/read-artifacts.ts";
+import { readLocalUsage } from "../usage/live-usage.ts";
 import type { Api } from "./api.ts";
 import type { Caller } from "./caller.ts";
 import { answerForwarded } from "./forwarded.ts";
@@ -24,6 +27,7 @@ import { answerForwarded } from "./forwarded.ts";
 export type WorkerApiOptions = HeldHere & {
   readonly inputWriter: InputWriter;
   readonly taskSignaller: TaskSignaller;
+  readonly readLocalUsage: ReadLocalUsage;
   readonly reloadSettings: ReloadSettings;
   readonly givenSettings: () => GivenSettings;
   readonly taskPrograms: TaskExec;
@@ -95,6 +99,7 @@ function answersOf(options: WorkerApiOptions): ReadonlyMap<string, Answering> {
     answering(JobsService.signalJob, (request) =>
       signalHere(options, runningAttempt(request.jobId), request),
     ),
+    answering(NodesService.readLocalUsage, () => readLocalUsage(options)),
     answering(UpkeepService.readSettings, () => readSettings(options)),
     answering(UpkeepService.reloadSettings, () => reloadHere(options)),
     answering(UpkeepService.renewNode, (asked) => renewHere(nodeId, certificates, asked)),

@@ -1,6 +1,9 @@
 import { z } from "zod";
+import { NodesService } from "../../../proto/gen/nl/v1/nodes.ts";
 import { SharesService } from "../../../proto/gen/nl/v1/shares.ts";
 import { done } from "../../records/cluster-schema.ts";
+import { liveUsageRecord } from "../../records/live-usage-record.ts";
+import { liveUsage } from "../../records/live-usage-schema.ts";
 import { flag, since } from "../http/input.ts";
 import { type Route, translated } from "../http/route.ts";
 
@@ -41,6 +44,12 @@ export const QUOTA_ROUTES: readonly Route[] = [
       })),
       index,
     }),
+  }),
+  translated(NodesService.getLiveUsage, {
+    summary: "Get the used and reserved CPU and memory of nodes and running jobs",
+    request: () => ({}),
+    answer: liveUsage,
+    show: liveUsageRecord,
   }),
   translated(SharesService.listQuotas, {
     summary: "List quotas",

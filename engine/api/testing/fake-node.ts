@@ -18,11 +18,16 @@ import { Gate } from "../pipeline/gate.ts";
 import { KeyedQueue } from "../pipeline/keyed-queue.ts";
 import { Leadership } from "../pipeline/leadership.ts";
 import { CallRates } from "../pipeline/rate-limits.ts";
+import { LiveUsage } from "../usage/live-usage.ts";
 import { specOf } from "./live-cluster.ts";
 
 type Answer = (call: ForwardedCall) => Result<Uint8Array, NlError>;
 
-const NO_TASKS: Pick<ApiContext, "inputWriter" | "taskSignaller" | "taskPrograms"> = {
+const NO_TASKS: Pick<
+  ApiContext,
+  "inputWriter" | "taskSignaller" | "taskPrograms" | "readLocalUsage"
+> = {
+  readLocalUsage: async () => ({ tasks: [] }),
   inputWriter: { writeInput: async () => err("no task runs here") },
   taskSignaller: { signalTask: async () => err({ kind: "refused", detail: "no task here" }) },
   taskPrograms: { exchange: async () => err({ kind: "refused", detail: "no task here" }) },
@@ -122,6 +127,7 @@ export class FakeNode {
       ...deps,
       leadership,
       digests: new DigestCache(deps, leadership),
+      liveUsage: new LiveUsage(deps),
       jobChanges: new JobChanges(),
       removals: new Gate(1),
       rotations: new Gate(1),

@@ -2,6 +2,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import { type AttemptId, parseAttemptId, type UnixMillis } from "../../model/ids.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
+import type { TaskUsage, TaskUsageReader } from "../../model/usage/local-usage.ts";
 import type { ArtifactReader } from "../../platform/artifact-reader.ts";
 import type { InputChunk, InputTaken, InputWriter } from "../../platform/input-writer.ts";
 import type { OutputChunk, OutputReader } from "../../platform/output-reader.ts";
@@ -29,7 +30,14 @@ type FakeTask = {
  * makes it write or exit, and `cat` copies its input.
  */
 export class FakeTaskHost
-  implements TaskHost, OutputReader, ArtifactReader, InputWriter, TaskSignaller, TaskExec
+  implements
+    TaskHost,
+    OutputReader,
+    ArtifactReader,
+    InputWriter,
+    TaskSignaller,
+    TaskExec,
+    TaskUsageReader
 {
   readonly #tasks = new Map<AttemptId, FakeTask>();
   readonly #secrets = new Map<string, readonly TaskSecret[]>();
@@ -120,6 +128,10 @@ export class FakeTaskHost
   }
 
   /** Each task writes the signals that it receives. */
+  async readUsage(): Promise<readonly TaskUsage[]> {
+    return [];
+  }
+
   async signalTask(attemptId: AttemptId, signal: TaskSignal): Promise<Result<void, TaskHostError>> {
     this.write(attemptId, `${signal}\n`);
     return ok(undefined);

@@ -1,7 +1,8 @@
 import type { JobId } from "../../model/ids.ts";
+import { STORE_LEVEL } from "../feature-level.ts";
 import { SCHEDULE_LINK, type ScheduleLink } from "../schedules/schedule-link.ts";
 import { LaterFields } from "../store/later-fields.ts";
-import type { Field } from "../store/record-fields.ts";
+import { type Field, later, optional } from "../store/record-fields.ts";
 
 /** Links to other jobs that are not part of the spec. */
 export type JobLinks = {
@@ -68,8 +69,16 @@ const countsOf = (elements: Elements | null): readonly number[] =>
  */
 type JobFields = { readonly links: JobLinks | null; readonly scheduled: ScheduleLink | null };
 
-type AttemptFields = Record<never, never>;
+export type AttemptFields = {
+  readonly cpuTimeMillis: number | null;
+  readonly throttledMillis: number | null;
+  readonly memoryBytes: number | null;
+};
 
 export const JOB_FIELDS = new LaterFields<JobFields>({ links, scheduled: SCHEDULE_LINK });
 
-export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({});
+export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
+  cpuTimeMillis: later(STORE_LEVEL, null, optional()),
+  throttledMillis: later(STORE_LEVEL, null, optional()),
+  memoryBytes: later(STORE_LEVEL, null, optional()),
+});

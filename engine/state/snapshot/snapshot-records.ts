@@ -17,6 +17,7 @@ import type {
   JobState,
 } from "../cluster-state.ts";
 import { ACCESS_LEVEL } from "../feature-level.ts";
+import type { AttemptFields } from "../jobs/job-fields.ts";
 import type { ExpiredJob, ExpiryRule } from "../store/expired-jobs.ts";
 import type { NewJob, StoredJob } from "../store/state-store.ts";
 import { enumNamesOf, readEnum } from "./enum-numbers.ts";
@@ -177,7 +178,7 @@ export function writeAttempt(writer: ByteWriter, attempt: Attempt): void {
   writer.number(attempt.peakMemoryBytes);
 }
 
-export function readAttempt(reader: ByteReader, jobId: JobId): Attempt {
+export function readAttempt(reader: ByteReader, jobId: JobId): Omit<Attempt, keyof AttemptFields> {
   const number = reader.number();
   const id: AttemptId = attemptId(jobId, number);
   return {

@@ -25,6 +25,7 @@ import { withDataBytes } from "../../lib/with-data-bytes.ts";
 import { type AttemptId, parseAttemptId } from "../../model/ids.ts";
 import type { Permissions } from "../../model/permissions.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
+import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { Done } from "../../platform/completion.ts";
 import type { InputChunk, InputTaken, InputWriter } from "../../platform/input-writer.ts";
 import type { Logger } from "../../platform/logger.ts";
@@ -43,7 +44,14 @@ import type { TaskSignaller } from "../../platform/task-signaller.ts";
 import { type HostSettings, writeSettings } from "../server/host-settings.ts";
 import { writePermissions } from "../server/permissions-file.ts";
 import { type SocketAddress, socketAddress } from "../socket-path.ts";
-import { decodeChunk, decodeDriver, decodeStatus, encodeCall, encodeRequest } from "../wire.ts";
+import {
+  decodeChunk,
+  decodeDriver,
+  decodeStatus,
+  decodeUsage,
+  encodeCall,
+  encodeRequest,
+} from "../wire.ts";
 import { spawnTaskHost } from "./spawn-task-host.ts";
 
 export type TaskHostClientOptions = {
@@ -65,6 +73,8 @@ const DRIVERS_MILLIS = 15_000;
 /** The response waits for a probe of every driver, and a Docker daemon may hang. */
 const HELLO_MILLIS = 15_000;
 const CALL_MILLIS = 10_000;
+/** Shorter than the time for which a server waits for the usage of a node. */
+const USAGE_MILLIS = 1_000;
 const REDIAL_BASE_MILLIS = 20;
 const REDIAL_MILLIS_MAX = 1000;
 /** Delay before starting another host after one that exited immediately. */
@@ -184,6 +194,17 @@ export class TaskHostClient
       ),
     );
     return promise;
+  }
+
+  /** Empty if the host does not respond. */
+  readUsage(): Promise<readonly TaskUsage[]> {
+    const wire = this.#connection?.wire;
+    if (wire === undefined) return Promise.resolve([]);
+    return new Promise((resolve) =>
+      wire.readUsage({}, NO_METADATA, deadline(USAGE_MILLIS), (error, usage) =>
+        resolve(error === null ? usage.tasks.map(decodeUsage) : []),
+      ),
+    );
   }
 
   async exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {

@@ -9,6 +9,7 @@ import {
 } from "../../model/node/host-directories.ts";
 import type { Permissions } from "../../model/permissions.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
+import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type {
   ArtifactChunk,
   ArtifactReader,
@@ -118,6 +119,11 @@ export class TaskHosts
 
   exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {
     return (this.#holderOf(call.attemptId) ?? this.#own).exchange(call);
+  }
+
+  /** The hosts of earlier versions do not measure live usage. */
+  readUsage(): Promise<readonly TaskUsage[]> {
+    return this.#own.readUsage();
   }
 
   renewLease(lease: Lease): void {

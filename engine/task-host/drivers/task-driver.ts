@@ -3,7 +3,9 @@ import type { AttemptId } from "../../model/ids.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
 import type { Account } from "../../model/permissions.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
+import type { MeasuredUse } from "../../model/usage/measured-use.ts";
 import type { DriverStatus } from "../../platform/task-host.ts";
+import type { LiveUse } from "../usage/usage-meter.ts";
 
 export type OutputStream = "stdout" | "stderr";
 
@@ -54,15 +56,13 @@ export type TaskLaunch = {
   readonly account?: Account;
 };
 
-export type TaskExit = {
+export type TaskExit = MeasuredUse & {
   /** Null only when a signal ended the task and no code was reported. */
   readonly exitCode: number | null;
   /** `SIGKILL`, …; empty = not ended by a signal. */
   readonly signal: string;
   /** The kernel killed the task, or one of its processes, for exceeding the memory limit. */
   readonly oomKilled: boolean;
-  /** 0 = not measured. */
-  readonly peakMemoryBytes: number;
   /** Set if the task's outcome is unknown. The exit code and signal are then meaningless. */
   readonly lostDetail: string;
 };
@@ -81,6 +81,8 @@ export interface RunningTask {
   readonly exited: Promise<TaskExit>;
   /** True when the totals are a lower bound: the task was adopted. */
   readonly outputAtLeast: boolean;
+  /** What the task uses now, and has used so far. */
+  usage(): LiveUse;
   /** Sends TERM. Returns false if the task had already exited by itself. Idempotent. */
   terminate(): Promise<boolean>;
   /** Kills every process of the task, even those that left its session. Returns false as above. */

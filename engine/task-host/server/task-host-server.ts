@@ -130,6 +130,7 @@ export class TaskHostServer {
         const news = await tasks.exchange({ ...call, attemptId: id });
         return news.ok ? ok(encodeExecUpdate(news.value, attempt)) : news;
       }),
+      readUsage: unary(async () => ok({ tasks: tasks.usage() })),
       watchTasks: (call) => this.#watch(call),
       // A read error must not crash the host and its tasks.
       readOutput: (call) => {

@@ -6,6 +6,7 @@ import { assert, unreachable } from "../../lib/assert.ts";
 import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { bootId, bootMillis } from "../lease/boot-clock.ts";
 import type { Ending } from "./task-end.ts";
@@ -218,7 +219,11 @@ function note(tasks: Map<AttemptId, JournalledTask>, record: JournalRecord): voi
       break;
     }
     case "exit":
-      tasks.set(record.status.attemptId, { kind: "finished", status: record.status });
+      // Older hosts measured no times.
+      tasks.set(record.status.attemptId, {
+        kind: "finished",
+        status: { ...NOT_MEASURED, ...record.status },
+      });
       break;
     case "removed":
       tasks.delete(record.attemptId);

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import { TaskOutput } from "../output/task-output.ts";
 import { networkHint } from "./network-hint.ts";
 
@@ -13,7 +14,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const spec = { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} };
-const failed = { end: "exited", exitCode: 2, signal: "", detail: "", peakMemoryBytes: 0 } as const;
+const failed = { end: "exited", exitCode: 2, signal: "", detail: "", ...NOT_MEASURED } as const;
 const HINT = "the job had no network: use --network bridge";
 
 test.each([

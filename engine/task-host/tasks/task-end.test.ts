@@ -1,10 +1,11 @@
 import { expect, test } from "bun:test";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
+import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import { endingOf, outcomeOf } from "./task-end.ts";
 
 const spec = { ...SPEC_DEFAULTS, name: "", command: ["x"], image: "", env: {}, labels: {} };
 
-const exit = { exitCode: 0, signal: "", oomKilled: false, peakMemoryBytes: 1, lostDetail: "" };
+const exit = { exitCode: 0, signal: "", oomKilled: false, ...NOT_MEASURED, lostDetail: "" };
 const killed = { ...exit, exitCode: 137, signal: "SIGKILL" };
 
 test.each([

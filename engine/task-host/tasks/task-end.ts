@@ -1,6 +1,7 @@
 import { unreachable } from "../../lib/assert.ts";
 import { enforcedLimit } from "../../model/here.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { type MeasuredUse, measuredUseOf, NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { StopReason, TaskStatus } from "../../platform/task-host.ts";
 import type { StartFailure, TaskExit } from "../drivers/task-driver.ts";
 
@@ -10,9 +11,10 @@ type End = NonNullable<TaskStatus["end"]>;
 export type Ending = { readonly end: End; readonly detail: string };
 
 /** The outcome of an attempt, as reported to the cluster. */
-export type Outcome = Pick<TaskStatus, "exitCode" | "signal" | "detail" | "peakMemoryBytes"> & {
-  readonly end: End;
-};
+export type Outcome = Pick<TaskStatus, "exitCode" | "signal" | "detail"> &
+  MeasuredUse & {
+    readonly end: End;
+  };
 
 export function endingOf(reason: StopReason): Ending {
   switch (reason) {
@@ -34,10 +36,10 @@ export function endingOf(reason: StopReason): Ending {
 /** The earlier event decides: a task that exited before nl's signal exited by itself. */
 export function outcomeOf(exit: TaskExit, ending: Ending | null, spec: JobSpec): Outcome {
   const { exitCode, signal, peakMemoryBytes } = exit;
-  const facts = { exitCode, signal, peakMemoryBytes };
+  const facts = { exitCode, signal, ...measuredUseOf(exit) };
   if (ending !== null) return { ...facts, ...ending };
   if (exit.lostDetail !== "") {
-    return { ...NOTHING_RAN, end: "agent-fault", detail: exit.lostDetail, peakMemoryBytes };
+    return { ...facts, exitCode: null, signal: "", end: "agent-fault", detail: exit.lostDetail };
   }
   // Without a limit, it was the machine that ran out of memory.
   const hasLimit = Number.isFinite(enforcedLimit(spec, "memoryBytes", spec.resources.memoryBytes));
@@ -69,9 +71,9 @@ const mebibytes = (bytes: number): string => `${Math.round(bytes / 1024 / 1024)}
 export const HOST_DIED: Outcome = {
   exitCode: null,
   signal: "",
-  peakMemoryBytes: 0,
+  ...NOT_MEASURED,
   end: "agent-fault",
   detail: "the task was terminated because the task host died",
 };
 
-const NOTHING_RAN = { exitCode: null, signal: "", peakMemoryBytes: 0 } as const;
+const NOTHING_RAN = { exitCode: null, signal: "", ...NOT_MEASURED } as const;

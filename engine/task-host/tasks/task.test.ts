@@ -6,6 +6,7 @@ import { err, ok, type Result } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import type { JobSpec } from "../../model/job-spec.ts";
+import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import { DriverLadder } from "../drivers/driver-ladder.ts";
 import {
   EMPTY_SANDBOX,
@@ -24,13 +25,14 @@ const EXITED: TaskExit = {
   exitCode: 0,
   signal: "",
   oomKilled: false,
-  peakMemoryBytes: 0,
+  ...NOT_MEASURED,
   lostDetail: "",
 };
 
 class FakeRunning implements RunningTask {
   readonly pid = 1;
   readonly outputAtLeast = false;
+  readonly usage = () => ({});
   readonly signals: string[] = [];
   readonly exited: Promise<TaskExit>;
   isAlive = true;

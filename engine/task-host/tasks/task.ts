@@ -6,6 +6,7 @@ import { parseAttemptId } from "../../model/ids.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
 import { TRACE_VARIABLE, traceIdOf, traceParentOf } from "../../model/trace-ids.ts";
+import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { StopReason, TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { afterMillis } from "../after-millis.ts";
 import { collectArtifacts } from "../artifacts/collect-artifacts.ts";
@@ -186,6 +187,12 @@ export class Task {
   /** Returns false if the task's process has not started yet or has exited. */
   async signal(signal: TaskSignal): Promise<boolean> {
     return (await this.#running?.signal(signal)) ?? false;
+  }
+
+  /** Null if the task's process has not started yet or its outcome is known. */
+  usage(): TaskUsage | null {
+    const live = this.#status.phase === "exited" ? undefined : this.#running?.usage();
+    return live === undefined ? null : { ...live, attemptId: this.request.attemptId };
   }
 
   /** Starts an exec command in the task's sandbox. Null if the task is not running. */

@@ -7,6 +7,7 @@ import { err, ok } from "../../lib/result.ts";
 import type { AttemptId, UnixMillis } from "../../model/ids.ts";
 import { SPEC_DEFAULTS } from "../../model/job-fields/spec-defaults.ts";
 import { attemptDirectory } from "../../model/node/host-directories.ts";
+import { NOT_MEASURED } from "../../model/usage/measured-use.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import { DriverLadder } from "../drivers/driver-ladder.ts";
 import { bubblewrapSandbox } from "../drivers/process/bubblewrap.ts";
@@ -150,6 +151,7 @@ test("S16: a wall clock that was set does not time out a task that a new host ta
     pid: 0,
     exited: exited.promise,
     outputAtLeast: true,
+    usage: () => ({}),
     open: async () => err("no programs here"),
     terminate: async () => true,
     signal: async () => true,
@@ -175,7 +177,7 @@ test("S16: a wall clock that was set does not time out a task that a new host ta
     exitCode: 0,
     signal: "",
     oomKilled: false,
-    peakMemoryBytes: 0,
+    ...NOT_MEASURED,
     lostDetail: "",
   });
 
@@ -184,11 +186,12 @@ test("S16: a wall clock that was set does not time out a task that a new host ta
 
 test("a container that survived a reboot is still stopped if unwanted", async () => {
   const exited = Promise.withResolvers<TaskExit>();
-  const exit = { exitCode: 137, signal: "SIGKILL", oomKilled: false, peakMemoryBytes: 0 };
+  const exit = { exitCode: 137, signal: "SIGKILL", oomKilled: false, ...NOT_MEASURED };
   const running: RunningTask = {
     pid: 0,
     exited: exited.promise,
     outputAtLeast: true,
+    usage: () => ({}),
     open: async () => err("no programs here"),
     terminate: async () => true,
     signal: async () => true,
@@ -220,6 +223,7 @@ test("the next host knows why a container was being stopped", async () => {
     pid: 0,
     exited: never,
     outputAtLeast: false,
+    usage: () => ({}),
     signal: async () => true,
     open: async () => err("no programs here"),
     terminate: async () => {
@@ -228,7 +232,7 @@ test("the next host knows why a container was being stopped", async () => {
     },
     kill: async () => true,
   };
-  const exit = { exitCode: 143, signal: "SIGTERM", oomKilled: false, peakMemoryBytes: 0 };
+  const exit = { exitCode: 143, signal: "SIGTERM", oomKilled: false, ...NOT_MEASURED };
   const ended = { ...running, exited: Promise.resolve({ ...exit, lostDetail: "" }) };
   const status = { name: "docker", usable: true, detail: "", limits: [] } as const;
   const docker: TaskDriver = {

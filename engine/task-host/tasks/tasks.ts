@@ -10,6 +10,7 @@ import {
 } from "../../model/node/host-directories.ts";
 import { NOTHING_RAN } from "../../model/run-facts.ts";
 import type { TaskSignal } from "../../model/task-signals.ts";
+import type { TaskUsage } from "../../model/usage/local-usage.ts";
 import type { ExecCall, ExecUpdate } from "../../platform/task-exec.ts";
 import type {
   Declined,
@@ -167,6 +168,12 @@ export class Tasks {
     } catch (error) {
       return err(refused(`cannot send ${signal}: ${String(error)}`));
     }
+  }
+
+  usage(): TaskUsage[] {
+    return [...this.#entries.values()].flatMap((entry) =>
+      entry.kind === "live" ? (entry.task.usage() ?? []) : [],
+    );
   }
 
   exchange(call: ExecCall): Promise<Result<ExecUpdate, TaskHostError>> {

@@ -192,6 +192,8 @@ async function start(
   const handlers: NodesServer = {
     listNodes: () => {},
     undrainNode: () => {},
+    getLiveUsage: () => {},
+    readLocalUsage: () => {},
     drainNode: (call, done) => {
       drained.push(call.request.nodeId);
       called.resolve();

@@ -72,6 +72,7 @@ function assign(applying: Applying, { job, node, assignment }: Chosen): void {
     state: "assigned",
     cause: assignment.cause,
     assignedAt: applying.at,
+    memoryBytes: null,
     ...NOTHING_RAN,
   };
   applying.putJob({

@@ -1,10 +1,11 @@
 import { assert, unreachable } from "../../../lib/assert.ts";
 import type { AttemptId, Index, NodeId, UnixMillis } from "../../../model/ids.ts";
 import { type AttemptEnd, neverStarted } from "../../../model/run-facts.ts";
+import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
 import type { Applying } from "../../applying.ts";
 import type { Attempt } from "../../cluster-state.ts";
 import type { AttemptReport, Outcome } from "../../command.ts";
-import { PROGRESS_LEVEL, UNBEGUN_LEVEL } from "../../feature-level.ts";
+import { PROGRESS_LEVEL, STORE_LEVEL, UNBEGUN_LEVEL } from "../../feature-level.ts";
 import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
 import { parseEnum } from "../../parse-enum.ts";
 import { mayBecome } from "./attempt-lifecycle.ts";
@@ -65,7 +66,7 @@ const isDraining = (applying: Applying, { nodeId }: AttemptReport): boolean =>
   (applying.state.nodes.get(nodeId)?.drain ?? null) !== null;
 
 function take(applying: Applying, before: Attempt, report: AttemptReport): void {
-  const attempt = merged(before, report);
+  const attempt = merged(before, report, applying.state.featureLevel);
   applying.putAttempt(attempt);
   switch (report.phase) {
     case "starting":
@@ -100,7 +101,8 @@ function settleDeclined(applying: Applying, attempt: Attempt): void {
 const neverBegan = ({ state }: Applying, attempt: Attempt): boolean =>
   state.featureLevel >= UNBEGUN_LEVEL && neverStarted(attempt);
 
-function merged(before: Attempt, report: AttemptReport): Attempt {
+function merged(before: Attempt, report: AttemptReport, level: number): Attempt {
+  const times = level >= STORE_LEVEL ? report : NOT_MEASURED;
   return {
     ...before,
     state: report.phase,
@@ -116,6 +118,8 @@ function merged(before: Attempt, report: AttemptReport): Attempt {
     outputAtLeast: report.outputAtLeast,
     driver: report.driver === "" ? before.driver : report.driver,
     peakMemoryBytes: report.peakMemoryBytes,
+    cpuTimeMillis: times.cpuTimeMillis,
+    throttledMillis: times.throttledMillis,
   };
 }
 
@@ -168,6 +172,8 @@ export const reportToWire = (report: AttemptReport): WireReport => ({
   outputAtLeast: report.outputAtLeast,
   driver: report.driver,
   peakMemoryBytes: report.peakMemoryBytes,
+  cpuTimeMillis: report.cpuTimeMillis ?? undefined,
+  throttledMillis: report.throttledMillis ?? undefined,
 });
 
 export const reportFromWire = (report: WireReport): AttemptReport => ({
@@ -186,6 +192,8 @@ export const reportFromWire = (report: WireReport): AttemptReport => ({
   outputAtLeast: report.outputAtLeast,
   driver: report.driver,
   peakMemoryBytes: report.peakMemoryBytes,
+  cpuTimeMillis: report.cpuTimeMillis ?? null,
+  throttledMillis: report.throttledMillis ?? null,
 });
 
 const PHASES = ["starting", "running", "exited", "declined"] as const;

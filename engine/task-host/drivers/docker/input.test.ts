@@ -35,6 +35,7 @@ const launch = (): TaskLaunch => ({
 const running: RunningTask = {
   pid: 0,
   outputAtLeast: false,
+  usage: () => ({}),
   exited: new Promise(() => undefined),
   terminate: async () => true,
   kill: async () => true,

@@ -1,5 +1,7 @@
 import type Dockerode from "dockerode";
 import type { TaskSignal } from "../../../model/task-signals.ts";
+import { NOT_MEASURED } from "../../../model/usage/measured-use.ts";
+import { meterContainer } from "../../usage/container-meter.ts";
 import { signalOf } from "../exit-signal.ts";
 import type { RunningTask, TaskExit } from "../task-driver.ts";
 import { openInContainer } from "./exec.ts";
@@ -25,10 +27,11 @@ type Parts = {
 /** Wraps a started container as a running task. */
 export function containerTask(parts: Parts): RunningTask {
   const { container, outputAtLeast } = parts;
+  const meter = meterContainer(container);
   const exited = async (): Promise<TaskExit> => {
     const exiting = exitOf(parts);
     const outputEnded = readToEnd(parts, exiting);
-    const exit = await exiting;
+    const exit = { ...(await exiting), ...meter.stop() };
     await Promise.race([outputEnded, Bun.sleep(STREAM_END_MILLIS)]);
     return exit;
   };
@@ -36,6 +39,7 @@ export function containerTask(parts: Parts): RunningTask {
     pid: 0,
     exited: exited(),
     outputAtLeast,
+    usage: () => meter.live(),
     terminate: () => end(container, "SIGTERM"),
     kill: () => end(container, "SIGKILL"),
     signal: (name) => signal(container, name),
@@ -105,7 +109,7 @@ async function exitNow(container: Dockerode.Container): Promise<TaskExit | null>
     exitCode: state.ExitCode,
     signal: signalOf(state.ExitCode),
     oomKilled: state.OOMKilled,
-    peakMemoryBytes: 0,
+    ...NOT_MEASURED,
     lostDetail: "",
   };
 }
@@ -114,7 +118,7 @@ const lost = (lostDetail: string): TaskExit => ({
   exitCode: null,
   signal: "",
   oomKilled: false,
-  peakMemoryBytes: 0,
+  ...NOT_MEASURED,
   lostDetail,
 });
 

@@ -36,10 +36,10 @@ test("version 2: reads the kernel's counters", () => {
   const task = Cgroups.open("h1", root)?.create("j.1", resources);
   const place = join(root, "nl", "h1", "j.1");
   writeFileSync(join(place, "memory.events"), "low 0\nmax 3\noom 1\noom_kill 2\n");
-  writeFileSync(join(place, "memory.peak"), "4096\n");
   writeFileSync(join(place, "cgroup.procs"), "12\n13\n");
 
-  expect(task?.usage()).toEqual({ oomKills: 2, peakMemoryBytes: 4096 });
+  expect(task?.oomKills()).toBe(2);
+  expect(task?.metered?.paths).toEqual({ kind: "v2", directory: place });
   expect(task?.processes()).toEqual([12, 13]);
 });
 

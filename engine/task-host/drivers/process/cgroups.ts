@@ -2,6 +2,8 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { readdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Resources } from "../../../model/job-spec.ts";
+import { type CgroupPaths, hasAllTotals } from "../../usage/cgroup-usage.ts";
+import type { MeteredCgroup } from "../../usage/process-meter.ts";
 import { sendSignal } from "./process-table.ts";
 
 /** The limits of one task, enforced by the kernel. */
@@ -11,7 +13,8 @@ export type TaskCgroup = {
   /** The current members, including children that left their session. */
   processes(): readonly number[];
   kill(): void;
-  usage(): { readonly oomKills: number; readonly peakMemoryBytes: number };
+  oomKills(): number;
+  readonly metered: MeteredCgroup | null;
   /** Waits briefly for the cgroup to empty. The next host sweeps any that remain. */
   remove(): Promise<void>;
 };
@@ -36,10 +39,12 @@ export class Cgroups {
   readonly limits: readonly string[];
   readonly #parents: readonly string[];
   readonly #isUnified: boolean;
+  readonly #hasAllTotals: boolean;
 
   private constructor(parents: readonly string[], isUnified: boolean) {
     this.#parents = parents;
     this.#isUnified = isUnified;
+    this.#hasAllTotals = hasAllTotals(cgroupPaths(parents, isUnified));
     this.limits = ["memory", "cpu", "pids"];
   }
 
@@ -51,6 +56,7 @@ export class Cgroups {
       }
       const controllers = ["memory", "cpu", "pids"];
       if (!controllers.every((name) => existsSync(join(root, name, "cgroup.procs")))) return null;
+      if (hasSeparateAccounting(root)) controllers.push("cpuacct");
       const parents = controllers.map((name) => join(root, name, "nl", hostKey));
       for (const parent of parents) mkdirSync(parent, { recursive: true });
       return new Cgroups(parents, false);
@@ -129,14 +135,15 @@ export class Cgroups {
 
   #handle(directories: readonly string[]): TaskCgroup {
     const [first = ""] = directories;
-    const usage = this.#isUnified ? unifiedUsage : separateUsage;
+    const events = join(first, this.#isUnified ? "memory.events" : "memory.oom_control");
     return {
       joinFiles: directories.map((directory) => join(directory, "cgroup.procs")),
       processes: () => [...new Set(directories.flatMap(processesIn))],
       kill: () => {
         for (const pid of new Set(directories.flatMap(processesIn))) sendSignal(pid, "SIGKILL");
       },
-      usage: () => usage(first),
+      oomKills: () => counter(readLines(events), "oom_kill"),
+      metered: { paths: cgroupPaths(directories, this.#isUnified), isComplete: this.#hasAllTotals },
       remove: () => removeAll(directories),
     };
   }
@@ -156,16 +163,14 @@ function processesIn(directory: string): readonly number[] {
   return readLines(join(directory, "cgroup.procs")).map(Number);
 }
 
-function separateUsage(directory: string) {
-  const control = readLines(join(directory, "memory.oom_control"));
-  const [peak = "0"] = readLines(join(directory, "memory.max_usage_in_bytes"));
-  return { oomKills: counter(control, "oom_kill"), peakMemoryBytes: Number(peak) };
-}
+/** Most systems mount `cpuacct`, which counts CPU time, together with `cpu`. */
+const hasSeparateAccounting = (root: string): boolean =>
+  !existsSync(join(root, "cpu", "cpuacct.usage")) &&
+  existsSync(join(root, "cpuacct", "cpuacct.usage"));
 
-function unifiedUsage(directory: string) {
-  const events = readLines(join(directory, "memory.events"));
-  const [peak = "0"] = readLines(join(directory, "memory.peak"));
-  return { oomKills: counter(events, "oom_kill"), peakMemoryBytes: Number(peak) };
+function cgroupPaths(directories: readonly string[], isUnified: boolean): CgroupPaths {
+  const [memory = "", cpu = "", , cpuacct = cpu] = directories;
+  return isUnified ? { kind: "v2", directory: memory } : { kind: "v1", memory, cpu, cpuacct };
 }
 
 function counter(lines: readonly string[], name: string): number {

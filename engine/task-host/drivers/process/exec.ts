@@ -43,6 +43,7 @@ const joining = (cgroup: TaskCgroup | null): TaskCgroup => ({
   joinFiles: cgroup?.joinFiles ?? [],
   processes: () => [],
   kill: () => undefined,
-  usage: () => ({ oomKills: 0, peakMemoryBytes: 0 }),
+  oomKills: () => 0,
+  metered: null,
   remove: async () => undefined,
 });

@@ -1,8 +1,10 @@
 import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
 import { err, ok, type Result } from "../../../lib/result.ts";
+import type { MeasuredUse } from "../../../model/usage/measured-use.ts";
 import { afterMillis } from "../../after-millis.ts";
 import { createPipe, widenPipe } from "../../libc.ts";
 import { Changes } from "../../tasks/changes.ts";
+import { meterProcess } from "../../usage/process-meter.ts";
 import { EarlyOutput } from "../early-output.ts";
 import { signalNumber, signalOf } from "../exit-signal.ts";
 import type {
@@ -324,11 +326,12 @@ function runningTask(start: Start, spawned: Spawned, mainPid: number): LaunchedP
   });
   // After the exit the pid may be reused. Remaining processes are killed below.
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null;
+  const meter = meterProcess(child, cgroup?.metered ?? null);
   const exited = async (): Promise<TaskExit> => {
     await child.exited;
     await tree.killRest();
     await spawned.outputEnded();
-    const exit = exitOf(child, cgroup);
+    const exit = exitOf(child, cgroup, meter.finish());
     void cgroup?.remove();
     return exit;
   };
@@ -336,6 +339,7 @@ function runningTask(start: Start, spawned: Spawned, mainPid: number): LaunchedP
     pid: child.pid,
     exited: exited(),
     outputAtLeast: false,
+    usage: meter.live,
     terminate: async () => !hasEnded() && tree.terminate(),
     kill: async () => !hasEnded() && tree.kill(),
     signal: async (signal) => !hasEnded() && tree.signal(signal),
@@ -344,15 +348,14 @@ function runningTask(start: Start, spawned: Spawned, mainPid: number): LaunchedP
   };
 }
 
-function exitOf(child: Bun.Subprocess, cgroup: TaskCgroup | null): TaskExit {
-  const usage = cgroup?.usage() ?? { oomKills: 0, peakMemoryBytes: 0 };
+function exitOf(child: Bun.Subprocess, cgroup: TaskCgroup | null, use: MeasuredUse): TaskExit {
   const signal = String(child.signalCode ?? signalOf(child.exitCode ?? 0));
   const exitCode = child.exitCode ?? 128 + signalNumber(signal);
   return {
     exitCode,
     signal,
-    oomKilled: usage.oomKills > 0,
-    peakMemoryBytes: usage.peakMemoryBytes || (child.resourceUsage()?.maxRSS ?? 0),
+    oomKilled: (cgroup?.oomKills() ?? 0) > 0,
+    ...use,
     lostDetail: "",
   };
 }

@@ -224,6 +224,9 @@ export interface AttemptReport {
   outputAtLeast: boolean;
   driver: string;
   peakMemoryBytes: number;
+  /** Absent = not measured. */
+  cpuTimeMillis?: number | undefined;
+  throttledMillis?: number | undefined;
 }
 
 export interface RegisterNode {
@@ -2637,6 +2640,8 @@ function createBaseAttemptReport(): AttemptReport {
     outputAtLeast: false,
     driver: "",
     peakMemoryBytes: 0,
+    cpuTimeMillis: undefined,
+    throttledMillis: undefined,
   };
 }
 
@@ -2686,6 +2691,12 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     }
     if (message.peakMemoryBytes !== 0) {
       writer.uint32(120).uint64(message.peakMemoryBytes);
+    }
+    if (message.cpuTimeMillis !== undefined) {
+      writer.uint32(128).uint64(message.cpuTimeMillis);
+    }
+    if (message.throttledMillis !== undefined) {
+      writer.uint32(136).uint64(message.throttledMillis);
     }
     return writer;
   },
@@ -2823,6 +2834,22 @@ export const AttemptReport: MessageFns<AttemptReport> = {
             message.peakMemoryBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.cpuTimeMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.throttledMillis = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2855,6 +2882,8 @@ export const AttemptReport: MessageFns<AttemptReport> = {
     message.outputAtLeast = object.outputAtLeast ?? false;
     message.driver = object.driver ?? "";
     message.peakMemoryBytes = object.peakMemoryBytes ?? 0;
+    message.cpuTimeMillis = object.cpuTimeMillis ?? undefined;
+    message.throttledMillis = object.throttledMillis ?? undefined;
     return message;
   },
 };

@@ -132,7 +132,18 @@ export interface Job {
     | undefined;
   /** The schedule that started it or its original, and the time that the run stands for. */
   schedule?: string | undefined;
-  scheduledAt?: number | undefined;
+  scheduledAt?:
+    | number
+    | undefined;
+  /** What its latest attempt used, once that has ended. Absent in watch rows of all jobs. */
+  used?: MeasuredUse | undefined;
+}
+
+/** Absent = not measured. */
+export interface MeasuredUse {
+  peakMemoryBytes?: number | undefined;
+  cpuTimeMillis?: number | undefined;
+  throttledMillis?: number | undefined;
 }
 
 export interface ArrayProgress {
@@ -163,7 +174,15 @@ export interface Attempt {
   stderrBytes: number;
   outputAtLeast: boolean;
   driver: string;
+  /** 0 = not measured. */
   peakMemoryBytes: number;
+  /** User and system time, and the time spent waiting at the CPU limit. Absent = not measured. */
+  cpuTimeMillis?: number | undefined;
+  throttledMillis?:
+    | number
+    | undefined;
+  /** The memory that the attempt reserved; absent unless the job has `memory_max`. */
+  memoryBytes?: number | undefined;
 }
 
 export interface ListJobsRequest {
@@ -1197,6 +1216,7 @@ function createBaseJob(): Job {
     elements: undefined,
     schedule: undefined,
     scheduledAt: undefined,
+    used: undefined,
   };
 }
 
@@ -1273,6 +1293,9 @@ export const Job: MessageFns<Job> = {
     }
     if (message.scheduledAt !== undefined) {
       writer.uint32(328).uint64(message.scheduledAt);
+    }
+    if (message.used !== undefined) {
+      MeasuredUse.encode(message.used, writer.uint32(962).fork()).join();
     }
     return writer;
   },
@@ -1482,6 +1505,14 @@ export const Job: MessageFns<Job> = {
             message.scheduledAt = longToNumber(reader.uint64());
             continue;
           }
+          case 120: {
+            if (tag !== 962) {
+              break;
+            }
+
+            message.used = MeasuredUse.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1525,6 +1556,88 @@ export const Job: MessageFns<Job> = {
       : undefined;
     message.schedule = object.schedule ?? undefined;
     message.scheduledAt = object.scheduledAt ?? undefined;
+    message.used = (object.used !== undefined && object.used !== null)
+      ? MeasuredUse.fromPartial(object.used)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseMeasuredUse(): MeasuredUse {
+  return { peakMemoryBytes: undefined, cpuTimeMillis: undefined, throttledMillis: undefined };
+}
+
+export const MeasuredUse: MessageFns<MeasuredUse> = {
+  encode(message: MeasuredUse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.peakMemoryBytes !== undefined) {
+      writer.uint32(8).uint64(message.peakMemoryBytes);
+    }
+    if (message.cpuTimeMillis !== undefined) {
+      writer.uint32(16).uint64(message.cpuTimeMillis);
+    }
+    if (message.throttledMillis !== undefined) {
+      writer.uint32(24).uint64(message.throttledMillis);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MeasuredUse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMeasuredUse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.peakMemoryBytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.cpuTimeMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.throttledMillis = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<MeasuredUse>): MeasuredUse {
+    return MeasuredUse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<MeasuredUse>): MeasuredUse {
+    const message = createBaseMeasuredUse();
+    message.peakMemoryBytes = object.peakMemoryBytes ?? undefined;
+    message.cpuTimeMillis = object.cpuTimeMillis ?? undefined;
+    message.throttledMillis = object.throttledMillis ?? undefined;
     return message;
   },
 };
@@ -1652,6 +1765,9 @@ function createBaseAttempt(): Attempt {
     outputAtLeast: false,
     driver: "",
     peakMemoryBytes: 0,
+    cpuTimeMillis: undefined,
+    throttledMillis: undefined,
+    memoryBytes: undefined,
   };
 }
 
@@ -1710,6 +1826,15 @@ export const Attempt: MessageFns<Attempt> = {
     }
     if (message.peakMemoryBytes !== 0) {
       writer.uint32(144).uint64(message.peakMemoryBytes);
+    }
+    if (message.cpuTimeMillis !== undefined) {
+      writer.uint32(960).uint64(message.cpuTimeMillis);
+    }
+    if (message.throttledMillis !== undefined) {
+      writer.uint32(968).uint64(message.throttledMillis);
+    }
+    if (message.memoryBytes !== undefined) {
+      writer.uint32(976).uint64(message.memoryBytes);
     }
     return writer;
   },
@@ -1871,6 +1996,30 @@ export const Attempt: MessageFns<Attempt> = {
             message.peakMemoryBytes = longToNumber(reader.uint64());
             continue;
           }
+          case 120: {
+            if (tag !== 960) {
+              break;
+            }
+
+            message.cpuTimeMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 121: {
+            if (tag !== 968) {
+              break;
+            }
+
+            message.throttledMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 122: {
+            if (tag !== 976) {
+              break;
+            }
+
+            message.memoryBytes = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1906,6 +2055,9 @@ export const Attempt: MessageFns<Attempt> = {
     message.outputAtLeast = object.outputAtLeast ?? false;
     message.driver = object.driver ?? "";
     message.peakMemoryBytes = object.peakMemoryBytes ?? 0;
+    message.cpuTimeMillis = object.cpuTimeMillis ?? undefined;
+    message.throttledMillis = object.throttledMillis ?? undefined;
+    message.memoryBytes = object.memoryBytes ?? undefined;
     return message;
   },
 };

@@ -18,6 +18,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
+import { GetLiveUsageRequest, GetLiveUsageResponse, ReadUsageRequest, ReadUsageResponse } from "./usage.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -932,12 +933,37 @@ export const NodesService = {
     responseSerialize: (value: UndrainNodeResponse): Buffer => Buffer.from(UndrainNodeResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): UndrainNodeResponse => UndrainNodeResponse.decode(value),
   },
+  /** Used and reserved CPU and memory of every node and running job. At most a second old. */
+  getLiveUsage: {
+    path: "/nl.v1.Nodes/GetLiveUsage" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetLiveUsageRequest): Buffer => Buffer.from(GetLiveUsageRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetLiveUsageRequest => GetLiveUsageRequest.decode(value),
+    responseSerialize: (value: GetLiveUsageResponse): Buffer =>
+      Buffer.from(GetLiveUsageResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetLiveUsageResponse => GetLiveUsageResponse.decode(value),
+  },
+  /** The usage of the called node and its tasks. Server certificates only. */
+  readLocalUsage: {
+    path: "/nl.v1.Nodes/ReadLocalUsage" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ReadUsageRequest): Buffer => Buffer.from(ReadUsageRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ReadUsageRequest => ReadUsageRequest.decode(value),
+    responseSerialize: (value: ReadUsageResponse): Buffer => Buffer.from(ReadUsageResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ReadUsageResponse => ReadUsageResponse.decode(value),
+  },
 } as const;
 
 export interface NodesServer extends UntypedServiceImplementation {
   listNodes: handleUnaryCall<ListNodesRequest, ListNodesResponse>;
   drainNode: handleUnaryCall<DrainNodeRequest, DrainNodeResponse>;
   undrainNode: handleUnaryCall<UndrainNodeRequest, UndrainNodeResponse>;
+  /** Used and reserved CPU and memory of every node and running job. At most a second old. */
+  getLiveUsage: handleUnaryCall<GetLiveUsageRequest, GetLiveUsageResponse>;
+  /** The usage of the called node and its tasks. Server certificates only. */
+  readLocalUsage: handleUnaryCall<ReadUsageRequest, ReadUsageResponse>;
 }
 
 export interface NodesClient extends Client {
@@ -985,6 +1011,38 @@ export interface NodesClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: UndrainNodeResponse) => void,
+  ): ClientUnaryCall;
+  /** Used and reserved CPU and memory of every node and running job. At most a second old. */
+  getLiveUsage(
+    request: GetLiveUsageRequest,
+    callback: (error: ServiceError | null, response: GetLiveUsageResponse) => void,
+  ): ClientUnaryCall;
+  getLiveUsage(
+    request: GetLiveUsageRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetLiveUsageResponse) => void,
+  ): ClientUnaryCall;
+  getLiveUsage(
+    request: GetLiveUsageRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetLiveUsageResponse) => void,
+  ): ClientUnaryCall;
+  /** The usage of the called node and its tasks. Server certificates only. */
+  readLocalUsage(
+    request: ReadUsageRequest,
+    callback: (error: ServiceError | null, response: ReadUsageResponse) => void,
+  ): ClientUnaryCall;
+  readLocalUsage(
+    request: ReadUsageRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ReadUsageResponse) => void,
+  ): ClientUnaryCall;
+  readLocalUsage(
+    request: ReadUsageRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ReadUsageResponse) => void,
   ): ClientUnaryCall;
 }
 

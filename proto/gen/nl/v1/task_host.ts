@@ -23,6 +23,7 @@ import {
 import { OutputChunk, ReadOutputRequest, WriteInputResponse } from "./jobs.ts";
 import { ExchangeRequest, ExchangeResponse } from "./programs.ts";
 import { JobSpec } from "./spec.ts";
+import { ReadUsageRequest, ReadUsageResponse } from "./usage.ts";
 
 export const protobufPackage = "nl.v1";
 
@@ -137,6 +138,8 @@ export interface TaskStatus {
   peakMemoryBytes: number;
   /** True once after the tasks known at the time of the call have all been sent. */
   snapshotDone: boolean;
+  cpuTimeMillis?: number | undefined;
+  throttledMillis?: number | undefined;
 }
 
 export interface RenewLeaseRequest {
@@ -1287,6 +1290,8 @@ function createBaseTaskStatus(): TaskStatus {
     driver: "",
     peakMemoryBytes: 0,
     snapshotDone: false,
+    cpuTimeMillis: undefined,
+    throttledMillis: undefined,
   };
 }
 
@@ -1336,6 +1341,12 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     }
     if (message.snapshotDone !== false) {
       writer.uint32(120).bool(message.snapshotDone);
+    }
+    if (message.cpuTimeMillis !== undefined) {
+      writer.uint32(960).uint64(message.cpuTimeMillis);
+    }
+    if (message.throttledMillis !== undefined) {
+      writer.uint32(968).uint64(message.throttledMillis);
     }
     return writer;
   },
@@ -1473,6 +1484,22 @@ export const TaskStatus: MessageFns<TaskStatus> = {
             message.snapshotDone = reader.bool();
             continue;
           }
+          case 120: {
+            if (tag !== 960) {
+              break;
+            }
+
+            message.cpuTimeMillis = longToNumber(reader.uint64());
+            continue;
+          }
+          case 121: {
+            if (tag !== 968) {
+              break;
+            }
+
+            message.throttledMillis = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1505,6 +1532,8 @@ export const TaskStatus: MessageFns<TaskStatus> = {
     message.driver = object.driver ?? "";
     message.peakMemoryBytes = object.peakMemoryBytes ?? 0;
     message.snapshotDone = object.snapshotDone ?? false;
+    message.cpuTimeMillis = object.cpuTimeMillis ?? undefined;
+    message.throttledMillis = object.throttledMillis ?? undefined;
     return message;
   },
 };
@@ -1927,6 +1956,15 @@ export const TaskHostService = {
     responseSerialize: (value: ExchangeResponse): Buffer => Buffer.from(ExchangeResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ExchangeResponse => ExchangeResponse.decode(value),
   },
+  readUsage: {
+    path: "/nl.v1.TaskHost/ReadUsage" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ReadUsageRequest): Buffer => Buffer.from(ReadUsageRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ReadUsageRequest => ReadUsageRequest.decode(value),
+    responseSerialize: (value: ReadUsageResponse): Buffer => Buffer.from(ReadUsageResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ReadUsageResponse => ReadUsageResponse.decode(value),
+  },
   /** Stops the host. With `kill_tasks` it stops its tasks first; otherwise it fails while tasks run. */
   shutdown: {
     path: "/nl.v1.TaskHost/Shutdown" as const,
@@ -1954,6 +1992,7 @@ export interface TaskHostServer extends UntypedServiceImplementation {
   writeInput: handleUnaryCall<WriteTaskInputRequest, WriteInputResponse>;
   signal: handleUnaryCall<SignalTaskRequest, SignalTaskResponse>;
   exchange: handleUnaryCall<ExchangeRequest, ExchangeResponse>;
+  readUsage: handleUnaryCall<ReadUsageRequest, ReadUsageResponse>;
   /** Stops the host. With `kill_tasks` it stops its tasks first; otherwise it fails while tasks run. */
   shutdown: handleUnaryCall<ShutdownRequest, ShutdownResponse>;
 }
@@ -2108,6 +2147,21 @@ export interface TaskHostClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ExchangeResponse) => void,
+  ): ClientUnaryCall;
+  readUsage(
+    request: ReadUsageRequest,
+    callback: (error: ServiceError | null, response: ReadUsageResponse) => void,
+  ): ClientUnaryCall;
+  readUsage(
+    request: ReadUsageRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ReadUsageResponse) => void,
+  ): ClientUnaryCall;
+  readUsage(
+    request: ReadUsageRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ReadUsageResponse) => void,
   ): ClientUnaryCall;
   /** Stops the host. With `kill_tasks` it stops its tasks first; otherwise it fails while tasks run. */
   shutdown(

@@ -1,0 +1,46 @@
+import { readFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import type { ReadLocalUsage, TaskUsageReader } from "../model/usage/local-usage.ts";
+import { memoryUsedBytes } from "./machine-memory.ts";
+
+type CpuTicks = { readonly busy: number; readonly all: number; readonly atMillis: number };
+
+/** CPU use is the average since an earlier reading, which must be within these ages. */
+const WINDOW_MILLIS_MIN = 200;
+const WINDOW_MILLIS_MAX = 30_000;
+
+/** Measures this machine on demand. */
+export function localUsageReader(host: TaskUsageReader): ReadLocalUsage {
+  let previous: CpuTicks | null = null;
+  const cpuUsedMillis = async (): Promise<number | undefined> => {
+    if (previous === null || ageMillis(previous) > WINDOW_MILLIS_MAX) previous = cpuTicks();
+    const from = previous;
+    if (from === null) return undefined;
+    await Bun.sleep(Math.max(0, WINDOW_MILLIS_MIN - ageMillis(from)));
+    const to = cpuTicks();
+    previous = to;
+    if (to === null || to.all <= from.all) return undefined;
+    const share = Math.max(0, to.busy - from.busy) / (to.all - from.all);
+    return Math.round(Math.min(1, share) * availableParallelism() * 1000);
+  };
+  return async () => {
+    const [cpu, tasks] = await Promise.all([cpuUsedMillis(), host.readUsage()]);
+    return { cpuUsedMillis: cpu, memoryUsedBytes: memoryUsedBytes(), tasks };
+  };
+}
+
+const ageMillis = ({ atMillis }: CpuTicks): number => performance.now() - atMillis;
+
+/** The first line of `/proc/stat`; null on a system without it. */
+function cpuTicks(): CpuTicks | null {
+  try {
+    const [line = ""] = readFileSync("/proc/stat", "latin1").split("\n", 1);
+    // The guest times that follow are already part of the user time.
+    const ticks = line.split(/\s+/).slice(1, 9).map(Number);
+    const [, , , idle = 0, ioWait = 0] = ticks;
+    const all = ticks.reduce((sum, one) => sum + one, 0);
+    return { busy: all - idle - ioWait, all, atMillis: performance.now() };
+  } catch {
+    return null;
+  }
+}
