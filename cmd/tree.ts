@@ -53,6 +53,7 @@ export const tree: NlGroup = group(
       submit: async () => (await import("./jobs/submit.ts")).submit,
       apply: async () => (await import("./apply/apply.ts")).apply,
       validate: async () => (await import("./validate/validate.ts")).validate,
+      schema: async () => (await import("./validate/schema.ts")).schema,
       schedule: () =>
         group(
           {

@@ -10,16 +10,17 @@ security:
 paths:
   /v1/jobs:
     post:
+      operationId: submitJob
+      tags:
+        - jobs
       summary: "Submit a job as YAML or JSON, or many jobs as JSON Lines"
       parameters:
         - name: interactive
           in: query
           required: false
+          description: "the job reads its standard input from /v1/jobs/{id}/input"
           schema:
-            description: "the job reads its standard input from /v1/jobs/{id}/input"
-            type:
-              - string
-              - boolean
+            type: boolean
         - name: Idempotency-Key
           description: a string of your choice; requests by one user with the same key create one object
           in: header
@@ -27,427 +28,11 @@ paths:
           schema:
             type: string
       requestBody:
+        required: true
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                name:
-                  description: Job name; does not have to be unique
-                  type: string
-                command:
-                  description: "Program and arguments, as a list"
-                  type: array
-                  items:
-                    type: string
-                run:
-                  description: "Shell script to run instead of `command`"
-                  type: string
-                image:
-                  description: "Container image; without one, the node's default image or a process sandbox is used"
-                  type: string
-                driver:
-                  description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
-                  type: string
-                  enum:
-                    - auto
-                    - docker
-                    - process
-                    - plain
-                env:
-                  description: Environment variables; names that start with NL_ are reserved
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties:
-                    type: string
-                resources:
-                  description: Resources that are reserved for the job and enforced as limits
-                  type: object
-                  properties:
-                    cpu:
-                      description: CPU cores; the smallest enforced limit is 10m (default 0.5)
-                      type:
-                        - string
-                        - number
-                    memory:
-                      description: "Memory to reserve, also the limit (default 256Mi)"
-                      type:
-                        - string
-                        - number
-                    pids:
-                      description: Maximum number of processes (default 128)
-                      type: number
-                  additionalProperties: false
-                timeout:
-                  description: Maximum run time of each attempt (default 1h)
-                  type:
-                    - string
-                    - number
-                start_timeout:
-                  description: "Maximum time to start an attempt, including the image pull (default 10m)"
-                  type:
-                    - string
-                    - number
-                pending_timeout:
-                  description: Maximum time to wait for a node before the job fails
-                  type:
-                    - string
-                    - number
-                kill_grace:
-                  description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
-                  type:
-                    - string
-                    - number
-                retries:
-                  description: "Retry policy; a number sets `count`"
-                  anyOf:
-                    - type: number
-                    - type: object
-                      properties:
-                        count:
-                          description: Number of retries if the program fails (default 0)
-                          type: number
-                        backoff:
-                          description: "Delay before the first retry, doubled after each failure (default 5s)"
-                          type:
-                            - string
-                            - number
-                        max_backoff:
-                          description: "Maximum delay; if not set, at least `backoff` (default 5m)"
-                          type:
-                            - string
-                            - number
-                        on_exit:
-                          description: Retry only after these exit codes
-                          type: array
-                          items:
-                            type: number
-                        not_on_exit:
-                          description: Never retry after these exit codes
-                          type: array
-                          items:
-                            type: number
-                      additionalProperties: false
-                on_lost:
-                  description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
-                  type: string
-                  enum:
-                    - rerun
-                    - fail
-                    - wait
-                once:
-                  description: Run at most once; never start a second attempt
-                  type: boolean
-                priority:
-                  description: 0 to 100; higher priorities start first (default 50)
-                  type: number
-                labels:
-                  description: Key-value pairs for selecting and grouping jobs
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties:
-                    type: string
-                output_keep:
-                  description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
-                  type:
-                    - string
-                    - number
-                entrypoint:
-                  description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
-                  type: array
-                  items:
-                    type: string
-                workdir:
-                  description: "Working directory; defaults to the image's, or /tmp"
-                  type: string
-                user:
-                  description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
-                  type: string
-                network:
-                  description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
-                  type: string
-                  enum:
-                    - none
-                    - bridge
-                    - host
-                tmp:
-                  description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
-                  type:
-                    - string
-                    - number
-                pull:
-                  description: "When to pull the image: `missing`, `always` or `never`"
-                  type: string
-                  enum:
-                    - missing
-                    - always
-                    - never
-                stdin:
-                  description: Text to pass on standard input
-                  anyOf:
-                    - type: string
-                    - type: object
-                      properties:
-                        base64:
-                          type: string
-                      required:
-                        - base64
-                      additionalProperties: false
-                files:
-                  description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties:
-                    anyOf:
-                      - type: string
-                      - type: object
-                        properties:
-                          text:
-                            type: string
-                          base64:
-                            type: string
-                          executable:
-                            type: boolean
-                        additionalProperties: false
-                upload:
-                  description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
-                  type: string
-                volumes:
-                  description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
-                  type: array
-                  items:
-                    type: string
-                secrets:
-                  description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
-                  type: array
-                  items:
-                    type: string
-                artifacts:
-                  description: Glob patterns of files to keep when the job finishes
-                  type: array
-                  items:
-                    type: string
-                result:
-                  description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
-                  type: string
-                devices:
-                  description: "Devices of the node to expose, such as /dev/fuse"
-                  type: array
-                  items:
-                    type: string
-                gpus:
-                  description: "Number of GPUs to reserve, or `all`"
-                  type: string
-                require:
-                  description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
-                  anyOf:
-                    - type: array
-                      items:
-                        type: string
-                    - type: object
-                      propertyNames:
-                        type: string
-                      additionalProperties:
-                        type: string
-                prefer:
-                  description: Labels of nodes to use first if they have free capacity
-                  anyOf:
-                    - type: array
-                      items:
-                        type: string
-                    - type: object
-                      propertyNames:
-                        type: string
-                      additionalProperties:
-                        type: string
-                placement:
-                  description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
-                  type: string
-                  enum:
-                    - ""
-                    - least-loaded
-                    - round-robin
-                    - random
-                    - capacity-aware
-                    - binpack
-                    - spread
-                here:
-                  description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
-                  type: string
-                machine:
-                  description: "Host name of the machine that has the `here` directory; the CLI sets its own"
-                  type: string
-                notify:
-                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
-                  anyOf:
-                    - type: string
-                    - type: object
-                      properties:
-                        to:
-                          type: string
-                        when:
-                          type: string
-                          enum:
-                            - success
-                            - failure
-                            - any
-                        format:
-                          type: string
-                          enum:
-                            - json
-                            - slack
-                            - mattermost
-                            - discord
-                            - teams
-                            - google-chat
-                        stderr:
-                          anyOf:
-                            - type: boolean
-                            - type: integer
-                              minimum: -9007199254740991
-                              maximum: 9007199254740991
-                        secret:
-                          type: string
-                      required:
-                        - to
-                      additionalProperties: false
-                    - type: array
-                      items:
-                        anyOf:
-                          - type: string
-                          - type: object
-                            properties:
-                              to:
-                                type: string
-                              when:
-                                type: string
-                                enum:
-                                  - success
-                                  - failure
-                                  - any
-                              format:
-                                type: string
-                                enum:
-                                  - json
-                                  - slack
-                                  - mattermost
-                                  - discord
-                                  - teams
-                                  - google-chat
-                              stderr:
-                                anyOf:
-                                  - type: boolean
-                                  - type: integer
-                                    minimum: -9007199254740991
-                                    maximum: 9007199254740991
-                              secret:
-                                type: string
-                            required:
-                              - to
-                            additionalProperties: false
-                after:
-                  description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
-                  anyOf:
-                    - type: string
-                    - type: object
-                      properties:
-                        job:
-                          type: string
-                        when:
-                          type: string
-                          enum:
-                            - success
-                            - failure
-                            - any
-                      required:
-                        - job
-                      additionalProperties: false
-                    - type: array
-                      items:
-                        anyOf:
-                          - type: string
-                          - type: object
-                            properties:
-                              job:
-                                type: string
-                              when:
-                                type: string
-                                enum:
-                                  - success
-                                  - failure
-                                  - any
-                            required:
-                              - job
-                            additionalProperties: false
-                array:
-                  description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
-                  anyOf:
-                    - type: integer
-                      minimum: -9007199254740991
-                      maximum: 9007199254740991
-                    - type: object
-                      properties:
-                        count:
-                          type: integer
-                          minimum: -9007199254740991
-                          maximum: 9007199254740991
-                        items:
-                          type: array
-                          items:
-                            type:
-                              - string
-                              - number
-                        items_from:
-                          type: string
-                        max_parallel:
-                          type: integer
-                          minimum: -9007199254740991
-                          maximum: 9007199254740991
-                        only:
-                          type: array
-                          items:
-                            type: integer
-                            minimum: -9007199254740991
-                            maximum: 9007199254740991
-                      additionalProperties: false
-                concurrency:
-                  description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
-                  anyOf:
-                    - type: string
-                    - type: object
-                      properties:
-                        key:
-                          type: string
-                        overlap:
-                          type: string
-                          enum:
-                            - queue
-                            - replace
-                            - refuse
-                      required:
-                        - key
-                      additionalProperties: false
-                allow_failure:
-                  description: A failure neither fails the flow nor enters the dead-letter queue
-                  type: boolean
-                type:
-                  description: Template that supplies the fields that are not set here
-                  type: string
-                parameters:
-                  description: "Template parameter values, by name"
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties: {}
-                payload:
-                  description: "Input data for the template's job"
-                id:
-                  description: Job id; reuse it to retry the same submission safely
-                  type: string
-              additionalProperties: {}
+              $ref: "#/components/schemas/JobDocument"
           application/yaml:
             schema:
               type: string
@@ -461,19 +46,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                  existed:
-                    type: boolean
-                  index:
-                    type: number
-                required:
-                  - id
-                  - existed
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/SubmitJobResponse"
             application/jsonl:
               schema:
                 type: string
@@ -485,14 +58,17 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     get:
+      operationId: listJobs
+      tags:
+        - jobs
       summary: "List jobs, newest first, with pagination"
       parameters:
         - name: state
           in: query
           required: false
+          description: "comma-separated list of pending, assigned, running, completed, failed, cancelled"
           schema:
             default: ""
-            description: "comma-separated list of pending, assigned, running, completed, failed, cancelled"
             type: string
         - name: node
           in: query
@@ -503,102 +79,83 @@ paths:
         - name: name
           in: query
           required: false
+          description: "* matches any text"
           schema:
             default: ""
-            description: "* matches any text"
             type: string
         - name: label
           in: query
           required: false
+          description: comma-separated KEY=VALUE or KEY; all must match
           schema:
             default: ""
-            description: comma-separated KEY=VALUE or KEY; all must match
             type: string
         - name: since
           in: query
           required: false
+          description: "submitted in the last 90s, 2h or 7d, or since a date"
           schema:
-            description: "submitted in the last 90s, 2h or 7d, or since a date"
             type: string
         - name: until
           in: query
           required: false
+          description: submitted before this time
           schema:
-            description: submitted before this time
             type: string
         - name: command
           in: query
           required: false
+          description: "text in the job's command line"
           schema:
             default: ""
-            description: "text in the job's command line"
             type: string
         - name: flow
           in: query
           required: false
+          description: jobs of the flow with this id
           schema:
             default: ""
-            description: jobs of the flow with this id
             type: string
         - name: array
           in: query
           required: false
+          description: elements of the array with this id
           schema:
             default: ""
-            description: elements of the array with this id
             type: string
         - name: deadLetters
           in: query
           required: false
+          description: jobs in the dead-letter queue
           schema:
-            description: jobs in the dead-letter queue
-            type:
-              - string
-              - boolean
+            type: boolean
         - name: limit
           in: query
           required: false
           schema:
-            type: string
-            pattern: "^\\d{1,15}$"
+            type: integer
+            minimum: 0
+            maximum: 1000
         - name: cursor
           in: query
           required: false
+          description: nextCursor of the previous page
           schema:
             default: ""
-            description: nextCursor of the previous page
             type: string
         - name: stale
           in: query
           required: false
+          description: "read this node's local state, without a quorum; the result may be stale"
           schema:
-            description: "read this node's local state, without a quorum; the result may be stale"
-            type:
-              - string
-              - boolean
+            type: boolean
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  jobs:
-                    type: array
-                    items:
-                      $ref: "#/components/schemas/Job"
-                  nextCursor:
-                    type: string
-                    description: empty on the last page
-                  total:
-                    type: number
-                    description: "total across all pages; 0 if a filtered result has several pages, which are not counted"
-                required:
-                  - jobs
-                  - nextCursor
-                  - total
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListJobsResponse"
         default:
           description: error
           content:
@@ -607,6 +164,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}":
     get:
+      operationId: getJob
+      tags:
+        - jobs
       summary: Get a job
       parameters:
         - name: id
@@ -617,30 +177,16 @@ paths:
         - name: stale
           in: query
           required: false
+          description: "read this node's local state, without a quorum; the result may be stale"
           schema:
-            description: "read this node's local state, without a quorum; the result may be stale"
-            type:
-              - string
-              - boolean
+            type: boolean
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  job:
-                    $ref: "#/components/schemas/JobWithAttempts"
-                  index:
-                    type: number
-                  ageMillis:
-                    type: number
-                required:
-                  - job
-                  - index
-                  - ageMillis
-                additionalProperties: {}
+                $ref: "#/components/schemas/GetJobResponse"
         default:
           description: error
           content:
@@ -648,6 +194,9 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     delete:
+      operationId: removeJob
+      tags:
+        - jobs
       summary: Remove a finished job and its output
       parameters:
         - name: id
@@ -661,13 +210,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                required:
-                  - id
-                additionalProperties: {}
+                $ref: "#/components/schemas/RemoveJobResponse"
         default:
           description: error
           content:
@@ -676,6 +219,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/wait":
     get:
+      operationId: waitJob
+      tags:
+        - jobs
       summary: Wait for a job to finish; returns its current state after 30 s
       parameters:
         - name: id
@@ -689,19 +235,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  job:
-                    $ref: "#/components/schemas/JobWithAttempts"
-                  index:
-                    type: number
-                  ageMillis:
-                    type: number
-                required:
-                  - job
-                  - index
-                  - ageMillis
-                additionalProperties: {}
+                $ref: "#/components/schemas/WaitJobResponse"
         default:
           description: error
           content:
@@ -710,6 +244,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/cancel":
     post:
+      operationId: cancelJob
+      tags:
+        - jobs
       summary: Cancel a job
       parameters:
         - name: id
@@ -723,23 +260,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                  state:
-                    type: string
-                    enum:
-                      - pending
-                      - assigned
-                      - running
-                      - completed
-                      - failed
-                      - cancelled
-                required:
-                  - id
-                  - state
-                additionalProperties: {}
+                $ref: "#/components/schemas/CancelJobResponse"
         default:
           description: error
           content:
@@ -748,6 +269,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/signal":
     post:
+      operationId: signalJob
+      tags:
+        - jobs
       summary: Send a signal to a running job
       parameters:
         - name: id
@@ -756,32 +280,18 @@ paths:
           schema:
             type: string
       requestBody:
+        required: false
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                signal:
-                  default: TERM
-                  description: "HUP, INT, QUIT, ABRT, KILL, USR1, USR2, ALRM, TERM, CONT, STOP, WINCH"
-                  type: string
-              additionalProperties: false
+              $ref: "#/components/schemas/SignalJobRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                  signal:
-                    type: string
-                required:
-                  - id
-                  - signal
-                additionalProperties: {}
+                $ref: "#/components/schemas/SignalJobResponse"
         default:
           description: error
           content:
@@ -790,6 +300,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/hold":
     post:
+      operationId: holdJob
+      tags:
+        - jobs
       summary: Hold a pending job
       parameters:
         - name: id
@@ -803,26 +316,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                  state:
-                    type: string
-                    enum:
-                      - pending
-                      - assigned
-                      - running
-                      - completed
-                      - failed
-                      - cancelled
-                  reason:
-                    type: string
-                required:
-                  - id
-                  - state
-                  - reason
-                additionalProperties: {}
+                $ref: "#/components/schemas/HoldJobResponse"
         default:
           description: error
           content:
@@ -831,6 +325,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/release":
     post:
+      operationId: releaseJob
+      tags:
+        - jobs
       summary: Release a held job
       parameters:
         - name: id
@@ -844,26 +341,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                  state:
-                    type: string
-                    enum:
-                      - pending
-                      - assigned
-                      - running
-                      - completed
-                      - failed
-                      - cancelled
-                  reason:
-                    type: string
-                required:
-                  - id
-                  - state
-                  - reason
-                additionalProperties: {}
+                $ref: "#/components/schemas/ReleaseJobResponse"
         default:
           description: error
           content:
@@ -872,50 +350,36 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/rerun":
     post:
+      operationId: rerunJob
+      tags:
+        - jobs
       summary: Rerun a job under a new id
       parameters:
         - name: id
           in: path
           required: true
           schema:
+            &schema
             type: string
         - name: Idempotency-Key
           description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
-            type: string
+            *schema
       requestBody:
+        required: false
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                id:
-                  description: "id of the new job; reuse it, or an idempotency key, to retry safely"
-                  type: string
-                onlyFailed:
-                  description: "for an array, rerun only the elements that did not complete"
-                  type:
-                    - string
-                    - boolean
-              additionalProperties: false
+              $ref: "#/components/schemas/RerunJobRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                  existed:
-                    type: boolean
-                required:
-                  - id
-                  - existed
-                additionalProperties: {}
+                $ref: "#/components/schemas/RerunJobResponse"
         default:
           description: error
           content:
@@ -924,6 +388,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/dead-letters/{id}":
     delete:
+      operationId: dropDeadLetters
+      tags:
+        - dead-letters
       summary: Remove a failed job from the dead-letter queue
       parameters:
         - name: id
@@ -937,13 +404,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/DropDeadLettersResponse"
         default:
           description: error
           content:
@@ -952,26 +413,28 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/output":
     get:
+      operationId: readOutput
+      tags:
+        - jobs
       summary: "Get a job's output as raw bytes, or as events with Accept: text/event-stream"
       parameters:
         - name: id
           in: path
           required: true
           schema:
+            &schema1
             type: string
         - name: follow
           in: query
           required: false
+          description: stream until the job finishes
           schema:
-            description: stream until the job finishes
-            type:
-              - string
-              - boolean
+            type: boolean
         - name: stream
           in: query
           required: false
+          description: read only this stream
           schema:
-            description: read only this stream
             type: string
             enum:
               - stdout
@@ -979,30 +442,32 @@ paths:
         - name: attempt
           in: query
           required: false
+          description: "default: the latest attempt"
           schema:
-            description: "default: the latest attempt"
-            type: string
-            pattern: "^\\d{1,15}$"
+            type: integer
+            minimum: 0
+            maximum: 1000000
         - name: tail
           in: query
           required: false
+          description: read only about this many bytes from the end
           schema:
-            description: read only about this many bytes from the end
-            type: string
-            pattern: "^\\d{1,15}$"
+            type: integer
+            minimum: 0
+            maximum: 67108864
         - name: since
           in: query
           required: false
+          description: the id of the last event received
           schema:
             default: ""
-            description: the id of the last event received
             type: string
         - name: Last-Event-ID
           description: "resume after this event id, which may come from any node"
           in: header
           required: false
           schema:
-            type: string
+            *schema1
       responses:
         2XX:
           description: done
@@ -1011,6 +476,7 @@ paths:
               schema:
                 type: string
                 description: the raw output
+                format: binary
             text/event-stream:
               schema:
                 type: string
@@ -1023,6 +489,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/input":
     post:
+      operationId: writeInput
+      tags:
+        - jobs
       summary: "Send an interactive job's standard input from the first byte; safe to retry"
       parameters:
         - name: id
@@ -1031,29 +500,20 @@ paths:
           schema:
             type: string
       requestBody:
+        required: false
         content:
           application/octet-stream:
             schema:
               type: string
               description: the data; standard input is closed after it
+              format: binary
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  offset:
-                    type: number
-                    description: number of bytes accepted
-                  closed:
-                    type: boolean
-                    description: the job has closed its standard input
-                required:
-                  - offset
-                  - closed
-                additionalProperties: {}
+                $ref: "#/components/schemas/WriteInputResponse"
         default:
           description: error
           content:
@@ -1062,6 +522,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/exec":
     post:
+      operationId: execInJob
+      tags:
+        - jobs
       summary: Run a command inside a running job and wait for it to exit
       parameters:
         - name: id
@@ -1070,47 +533,18 @@ paths:
           schema:
             type: string
       requestBody:
+        required: true
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                command:
-                  minItems: 1
-                  type: array
-                  items:
-                    type: string
-                  description: the program and its arguments
-                input:
-                  default: ""
-                  description: standard input of the program
-                  type: string
-              required:
-                - command
-              additionalProperties: false
+              $ref: "#/components/schemas/ExecInJobRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  exitCode:
-                    type: number
-                  stdout:
-                    type: string
-                  stderr:
-                    type: string
-                  cut:
-                    type: boolean
-                    description: the program was stopped because its output exceeded 1 MiB
-                required:
-                  - exitCode
-                  - stdout
-                  - stderr
-                  - cut
-                additionalProperties: {}
+                $ref: "#/components/schemas/ExecInJobResponse"
         default:
           description: error
           content:
@@ -1119,6 +553,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/uploads/{id}":
     post:
+      operationId: putUpload
+      tags:
+        - uploads
       summary: "Upload a directory as a tar archive; {id} is its hex SHA-256, the `upload` of a spec"
       parameters:
         - name: id
@@ -1127,28 +564,25 @@ paths:
           schema:
             type: string
       requestBody:
+        required: false
         content:
           application/x-tar:
             schema:
               type: string
               description: the tar archive; Content-Length is required
+              format: binary
+          application/octet-stream:
+            schema:
+              type: string
+              description: the tar archive; Content-Length is required
+              format: binary
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  offset:
-                    type: number
-                    description: number of bytes received
-                  complete:
-                    type: boolean
-                required:
-                  - offset
-                  - complete
-                additionalProperties: {}
+                $ref: "#/components/schemas/PutUploadResponse"
         default:
           description: error
           content:
@@ -1157,6 +591,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/artifacts":
     get:
+      operationId: listArtifacts
+      tags:
+        - jobs
       summary: "List a job's artifacts"
       parameters:
         - name: id
@@ -1167,38 +604,18 @@ paths:
         - name: attempt
           in: query
           required: false
+          description: "default: the latest finished attempt"
           schema:
-            description: "default: the latest finished attempt"
-            type: string
-            pattern: "^\\d{1,15}$"
+            type: integer
+            minimum: 0
+            maximum: 1000000
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  artifacts:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        path:
-                          type: string
-                          description: "absolute, or relative to the job's working directory"
-                        sizeBytes:
-                          type: number
-                        executable:
-                          type: boolean
-                      required:
-                        - path
-                        - sizeBytes
-                        - executable
-                      additionalProperties: {}
-                required:
-                  - artifacts
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListArtifactsResponse"
         default:
           description: error
           content:
@@ -1207,25 +624,30 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/artifacts/{path}":
     get:
+      operationId: downloadArtifact
+      tags:
+        - jobs
       summary: Download an artifact
       parameters:
         - name: id
           in: path
           required: true
           schema:
+            &schema2
             type: string
         - name: path
           in: path
           required: true
           schema:
-            type: string
+            *schema2
         - name: attempt
           in: query
           required: false
+          description: "default: the latest finished attempt"
           schema:
-            description: "default: the latest finished attempt"
-            type: string
-            pattern: "^\\d{1,15}$"
+            type: integer
+            minimum: 0
+            maximum: 1000000
       responses:
         2XX:
           description: done
@@ -1234,6 +656,7 @@ paths:
               schema:
                 type: string
                 description: "the file's contents"
+                format: binary
         default:
           description: error
           content:
@@ -1242,87 +665,39 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/flows:
     post:
+      operationId: submitFlow
+      tags:
+        - flows
       summary: Submit a flow of jobs with dependencies
       parameters:
+        - name: parameters
+          in: query
+          required: false
+          description: "parameter values, by name"
+          schema:
+            type: object
+            additionalProperties:
+              &additionalProperties
+              type: string
         - name: Idempotency-Key
           description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
-            type: string
+            *additionalProperties
       requestBody:
+        required: true
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                name:
-                  type: string
-                type:
-                  description: "Template that supplies the jobs; use instead of `jobs`"
-                  type: string
-                parameters:
-                  description: "With `jobs`: a list of declarations, as in a template. With `type`: the values, by name"
-                  anyOf:
-                    - type: array
-                      items:
-                        type: object
-                        properties: {}
-                        additionalProperties: {}
-                    - type: object
-                      propertyNames:
-                        type: string
-                      additionalProperties: {}
-                defaults:
-                  description: "Job fields that apply to every job in `jobs` and `finally`"
-                  type: object
-                  properties: {}
-                  additionalProperties: {}
-                jobs:
-                  description: "Jobs by name; `after` refers to these names"
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties:
-                    $ref: "#/components/schemas/JobDocument"
-                finally:
-                  description: "Jobs that run after all others, whatever their outcome"
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties:
-                    $ref: "#/components/schemas/JobDocument"
-                timeout:
-                  description: "Maximum time until the `finally` jobs start, such as 3h"
-                  type: string
-              additionalProperties: {}
+              $ref: "#/components/schemas/FlowDocument"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                  jobs:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                        jobId:
-                          type: string
-                      required:
-                        - name
-                        - jobId
-                      additionalProperties: {}
-                required:
-                  - id
-                  - jobs
-                additionalProperties: {}
+                $ref: "#/components/schemas/SubmitFlowResponse"
         default:
           description: error
           content:
@@ -1330,14 +705,17 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     get:
+      operationId: listFlows
+      tags:
+        - flows
       summary: "List flows, newest first"
       parameters:
         - name: name
           in: query
           required: false
+          description: "* matches any text"
           schema:
             default: ""
-            description: "* matches any text"
             type: string
       responses:
         2XX:
@@ -1345,15 +723,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  flows:
-                    type: array
-                    items:
-                      $ref: "#/components/schemas/Flow"
-                required:
-                  - flows
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListFlowsResponse"
         default:
           description: error
           content:
@@ -1362,6 +732,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/flows/{id}":
     get:
+      operationId: getFlow
+      tags:
+        - flows
       summary: "Get a flow and its jobs, by id or name"
       parameters:
         - name: id
@@ -1375,45 +748,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  flow:
-                    anyOf:
-                      - $ref: "#/components/schemas/Flow"
-                      - type: "null"
-                  steps:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                        after:
-                          type: array
-                          items:
-                            type: string
-                        finally:
-                          type: boolean
-                        allowFailure:
-                          type: boolean
-                        job:
-                          anyOf:
-                            - $ref: "#/components/schemas/Job"
-                            - type: "null"
-                      required:
-                        - name
-                        - after
-                        - finally
-                        - allowFailure
-                        - job
-                      additionalProperties: {}
-                  index:
-                    type: number
-                required:
-                  - flow
-                  - steps
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/GetFlowResponse"
         default:
           description: error
           content:
@@ -1422,6 +757,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/flows/{id}/cancel":
     post:
+      operationId: cancelFlow
+      tags:
+        - flows
       summary: "Cancel a flow's unfinished jobs; its finally steps still run"
       parameters:
         - name: id
@@ -1435,28 +773,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                  jobs:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                        jobId:
-                          type: string
-                      required:
-                        - name
-                        - jobId
-                      additionalProperties: {}
-                required:
-                  - id
-                  - jobs
-                additionalProperties: {}
-                description: the jobs that were still unfinished
+                $ref: "#/components/schemas/CancelFlowResponse"
         default:
           description: error
           content:
@@ -1465,61 +782,36 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/flows/{id}/rerun":
     post:
+      operationId: rerunFlow
+      tags:
+        - flows
       summary: Rerun a flow
       parameters:
         - name: id
           in: path
           required: true
           schema:
+            &schema3
             type: string
         - name: Idempotency-Key
           description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
-            type: string
+            *schema3
       requestBody:
+        required: false
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                id:
-                  description: "id of the new flow; reuse it, or an idempotency key, to retry safely"
-                  type: string
-                onlyFailed:
-                  description: "rerun only unsuccessful steps, the steps after them and finally steps"
-                  type:
-                    - string
-                    - boolean
-              additionalProperties: false
+              $ref: "#/components/schemas/RerunFlowRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                  jobs:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                        jobId:
-                          type: string
-                      required:
-                        - name
-                        - jobId
-                      additionalProperties: {}
-                required:
-                  - id
-                  - jobs
-                additionalProperties: {}
+                $ref: "#/components/schemas/RerunFlowResponse"
         default:
           description: error
           content:
@@ -1528,120 +820,23 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/nodes:
     get:
+      operationId: listNodes
+      tags:
+        - nodes
       summary: List nodes and their capacity
       parameters:
         - name: stale
           in: query
           required: false
           schema:
-            type:
-              - string
-              - boolean
+            type: boolean
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  nodes:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        id:
-                          type: string
-                        peerId:
-                          type: number
-                        roles:
-                          type: array
-                          items:
-                            type: string
-                        rpcAddress:
-                          type: string
-                        httpAddress:
-                          type: string
-                        liveness:
-                          type: string
-                          enum:
-                            - alive
-                            - suspect
-                            - lost
-                        eligibility:
-                          type: string
-                          enum:
-                            - ready
-                            - draining
-                            - drained
-                        drainDeadlineAt:
-                          type: number
-                        cpuMillis:
-                          type: number
-                        memoryBytes:
-                          type: number
-                        slots:
-                          type: number
-                        running:
-                          type: number
-                        assigned:
-                          type: number
-                        drivers:
-                          type: array
-                          items:
-                            type: string
-                        labels:
-                          type: object
-                          propertyNames:
-                            type: string
-                          additionalProperties:
-                            type: string
-                        version:
-                          type: string
-                        lastHeardMillis:
-                          type: number
-                        lowDisk:
-                          type: boolean
-                        drain:
-                          type: object
-                          properties:
-                            startedAt:
-                              type: number
-                            principal:
-                              type: string
-                            message:
-                              type: string
-                          required:
-                            - startedAt
-                            - principal
-                            - message
-                          additionalProperties: {}
-                      required:
-                        - id
-                        - peerId
-                        - roles
-                        - rpcAddress
-                        - httpAddress
-                        - liveness
-                        - eligibility
-                        - drainDeadlineAt
-                        - cpuMillis
-                        - memoryBytes
-                        - slots
-                        - running
-                        - assigned
-                        - drivers
-                        - labels
-                        - version
-                        - lastHeardMillis
-                        - lowDisk
-                      additionalProperties: {}
-                  index:
-                    type: number
-                required:
-                  - nodes
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListNodesResponse"
         default:
           description: error
           content:
@@ -1650,20 +845,24 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/queue:
     get:
+      operationId: listQueue
+      tags:
+        - queue
       summary: List pending jobs in the order in which they will start
       parameters:
         - name: limit
           in: query
           required: false
           schema:
-            type: string
-            pattern: "^\\d{1,15}$"
+            type: integer
+            minimum: 0
+            maximum: 1000
         - name: cursor
           in: query
           required: false
+          description: nextCursor of the previous page
           schema:
             default: ""
-            description: nextCursor of the previous page
             type: string
       responses:
         2XX:
@@ -1671,34 +870,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  jobs:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        id:
-                          type: string
-                        position:
-                          type: number
-                          description: position among runnable jobs; 0 if the job is waiting for more than capacity
-                        waitingFor:
-                          type: string
-                      required:
-                        - id
-                        - position
-                        - waitingFor
-                      additionalProperties: {}
-                  total:
-                    type: number
-                  nextCursor:
-                    type: string
-                required:
-                  - jobs
-                  - total
-                  - nextCursor
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListQueueResponse"
         default:
           description: error
           content:
@@ -1707,6 +879,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/jobs/{id}/explain":
     get:
+      operationId: explainJob
+      tags:
+        - jobs
       summary: "Explain why a job is pending, node by node"
       parameters:
         - name: id
@@ -1720,19 +895,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                  state:
-                    type: string
-                  waitingFor:
-                    type: string
-                required:
-                  - id
-                  - state
-                  - waitingFor
-                additionalProperties: {}
+                $ref: "#/components/schemas/ExplainJobResponse"
         default:
           description: error
           content:
@@ -1741,6 +904,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/nodes/{id}/drain":
     post:
+      operationId: drainNode
+      tags:
+        - nodes
       summary: Drain a node
       parameters:
         - name: id
@@ -1749,33 +915,18 @@ paths:
           schema:
             type: string
       requestBody:
+        required: false
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                deadline:
-                  description: "time allowed for running jobs to finish, such as 1h"
-                  type:
-                    - string
-                    - number
-                message:
-                  default: ""
-                  type: string
-              additionalProperties: false
+              $ref: "#/components/schemas/DrainNodeRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/DrainNodeResponse"
         default:
           description: error
           content:
@@ -1784,6 +935,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/nodes/{id}/undrain":
     post:
+      operationId: undrainNode
+      tags:
+        - nodes
       summary: Let a drained node accept jobs again
       parameters:
         - name: id
@@ -1797,13 +951,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/UndrainNodeResponse"
         default:
           description: error
           content:
@@ -1812,6 +960,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/status:
     get:
+      operationId: getStatus
+      tags:
+        - status
       summary: Get the cluster status as seen by this node
       parameters: []
       responses:
@@ -1820,216 +971,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  clusterId:
-                    type: string
-                  clusterName:
-                    type: string
-                  nodeId:
-                    type: string
-                    description: The node that responded
-                  leaderId:
-                    type: string
-                  term:
-                    type: number
-                  commitIndex:
-                    type: number
-                  appliedIndex:
-                    type: number
-                  lastIndex:
-                    type: number
-                  role:
-                    type: string
-                  peers:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        nodeId:
-                          type: string
-                        peerId:
-                          type: number
-                        address:
-                          type: string
-                        role:
-                          type: string
-                        matchIndex:
-                          type: number
-                        nextIndex:
-                          type: number
-                        inflight:
-                          type: number
-                        lag:
-                          type: number
-                        active:
-                          type: boolean
-                        known:
-                          type: boolean
-                        progress:
-                          type: string
-                        inflightBytes:
-                          type: number
-                        session:
-                          type: number
-                        applyLag:
-                          type: number
-                        heartbeat:
-                          $ref: "#/components/schemas/Latency"
-                        logWrite:
-                          $ref: "#/components/schemas/Latency"
-                        clockAheadMillis:
-                          type: number
-                      required:
-                        - nodeId
-                        - peerId
-                        - address
-                        - role
-                        - matchIndex
-                        - nextIndex
-                        - inflight
-                        - lag
-                        - active
-                        - known
-                        - progress
-                        - inflightBytes
-                        - session
-                        - applyLag
-                        - clockAheadMillis
-                      additionalProperties: {}
-                  counts:
-                    type: object
-                    properties:
-                      pending:
-                        type: number
-                      assigned:
-                        type: number
-                      running:
-                        type: number
-                      completed:
-                        type: number
-                      failed:
-                        type: number
-                      cancelled:
-                        type: number
-                    required:
-                      - pending
-                      - assigned
-                      - running
-                      - completed
-                      - failed
-                      - cancelled
-                    additionalProperties: {}
-                  uptimeMillis:
-                    type: number
-                  version:
-                    type: string
-                  featureLevel:
-                    type: number
-                  digestAgeMillis:
-                    type: number
-                  ready:
-                    type: boolean
-                  stateHash:
-                    type: string
-                  warnings:
-                    type: array
-                    items:
-                      type: string
-                  alerts:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        schedule:
-                          type: string
-                        kind:
-                          type: string
-                        since:
-                          type: number
-                        detail:
-                          type: string
-                      required:
-                        - schedule
-                        - kind
-                        - since
-                        - detail
-                      additionalProperties: {}
-                  firstIndex:
-                    type: number
-                  durableIndex:
-                    type: number
-                  snapshotIndex:
-                    type: number
-                  votedFor:
-                    type: string
-                  diskStalled:
-                    type: boolean
-                  transferee:
-                    type: string
-                  uncommittedBytes:
-                    type: number
-                  logWrite:
-                    $ref: "#/components/schemas/Latency"
-                  commit:
-                    $ref: "#/components/schemas/Latency"
-                  apply:
-                    $ref: "#/components/schemas/Latency"
-                  loopLag:
-                    $ref: "#/components/schemas/Latency"
-                  webAddress:
-                    type: string
-                  elements:
-                    type: object
-                    properties:
-                      pending:
-                        type: number
-                      assigned:
-                        type: number
-                      running:
-                        type: number
-                      completed:
-                        type: number
-                      failed:
-                        type: number
-                      cancelled:
-                        type: number
-                    required:
-                      - pending
-                      - assigned
-                      - running
-                      - completed
-                      - failed
-                      - cancelled
-                    additionalProperties: {}
-                required:
-                  - clusterId
-                  - clusterName
-                  - nodeId
-                  - leaderId
-                  - term
-                  - commitIndex
-                  - appliedIndex
-                  - lastIndex
-                  - role
-                  - peers
-                  - uptimeMillis
-                  - version
-                  - featureLevel
-                  - digestAgeMillis
-                  - ready
-                  - stateHash
-                  - warnings
-                  - alerts
-                  - firstIndex
-                  - durableIndex
-                  - snapshotIndex
-                  - votedFor
-                  - diskStalled
-                  - transferee
-                  - uncommittedBytes
-                  - webAddress
-                additionalProperties: {}
+                $ref: "#/components/schemas/GetStatusResponse"
         default:
           description: error
           content:
@@ -2038,6 +980,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/members:
     get:
+      operationId: listMembers
+      tags:
+        - members
       summary: List cluster members and their Raft roles
       parameters: []
       responses:
@@ -2046,60 +991,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  members:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        nodeId:
-                          type: string
-                        peerId:
-                          type: number
-                        role:
-                          type: string
-                        seat:
-                          type: string
-                        rpcAddress:
-                          type: string
-                        httpAddress:
-                          type: string
-                        storeId:
-                          type: string
-                        matchIndex:
-                          type: number
-                        lag:
-                          type: number
-                        known:
-                          type: boolean
-                        active:
-                          type: boolean
-                        liveness:
-                          type: string
-                        running:
-                          type: number
-                      required:
-                        - nodeId
-                        - peerId
-                        - role
-                        - seat
-                        - rpcAddress
-                        - httpAddress
-                        - storeId
-                        - matchIndex
-                        - lag
-                        - known
-                        - active
-                        - liveness
-                        - running
-                      additionalProperties: {}
-                  tolerates:
-                    type: number
-                required:
-                  - members
-                  - tolerates
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListMembersResponse"
         default:
           description: error
           content:
@@ -2108,6 +1000,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/members/{id}/promote":
     post:
+      operationId: promoteMember
+      tags:
+        - members
       summary: Promote a learner to a voter
       parameters:
         - name: id
@@ -2121,13 +1016,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/PromoteMemberResponse"
         default:
           description: error
           content:
@@ -2136,6 +1025,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/members/{id}/leave":
     post:
+      operationId: removeMember
+      tags:
+        - members
       summary: Drain a node and remove it from the cluster
       parameters:
         - name: id
@@ -2144,30 +1036,18 @@ paths:
           schema:
             type: string
       requestBody:
+        required: false
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                deadline:
-                  description: "time allowed for running jobs to finish, such as 1h"
-                  type:
-                    - string
-                    - number
-              additionalProperties: false
+              $ref: "#/components/schemas/RemoveMemberRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/RemoveMemberResponse"
         default:
           description: error
           content:
@@ -2176,50 +1056,24 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/join-tokens:
     post:
+      operationId: createJoinToken
+      tags:
+        - join-tokens
       summary: Create a join token
       parameters: []
       requestBody:
+        required: false
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                expires:
-                  type:
-                    - string
-                    - number
-                uses:
-                  default: 1
-                  type: integer
-                  minimum: 1
-                  maximum: 1000
-                role:
-                  default: server
-                  description: a worker does not vote
-                  type: string
-                  enum:
-                    - server
-                    - worker
-              additionalProperties: false
+              $ref: "#/components/schemas/CreateJoinTokenRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  token:
-                    type: string
-                  tokenId:
-                    type: string
-                  expiresAt:
-                    type: number
-                required:
-                  - token
-                  - tokenId
-                  - expiresAt
-                additionalProperties: {}
+                $ref: "#/components/schemas/CreateJoinTokenResponse"
         default:
           description: error
           content:
@@ -2228,6 +1082,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/join-tokens/{id}":
     delete:
+      operationId: revokeJoinToken
+      tags:
+        - join-tokens
       summary: Revoke a join token
       parameters:
         - name: id
@@ -2241,13 +1098,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/RevokeJoinTokenResponse"
         default:
           description: error
           content:
@@ -2256,35 +1107,24 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/transfer-leader:
     post:
+      operationId: transferLeader
+      tags:
+        - transfer-leader
       summary: Transfer leadership to another node
       parameters: []
       requestBody:
+        required: false
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                to:
-                  default: ""
-                  description: "if empty, the most up-to-date voter"
-                  type: string
-              additionalProperties: false
+              $ref: "#/components/schemas/TransferLeaderRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  leaderId:
-                    type: string
-                  term:
-                    type: number
-                required:
-                  - leaderId
-                  - term
-                additionalProperties: {}
+                $ref: "#/components/schemas/TransferLeaderResponse"
         default:
           description: error
           content:
@@ -2293,62 +1133,32 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/log:
     get:
+      operationId: listLog
+      tags:
+        - log
       summary: "List the latest Raft log entries, or those from a given index"
       parameters:
         - name: from
           in: query
           required: false
           schema:
-            type: string
-            pattern: "^\\d{1,15}$"
+            type: integer
+            minimum: 0
+            maximum: 9007199254740991
         - name: limit
           in: query
           required: false
           schema:
-            type: string
-            pattern: "^\\d{1,15}$"
+            type: integer
+            minimum: 0
+            maximum: 1000
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  entries:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        index:
-                          type: number
-                        term:
-                          type: number
-                        kind:
-                          type: string
-                        bytes:
-                          type: number
-                        committed:
-                          type: boolean
-                        command:
-                          type: string
-                        summary:
-                          type: string
-                      required:
-                        - index
-                        - term
-                        - kind
-                        - bytes
-                        - committed
-                        - command
-                        - summary
-                      additionalProperties: {}
-                  commitIndex:
-                    type: number
-                required:
-                  - entries
-                  - commitIndex
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListLogResponse"
         default:
           description: error
           content:
@@ -2357,6 +1167,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/schedules:
     get:
+      operationId: listSchedules
+      tags:
+        - schedules
       summary: List schedules and their next runs
       parameters: []
       responses:
@@ -2365,18 +1178,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  schedules:
-                    type: array
-                    items:
-                      $ref: "#/components/schemas/Schedule"
-                  index:
-                    type: number
-                required:
-                  - schedules
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListSchedulesResponse"
         default:
           description: error
           content:
@@ -2385,6 +1187,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/schedules/{id}":
     get:
+      operationId: getSchedule
+      tags:
+        - schedules
       summary: Get a schedule with its history and next runs
       parameters:
         - name: id
@@ -2396,234 +1201,32 @@ paths:
           in: query
           required: false
           schema:
-            type: string
-            pattern: "^\\d{1,15}$"
+            type: integer
+            minimum: 0
+            maximum: 1000
         - name: history
           in: query
           required: false
+          description: how many runs to return; 20 by default
           schema:
-            description: how many runs to return; 20 by default
-            type: string
-            pattern: "^\\d{1,15}$"
+            type: integer
+            minimum: 0
+            maximum: 1000
         - name: before
           in: query
           required: false
+          description: only runs for earlier times
           schema:
             type: string
             format: date-time
             pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z|([+-](?:[01]\\d|2[0-3]):[0-5]\\d)))$"
-            description: only runs for earlier times
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  name:
-                    type: string
-                  cron:
-                    type:
-                      - string
-                      - "null"
-                  everyMillis:
-                    type:
-                      - number
-                      - "null"
-                  at:
-                    anyOf:
-                      - type: string
-                        format: date-time
-                        pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                      - type: "null"
-                  timezone:
-                    type: string
-                  overlap:
-                    type: string
-                  catchUpMax:
-                    type: number
-                  jitterMillis:
-                    type: number
-                  noSuccessForMillis:
-                    type:
-                      - number
-                      - "null"
-                  runningForMillis:
-                    type:
-                      - number
-                      - "null"
-                  paused:
-                    type: boolean
-                  by:
-                    type: string
-                    description: "The owner, such as user/alice"
-                  updatedAt:
-                    anyOf:
-                      - type: string
-                        format: date-time
-                        pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                      - type: "null"
-                  nextAt:
-                    anyOf:
-                      - type: string
-                        format: date-time
-                        pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                      - type: "null"
-                  lastAt:
-                    anyOf:
-                      - type: string
-                        format: date-time
-                        pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                      - type: "null"
-                  lastSuccessAt:
-                    anyOf:
-                      - type: string
-                        format: date-time
-                        pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                      - type: "null"
-                  missedRuns:
-                    type: number
-                    description: "Runs that were missed, refused, or skipped behind a waiting run"
-                  alerts:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        kind:
-                          type: string
-                        since:
-                          type: string
-                          format: date-time
-                          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                        detail:
-                          type: string
-                      required:
-                        - kind
-                        - since
-                        - detail
-                      additionalProperties: {}
-                  waiting:
-                    type: array
-                    items:
-                      anyOf:
-                        - type: string
-                          format: date-time
-                          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                        - type: "null"
-                    description: Runs that are queued behind an unfinished run
-                  parameters:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                        type:
-                          type: string
-                        required:
-                          type: boolean
-                        default:
-                          type: string
-                        choices:
-                          type: array
-                          items:
-                            type: string
-                        description:
-                          type: string
-                      required:
-                        - name
-                        - type
-                        - required
-                        - default
-                        - choices
-                        - description
-                      additionalProperties: {}
-                    description: The parameters that a run can set
-                  jobs:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                        spec:
-                          anyOf:
-                            - $ref: "#/components/schemas/JobSpec"
-                            - type: "null"
-                      required:
-                        - name
-                        - spec
-                      additionalProperties: {}
-                  history:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        at:
-                          type: string
-                          format: date-time
-                          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                        outcome:
-                          type: string
-                        detail:
-                          type: string
-                        jobs:
-                          type: array
-                          items:
-                            type: object
-                            properties:
-                              id:
-                                type: string
-                              state:
-                                type: string
-                            required:
-                              - id
-                              - state
-                            additionalProperties: {}
-                        flowState:
-                          type: string
-                          description: "The state of the run's flow, if it has one"
-                      required:
-                        - at
-                        - outcome
-                        - detail
-                        - jobs
-                        - flowState
-                      additionalProperties: {}
-                  backfill:
-                    $ref: "#/components/schemas/Backfill"
-                  next:
-                    type: array
-                    items:
-                      type: string
-                      format: date-time
-                      pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                required:
-                  - name
-                  - cron
-                  - everyMillis
-                  - at
-                  - timezone
-                  - overlap
-                  - catchUpMax
-                  - jitterMillis
-                  - noSuccessForMillis
-                  - runningForMillis
-                  - paused
-                  - by
-                  - updatedAt
-                  - nextAt
-                  - lastAt
-                  - lastSuccessAt
-                  - missedRuns
-                  - alerts
-                  - waiting
-                  - parameters
-                  - jobs
-                  - history
-                  - next
-                additionalProperties: {}
+                $ref: "#/components/schemas/GetScheduleResponse"
         default:
           description: error
           content:
@@ -2631,6 +1234,9 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     post:
+      operationId: putSchedule
+      tags:
+        - schedules
       summary: Create or update a schedule
       parameters:
         - name: id
@@ -2642,18 +1248,15 @@ paths:
           in: query
           required: false
           schema:
-            type:
-              - string
-              - boolean
+            type: boolean
         - name: takeOver
           in: query
           required: false
+          description: "replace another user's schedule and become its owner"
           schema:
-            description: "replace another user's schedule and become its owner"
-            type:
-              - string
-              - boolean
+            type: boolean
       requestBody:
+        required: true
         content:
           application/yaml:
             schema:
@@ -2661,521 +1264,14 @@ paths:
               description: "the schedule, as written under its name in a file"
           application/json:
             schema:
-              type: object
-              properties:
-                name:
-                  description: Job name; does not have to be unique
-                  type: string
-                command:
-                  description: "Program and arguments, as a list"
-                  type: array
-                  items:
-                    type: string
-                run:
-                  description: "Shell script to run instead of `command`"
-                  type: string
-                image:
-                  description: "Container image; without one, the node's default image or a process sandbox is used"
-                  type: string
-                driver:
-                  description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
-                  type: string
-                  enum:
-                    - auto
-                    - docker
-                    - process
-                    - plain
-                env:
-                  description: Environment variables; names that start with NL_ are reserved
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties:
-                    type: string
-                resources:
-                  description: Resources that are reserved for the job and enforced as limits
-                  type: object
-                  properties:
-                    cpu:
-                      description: CPU cores; the smallest enforced limit is 10m (default 0.5)
-                      type:
-                        - string
-                        - number
-                    memory:
-                      description: "Memory to reserve, also the limit (default 256Mi)"
-                      type:
-                        - string
-                        - number
-                    pids:
-                      description: Maximum number of processes (default 128)
-                      type: number
-                  additionalProperties: false
-                timeout:
-                  description: Maximum run time of each attempt (default 1h)
-                  type:
-                    - string
-                    - number
-                start_timeout:
-                  description: "Maximum time to start an attempt, including the image pull (default 10m)"
-                  type:
-                    - string
-                    - number
-                pending_timeout:
-                  description: Maximum time to wait for a node before the job fails
-                  type:
-                    - string
-                    - number
-                kill_grace:
-                  description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
-                  type:
-                    - string
-                    - number
-                retries:
-                  description: "Retry policy; a number sets `count`"
-                  anyOf:
-                    - type: number
-                    - type: object
-                      properties:
-                        count:
-                          description: Number of retries if the program fails (default 0)
-                          type: number
-                        backoff:
-                          description: "Delay before the first retry, doubled after each failure (default 5s)"
-                          type:
-                            - string
-                            - number
-                        max_backoff:
-                          description: "Maximum delay; if not set, at least `backoff` (default 5m)"
-                          type:
-                            - string
-                            - number
-                        on_exit:
-                          description: Retry only after these exit codes
-                          type: array
-                          items:
-                            type: number
-                        not_on_exit:
-                          description: Never retry after these exit codes
-                          type: array
-                          items:
-                            type: number
-                      additionalProperties: false
-                on_lost:
-                  description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
-                  type: string
-                  enum:
-                    - rerun
-                    - fail
-                    - wait
-                once:
-                  description: Run at most once; never start a second attempt
-                  type: boolean
-                priority:
-                  description: 0 to 100; higher priorities start first (default 50)
-                  type: number
-                labels:
-                  description: Key-value pairs for selecting and grouping jobs
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties:
-                    type: string
-                output_keep:
-                  description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
-                  type:
-                    - string
-                    - number
-                entrypoint:
-                  description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
-                  type: array
-                  items:
-                    type: string
-                workdir:
-                  description: "Working directory; defaults to the image's, or /tmp"
-                  type: string
-                user:
-                  description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
-                  type: string
-                network:
-                  description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
-                  type: string
-                  enum:
-                    - none
-                    - bridge
-                    - host
-                tmp:
-                  description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
-                  type:
-                    - string
-                    - number
-                pull:
-                  description: "When to pull the image: `missing`, `always` or `never`"
-                  type: string
-                  enum:
-                    - missing
-                    - always
-                    - never
-                stdin:
-                  description: Text to pass on standard input
-                  anyOf:
-                    - type: string
-                    - type: object
-                      properties:
-                        base64:
-                          type: string
-                      required:
-                        - base64
-                      additionalProperties: false
-                files:
-                  description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties:
-                    anyOf:
-                      - type: string
-                      - type: object
-                        properties:
-                          text:
-                            type: string
-                          base64:
-                            type: string
-                          executable:
-                            type: boolean
-                        additionalProperties: false
-                upload:
-                  description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
-                  type: string
-                volumes:
-                  description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
-                  type: array
-                  items:
-                    type: string
-                secrets:
-                  description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
-                  type: array
-                  items:
-                    type: string
-                artifacts:
-                  description: Glob patterns of files to keep when the job finishes
-                  type: array
-                  items:
-                    type: string
-                result:
-                  description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
-                  type: string
-                devices:
-                  description: "Devices of the node to expose, such as /dev/fuse"
-                  type: array
-                  items:
-                    type: string
-                gpus:
-                  description: "Number of GPUs to reserve, or `all`"
-                  type: string
-                require:
-                  description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
-                  anyOf:
-                    - type: array
-                      items:
-                        type: string
-                    - type: object
-                      propertyNames:
-                        type: string
-                      additionalProperties:
-                        type: string
-                prefer:
-                  description: Labels of nodes to use first if they have free capacity
-                  anyOf:
-                    - type: array
-                      items:
-                        type: string
-                    - type: object
-                      propertyNames:
-                        type: string
-                      additionalProperties:
-                        type: string
-                placement:
-                  description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
-                  type: string
-                  enum:
-                    - ""
-                    - least-loaded
-                    - round-robin
-                    - random
-                    - capacity-aware
-                    - binpack
-                    - spread
-                here:
-                  description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
-                  type: string
-                machine:
-                  description: "Host name of the machine that has the `here` directory; the CLI sets its own"
-                  type: string
-                notify:
-                  description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
-                  anyOf:
-                    - type: string
-                    - type: object
-                      properties:
-                        to:
-                          type: string
-                        when:
-                          type: string
-                          enum:
-                            - success
-                            - failure
-                            - any
-                        format:
-                          type: string
-                          enum:
-                            - json
-                            - slack
-                            - mattermost
-                            - discord
-                            - teams
-                            - google-chat
-                        stderr:
-                          anyOf:
-                            - type: boolean
-                            - type: integer
-                              minimum: -9007199254740991
-                              maximum: 9007199254740991
-                        secret:
-                          type: string
-                      required:
-                        - to
-                      additionalProperties: false
-                    - type: array
-                      items:
-                        anyOf:
-                          - type: string
-                          - type: object
-                            properties:
-                              to:
-                                type: string
-                              when:
-                                type: string
-                                enum:
-                                  - success
-                                  - failure
-                                  - any
-                              format:
-                                type: string
-                                enum:
-                                  - json
-                                  - slack
-                                  - mattermost
-                                  - discord
-                                  - teams
-                                  - google-chat
-                              stderr:
-                                anyOf:
-                                  - type: boolean
-                                  - type: integer
-                                    minimum: -9007199254740991
-                                    maximum: 9007199254740991
-                              secret:
-                                type: string
-                            required:
-                              - to
-                            additionalProperties: false
-                after:
-                  description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
-                  anyOf:
-                    - type: string
-                    - type: object
-                      properties:
-                        job:
-                          type: string
-                        when:
-                          type: string
-                          enum:
-                            - success
-                            - failure
-                            - any
-                      required:
-                        - job
-                      additionalProperties: false
-                    - type: array
-                      items:
-                        anyOf:
-                          - type: string
-                          - type: object
-                            properties:
-                              job:
-                                type: string
-                              when:
-                                type: string
-                                enum:
-                                  - success
-                                  - failure
-                                  - any
-                            required:
-                              - job
-                            additionalProperties: false
-                array:
-                  description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
-                  anyOf:
-                    - type: integer
-                      minimum: -9007199254740991
-                      maximum: 9007199254740991
-                    - type: object
-                      properties:
-                        count:
-                          type: integer
-                          minimum: -9007199254740991
-                          maximum: 9007199254740991
-                        items:
-                          type: array
-                          items:
-                            type:
-                              - string
-                              - number
-                        items_from:
-                          type: string
-                        max_parallel:
-                          type: integer
-                          minimum: -9007199254740991
-                          maximum: 9007199254740991
-                        only:
-                          type: array
-                          items:
-                            type: integer
-                            minimum: -9007199254740991
-                            maximum: 9007199254740991
-                      additionalProperties: false
-                concurrency:
-                  description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
-                  anyOf:
-                    - type: string
-                    - type: object
-                      properties:
-                        key:
-                          type: string
-                        overlap:
-                          type: string
-                          enum:
-                            - queue
-                            - replace
-                            - refuse
-                      required:
-                        - key
-                      additionalProperties: false
-                allow_failure:
-                  description: A failure neither fails the flow nor enters the dead-letter queue
-                  type: boolean
-                type:
-                  description: Template that supplies the fields that are not set here
-                  type: string
-                parameters:
-                  description: "With `jobs`: a list of declarations, as in a template. With `type`: the values, by name"
-                  anyOf:
-                    - type: array
-                      items:
-                        type: object
-                        properties: {}
-                        additionalProperties: {}
-                    - type: object
-                      propertyNames:
-                        type: string
-                      additionalProperties: {}
-                payload:
-                  description: "Input data for the template's job"
-                cron:
-                  description: "Cron expression (minute, hour, day, month, weekday), or a shortcut such as `@daily`"
-                  type: string
-                every:
-                  description: "Interval between runs, such as 10m; use instead of `cron`"
-                  type: string
-                at:
-                  description: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`"
-                  type: string
-                timezone:
-                  description: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)"
-                  type: string
-                overlap:
-                  description: "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both"
-                  type: string
-                catch_up:
-                  description: "Which missed runs to start: `latest`, `all`, `none`, or up to 99 of the most recent"
-                  type:
-                    - string
-                    - number
-                jitter:
-                  description: "Maximum delay added to each run, to spread out start times (default 0)"
-                  type:
-                    - string
-                    - number
-                alert:
-                  description: "When to alert: `no_success_for` (no run has succeeded for this long) and `running_for` (a run is still running after this long)"
-                  type: object
-                  properties:
-                    no_success_for:
-                      type:
-                        - string
-                        - number
-                    running_for:
-                      type:
-                        - string
-                        - number
-                  additionalProperties: false
-                paused:
-                  description: "`true` or `false`; if omitted, the schedule keeps its current state"
-                  type: boolean
-                defaults:
-                  description: "Job fields that apply to every job in `jobs` and `finally`"
-                  type: object
-                  properties: {}
-                  additionalProperties: {}
-                jobs:
-                  description: "Several jobs, by name; for a single job, put its fields directly in the schedule"
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties:
-                    $ref: "#/components/schemas/JobDocument"
-                finally:
-                  description: "Jobs that run after all `jobs`, also after a failure, a cancellation or the `timeout`"
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties:
-                    $ref: "#/components/schemas/JobDocument"
-              additionalProperties: {}
+              $ref: "#/components/schemas/ScheduleDocument"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  change:
-                    type: string
-                    enum:
-                      - created
-                      - changed
-                      - same
-                  fields:
-                    type: array
-                    items:
-                      type: string
-                    description: "names of the changed fields, as in the schedule file"
-                  nextAt:
-                    anyOf:
-                      - type: string
-                        format: date-time
-                        pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                      - type: "null"
-                  previousOwner:
-                    type: string
-                    description: empty unless the owner changes
-                required:
-                  - change
-                  - fields
-                  - nextAt
-                  - previousOwner
-                additionalProperties: {}
+                $ref: "#/components/schemas/PutScheduleResponse"
         default:
           description: error
           content:
@@ -3183,6 +1279,9 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     delete:
+      operationId: removeSchedule
+      tags:
+        - schedules
       summary: Remove a schedule; its jobs keep running
       parameters:
         - name: id
@@ -3196,13 +1295,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/RemoveScheduleResponse"
         default:
           description: error
           content:
@@ -3211,6 +1304,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/schedules/{id}/pause":
     post:
+      operationId: pauseSchedule
+      tags:
+        - schedules
       summary: Pause a schedule
       parameters:
         - name: id
@@ -3224,13 +1320,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/PauseScheduleResponse"
         default:
           description: error
           content:
@@ -3239,6 +1329,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/schedules/{id}/resume":
     post:
+      operationId: resumeSchedule
+      tags:
+        - schedules
       summary: Resume a schedule
       parameters:
         - name: id
@@ -3252,13 +1345,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/ResumeScheduleResponse"
         default:
           description: error
           content:
@@ -3267,51 +1354,36 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/schedules/{id}/run":
     post:
+      operationId: runSchedule
+      tags:
+        - schedules
       summary: Start a run of a schedule now
       parameters:
         - name: id
           in: path
           required: true
           schema:
+            &schema4
             type: string
         - name: Idempotency-Key
           description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
-            type: string
+            *schema4
       requestBody:
+        required: false
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                parameters:
-                  default: {}
-                  description: "values for this run, by name"
-                  type: object
-                  propertyNames:
-                    type: string
-                  additionalProperties: {}
-              additionalProperties: false
+              $ref: "#/components/schemas/RunScheduleRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                  jobIds:
-                    type: array
-                    items:
-                      type: string
-                required:
-                  - index
-                  - jobIds
-                additionalProperties: {}
+                $ref: "#/components/schemas/RunScheduleResponse"
         default:
           description: error
           content:
@@ -3320,82 +1392,36 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/schedules/{id}/backfill":
     post:
+      operationId: backfillSchedule
+      tags:
+        - schedules
       summary: Run a schedule for a range of past times; the schedule shows the progress
       parameters:
         - name: id
           in: path
           required: true
           schema:
+            &schema5
             type: string
         - name: Idempotency-Key
           description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
-            type: string
+            *schema5
       requestBody:
+        required: true
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                from:
-                  type: string
-                  description: "the first date or time, in the schedule's time zone"
-                to:
-                  type: string
-                  description: "the last date or time, inclusive"
-                maxParallel:
-                  default: 1
-                  type: integer
-                  minimum: 1
-                  maximum: 100
-                rerun:
-                  default: false
-                  type: boolean
-                  description: also run the times that have succeeded
-                dryRun:
-                  default: false
-                  type: boolean
-                  description: only list the times
-              required:
-                - from
-                - to
-              additionalProperties: false
+              $ref: "#/components/schemas/BackfillScheduleRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                  backfill:
-                    anyOf:
-                      - $ref: "#/components/schemas/Backfill"
-                      - type: "null"
-                  times:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        at:
-                          type: string
-                          format: date-time
-                          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
-                        skip:
-                          type: boolean
-                      required:
-                        - at
-                        - skip
-                      additionalProperties: {}
-                required:
-                  - index
-                  - backfill
-                  - times
-                additionalProperties: {}
+                $ref: "#/components/schemas/BackfillScheduleResponse"
         default:
           description: error
           content:
@@ -3403,6 +1429,9 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     delete:
+      operationId: cancelBackfill
+      tags:
+        - schedules
       summary: Stop a backfill and cancel its unfinished runs
       parameters:
         - name: id
@@ -3416,18 +1445,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                  backfill:
-                    anyOf:
-                      - $ref: "#/components/schemas/Backfill"
-                      - type: "null"
-                required:
-                  - index
-                  - backfill
-                additionalProperties: {}
+                $ref: "#/components/schemas/CancelBackfillResponse"
         default:
           description: error
           content:
@@ -3436,6 +1454,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/secrets:
     get:
+      operationId: listSecrets
+      tags:
+        - secrets
       summary: "List the secrets that you may use, without their values"
       parameters: []
       responses:
@@ -3444,36 +1465,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  secrets:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                        users:
-                          type: array
-                          items:
-                            type: string
-                        updatedAt:
-                          type: number
-                        principal:
-                          type: string
-                          description: "the user who last set it, such as user/alice"
-                      required:
-                        - name
-                        - users
-                        - updatedAt
-                        - principal
-                      additionalProperties: {}
-                  index:
-                    type: number
-                required:
-                  - secrets
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListSecretsResponse"
         default:
           description: error
           content:
@@ -3482,6 +1474,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/secrets/{id}":
     post:
+      operationId: setSecret
+      tags:
+        - secrets
       summary: Set a secret
       parameters:
         - name: id
@@ -3492,32 +1487,25 @@ paths:
         - name: users
           in: query
           required: false
+          description: "comma-separated users whose jobs may use it; if empty, unchanged, or only you for a new secret"
           schema:
             default: ""
-            description: "comma-separated users whose jobs may use it; if empty, unchanged, or only you for a new secret"
             type: string
       requestBody:
+        required: false
         content:
           application/octet-stream:
             schema:
               type: string
               description: the raw value
+              format: binary
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                  existed:
-                    type: boolean
-                required:
-                  - index
-                  - existed
-                additionalProperties: {}
+                $ref: "#/components/schemas/SetSecretResponse"
         default:
           description: error
           content:
@@ -3525,6 +1513,9 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     delete:
+      operationId: removeSecret
+      tags:
+        - secrets
       summary: Remove a secret
       parameters:
         - name: id
@@ -3538,13 +1529,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/RemoveSecretResponse"
         default:
           description: error
           content:
@@ -3553,48 +1538,24 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/notifications/test:
     post:
+      operationId: testNotification
+      tags:
+        - notifications
       summary: Send a test notification to an allowed webhook or to the notification command
       parameters: []
       requestBody:
+        required: false
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                to:
-                  default: ""
-                  description: "a URL, or command"
-                  type: string
-                format:
-                  type: string
-                  enum:
-                    - json
-                    - slack
-                    - mattermost
-                    - discord
-                    - teams
-                    - google-chat
-                secret:
-                  default: ""
-                  description: the name of the secret that signs the request
-                  type: string
-              additionalProperties: false
+              $ref: "#/components/schemas/TestNotificationRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  format:
-                    type: string
-                  nodeId:
-                    type: string
-                required:
-                  - format
-                  - nodeId
-                additionalProperties: {}
+                $ref: "#/components/schemas/TestNotificationResponse"
         default:
           description: error
           content:
@@ -3603,59 +1564,30 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/usage:
     get:
+      operationId: listUsage
+      tags:
+        - usage
       summary: Get resource usage by day
       parameters:
         - name: since
           in: query
           required: false
+          description: start from the day that contains this time
           schema:
-            description: start from the day that contains this time
             type: string
         - name: byLabel
           in: query
           required: false
+          description: group by this label instead of by user
           schema:
-            description: group by this label instead of by user
-            type:
-              - string
-              - boolean
+            type: boolean
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  days:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        day:
-                          type: string
-                          format: date
-                          pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))$"
-                        subject:
-                          type: string
-                          description: "such as user/alice, or team=finance"
-                        attempts:
-                          type: number
-                        failures:
-                          type: number
-                        coreHours:
-                          type: number
-                          description: based on the reserved amount
-                      required:
-                        - day
-                        - subject
-                        - attempts
-                        - failures
-                        - coreHours
-                      additionalProperties: {}
-                required:
-                  - days
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListUsageResponse"
         default:
           description: error
           content:
@@ -3664,6 +1596,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/usage/live:
     get:
+      operationId: getLiveUsage
+      tags:
+        - usage
       summary: Get the used and reserved CPU and memory of nodes and running jobs
       parameters: []
       responses:
@@ -3681,6 +1616,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/quotas:
     get:
+      operationId: listQuotas
+      tags:
+        - quotas
       summary: List quotas
       parameters: []
       responses:
@@ -3689,38 +1627,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  quotas:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        user:
-                          type: string
-                          description: "a user name, or * for all users without their own quota"
-                        running:
-                          type: number
-                          description: maximum jobs assigned to a node or running; 0 means no limit
-                        jobs:
-                          type: number
-                          description: maximum unfinished jobs; 0 means no limit
-                        share:
-                          type: number
-                          description: relative share of a full cluster
-                        isOwn:
-                          type: boolean
-                          description: false for a user with jobs to whom the quota of * applies
-                      required:
-                        - user
-                        - running
-                        - jobs
-                        - share
-                        - isOwn
-                      additionalProperties: {}
-                required:
-                  - quotas
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListQuotasResponse"
         default:
           description: error
           content:
@@ -3729,6 +1636,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/quotas/{id}":
     post:
+      operationId: setQuota
+      tags:
+        - quotas
       summary: "Set the quota of a user, or the default quota (*)"
       parameters:
         - name: id
@@ -3737,40 +1647,18 @@ paths:
           schema:
             type: string
       requestBody:
+        required: false
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                running:
-                  default: 0
-                  type: integer
-                  minimum: 0
-                  maximum: 1000000
-                jobs:
-                  default: 0
-                  type: integer
-                  minimum: 0
-                  maximum: 1000000
-                share:
-                  default: 0
-                  type: integer
-                  minimum: 0
-                  maximum: 1000000
-              additionalProperties: false
+              $ref: "#/components/schemas/SetQuotaRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/SetQuotaResponse"
         default:
           description: error
           content:
@@ -3779,6 +1667,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/templates:
     get:
+      operationId: listTemplates
+      tags:
+        - templates
       summary: List templates
       parameters: []
       responses:
@@ -3787,76 +1678,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  templates:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                        version:
-                          type: number
-                          description: 0 for a built-in template
-                        description:
-                          type: string
-                        parameters:
-                          type: array
-                          items:
-                            type: object
-                            properties:
-                              name:
-                                type: string
-                              type:
-                                type: string
-                                enum:
-                                  - string
-                                  - integer
-                                  - number
-                                  - boolean
-                                  - choice
-                                  - json
-                              required:
-                                type: boolean
-                              default:
-                                type: string
-                              choices:
-                                type: array
-                                items:
-                                  type: string
-                              description:
-                                type: string
-                            required:
-                              - name
-                              - type
-                              - required
-                              - default
-                              - choices
-                              - description
-                            additionalProperties: {}
-                        updatedAt:
-                          type: number
-                        principal:
-                          type: string
-                        isFlow:
-                          type: boolean
-                          description: "submit it with POST /v1/flows and `type`"
-                      required:
-                        - name
-                        - version
-                        - description
-                        - parameters
-                        - updatedAt
-                        - principal
-                        - isFlow
-                      additionalProperties: {}
-                  index:
-                    type: number
-                required:
-                  - templates
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListTemplatesResponse"
         default:
           description: error
           content:
@@ -3865,6 +1687,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/templates/{id}":
     get:
+      operationId: getTemplate
+      tags:
+        - templates
       summary: Get a template by NAME or NAME@VERSION
       parameters:
         - name: id
@@ -3878,70 +1703,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  name:
-                    type: string
-                  version:
-                    type: number
-                    description: 0 for a built-in template
-                  description:
-                    type: string
-                  parameters:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                        type:
-                          type: string
-                          enum:
-                            - string
-                            - integer
-                            - number
-                            - boolean
-                            - choice
-                            - json
-                        required:
-                          type: boolean
-                        default:
-                          type: string
-                        choices:
-                          type: array
-                          items:
-                            type: string
-                        description:
-                          type: string
-                      required:
-                        - name
-                        - type
-                        - required
-                        - default
-                        - choices
-                        - description
-                      additionalProperties: {}
-                  updatedAt:
-                    type: number
-                  principal:
-                    type: string
-                  isFlow:
-                    type: boolean
-                    description: "submit it with POST /v1/flows and `type`"
-                  definition:
-                    type: object
-                    properties: {}
-                    additionalProperties: {}
-                required:
-                  - name
-                  - version
-                  - description
-                  - parameters
-                  - updatedAt
-                  - principal
-                  - isFlow
-                  - definition
-                additionalProperties: {}
+                $ref: "#/components/schemas/GetTemplateResponse"
         default:
           description: error
           content:
@@ -3949,6 +1711,9 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     post:
+      operationId: putTemplate
+      tags:
+        - templates
       summary: Create or update a template from YAML or JSON
       parameters:
         - name: id
@@ -3957,39 +1722,11 @@ paths:
           schema:
             type: string
       requestBody:
+        required: true
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                parameters:
-                  type: array
-                  items:
-                    type: object
-                    properties:
-                      name:
-                        type: string
-                      type:
-                        type: string
-                        enum:
-                          - string
-                          - integer
-                          - number
-                          - boolean
-                          - choice
-                          - json
-                      required:
-                        type: boolean
-                      default:
-                        type: string
-                      choices:
-                        type: array
-                        items:
-                          type: string
-                      description:
-                        type: string
-                    additionalProperties: {}
-              additionalProperties: {}
+              $ref: "#/components/schemas/TemplateDocument"
           application/yaml:
             schema:
               type: string
@@ -3999,19 +1736,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                  version:
-                    type: number
-                  unchanged:
-                    type: boolean
-                required:
-                  - index
-                  - version
-                  - unchanged
-                additionalProperties: {}
+                $ref: "#/components/schemas/PutTemplateResponse"
         default:
           description: error
           content:
@@ -4019,6 +1744,9 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     delete:
+      operationId: removeTemplate
+      tags:
+        - templates
       summary: Remove a template
       parameters:
         - name: id
@@ -4032,13 +1760,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/RemoveTemplateResponse"
         default:
           description: error
           content:
@@ -4047,41 +1769,46 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/templates/{id}/jobs":
     post:
+      operationId: submitTemplate
+      tags:
+        - templates
       summary: Submit a job from a template
       parameters:
         - name: id
           in: path
           required: true
           schema:
+            &schema6
             type: string
+        - name: parameters
+          in: query
+          required: false
+          description: "parameter values, by name"
+          schema:
+            type: object
+            additionalProperties:
+              *schema6
         - name: Idempotency-Key
           description: a string of your choice; requests by one user with the same key create one object
           in: header
           required: false
           schema:
-            type: string
+            *schema6
       requestBody:
+        required: false
         content:
           application/octet-stream:
             schema:
               type: string
               description: "the payload, at most 4 MiB; a JSON object also sets the parameters"
+              format: binary
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  id:
-                    type: string
-                  existed:
-                    type: boolean
-                required:
-                  - id
-                  - existed
-                additionalProperties: {}
+                $ref: "#/components/schemas/SubmitTemplateResponse"
         default:
           description: error
           content:
@@ -4090,6 +1817,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/users:
     get:
+      operationId: listUsers
+      tags:
+        - users
       summary: List user records
       parameters: []
       responses:
@@ -4098,33 +1828,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  users:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                        role:
-                          type: string
-                          enum:
-                            - ""
-                            - admin
-                            - operator
-                            - submitter
-                            - viewer
-                        disabled:
-                          type: boolean
-                      required:
-                        - name
-                        - role
-                        - disabled
-                      additionalProperties: {}
-                required:
-                  - users
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListUsersResponse"
         default:
           description: error
           content:
@@ -4133,6 +1837,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/users/{id}":
     post:
+      operationId: setUser
+      tags:
+        - users
       summary: "Set a user's role, or disable or enable the user"
       parameters:
         - name: id
@@ -4141,37 +1848,18 @@ paths:
           schema:
             type: string
       requestBody:
+        required: false
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                role:
-                  default: ""
-                  description: "if empty, the current value is kept"
-                  type: string
-                  enum:
-                    - ""
-                    - admin
-                    - operator
-                    - submitter
-                    - viewer
-                disabled:
-                  type: boolean
-              additionalProperties: false
+              $ref: "#/components/schemas/SetUserRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/SetUserResponse"
         default:
           description: error
           content:
@@ -4179,6 +1867,9 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
     delete:
+      operationId: removeUser
+      tags:
+        - users
       summary: "Remove a user record; the role in the user's credentials applies again"
       parameters:
         - name: id
@@ -4192,13 +1883,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/RemoveUserResponse"
         default:
           description: error
           content:
@@ -4207,59 +1892,24 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/login:
     post:
+      operationId: logIn
+      tags:
+        - login
       summary: Exchange an OpenID Connect token for a certificate
       parameters: []
       requestBody:
+        required: true
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                requestPem:
-                  type: string
-                  description: "PKCS #10"
-              required:
-                - requestPem
-              additionalProperties: false
+              $ref: "#/components/schemas/LogInRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  certificatePem:
-                    type: string
-                  caPem:
-                    type: string
-                  serial:
-                    type: string
-                  expiresAt:
-                    type: number
-                  user:
-                    type: string
-                  role:
-                    type: string
-                    enum:
-                      - ""
-                      - admin
-                      - operator
-                      - submitter
-                      - viewer
-                  addresses:
-                    type: array
-                    items:
-                      type: string
-                required:
-                  - certificatePem
-                  - caPem
-                  - serial
-                  - expiresAt
-                  - user
-                  - role
-                  - addresses
-                additionalProperties: {}
+                $ref: "#/components/schemas/LogInResponse"
         default:
           description: error
           content:
@@ -4268,6 +1918,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/credentials:
     get:
+      operationId: listCredentials
+      tags:
+        - credentials
       summary: List tokens and certificates
       parameters: []
       responses:
@@ -4276,36 +1929,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  credentials:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        id:
-                          type: string
-                        user:
-                          type: string
-                        role:
-                          type: string
-                          enum:
-                            - ""
-                            - admin
-                            - operator
-                            - submitter
-                            - viewer
-                        revoked:
-                          type: boolean
-                      required:
-                        - id
-                        - user
-                        - role
-                        - revoked
-                      additionalProperties: {}
-                required:
-                  - credentials
-                additionalProperties: {}
+                $ref: "#/components/schemas/ListCredentialsResponse"
         default:
           description: error
           content:
@@ -4314,33 +1938,24 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/credentials/revoke:
     post:
+      operationId: revokeCredential
+      tags:
+        - credentials
       summary: Revoke a token or certificate
       parameters: []
       requestBody:
+        required: true
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                id:
-                  type: string
-                  description: token/ID or certificate/SERIAL
-              required:
-                - id
-              additionalProperties: false
+              $ref: "#/components/schemas/RevokeCredentialRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  index:
-                    type: number
-                required:
-                  - index
-                additionalProperties: {}
+                $ref: "#/components/schemas/RevokeCredentialResponse"
         default:
           description: error
           content:
@@ -4349,6 +1964,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/nodes/{id}/renew":
     post:
+      operationId: renewNode
+      tags:
+        - nodes
       summary: "Rotate a node's certificate"
       parameters:
         - name: id
@@ -4362,19 +1980,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  nodeId:
-                    type: string
-                  serial:
-                    type: string
-                  expiresAt:
-                    type: number
-                required:
-                  - nodeId
-                  - serial
-                  - expiresAt
-                additionalProperties: {}
+                $ref: "#/components/schemas/RenewNodeResponse"
         default:
           description: error
           content:
@@ -4383,6 +1989,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   "/v1/nodes/{id}/reload":
     post:
+      operationId: reloadSettings
+      tags:
+        - nodes
       summary: "Reload a node's settings"
       parameters:
         - name: id
@@ -4396,20 +2005,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  changed:
-                    type: array
-                    items:
-                      type: string
-                  waiting:
-                    type: array
-                    items:
-                      type: string
-                required:
-                  - changed
-                  - waiting
-                additionalProperties: {}
+                $ref: "#/components/schemas/ReloadSettingsResponse"
         default:
           description: error
           content:
@@ -4418,50 +2014,24 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/authority:
     post:
+      operationId: rotateAuthority
+      tags:
+        - authority
       summary: Start or finish a CA rotation
       parameters: []
       requestBody:
+        required: true
         content:
           application/json:
             schema:
-              type: object
-              properties:
-                finish:
-                  type: boolean
-                  description: "if true, stop trusting the old CA"
-              required:
-                - finish
-              additionalProperties: false
+              $ref: "#/components/schemas/RotateAuthorityRequest"
       responses:
         2XX:
           description: done
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  fingerprint:
-                    type: string
-                  expiresAt:
-                    type: number
-                  ending:
-                    type: array
-                    items:
-                      type: object
-                      properties:
-                        id:
-                          type: string
-                        user:
-                          type: string
-                      required:
-                        - id
-                        - user
-                      additionalProperties: {}
-                required:
-                  - fingerprint
-                  - expiresAt
-                  - ending
-                additionalProperties: {}
+                $ref: "#/components/schemas/RotateAuthorityResponse"
         default:
           description: error
           content:
@@ -4470,6 +2040,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/snapshot:
     get:
+      operationId: saveSnapshot
+      tags:
+        - snapshot
       summary: "Download a snapshot of the cluster state, for nl snapshot restore"
       parameters: []
       responses:
@@ -4480,6 +2053,7 @@ paths:
               schema:
                 type: string
                 description: verify it with nl snapshot inspect
+                format: binary
         default:
           description: error
           content:
@@ -4488,75 +2062,69 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/watch:
     get:
+      operationId: watch
+      tags:
+        - watch
       summary: Stream a snapshot and then every change as events; resumable on any node
       parameters:
         - name: jobs
           in: query
           required: false
+          description: 0 to omit them
           schema:
-            description: 0 to omit them
-            type:
-              - string
-              - boolean
+            type: boolean
         - name: nodes
           in: query
           required: false
+          description: 0 to omit them
           schema:
-            description: 0 to omit them
-            type:
-              - string
-              - boolean
+            type: boolean
         - name: status
           in: query
           required: false
+          description: cluster status once per second; 0 to omit it
           schema:
-            description: cluster status once per second; 0 to omit it
-            type:
-              - string
-              - boolean
+            type: boolean
         - name: events
           in: query
           required: false
+          description: "also send each change as an event, in order"
           schema:
-            description: "also send each change as an event, in order"
-            type:
-              - string
-              - boolean
+            type: boolean
         - name: job
           in: query
           required: false
+          description: "only this job, with its attempts"
           schema:
             default: ""
-            description: "only this job, with its attempts"
             type: string
         - name: finished
           in: query
           required: false
+          description: number of finished jobs to include; default 1000
           schema:
-            description: number of finished jobs to include; default 1000
-            type: string
-            pattern: "^\\d{1,15}$"
+            type: integer
+            minimum: 0
+            maximum: 10000
         - name: wholeArrays
           in: query
           required: false
+          description: "send each array as one row, without its elements"
           schema:
-            description: "send each array as one row, without its elements"
-            type:
-              - string
-              - boolean
+            type: boolean
         - name: array
           in: query
           required: false
+          description: only the elements of this array
           schema:
             default: ""
-            description: only the elements of this array
             type: string
         - name: since
           in: query
           required: false
+          description: resume after the event with this id
           schema:
             default: ""
-            description: resume after the event with this id
             type: string
         - name: Last-Event-ID
           description: "resume after this event id, which may come from any node"
@@ -4580,6 +2148,9 @@ paths:
                 $ref: "#/components/schemas/Problem"
   /v1/whoami:
     get:
+      operationId: whoAmI
+      tags:
+        - whoami
       summary: "Get the caller's identity and the node that answered"
       parameters: []
       responses:
@@ -4588,52 +2159,7 @@ paths:
           content:
             application/json:
               schema:
-                type: object
-                properties:
-                  user:
-                    type: string
-                  role:
-                    type: string
-                    enum:
-                      - admin
-                      - operator
-                      - submitter
-                      - viewer
-                  node:
-                    type: string
-                  cluster:
-                    type: string
-                  shown:
-                    type: string
-                    enum:
-                      - certificate
-                      - token
-                      - session
-                    description: the authentication method
-                  shownId:
-                    type: string
-                    description: "the id to revoke; for a session, that of the certificate that created it"
-                  shownRole:
-                    type: string
-                    enum:
-                      - admin
-                      - operator
-                      - submitter
-                      - viewer
-                    description: "the role in the credential; the user's record may override it"
-                  expiresAt:
-                    type: number
-                    description: Unix time in milliseconds
-                required:
-                  - user
-                  - role
-                  - node
-                  - cluster
-                  - shown
-                  - shownId
-                  - shownRole
-                  - expiresAt
-                additionalProperties: {}
+                $ref: "#/components/schemas/WhoAmIResponse"
         default:
           description: error
           content:
@@ -4702,6 +2228,462 @@ components:
         - hint
       additionalProperties: {}
       description: RFC 9457
+    JobDocument:
+      type: object
+      properties:
+        name:
+          description: Job name; does not have to be unique
+          type: string
+        command:
+          description: "Program and arguments, as a list"
+          type: array
+          items:
+            type: string
+        run:
+          description: "Shell script to run instead of `command`"
+          type: string
+        image:
+          description: "Container image; without one, the node's default image or a process sandbox is used"
+          type: string
+        driver:
+          description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
+          type: string
+          enum:
+            - auto
+            - docker
+            - process
+            - plain
+        env:
+          description: Environment variables; names that start with NL_ are reserved
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        resources:
+          description: Resources that are reserved for the job and enforced as limits
+          type: object
+          properties:
+            cpu:
+              description: CPU cores; the smallest enforced limit is 10m (default 0.5)
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,9})m$|^\\d{1,6}(?:\\.\\d{1,3})?$"
+                - type: number
+            memory:
+              description: "Memory to reserve, also the limit (default 256Mi)"
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+                - type: number
+            pids:
+              description: Maximum number of processes (default 128)
+              type: integer
+              minimum: 1
+              maximum: 32768
+          additionalProperties: false
+        timeout:
+          description: Maximum run time of each attempt (default 1h)
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
+        start_timeout:
+          description: "Maximum time to start an attempt, including the image pull (default 10m)"
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
+        pending_timeout:
+          description: Maximum time to wait for a node before the job fails
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
+        kill_grace:
+          description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
+        retries:
+          description: "Retry policy; a number sets `count`"
+          anyOf:
+            - type: number
+            - type: object
+              properties:
+                count:
+                  description: Number of retries if the program fails (default 0)
+                  type: integer
+                  minimum: 0
+                  maximum: 1000
+                backoff:
+                  description: "Delay before the first retry, doubled after each failure (default 5s)"
+                  anyOf:
+                    - type: string
+                      pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                    - type: number
+                      const: 0
+                max_backoff:
+                  description: "Maximum delay; if not set, at least `backoff` (default 5m)"
+                  anyOf:
+                    - type: string
+                      pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                    - type: number
+                      const: 0
+                on_exit:
+                  description: Retry only after these exit codes
+                  type: array
+                  items:
+                    type: number
+                not_on_exit:
+                  description: Never retry after these exit codes
+                  type: array
+                  items:
+                    type: number
+              additionalProperties: false
+        on_lost:
+          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+          type: string
+          enum:
+            - rerun
+            - fail
+            - wait
+        once:
+          description: Run at most once; never start a second attempt
+          type: boolean
+        priority:
+          description: 0 to 100; higher priorities start first (default 50)
+          type: integer
+          minimum: 0
+          maximum: 100
+        labels:
+          description: Key-value pairs for selecting and grouping jobs
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        output_keep:
+          description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - type: number
+        entrypoint:
+          description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
+          type: array
+          items:
+            type: string
+        workdir:
+          description: "Working directory; defaults to the image's, or /tmp"
+          type: string
+        user:
+          description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
+          type: string
+        network:
+          description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
+          type: string
+          enum:
+            - none
+            - bridge
+            - host
+        tmp:
+          description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - type: number
+        pull:
+          description: "When to pull the image: `missing`, `always` or `never`"
+          type: string
+          enum:
+            - missing
+            - always
+            - never
+        stdin:
+          description: Text to pass on standard input
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                base64:
+                  type: string
+              required:
+                - base64
+              additionalProperties: false
+        files:
+          description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            anyOf:
+              - type: string
+              - type: object
+                properties:
+                  text:
+                    type: string
+                  base64:
+                    type: string
+                  executable:
+                    type: boolean
+                additionalProperties: false
+        upload:
+          description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
+          type: string
+        volumes:
+          description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
+          type: array
+          items:
+            type: string
+        secrets:
+          description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
+          type: array
+          items:
+            type: string
+        artifacts:
+          description: Glob patterns of files to keep when the job finishes
+          type: array
+          items:
+            type: string
+        result:
+          description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
+          type: string
+        devices:
+          description: "Devices of the node to expose, such as /dev/fuse"
+          type: array
+          items:
+            type: string
+        gpus:
+          description: "Number of GPUs to reserve, or `all`"
+          type: string
+        require:
+          description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+        prefer:
+          description: Labels of nodes to use first if they have free capacity
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+        placement:
+          description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
+          type: string
+          enum:
+            - ""
+            - least-loaded
+            - round-robin
+            - random
+            - capacity-aware
+            - binpack
+            - spread
+        here:
+          description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
+          type: string
+        machine:
+          description: "Host name of the machine that has the `here` directory; the CLI sets its own"
+          type: string
+        notify:
+          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                to:
+                  type: string
+                when:
+                  type: string
+                  enum:
+                    - success
+                    - failure
+                    - any
+                format:
+                  type: string
+                  enum:
+                    - json
+                    - slack
+                    - mattermost
+                    - discord
+                    - teams
+                    - google-chat
+                stderr:
+                  anyOf:
+                    - type: boolean
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                secret:
+                  type: string
+              required:
+                - to
+              additionalProperties: false
+            - type: array
+              items:
+                anyOf:
+                  - type: string
+                  - type: object
+                    properties:
+                      to:
+                        type: string
+                      when:
+                        type: string
+                        enum:
+                          - success
+                          - failure
+                          - any
+                      format:
+                        type: string
+                        enum:
+                          - json
+                          - slack
+                          - mattermost
+                          - discord
+                          - teams
+                          - google-chat
+                      stderr:
+                        anyOf:
+                          - type: boolean
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
+                      secret:
+                        type: string
+                    required:
+                      - to
+                    additionalProperties: false
+        after:
+          description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                job:
+                  type: string
+                when:
+                  type: string
+                  enum:
+                    - success
+                    - failure
+                    - any
+              required:
+                - job
+              additionalProperties: false
+            - type: array
+              items:
+                anyOf:
+                  - type: string
+                  - type: object
+                    properties:
+                      job:
+                        type: string
+                      when:
+                        type: string
+                        enum:
+                          - success
+                          - failure
+                          - any
+                    required:
+                      - job
+                    additionalProperties: false
+        array:
+          description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
+          anyOf:
+            - type: integer
+              minimum: -9007199254740991
+              maximum: 9007199254740991
+            - type: object
+              properties:
+                count:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                items:
+                  type: array
+                  items:
+                    type:
+                      - string
+                      - number
+                items_from:
+                  type: string
+                max_parallel:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                only:
+                  type: array
+                  items:
+                    type: integer
+                    minimum: -9007199254740991
+                    maximum: 9007199254740991
+              additionalProperties: false
+        concurrency:
+          description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                key:
+                  type: string
+                overlap:
+                  type: string
+                  enum:
+                    - queue
+                    - replace
+                    - refuse
+              required:
+                - key
+              additionalProperties: false
+        allow_failure:
+          description: A failure neither fails the flow nor enters the dead-letter queue
+          type: boolean
+        type:
+          description: Template that supplies the fields that are not set here
+          type: string
+        parameters:
+          description: "Template parameter values, by name"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties: {}
+        payload:
+          description: "Input data for the template's job"
+        id:
+          description: Job id; reuse it to retry the same submission safely
+          type: string
+      additionalProperties: false
+      description: "A job, with the fields of a job file"
+    SubmitJobResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        existed:
+          type: boolean
+        index:
+          type: number
+      required:
+        - id
+        - existed
+        - index
+      additionalProperties: {}
     Job:
       type: object
       properties:
@@ -5212,38 +3194,50 @@ components:
           properties:
             cpu:
               description: CPU cores; the smallest enforced limit is 10m (default 0.5)
-              type:
-                - string
-                - number
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,9})m$|^\\d{1,6}(?:\\.\\d{1,3})?$"
+                - type: number
             memory:
               description: "Memory to reserve, also the limit (default 256Mi)"
-              type:
-                - string
-                - number
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+                - type: number
             pids:
               description: Maximum number of processes (default 128)
-              type: number
+              type: integer
+              minimum: 1
+              maximum: 32768
           additionalProperties: {}
         timeout:
           description: Maximum run time of each attempt (default 1h)
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
         start_timeout:
           description: "Maximum time to start an attempt, including the image pull (default 10m)"
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
         pending_timeout:
           description: Maximum time to wait for a node before the job fails
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
         kill_grace:
           description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
         retries:
           description: "Retry policy; a number sets `count`"
           anyOf:
@@ -5252,17 +3246,23 @@ components:
               properties:
                 count:
                   description: Number of retries if the program fails (default 0)
-                  type: number
+                  type: integer
+                  minimum: 0
+                  maximum: 1000
                 backoff:
                   description: "Delay before the first retry, doubled after each failure (default 5s)"
-                  type:
-                    - string
-                    - number
+                  anyOf:
+                    - type: string
+                      pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                    - type: number
+                      const: 0
                 max_backoff:
                   description: "Maximum delay; if not set, at least `backoff` (default 5m)"
-                  type:
-                    - string
-                    - number
+                  anyOf:
+                    - type: string
+                      pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                    - type: number
+                      const: 0
                 on_exit:
                   description: Retry only after these exit codes
                   type: array
@@ -5286,7 +3286,9 @@ components:
           type: boolean
         priority:
           description: 0 to 100; higher priorities start first (default 50)
-          type: number
+          type: integer
+          minimum: 0
+          maximum: 100
         labels:
           description: Key-value pairs for selecting and grouping jobs
           type: object
@@ -5296,9 +3298,10 @@ components:
             type: string
         output_keep:
           description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - type: number
         entrypoint:
           description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
           type: array
@@ -5319,9 +3322,10 @@ components:
             - host
         tmp:
           description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - type: number
         pull:
           description: "When to pull the image: `missing`, `always` or `never`"
           type: string
@@ -5580,6 +3584,24 @@ components:
           type: boolean
       additionalProperties: {}
       description: "The job as a job file, without default values"
+    ListJobsResponse:
+      type: object
+      properties:
+        jobs:
+          type: array
+          items:
+            $ref: "#/components/schemas/Job"
+        nextCursor:
+          type: string
+          description: empty on the last page
+        total:
+          type: number
+          description: "total across all pages; 0 if a filtered result has several pages, which are not counted"
+      required:
+        - jobs
+        - nextCursor
+        - total
+      additionalProperties: {}
     JobWithAttempts:
       type: object
       properties:
@@ -5832,7 +3854,387 @@ components:
         - throttledMillis
         - memoryBytes
       additionalProperties: {}
-    JobDocument:
+    GetJobResponse:
+      type: object
+      properties:
+        job:
+          $ref: "#/components/schemas/JobWithAttempts"
+        index:
+          type: number
+        ageMillis:
+          type: number
+      required:
+        - job
+        - index
+        - ageMillis
+      additionalProperties: {}
+    WaitJobResponse:
+      type: object
+      properties:
+        job:
+          $ref: "#/components/schemas/JobWithAttempts"
+        index:
+          type: number
+        ageMillis:
+          type: number
+      required:
+        - job
+        - index
+        - ageMillis
+      additionalProperties: {}
+    CancelJobResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        state:
+          type: string
+          enum:
+            - pending
+            - assigned
+            - running
+            - completed
+            - failed
+            - cancelled
+      required:
+        - id
+        - state
+      additionalProperties: {}
+    SignalJobRequest:
+      type: object
+      properties:
+        signal:
+          default: TERM
+          description: "HUP, INT, QUIT, ABRT, KILL, USR1, USR2, ALRM, TERM, CONT, STOP, WINCH"
+          type: string
+      additionalProperties: false
+    SignalJobResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        signal:
+          type: string
+      required:
+        - id
+        - signal
+      additionalProperties: {}
+    RemoveJobResponse:
+      type: object
+      properties:
+        id:
+          type: string
+      required:
+        - id
+      additionalProperties: {}
+    HoldJobResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        state:
+          type: string
+          enum:
+            - pending
+            - assigned
+            - running
+            - completed
+            - failed
+            - cancelled
+        reason:
+          type: string
+      required:
+        - id
+        - state
+        - reason
+      additionalProperties: {}
+    ReleaseJobResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        state:
+          type: string
+          enum:
+            - pending
+            - assigned
+            - running
+            - completed
+            - failed
+            - cancelled
+        reason:
+          type: string
+      required:
+        - id
+        - state
+        - reason
+      additionalProperties: {}
+    RerunJobRequest:
+      type: object
+      properties:
+        id:
+          description: "id of the new job; reuse it, or an idempotency key, to retry safely"
+          type: string
+        onlyFailed:
+          description: "for an array, rerun only the elements that did not complete"
+          type: boolean
+      additionalProperties: false
+    RerunJobResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        existed:
+          type: boolean
+      required:
+        - id
+        - existed
+      additionalProperties: {}
+    DropDeadLettersResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    WriteInputResponse:
+      type: object
+      properties:
+        offset:
+          type: number
+          description: number of bytes accepted
+        closed:
+          type: boolean
+          description: the job has closed its standard input
+      required:
+        - offset
+        - closed
+      additionalProperties: {}
+    ExecInJobRequest:
+      type: object
+      properties:
+        command:
+          minItems: 1
+          type: array
+          items:
+            type: string
+          description: the program and its arguments
+        input:
+          default: ""
+          description: standard input of the program
+          type: string
+      required:
+        - command
+      additionalProperties: false
+    ExecInJobResponse:
+      type: object
+      properties:
+        exitCode:
+          type: number
+        stdout:
+          type: string
+        stderr:
+          type: string
+        cut:
+          type: boolean
+          description: the program was stopped because its output exceeded 1 MiB
+      required:
+        - exitCode
+        - stdout
+        - stderr
+        - cut
+      additionalProperties: {}
+    PutUploadResponse:
+      type: object
+      properties:
+        offset:
+          type: number
+          description: number of bytes received
+        complete:
+          type: boolean
+      required:
+        - offset
+        - complete
+      additionalProperties: {}
+    Artifact:
+      type: object
+      properties:
+        path:
+          type: string
+          description: "absolute, or relative to the job's working directory"
+        sizeBytes:
+          type: number
+        executable:
+          type: boolean
+      required:
+        - path
+        - sizeBytes
+        - executable
+      additionalProperties: {}
+    ListArtifactsResponse:
+      type: object
+      properties:
+        artifacts:
+          type: array
+          items:
+            $ref: "#/components/schemas/Artifact"
+      required:
+        - artifacts
+      additionalProperties: {}
+    FlowDocument:
+      type: object
+      properties:
+        name:
+          description: Flow name; does not have to be unique
+          type: string
+        type:
+          description: "Template that supplies the jobs; use instead of `jobs`"
+          type: string
+        parameters:
+          description: "With `jobs`: a list of declarations, as in a template. With `type`: the values, by name"
+          anyOf:
+            - type: array
+              items:
+                $ref: "#/components/schemas/ParameterDeclaration"
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties: {}
+        defaults:
+          description: "Job fields that apply to every job in `jobs` and `finally`"
+          $ref: "#/components/schemas/StepDocument"
+        jobs:
+          description: "Jobs by name; `after` refers to these names"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            $ref: "#/components/schemas/StepDocument"
+        finally:
+          description: "Jobs that run after all others, whatever their outcome"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            $ref: "#/components/schemas/StepDocument"
+        timeout:
+          description: "Maximum time until the `finally` jobs start, such as 3h"
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
+        notify:
+          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                to:
+                  type: string
+                when:
+                  anyOf:
+                    - type: string
+                      enum:
+                        - success
+                        - failure
+                        - any
+                    - $ref: "#/components/schemas/Placeholder"
+                format:
+                  anyOf:
+                    - type: string
+                      enum:
+                        - json
+                        - slack
+                        - mattermost
+                        - discord
+                        - teams
+                        - google-chat
+                    - $ref: "#/components/schemas/Placeholder"
+                stderr:
+                  anyOf:
+                    - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                secret:
+                  type: string
+              required:
+                - to
+              additionalProperties: false
+            - type: array
+              items:
+                anyOf:
+                  - type: string
+                  - type: object
+                    properties:
+                      to:
+                        type: string
+                      when:
+                        anyOf:
+                          - type: string
+                            enum:
+                              - success
+                              - failure
+                              - any
+                          - $ref: "#/components/schemas/Placeholder"
+                      format:
+                        anyOf:
+                          - type: string
+                            enum:
+                              - json
+                              - slack
+                              - mattermost
+                              - discord
+                              - teams
+                              - google-chat
+                          - $ref: "#/components/schemas/Placeholder"
+                      stderr:
+                        anyOf:
+                          - type: boolean
+                          - $ref: "#/components/schemas/Placeholder"
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
+                      secret:
+                        type: string
+                    required:
+                      - to
+                    additionalProperties: false
+      additionalProperties: false
+      description: "A flow, with the fields of a flow file"
+    ParameterDeclaration:
+      type: object
+      properties:
+        name:
+          type: string
+        type:
+          default: string
+          type: string
+          enum:
+            - string
+            - integer
+            - number
+            - boolean
+            - choice
+            - json
+        default: {}
+        required:
+          type: boolean
+        choices:
+          default: []
+          type: array
+          items:
+            type: string
+        description:
+          default: ""
+          type: string
+      required:
+        - name
+      additionalProperties: false
+    StepDocument:
       type: object
       properties:
         name:
@@ -5851,12 +4253,14 @@ components:
           type: string
         driver:
           description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
-          type: string
-          enum:
-            - auto
-            - docker
-            - process
-            - plain
+          anyOf:
+            - type: string
+              enum:
+                - auto
+                - docker
+                - process
+                - plain
+            - $ref: "#/components/schemas/Placeholder"
         env:
           description: Environment variables; names that start with NL_ are reserved
           type: object
@@ -5870,81 +4274,124 @@ components:
           properties:
             cpu:
               description: CPU cores; the smallest enforced limit is 10m (default 0.5)
-              type:
-                - string
-                - number
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,9})m$|^\\d{1,6}(?:\\.\\d{1,3})?$"
+                - $ref: "#/components/schemas/Placeholder"
+                - type: number
             memory:
               description: "Memory to reserve, also the limit (default 256Mi)"
-              type:
-                - string
-                - number
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+                - $ref: "#/components/schemas/Placeholder"
+                - type: number
             pids:
               description: Maximum number of processes (default 128)
-              type: number
+              anyOf:
+                - type: integer
+                  minimum: 1
+                  maximum: 32768
+                - $ref: "#/components/schemas/Placeholder"
           additionalProperties: false
         timeout:
           description: Maximum run time of each attempt (default 1h)
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+              const: 0
         start_timeout:
           description: "Maximum time to start an attempt, including the image pull (default 10m)"
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+              const: 0
         pending_timeout:
           description: Maximum time to wait for a node before the job fails
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+              const: 0
         kill_grace:
           description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+              const: 0
         retries:
           description: "Retry policy; a number sets `count`"
           anyOf:
             - type: number
+            - $ref: "#/components/schemas/Placeholder"
             - type: object
               properties:
                 count:
                   description: Number of retries if the program fails (default 0)
-                  type: number
+                  anyOf:
+                    - type: integer
+                      minimum: 0
+                      maximum: 1000
+                    - $ref: "#/components/schemas/Placeholder"
                 backoff:
                   description: "Delay before the first retry, doubled after each failure (default 5s)"
-                  type:
-                    - string
-                    - number
+                  anyOf:
+                    - type: string
+                      pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                    - $ref: "#/components/schemas/Placeholder"
+                    - type: number
+                      const: 0
                 max_backoff:
                   description: "Maximum delay; if not set, at least `backoff` (default 5m)"
-                  type:
-                    - string
-                    - number
+                  anyOf:
+                    - type: string
+                      pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                    - $ref: "#/components/schemas/Placeholder"
+                    - type: number
+                      const: 0
                 on_exit:
                   description: Retry only after these exit codes
                   type: array
                   items:
-                    type: number
+                    anyOf:
+                      - type: number
+                      - $ref: "#/components/schemas/Placeholder"
                 not_on_exit:
                   description: Never retry after these exit codes
                   type: array
                   items:
-                    type: number
+                    anyOf:
+                      - type: number
+                      - $ref: "#/components/schemas/Placeholder"
               additionalProperties: false
         on_lost:
           description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
-          type: string
-          enum:
-            - rerun
-            - fail
-            - wait
+          anyOf:
+            - type: string
+              enum:
+                - rerun
+                - fail
+                - wait
+            - $ref: "#/components/schemas/Placeholder"
         once:
           description: Run at most once; never start a second attempt
-          type: boolean
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
         priority:
           description: 0 to 100; higher priorities start first (default 50)
-          type: number
+          anyOf:
+            - type: integer
+              minimum: 0
+              maximum: 100
+            - $ref: "#/components/schemas/Placeholder"
         labels:
           description: Key-value pairs for selecting and grouping jobs
           type: object
@@ -5954,9 +4401,11 @@ components:
             type: string
         output_keep:
           description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
         entrypoint:
           description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
           type: array
@@ -5970,23 +4419,29 @@ components:
           type: string
         network:
           description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
-          type: string
-          enum:
-            - none
-            - bridge
-            - host
+          anyOf:
+            - type: string
+              enum:
+                - none
+                - bridge
+                - host
+            - $ref: "#/components/schemas/Placeholder"
         tmp:
           description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
-          type:
-            - string
-            - number
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
         pull:
           description: "When to pull the image: `missing`, `always` or `never`"
-          type: string
-          enum:
-            - missing
-            - always
-            - never
+          anyOf:
+            - type: string
+              enum:
+                - missing
+                - always
+                - never
+            - $ref: "#/components/schemas/Placeholder"
         stdin:
           description: Text to pass on standard input
           anyOf:
@@ -6013,7 +4468,9 @@ components:
                   base64:
                     type: string
                   executable:
-                    type: boolean
+                    anyOf:
+                      - type: boolean
+                      - $ref: "#/components/schemas/Placeholder"
                 additionalProperties: false
         upload:
           description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
@@ -6068,15 +4525,17 @@ components:
                 type: string
         placement:
           description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
-          type: string
-          enum:
-            - ""
-            - least-loaded
-            - round-robin
-            - random
-            - capacity-aware
-            - binpack
-            - spread
+          anyOf:
+            - type: string
+              enum:
+                - ""
+                - least-loaded
+                - round-robin
+                - random
+                - capacity-aware
+                - binpack
+                - spread
+            - $ref: "#/components/schemas/Placeholder"
         here:
           description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
           type: string
@@ -6092,23 +4551,28 @@ components:
                 to:
                   type: string
                 when:
-                  type: string
-                  enum:
-                    - success
-                    - failure
-                    - any
+                  anyOf:
+                    - type: string
+                      enum:
+                        - success
+                        - failure
+                        - any
+                    - $ref: "#/components/schemas/Placeholder"
                 format:
-                  type: string
-                  enum:
-                    - json
-                    - slack
-                    - mattermost
-                    - discord
-                    - teams
-                    - google-chat
+                  anyOf:
+                    - type: string
+                      enum:
+                        - json
+                        - slack
+                        - mattermost
+                        - discord
+                        - teams
+                        - google-chat
+                    - $ref: "#/components/schemas/Placeholder"
                 stderr:
                   anyOf:
                     - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
                     - type: integer
                       minimum: -9007199254740991
                       maximum: 9007199254740991
@@ -6126,23 +4590,28 @@ components:
                       to:
                         type: string
                       when:
-                        type: string
-                        enum:
-                          - success
-                          - failure
-                          - any
+                        anyOf:
+                          - type: string
+                            enum:
+                              - success
+                              - failure
+                              - any
+                          - $ref: "#/components/schemas/Placeholder"
                       format:
-                        type: string
-                        enum:
-                          - json
-                          - slack
-                          - mattermost
-                          - discord
-                          - teams
-                          - google-chat
+                        anyOf:
+                          - type: string
+                            enum:
+                              - json
+                              - slack
+                              - mattermost
+                              - discord
+                              - teams
+                              - google-chat
+                          - $ref: "#/components/schemas/Placeholder"
                       stderr:
                         anyOf:
                           - type: boolean
+                          - $ref: "#/components/schemas/Placeholder"
                           - type: integer
                             minimum: -9007199254740991
                             maximum: 9007199254740991
@@ -6160,11 +4629,13 @@ components:
                 job:
                   type: string
                 when:
-                  type: string
-                  enum:
-                    - success
-                    - failure
-                    - any
+                  anyOf:
+                    - type: string
+                      enum:
+                        - success
+                        - failure
+                        - any
+                    - $ref: "#/components/schemas/Placeholder"
               required:
                 - job
               additionalProperties: false
@@ -6177,11 +4648,13 @@ components:
                       job:
                         type: string
                       when:
-                        type: string
-                        enum:
-                          - success
-                          - failure
-                          - any
+                        anyOf:
+                          - type: string
+                            enum:
+                              - success
+                              - failure
+                              - any
+                          - $ref: "#/components/schemas/Placeholder"
                     required:
                       - job
                     additionalProperties: false
@@ -6191,30 +4664,38 @@ components:
             - type: integer
               minimum: -9007199254740991
               maximum: 9007199254740991
+            - $ref: "#/components/schemas/Placeholder"
             - type: object
               properties:
                 count:
-                  type: integer
-                  minimum: -9007199254740991
-                  maximum: 9007199254740991
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                    - $ref: "#/components/schemas/Placeholder"
                 items:
                   type: array
                   items:
-                    type:
-                      - string
-                      - number
+                    anyOf:
+                      - type: string
+                      - type: number
+                      - $ref: "#/components/schemas/Placeholder"
                 items_from:
                   type: string
                 max_parallel:
-                  type: integer
-                  minimum: -9007199254740991
-                  maximum: 9007199254740991
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                    - $ref: "#/components/schemas/Placeholder"
                 only:
                   type: array
                   items:
-                    type: integer
-                    minimum: -9007199254740991
-                    maximum: 9007199254740991
+                    anyOf:
+                      - type: integer
+                        minimum: -9007199254740991
+                        maximum: 9007199254740991
+                      - $ref: "#/components/schemas/Placeholder"
               additionalProperties: false
         concurrency:
           description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
@@ -6225,17 +4706,21 @@ components:
                 key:
                   type: string
                 overlap:
-                  type: string
-                  enum:
-                    - queue
-                    - replace
-                    - refuse
+                  anyOf:
+                    - type: string
+                      enum:
+                        - queue
+                        - replace
+                        - refuse
+                    - $ref: "#/components/schemas/Placeholder"
               required:
                 - key
               additionalProperties: false
         allow_failure:
           description: A failure neither fails the flow nor enters the dead-letter queue
-          type: boolean
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
         type:
           description: Template that supplies the fields that are not set here
           type: string
@@ -6247,6 +4732,33 @@ components:
           additionalProperties: {}
         payload:
           description: "Input data for the template's job"
+      additionalProperties: false
+      description: A job of a flow; its values may have placeholders
+    Placeholder:
+      type: string
+      pattern: "\\$\\{([A-Za-z][A-Za-z0-9_]*)\\}"
+      description: Text that contains the placeholder of a parameter
+    SubmitFlowResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        jobs:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              jobId:
+                type: string
+            required:
+              - name
+              - jobId
+            additionalProperties: {}
+      required:
+        - id
+        - jobs
       additionalProperties: {}
     Flow:
       type: object
@@ -6299,6 +4811,282 @@ components:
         - by
         - submittedAt
       additionalProperties: {}
+    ListFlowsResponse:
+      type: object
+      properties:
+        flows:
+          type: array
+          items:
+            $ref: "#/components/schemas/Flow"
+      required:
+        - flows
+      additionalProperties: {}
+    GetFlowResponse:
+      type: object
+      properties:
+        flow:
+          anyOf:
+            - $ref: "#/components/schemas/Flow"
+            - type: "null"
+        steps:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              after:
+                type: array
+                items:
+                  type: string
+              finally:
+                type: boolean
+              allowFailure:
+                type: boolean
+              job:
+                anyOf:
+                  - $ref: "#/components/schemas/Job"
+                  - type: "null"
+            required:
+              - name
+              - after
+              - finally
+              - allowFailure
+              - job
+            additionalProperties: {}
+        index:
+          type: number
+      required:
+        - flow
+        - steps
+        - index
+      additionalProperties: {}
+    CancelFlowResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        jobs:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              jobId:
+                type: string
+            required:
+              - name
+              - jobId
+            additionalProperties: {}
+      required:
+        - id
+        - jobs
+      additionalProperties: {}
+      description: the jobs that were still unfinished
+    RerunFlowRequest:
+      type: object
+      properties:
+        id:
+          description: "id of the new flow; reuse it, or an idempotency key, to retry safely"
+          type: string
+        onlyFailed:
+          description: "rerun only unsuccessful steps, the steps after them and finally steps"
+          type: boolean
+      additionalProperties: false
+    RerunFlowResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        jobs:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              jobId:
+                type: string
+            required:
+              - name
+              - jobId
+            additionalProperties: {}
+      required:
+        - id
+        - jobs
+      additionalProperties: {}
+    ListNodesResponse:
+      type: object
+      properties:
+        nodes:
+          type: array
+          items:
+            type: object
+            properties:
+              id:
+                type: string
+              peerId:
+                type: number
+              roles:
+                type: array
+                items:
+                  type: string
+              rpcAddress:
+                type: string
+              httpAddress:
+                type: string
+              liveness:
+                type: string
+                enum:
+                  - alive
+                  - suspect
+                  - lost
+              eligibility:
+                type: string
+                enum:
+                  - ready
+                  - draining
+                  - drained
+              drainDeadlineAt:
+                type: number
+              cpuMillis:
+                type: number
+              memoryBytes:
+                type: number
+              slots:
+                type: number
+              running:
+                type: number
+              assigned:
+                type: number
+              drivers:
+                type: array
+                items:
+                  type: string
+              labels:
+                type: object
+                propertyNames:
+                  type: string
+                additionalProperties:
+                  type: string
+              version:
+                type: string
+              lastHeardMillis:
+                type: number
+              lowDisk:
+                type: boolean
+              drain:
+                type: object
+                properties:
+                  startedAt:
+                    type: number
+                  principal:
+                    type: string
+                  message:
+                    type: string
+                required:
+                  - startedAt
+                  - principal
+                  - message
+                additionalProperties: {}
+            required:
+              - id
+              - peerId
+              - roles
+              - rpcAddress
+              - httpAddress
+              - liveness
+              - eligibility
+              - drainDeadlineAt
+              - cpuMillis
+              - memoryBytes
+              - slots
+              - running
+              - assigned
+              - drivers
+              - labels
+              - version
+              - lastHeardMillis
+              - lowDisk
+            additionalProperties: {}
+        index:
+          type: number
+      required:
+        - nodes
+        - index
+      additionalProperties: {}
+    ListQueueResponse:
+      type: object
+      properties:
+        jobs:
+          type: array
+          items:
+            type: object
+            properties:
+              id:
+                type: string
+              position:
+                type: number
+                description: position among runnable jobs; 0 if the job is waiting for more than capacity
+              waitingFor:
+                type: string
+            required:
+              - id
+              - position
+              - waitingFor
+            additionalProperties: {}
+        total:
+          type: number
+        nextCursor:
+          type: string
+      required:
+        - jobs
+        - total
+        - nextCursor
+      additionalProperties: {}
+    ExplainJobResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        state:
+          type: string
+        waitingFor:
+          type: string
+      required:
+        - id
+        - state
+        - waitingFor
+      additionalProperties: {}
+    DrainNodeRequest:
+      type: object
+      properties:
+        deadline:
+          description: "time allowed for running jobs to finish, such as 1h"
+          type:
+            - string
+            - number
+        message:
+          default: ""
+          type: string
+      additionalProperties: false
+    DrainNodeResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    UndrainNodeResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
     Latency:
       type: object
       properties:
@@ -6315,6 +5103,395 @@ components:
         - p50Micros
         - p99Micros
         - maxMicros
+      additionalProperties: {}
+    GetStatusResponse:
+      type: object
+      properties:
+        clusterId:
+          type: string
+        clusterName:
+          type: string
+        nodeId:
+          type: string
+          description: The node that responded
+        leaderId:
+          type: string
+        term:
+          type: number
+        commitIndex:
+          type: number
+        appliedIndex:
+          type: number
+        lastIndex:
+          type: number
+        role:
+          type: string
+        peers:
+          type: array
+          items:
+            type: object
+            properties:
+              nodeId:
+                type: string
+              peerId:
+                type: number
+              address:
+                type: string
+              role:
+                type: string
+              matchIndex:
+                type: number
+              nextIndex:
+                type: number
+              inflight:
+                type: number
+              lag:
+                type: number
+              active:
+                type: boolean
+              known:
+                type: boolean
+              progress:
+                type: string
+              inflightBytes:
+                type: number
+              session:
+                type: number
+              applyLag:
+                type: number
+              heartbeat:
+                $ref: "#/components/schemas/Latency"
+              logWrite:
+                $ref: "#/components/schemas/Latency"
+              clockAheadMillis:
+                type: number
+            required:
+              - nodeId
+              - peerId
+              - address
+              - role
+              - matchIndex
+              - nextIndex
+              - inflight
+              - lag
+              - active
+              - known
+              - progress
+              - inflightBytes
+              - session
+              - applyLag
+              - clockAheadMillis
+            additionalProperties: {}
+        counts:
+          type: object
+          properties:
+            pending:
+              type: number
+            assigned:
+              type: number
+            running:
+              type: number
+            completed:
+              type: number
+            failed:
+              type: number
+            cancelled:
+              type: number
+          required:
+            - pending
+            - assigned
+            - running
+            - completed
+            - failed
+            - cancelled
+          additionalProperties: {}
+        uptimeMillis:
+          type: number
+        version:
+          type: string
+        featureLevel:
+          type: number
+        digestAgeMillis:
+          type: number
+        ready:
+          type: boolean
+        stateHash:
+          type: string
+        warnings:
+          type: array
+          items:
+            type: string
+        alerts:
+          type: array
+          items:
+            type: object
+            properties:
+              schedule:
+                type: string
+              kind:
+                type: string
+              since:
+                type: number
+              detail:
+                type: string
+            required:
+              - schedule
+              - kind
+              - since
+              - detail
+            additionalProperties: {}
+        firstIndex:
+          type: number
+        durableIndex:
+          type: number
+        snapshotIndex:
+          type: number
+        votedFor:
+          type: string
+        diskStalled:
+          type: boolean
+        transferee:
+          type: string
+        uncommittedBytes:
+          type: number
+        logWrite:
+          $ref: "#/components/schemas/Latency"
+        commit:
+          $ref: "#/components/schemas/Latency"
+        apply:
+          $ref: "#/components/schemas/Latency"
+        loopLag:
+          $ref: "#/components/schemas/Latency"
+        webAddress:
+          type: string
+        elements:
+          type: object
+          properties:
+            pending:
+              type: number
+            assigned:
+              type: number
+            running:
+              type: number
+            completed:
+              type: number
+            failed:
+              type: number
+            cancelled:
+              type: number
+          required:
+            - pending
+            - assigned
+            - running
+            - completed
+            - failed
+            - cancelled
+          additionalProperties: {}
+      required:
+        - clusterId
+        - clusterName
+        - nodeId
+        - leaderId
+        - term
+        - commitIndex
+        - appliedIndex
+        - lastIndex
+        - role
+        - peers
+        - uptimeMillis
+        - version
+        - featureLevel
+        - digestAgeMillis
+        - ready
+        - stateHash
+        - warnings
+        - alerts
+        - firstIndex
+        - durableIndex
+        - snapshotIndex
+        - votedFor
+        - diskStalled
+        - transferee
+        - uncommittedBytes
+        - webAddress
+      additionalProperties: {}
+    ListMembersResponse:
+      type: object
+      properties:
+        members:
+          type: array
+          items:
+            type: object
+            properties:
+              nodeId:
+                type: string
+              peerId:
+                type: number
+              role:
+                type: string
+              seat:
+                type: string
+              rpcAddress:
+                type: string
+              httpAddress:
+                type: string
+              storeId:
+                type: string
+              matchIndex:
+                type: number
+              lag:
+                type: number
+              known:
+                type: boolean
+              active:
+                type: boolean
+              liveness:
+                type: string
+              running:
+                type: number
+            required:
+              - nodeId
+              - peerId
+              - role
+              - seat
+              - rpcAddress
+              - httpAddress
+              - storeId
+              - matchIndex
+              - lag
+              - known
+              - active
+              - liveness
+              - running
+            additionalProperties: {}
+        tolerates:
+          type: number
+      required:
+        - members
+        - tolerates
+      additionalProperties: {}
+    PromoteMemberResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    RemoveMemberRequest:
+      type: object
+      properties:
+        deadline:
+          description: "time allowed for running jobs to finish, such as 1h"
+          type:
+            - string
+            - number
+      additionalProperties: false
+    RemoveMemberResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    CreateJoinTokenRequest:
+      type: object
+      properties:
+        expires:
+          type:
+            - string
+            - number
+        uses:
+          default: 1
+          type: integer
+          minimum: 1
+          maximum: 1000
+        role:
+          default: server
+          description: a worker does not vote
+          type: string
+          enum:
+            - server
+            - worker
+      additionalProperties: false
+    CreateJoinTokenResponse:
+      type: object
+      properties:
+        token:
+          type: string
+        tokenId:
+          type: string
+        expiresAt:
+          type: number
+      required:
+        - token
+        - tokenId
+        - expiresAt
+      additionalProperties: {}
+    RevokeJoinTokenResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    TransferLeaderRequest:
+      type: object
+      properties:
+        to:
+          default: ""
+          description: "if empty, the most up-to-date voter"
+          type: string
+      additionalProperties: false
+    TransferLeaderResponse:
+      type: object
+      properties:
+        leaderId:
+          type: string
+        term:
+          type: number
+      required:
+        - leaderId
+        - term
+      additionalProperties: {}
+    ListLogResponse:
+      type: object
+      properties:
+        entries:
+          type: array
+          items:
+            type: object
+            properties:
+              index:
+                type: number
+              term:
+                type: number
+              kind:
+                type: string
+              bytes:
+                type: number
+              committed:
+                type: boolean
+              command:
+                type: string
+              summary:
+                type: string
+            required:
+              - index
+              - term
+              - kind
+              - bytes
+              - committed
+              - command
+              - summary
+            additionalProperties: {}
+        commitIndex:
+          type: number
+      required:
+        - entries
+        - commitIndex
       additionalProperties: {}
     Schedule:
       type: object
@@ -6563,6 +5740,1016 @@ components:
         - skipped
         - detail
       additionalProperties: {}
+    ListSchedulesResponse:
+      type: object
+      properties:
+        schedules:
+          type: array
+          items:
+            $ref: "#/components/schemas/Schedule"
+        index:
+          type: number
+      required:
+        - schedules
+        - index
+      additionalProperties: {}
+    GetScheduleResponse:
+      type: object
+      properties:
+        name:
+          type: string
+        cron:
+          type:
+            - string
+            - "null"
+        everyMillis:
+          type:
+            - number
+            - "null"
+        at:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        timezone:
+          type: string
+        overlap:
+          type: string
+        catchUpMax:
+          type: number
+        jitterMillis:
+          type: number
+        noSuccessForMillis:
+          type:
+            - number
+            - "null"
+        runningForMillis:
+          type:
+            - number
+            - "null"
+        paused:
+          type: boolean
+        by:
+          type: string
+          description: "The owner, such as user/alice"
+        updatedAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        nextAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        lastAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        lastSuccessAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        missedRuns:
+          type: number
+          description: "Runs that were missed, refused, or skipped behind a waiting run"
+        alerts:
+          type: array
+          items:
+            type: object
+            properties:
+              kind:
+                type: string
+              since:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              detail:
+                type: string
+            required:
+              - kind
+              - since
+              - detail
+            additionalProperties: {}
+        waiting:
+          type: array
+          items:
+            anyOf:
+              - type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              - type: "null"
+          description: Runs that are queued behind an unfinished run
+        parameters:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              type:
+                type: string
+              required:
+                type: boolean
+              default:
+                type: string
+              choices:
+                type: array
+                items:
+                  type: string
+              description:
+                type: string
+            required:
+              - name
+              - type
+              - required
+              - default
+              - choices
+              - description
+            additionalProperties: {}
+          description: The parameters that a run can set
+        jobs:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              spec:
+                anyOf:
+                  - $ref: "#/components/schemas/JobSpec"
+                  - type: "null"
+            required:
+              - name
+              - spec
+            additionalProperties: {}
+        history:
+          type: array
+          items:
+            type: object
+            properties:
+              at:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              outcome:
+                type: string
+              detail:
+                type: string
+              jobs:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    id:
+                      type: string
+                    state:
+                      type: string
+                  required:
+                    - id
+                    - state
+                  additionalProperties: {}
+              flowState:
+                type: string
+                description: "The state of the run's flow, if it has one"
+            required:
+              - at
+              - outcome
+              - detail
+              - jobs
+              - flowState
+            additionalProperties: {}
+        backfill:
+          $ref: "#/components/schemas/Backfill"
+        next:
+          type: array
+          items:
+            type: string
+            format: date-time
+            pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+      required:
+        - name
+        - cron
+        - everyMillis
+        - at
+        - timezone
+        - overlap
+        - catchUpMax
+        - jitterMillis
+        - noSuccessForMillis
+        - runningForMillis
+        - paused
+        - by
+        - updatedAt
+        - nextAt
+        - lastAt
+        - lastSuccessAt
+        - missedRuns
+        - alerts
+        - waiting
+        - parameters
+        - jobs
+        - history
+        - next
+      additionalProperties: {}
+    ScheduleDocument:
+      type: object
+      properties:
+        name:
+          description: Job name; does not have to be unique
+          type: string
+        command:
+          description: "Program and arguments, as a list"
+          type: array
+          items:
+            type: string
+        run:
+          description: "Shell script to run instead of `command`"
+          type: string
+        image:
+          description: "Container image; without one, the node's default image or a process sandbox is used"
+          type: string
+        driver:
+          description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
+          type: string
+          enum:
+            - auto
+            - docker
+            - process
+            - plain
+        env:
+          description: Environment variables; names that start with NL_ are reserved
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        resources:
+          description: Resources that are reserved for the job and enforced as limits
+          type: object
+          properties:
+            cpu:
+              description: CPU cores; the smallest enforced limit is 10m (default 0.5)
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,9})m$|^\\d{1,6}(?:\\.\\d{1,3})?$"
+                - type: number
+            memory:
+              description: "Memory to reserve, also the limit (default 256Mi)"
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+                - type: number
+            pids:
+              description: Maximum number of processes (default 128)
+              type: integer
+              minimum: 1
+              maximum: 32768
+          additionalProperties: false
+        timeout:
+          description: Maximum run time of each attempt (default 1h)
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
+        start_timeout:
+          description: "Maximum time to start an attempt, including the image pull (default 10m)"
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
+        pending_timeout:
+          description: Maximum time to wait for a node before the job fails
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
+        kill_grace:
+          description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
+        retries:
+          description: "Retry policy; a number sets `count`"
+          anyOf:
+            - type: number
+            - type: object
+              properties:
+                count:
+                  description: Number of retries if the program fails (default 0)
+                  type: integer
+                  minimum: 0
+                  maximum: 1000
+                backoff:
+                  description: "Delay before the first retry, doubled after each failure (default 5s)"
+                  anyOf:
+                    - type: string
+                      pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                    - type: number
+                      const: 0
+                max_backoff:
+                  description: "Maximum delay; if not set, at least `backoff` (default 5m)"
+                  anyOf:
+                    - type: string
+                      pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                    - type: number
+                      const: 0
+                on_exit:
+                  description: Retry only after these exit codes
+                  type: array
+                  items:
+                    type: number
+                not_on_exit:
+                  description: Never retry after these exit codes
+                  type: array
+                  items:
+                    type: number
+              additionalProperties: false
+        on_lost:
+          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+          type: string
+          enum:
+            - rerun
+            - fail
+            - wait
+        once:
+          description: Run at most once; never start a second attempt
+          type: boolean
+        priority:
+          description: 0 to 100; higher priorities start first (default 50)
+          type: integer
+          minimum: 0
+          maximum: 100
+        labels:
+          description: Key-value pairs for selecting and grouping jobs
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        output_keep:
+          description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - type: number
+        entrypoint:
+          description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
+          type: array
+          items:
+            type: string
+        workdir:
+          description: "Working directory; defaults to the image's, or /tmp"
+          type: string
+        user:
+          description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
+          type: string
+        network:
+          description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
+          type: string
+          enum:
+            - none
+            - bridge
+            - host
+        tmp:
+          description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - type: number
+        pull:
+          description: "When to pull the image: `missing`, `always` or `never`"
+          type: string
+          enum:
+            - missing
+            - always
+            - never
+        stdin:
+          description: Text to pass on standard input
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                base64:
+                  type: string
+              required:
+                - base64
+              additionalProperties: false
+        files:
+          description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            anyOf:
+              - type: string
+              - type: object
+                properties:
+                  text:
+                    type: string
+                  base64:
+                    type: string
+                  executable:
+                    type: boolean
+                additionalProperties: false
+        upload:
+          description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
+          type: string
+        volumes:
+          description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
+          type: array
+          items:
+            type: string
+        secrets:
+          description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
+          type: array
+          items:
+            type: string
+        artifacts:
+          description: Glob patterns of files to keep when the job finishes
+          type: array
+          items:
+            type: string
+        result:
+          description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
+          type: string
+        devices:
+          description: "Devices of the node to expose, such as /dev/fuse"
+          type: array
+          items:
+            type: string
+        gpus:
+          description: "Number of GPUs to reserve, or `all`"
+          type: string
+        require:
+          description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+        prefer:
+          description: Labels of nodes to use first if they have free capacity
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+        placement:
+          description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
+          type: string
+          enum:
+            - ""
+            - least-loaded
+            - round-robin
+            - random
+            - capacity-aware
+            - binpack
+            - spread
+        here:
+          description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
+          type: string
+        machine:
+          description: "Host name of the machine that has the `here` directory; the CLI sets its own"
+          type: string
+        notify:
+          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                to:
+                  type: string
+                when:
+                  anyOf:
+                    - type: string
+                      enum:
+                        - success
+                        - failure
+                        - any
+                    - $ref: "#/components/schemas/Placeholder"
+                format:
+                  anyOf:
+                    - type: string
+                      enum:
+                        - json
+                        - slack
+                        - mattermost
+                        - discord
+                        - teams
+                        - google-chat
+                    - $ref: "#/components/schemas/Placeholder"
+                stderr:
+                  anyOf:
+                    - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                secret:
+                  type: string
+              required:
+                - to
+              additionalProperties: false
+            - type: array
+              items:
+                anyOf:
+                  - type: string
+                  - type: object
+                    properties:
+                      to:
+                        type: string
+                      when:
+                        anyOf:
+                          - type: string
+                            enum:
+                              - success
+                              - failure
+                              - any
+                          - $ref: "#/components/schemas/Placeholder"
+                      format:
+                        anyOf:
+                          - type: string
+                            enum:
+                              - json
+                              - slack
+                              - mattermost
+                              - discord
+                              - teams
+                              - google-chat
+                          - $ref: "#/components/schemas/Placeholder"
+                      stderr:
+                        anyOf:
+                          - type: boolean
+                          - $ref: "#/components/schemas/Placeholder"
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
+                      secret:
+                        type: string
+                    required:
+                      - to
+                    additionalProperties: false
+        after:
+          description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                job:
+                  type: string
+                when:
+                  type: string
+                  enum:
+                    - success
+                    - failure
+                    - any
+              required:
+                - job
+              additionalProperties: false
+            - type: array
+              items:
+                anyOf:
+                  - type: string
+                  - type: object
+                    properties:
+                      job:
+                        type: string
+                      when:
+                        type: string
+                        enum:
+                          - success
+                          - failure
+                          - any
+                    required:
+                      - job
+                    additionalProperties: false
+        array:
+          description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
+          anyOf:
+            - type: integer
+              minimum: -9007199254740991
+              maximum: 9007199254740991
+            - type: object
+              properties:
+                count:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                items:
+                  type: array
+                  items:
+                    type:
+                      - string
+                      - number
+                items_from:
+                  type: string
+                max_parallel:
+                  type: integer
+                  minimum: -9007199254740991
+                  maximum: 9007199254740991
+                only:
+                  type: array
+                  items:
+                    type: integer
+                    minimum: -9007199254740991
+                    maximum: 9007199254740991
+              additionalProperties: false
+        concurrency:
+          description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                key:
+                  type: string
+                overlap:
+                  type: string
+                  enum:
+                    - queue
+                    - replace
+                    - refuse
+              required:
+                - key
+              additionalProperties: false
+        allow_failure:
+          description: A failure neither fails the flow nor enters the dead-letter queue
+          type: boolean
+        type:
+          description: Template that supplies the fields that are not set here
+          type: string
+        parameters:
+          description: "With `jobs`: a list of declarations, as in a template. With `type`: the values, by name"
+          anyOf:
+            - type: array
+              items:
+                $ref: "#/components/schemas/ParameterDeclaration"
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties: {}
+        payload:
+          description: "Input data for the template's job"
+        cron:
+          description: "Cron expression (minute, hour, day, month, weekday), or a shortcut such as `@daily`"
+          type: string
+        every:
+          description: "Interval between runs, such as 10m; use instead of `cron`"
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
+        at:
+          description: "Time of a single run, such as 2026-12-24 18:00; use instead of `cron`"
+          type: string
+        timezone:
+          description: "Time zone of `cron` and `at`, such as Europe/Paris (default UTC)"
+          type: string
+        overlap:
+          description: "What to do if the previous run is unfinished: `skip` the new run, `queue` it (up to 100), `replace` the previous run, or `allow` both"
+          type: string
+          enum:
+            - skip
+            - queue
+            - replace
+            - allow
+        catch_up:
+          description: "Which missed runs to start: `latest`, `all`, `none`, or up to 99 of the most recent"
+          anyOf:
+            - type: string
+              enum:
+                - latest
+                - all
+                - none
+            - type: integer
+              minimum: 0
+              maximum: 9007199254740991
+        jitter:
+          description: "Maximum delay added to each run, to spread out start times (default 0)"
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - type: number
+              const: 0
+        alert:
+          description: "When to alert: `no_success_for` (no run has succeeded for this long) and `running_for` (a run is still running after this long)"
+          type: object
+          properties:
+            no_success_for:
+              anyOf:
+                - type: string
+                  pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                - type: number
+                  const: 0
+            running_for:
+              anyOf:
+                - type: string
+                  pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                - type: number
+                  const: 0
+          additionalProperties: false
+        paused:
+          description: "`true` or `false`; if omitted, the schedule keeps its current state"
+          type: boolean
+        defaults:
+          description: "Job fields that apply to every job in `jobs` and `finally`"
+          $ref: "#/components/schemas/StepDocument"
+        jobs:
+          description: "Several jobs, by name; for a single job, put its fields directly in the schedule"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            $ref: "#/components/schemas/StepDocument"
+        finally:
+          description: "Jobs that run after all `jobs`, also after a failure, a cancellation or the `timeout`"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            $ref: "#/components/schemas/StepDocument"
+      additionalProperties: false
+      description: "A schedule, with its job or jobs"
+    PutScheduleResponse:
+      type: object
+      properties:
+        change:
+          type: string
+          enum:
+            - created
+            - changed
+            - same
+        fields:
+          type: array
+          items:
+            type: string
+          description: "names of the changed fields, as in the schedule file"
+        nextAt:
+          anyOf:
+            - type: string
+              format: date-time
+              pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+            - type: "null"
+        previousOwner:
+          type: string
+          description: empty unless the owner changes
+      required:
+        - change
+        - fields
+        - nextAt
+        - previousOwner
+      additionalProperties: {}
+    RemoveScheduleResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    PauseScheduleResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    ResumeScheduleResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    RunScheduleRequest:
+      type: object
+      properties:
+        parameters:
+          default: {}
+          description: "values for this run, by name"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties: {}
+      additionalProperties: false
+    RunScheduleResponse:
+      type: object
+      properties:
+        index:
+          type: number
+        jobIds:
+          type: array
+          items:
+            type: string
+      required:
+        - index
+        - jobIds
+      additionalProperties: {}
+    BackfillScheduleRequest:
+      type: object
+      properties:
+        from:
+          type: string
+          description: "the first date or time, in the schedule's time zone"
+        to:
+          type: string
+          description: "the last date or time, inclusive"
+        maxParallel:
+          default: 1
+          type: integer
+          minimum: 1
+          maximum: 100
+        rerun:
+          default: false
+          type: boolean
+          description: also run the times that have succeeded
+        dryRun:
+          default: false
+          type: boolean
+          description: only list the times
+      required:
+        - from
+        - to
+      additionalProperties: false
+    BackfillScheduleResponse:
+      type: object
+      properties:
+        index:
+          type: number
+        backfill:
+          anyOf:
+            - $ref: "#/components/schemas/Backfill"
+            - type: "null"
+        times:
+          type: array
+          items:
+            type: object
+            properties:
+              at:
+                type: string
+                format: date-time
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))T(?:(?:[01]\\d|2[0-3]):[0-5]\\d:[0-5]\\d(?:\\.\\d+)?(?:Z))$"
+              skip:
+                type: boolean
+            required:
+              - at
+              - skip
+            additionalProperties: {}
+      required:
+        - index
+        - backfill
+        - times
+      additionalProperties: {}
+    CancelBackfillResponse:
+      type: object
+      properties:
+        index:
+          type: number
+        backfill:
+          anyOf:
+            - $ref: "#/components/schemas/Backfill"
+            - type: "null"
+      required:
+        - index
+        - backfill
+      additionalProperties: {}
+    ListSecretsResponse:
+      type: object
+      properties:
+        secrets:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              users:
+                type: array
+                items:
+                  type: string
+              updatedAt:
+                type: number
+              principal:
+                type: string
+                description: "the user who last set it, such as user/alice"
+            required:
+              - name
+              - users
+              - updatedAt
+              - principal
+            additionalProperties: {}
+        index:
+          type: number
+      required:
+        - secrets
+        - index
+      additionalProperties: {}
+    SetSecretResponse:
+      type: object
+      properties:
+        index:
+          type: number
+        existed:
+          type: boolean
+      required:
+        - index
+        - existed
+      additionalProperties: {}
+    RemoveSecretResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    TestNotificationRequest:
+      type: object
+      properties:
+        to:
+          default: ""
+          description: "a URL, or command"
+          type: string
+        format:
+          type: string
+          enum:
+            - json
+            - slack
+            - mattermost
+            - discord
+            - teams
+            - google-chat
+        secret:
+          default: ""
+          description: the name of the secret that signs the request
+          type: string
+      additionalProperties: false
+    TestNotificationResponse:
+      type: object
+      properties:
+        format:
+          type: string
+        nodeId:
+          type: string
+      required:
+        - format
+        - nodeId
+      additionalProperties: {}
+    ListUsageResponse:
+      type: object
+      properties:
+        days:
+          type: array
+          items:
+            type: object
+            properties:
+              day:
+                type: string
+                format: date
+                pattern: "^(?:(?:\\d\\d[2468][048]|\\d\\d[13579][26]|\\d\\d0[48]|[02468][048]00|[13579][26]00)-02-29|\\d{4}-(?:(?:0[13578]|1[02])-(?:0[1-9]|[12]\\d|3[01])|(?:0[469]|11)-(?:0[1-9]|[12]\\d|30)|(?:02)-(?:0[1-9]|1\\d|2[0-8])))$"
+              subject:
+                type: string
+                description: "such as user/alice, or team=finance"
+              attempts:
+                type: number
+              failures:
+                type: number
+              coreHours:
+                type: number
+                description: based on the reserved amount
+            required:
+              - day
+              - subject
+              - attempts
+              - failures
+              - coreHours
+            additionalProperties: {}
+      required:
+        - days
+      additionalProperties: {}
     LiveUsage:
       type: object
       properties:
@@ -6662,4 +6849,1011 @@ components:
         - nodes
         - jobs
         - measuredAt
+      additionalProperties: {}
+    ListQuotasResponse:
+      type: object
+      properties:
+        quotas:
+          type: array
+          items:
+            type: object
+            properties:
+              user:
+                type: string
+                description: "a user name, or * for all users without their own quota"
+              running:
+                type: number
+                description: maximum jobs assigned to a node or running; 0 means no limit
+              jobs:
+                type: number
+                description: maximum unfinished jobs; 0 means no limit
+              share:
+                type: number
+                description: relative share of a full cluster
+              isOwn:
+                type: boolean
+                description: false for a user with jobs to whom the quota of * applies
+            required:
+              - user
+              - running
+              - jobs
+              - share
+              - isOwn
+            additionalProperties: {}
+      required:
+        - quotas
+      additionalProperties: {}
+    SetQuotaRequest:
+      type: object
+      properties:
+        running:
+          default: 0
+          type: integer
+          minimum: 0
+          maximum: 1000000
+        jobs:
+          default: 0
+          type: integer
+          minimum: 0
+          maximum: 1000000
+        share:
+          default: 0
+          type: integer
+          minimum: 0
+          maximum: 1000000
+      additionalProperties: false
+    SetQuotaResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    ListTemplatesResponse:
+      type: object
+      properties:
+        templates:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              version:
+                type: number
+                description: 0 for a built-in template
+              description:
+                type: string
+              parameters:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                    type:
+                      type: string
+                      enum:
+                        - string
+                        - integer
+                        - number
+                        - boolean
+                        - choice
+                        - json
+                    required:
+                      type: boolean
+                    default:
+                      type: string
+                    choices:
+                      type: array
+                      items:
+                        type: string
+                    description:
+                      type: string
+                  required:
+                    - name
+                    - type
+                    - required
+                    - default
+                    - choices
+                    - description
+                  additionalProperties: {}
+              updatedAt:
+                type: number
+              principal:
+                type: string
+              isFlow:
+                type: boolean
+                description: "submit it with POST /v1/flows and `type`"
+            required:
+              - name
+              - version
+              - description
+              - parameters
+              - updatedAt
+              - principal
+              - isFlow
+            additionalProperties: {}
+        index:
+          type: number
+      required:
+        - templates
+        - index
+      additionalProperties: {}
+    GetTemplateResponse:
+      type: object
+      properties:
+        name:
+          type: string
+        version:
+          type: number
+          description: 0 for a built-in template
+        description:
+          type: string
+        parameters:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              type:
+                type: string
+                enum:
+                  - string
+                  - integer
+                  - number
+                  - boolean
+                  - choice
+                  - json
+              required:
+                type: boolean
+              default:
+                type: string
+              choices:
+                type: array
+                items:
+                  type: string
+              description:
+                type: string
+            required:
+              - name
+              - type
+              - required
+              - default
+              - choices
+              - description
+            additionalProperties: {}
+        updatedAt:
+          type: number
+        principal:
+          type: string
+        isFlow:
+          type: boolean
+          description: "submit it with POST /v1/flows and `type`"
+        definition:
+          type: object
+          properties: {}
+          additionalProperties: {}
+      required:
+        - name
+        - version
+        - description
+        - parameters
+        - updatedAt
+        - principal
+        - isFlow
+        - definition
+      additionalProperties: {}
+    TemplateDocument:
+      type: object
+      properties:
+        description:
+          description: "What the template does, for `nl template ls`"
+          type: string
+        parameters:
+          description: The values that a submission can set
+          type: array
+          items:
+            $ref: "#/components/schemas/ParameterDeclaration"
+        payload:
+          description: "Where a payload goes: `stdin`, or the path of a file"
+          type: string
+        name:
+          description: Job name; does not have to be unique
+          type: string
+        command:
+          description: "Program and arguments, as a list"
+          type: array
+          items:
+            type: string
+        run:
+          description: "Shell script to run instead of `command`"
+          type: string
+        image:
+          description: "Container image; without one, the node's default image or a process sandbox is used"
+          type: string
+        driver:
+          description: "`auto`, `docker`, `process` (sandbox without Docker) or `plain` (no sandbox)"
+          anyOf:
+            - type: string
+              enum:
+                - auto
+                - docker
+                - process
+                - plain
+            - $ref: "#/components/schemas/Placeholder"
+        env:
+          description: Environment variables; names that start with NL_ are reserved
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        resources:
+          description: Resources that are reserved for the job and enforced as limits
+          type: object
+          properties:
+            cpu:
+              description: CPU cores; the smallest enforced limit is 10m (default 0.5)
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,9})m$|^\\d{1,6}(?:\\.\\d{1,3})?$"
+                - $ref: "#/components/schemas/Placeholder"
+                - type: number
+            memory:
+              description: "Memory to reserve, also the limit (default 256Mi)"
+              anyOf:
+                - type: string
+                  pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+                - $ref: "#/components/schemas/Placeholder"
+                - type: number
+            pids:
+              description: Maximum number of processes (default 128)
+              anyOf:
+                - type: integer
+                  minimum: 1
+                  maximum: 32768
+                - $ref: "#/components/schemas/Placeholder"
+          additionalProperties: false
+        timeout:
+          description: Maximum run time of each attempt (default 1h)
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+              const: 0
+        start_timeout:
+          description: "Maximum time to start an attempt, including the image pull (default 10m)"
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+              const: 0
+        pending_timeout:
+          description: Maximum time to wait for a node before the job fails
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+              const: 0
+        kill_grace:
+          description: Time between SIGTERM and SIGKILL; shorter if the node shuts down or loses contact with the cluster (default 10s)
+          anyOf:
+            - type: string
+              pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+              const: 0
+        retries:
+          description: "Retry policy; a number sets `count`"
+          anyOf:
+            - type: number
+            - $ref: "#/components/schemas/Placeholder"
+            - type: object
+              properties:
+                count:
+                  description: Number of retries if the program fails (default 0)
+                  anyOf:
+                    - type: integer
+                      minimum: 0
+                      maximum: 1000
+                    - $ref: "#/components/schemas/Placeholder"
+                backoff:
+                  description: "Delay before the first retry, doubled after each failure (default 5s)"
+                  anyOf:
+                    - type: string
+                      pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                    - $ref: "#/components/schemas/Placeholder"
+                    - type: number
+                      const: 0
+                max_backoff:
+                  description: "Maximum delay; if not set, at least `backoff` (default 5m)"
+                  anyOf:
+                    - type: string
+                      pattern: ^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$|^0+$
+                    - $ref: "#/components/schemas/Placeholder"
+                    - type: number
+                      const: 0
+                on_exit:
+                  description: Retry only after these exit codes
+                  type: array
+                  items:
+                    anyOf:
+                      - type: number
+                      - $ref: "#/components/schemas/Placeholder"
+                not_on_exit:
+                  description: Never retry after these exit codes
+                  type: array
+                  items:
+                    anyOf:
+                      - type: number
+                      - $ref: "#/components/schemas/Placeholder"
+              additionalProperties: false
+        on_lost:
+          description: "What to do if the job's node is lost: `rerun`, `fail`, or `wait` for the node"
+          anyOf:
+            - type: string
+              enum:
+                - rerun
+                - fail
+                - wait
+            - $ref: "#/components/schemas/Placeholder"
+        once:
+          description: Run at most once; never start a second attempt
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
+        priority:
+          description: 0 to 100; higher priorities start first (default 50)
+          anyOf:
+            - type: integer
+              minimum: 0
+              maximum: 100
+            - $ref: "#/components/schemas/Placeholder"
+        labels:
+          description: Key-value pairs for selecting and grouping jobs
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            type: string
+        output_keep:
+          description: Bytes to keep from the start and from the end of each output stream (default 32Mi)
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+        entrypoint:
+          description: "Overrides the entrypoint of the image; `[\"\"]` clears it"
+          type: array
+          items:
+            type: string
+        workdir:
+          description: "Working directory; defaults to the image's, or /tmp"
+          type: string
+        user:
+          description: "`UID`, `UID:GID` or a user name in the image; defaults to the image's user, or nobody"
+          type: string
+        network:
+          description: "`none`, `bridge` (outbound, without access to the node itself) or `host`"
+          anyOf:
+            - type: string
+              enum:
+                - none
+                - bridge
+                - host
+            - $ref: "#/components/schemas/Placeholder"
+        tmp:
+          description: "Size of /tmp, in addition to `memory`; without it, /tmp has 64Mi that count toward `memory`"
+          anyOf:
+            - type: string
+              pattern: "^(\\d{1,15}(?:\\.\\d{1,6})?)\\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$"
+            - $ref: "#/components/schemas/Placeholder"
+            - type: number
+        pull:
+          description: "When to pull the image: `missing`, `always` or `never`"
+          anyOf:
+            - type: string
+              enum:
+                - missing
+                - always
+                - never
+            - $ref: "#/components/schemas/Placeholder"
+        stdin:
+          description: Text to pass on standard input
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                base64:
+                  type: string
+              required:
+                - base64
+              additionalProperties: false
+        files:
+          description: "Small files, as path and text; `{base64: …, executable: true}` for binaries and programs"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            anyOf:
+              - type: string
+              - type: object
+                properties:
+                  text:
+                    type: string
+                  base64:
+                    type: string
+                  executable:
+                    anyOf:
+                      - type: boolean
+                      - $ref: "#/components/schemas/Placeholder"
+                additionalProperties: false
+        upload:
+          description: "Directory to upload as /work, relative to the job file; in the REST API, its hash"
+          type: string
+        volumes:
+          description: "Directories or named volumes of the node to mount, as `SOURCE:DIR[:ro]`"
+          type: array
+          items:
+            type: string
+        secrets:
+          description: "`NAME` for a file in /run/secrets, or `NAME:VARIABLE` for an environment variable"
+          type: array
+          items:
+            type: string
+        artifacts:
+          description: Glob patterns of files to keep when the job finishes
+          type: array
+          items:
+            type: string
+        result:
+          description: "File with a JSON value of up to 64 KiB to pass to dependent jobs (`nl help flows`)"
+          type: string
+        devices:
+          description: "Devices of the node to expose, such as /dev/fuse"
+          type: array
+          items:
+            type: string
+        gpus:
+          description: "Number of GPUs to reserve, or `all`"
+          type: string
+        require:
+          description: "Labels that the node must have, such as `{gpu: a100}`; `node` matches the node's name"
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+        prefer:
+          description: Labels of nodes to use first if they have free capacity
+          anyOf:
+            - type: array
+              items:
+                type: string
+            - type: object
+              propertyNames:
+                type: string
+              additionalProperties:
+                type: string
+        placement:
+          description: "`least-loaded`, `round-robin`, `random`, `capacity-aware`, `binpack` or `spread`; defaults to the cluster's policy"
+          anyOf:
+            - type: string
+              enum:
+                - ""
+                - least-loaded
+                - round-robin
+                - random
+                - capacity-aware
+                - binpack
+                - spread
+            - $ref: "#/components/schemas/Placeholder"
+        here:
+          description: "Run in this directory as your Unix account, without a sandbox; relative to the job file (`nl help sandbox`)"
+          type: string
+        machine:
+          description: "Host name of the machine that has the `here` directory; the CLI sets its own"
+          type: string
+        notify:
+          description: "Where to report failures: a webhook URL, `command`, or `{to, when, format, stderr, secret}` (`nl help notifications`)"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                to:
+                  type: string
+                when:
+                  anyOf:
+                    - type: string
+                      enum:
+                        - success
+                        - failure
+                        - any
+                    - $ref: "#/components/schemas/Placeholder"
+                format:
+                  anyOf:
+                    - type: string
+                      enum:
+                        - json
+                        - slack
+                        - mattermost
+                        - discord
+                        - teams
+                        - google-chat
+                    - $ref: "#/components/schemas/Placeholder"
+                stderr:
+                  anyOf:
+                    - type: boolean
+                    - $ref: "#/components/schemas/Placeholder"
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                secret:
+                  type: string
+              required:
+                - to
+              additionalProperties: false
+            - type: array
+              items:
+                anyOf:
+                  - type: string
+                  - type: object
+                    properties:
+                      to:
+                        type: string
+                      when:
+                        anyOf:
+                          - type: string
+                            enum:
+                              - success
+                              - failure
+                              - any
+                          - $ref: "#/components/schemas/Placeholder"
+                      format:
+                        anyOf:
+                          - type: string
+                            enum:
+                              - json
+                              - slack
+                              - mattermost
+                              - discord
+                              - teams
+                              - google-chat
+                          - $ref: "#/components/schemas/Placeholder"
+                      stderr:
+                        anyOf:
+                          - type: boolean
+                          - $ref: "#/components/schemas/Placeholder"
+                          - type: integer
+                            minimum: -9007199254740991
+                            maximum: 9007199254740991
+                      secret:
+                        type: string
+                    required:
+                      - to
+                    additionalProperties: false
+        after:
+          description: "Jobs that must finish first: `[ID]` or `{job: ID, when}`; in a flow, job names"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                job:
+                  type: string
+                when:
+                  anyOf:
+                    - type: string
+                      enum:
+                        - success
+                        - failure
+                        - any
+                    - $ref: "#/components/schemas/Placeholder"
+              required:
+                - job
+              additionalProperties: false
+            - type: array
+              items:
+                anyOf:
+                  - type: string
+                  - type: object
+                    properties:
+                      job:
+                        type: string
+                      when:
+                        anyOf:
+                          - type: string
+                            enum:
+                              - success
+                              - failure
+                              - any
+                          - $ref: "#/components/schemas/Placeholder"
+                    required:
+                      - job
+                    additionalProperties: false
+        array:
+          description: "Run as an array: a number, or `count`, `items` or `items_from`, with `max_parallel` and `only`"
+          anyOf:
+            - type: integer
+              minimum: -9007199254740991
+              maximum: 9007199254740991
+            - $ref: "#/components/schemas/Placeholder"
+            - type: object
+              properties:
+                count:
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                    - $ref: "#/components/schemas/Placeholder"
+                items:
+                  type: array
+                  items:
+                    anyOf:
+                      - type: string
+                      - type: number
+                      - $ref: "#/components/schemas/Placeholder"
+                items_from:
+                  type: string
+                max_parallel:
+                  anyOf:
+                    - type: integer
+                      minimum: -9007199254740991
+                      maximum: 9007199254740991
+                    - $ref: "#/components/schemas/Placeholder"
+                only:
+                  type: array
+                  items:
+                    anyOf:
+                      - type: integer
+                        minimum: -9007199254740991
+                        maximum: 9007199254740991
+                      - $ref: "#/components/schemas/Placeholder"
+              additionalProperties: false
+        concurrency:
+          description: "Key that only one running job can hold; `overlap` is `queue`, `replace` or `refuse`"
+          anyOf:
+            - type: string
+            - type: object
+              properties:
+                key:
+                  type: string
+                overlap:
+                  anyOf:
+                    - type: string
+                      enum:
+                        - queue
+                        - replace
+                        - refuse
+                    - $ref: "#/components/schemas/Placeholder"
+              required:
+                - key
+              additionalProperties: false
+        allow_failure:
+          description: A failure neither fails the flow nor enters the dead-letter queue
+          anyOf:
+            - type: boolean
+            - $ref: "#/components/schemas/Placeholder"
+        defaults:
+          description: "Job fields that apply to every job in `jobs` and `finally`"
+          $ref: "#/components/schemas/StepDocument"
+        jobs:
+          description: "Jobs by name; `after` refers to these names"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            $ref: "#/components/schemas/StepDocument"
+        finally:
+          description: "Jobs that run after all others, whatever their outcome"
+          type: object
+          propertyNames:
+            type: string
+          additionalProperties:
+            $ref: "#/components/schemas/StepDocument"
+      additionalProperties: false
+      description: A job or flow with parameters
+    PutTemplateResponse:
+      type: object
+      properties:
+        index:
+          type: number
+        version:
+          type: number
+        unchanged:
+          type: boolean
+      required:
+        - index
+        - version
+        - unchanged
+      additionalProperties: {}
+    RemoveTemplateResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    SubmitTemplateResponse:
+      type: object
+      properties:
+        id:
+          type: string
+        existed:
+          type: boolean
+      required:
+        - id
+        - existed
+      additionalProperties: {}
+    ListUsersResponse:
+      type: object
+      properties:
+        users:
+          type: array
+          items:
+            type: object
+            properties:
+              name:
+                type: string
+              role:
+                type: string
+                enum:
+                  - ""
+                  - admin
+                  - operator
+                  - submitter
+                  - viewer
+              disabled:
+                type: boolean
+            required:
+              - name
+              - role
+              - disabled
+            additionalProperties: {}
+      required:
+        - users
+      additionalProperties: {}
+    SetUserRequest:
+      type: object
+      properties:
+        role:
+          default: ""
+          description: "if empty, the current value is kept"
+          type: string
+          enum:
+            - ""
+            - admin
+            - operator
+            - submitter
+            - viewer
+        disabled:
+          type: boolean
+      additionalProperties: false
+    SetUserResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    RemoveUserResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    LogInRequest:
+      type: object
+      properties:
+        requestPem:
+          type: string
+          description: "PKCS #10"
+      required:
+        - requestPem
+      additionalProperties: false
+    LogInResponse:
+      type: object
+      properties:
+        certificatePem:
+          type: string
+        caPem:
+          type: string
+        serial:
+          type: string
+        expiresAt:
+          type: number
+        user:
+          type: string
+        role:
+          type: string
+          enum:
+            - ""
+            - admin
+            - operator
+            - submitter
+            - viewer
+        addresses:
+          type: array
+          items:
+            type: string
+      required:
+        - certificatePem
+        - caPem
+        - serial
+        - expiresAt
+        - user
+        - role
+        - addresses
+      additionalProperties: {}
+    ListCredentialsResponse:
+      type: object
+      properties:
+        credentials:
+          type: array
+          items:
+            type: object
+            properties:
+              id:
+                type: string
+              user:
+                type: string
+              role:
+                type: string
+                enum:
+                  - ""
+                  - admin
+                  - operator
+                  - submitter
+                  - viewer
+              revoked:
+                type: boolean
+            required:
+              - id
+              - user
+              - role
+              - revoked
+            additionalProperties: {}
+      required:
+        - credentials
+      additionalProperties: {}
+    RevokeCredentialRequest:
+      type: object
+      properties:
+        id:
+          type: string
+          description: token/ID or certificate/SERIAL
+      required:
+        - id
+      additionalProperties: false
+    RevokeCredentialResponse:
+      type: object
+      properties:
+        index:
+          type: number
+      required:
+        - index
+      additionalProperties: {}
+    RenewNodeResponse:
+      type: object
+      properties:
+        nodeId:
+          type: string
+        serial:
+          type: string
+        expiresAt:
+          type: number
+      required:
+        - nodeId
+        - serial
+        - expiresAt
+      additionalProperties: {}
+    ReloadSettingsResponse:
+      type: object
+      properties:
+        changed:
+          type: array
+          items:
+            type: string
+        waiting:
+          type: array
+          items:
+            type: string
+      required:
+        - changed
+        - waiting
+      additionalProperties: {}
+    RotateAuthorityRequest:
+      type: object
+      properties:
+        finish:
+          type: boolean
+          description: "if true, stop trusting the old CA"
+      required:
+        - finish
+      additionalProperties: false
+    RotateAuthorityResponse:
+      type: object
+      properties:
+        fingerprint:
+          type: string
+        expiresAt:
+          type: number
+        ending:
+          type: array
+          items:
+            type: object
+            properties:
+              id:
+                type: string
+              user:
+                type: string
+            required:
+              - id
+              - user
+            additionalProperties: {}
+      required:
+        - fingerprint
+        - expiresAt
+        - ending
+      additionalProperties: {}
+    WhoAmIResponse:
+      type: object
+      properties:
+        user:
+          type: string
+        role:
+          type: string
+          enum:
+            - admin
+            - operator
+            - submitter
+            - viewer
+        node:
+          type: string
+        cluster:
+          type: string
+        shown:
+          type: string
+          enum:
+            - certificate
+            - token
+            - session
+          description: the authentication method
+        shownId:
+          type: string
+          description: "the id to revoke; for a session, that of the certificate that created it"
+        shownRole:
+          type: string
+          enum:
+            - admin
+            - operator
+            - submitter
+            - viewer
+          description: "the role in the credential; the user's record may override it"
+        expiresAt:
+          type: number
+          description: Unix time in milliseconds
+      required:
+        - user
+        - role
+        - node
+        - cluster
+        - shown
+        - shownId
+        - shownRole
+        - expiresAt
       additionalProperties: {}

@@ -11,6 +11,7 @@ export const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     "template",
     "apply",
     "validate",
+    "schema",
   ],
   "Inspect jobs": ["ps", "queue", "explain", "inspect", "logs", "result", "cp"],
   "Control jobs": ["cancel", "signal", "hold", "release", "exec", "rm", "dlq"],

@@ -118,6 +118,7 @@ export const LOCAL_COMMANDS: readonly string[] = [
   "config show",
   "config validate",
   "validate",
+  "schema",
   "audit tail",
   "audit verify",
   "schedule import",

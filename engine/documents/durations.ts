@@ -12,6 +12,9 @@ const PART = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/g;
 const WHOLE = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h|d))+$/;
 const LENGTH_MAX = 40;
 
+/** The texts that `parseDuration` accepts, for schemas. */
+export const DURATION_TEXT = new RegExp(`${WHOLE.source}|^0+$`);
+
 /**
  * Parses `90s`, `1h30m`, `500ms`, `2d`, or 0. Any other number needs a unit, because some tools
  * mean seconds and others milliseconds. The error is one sentence.

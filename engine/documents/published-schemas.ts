@@ -1,63 +1,102 @@
 import { z } from "zod";
-import { jobFileSchema } from "./jobs/job-file-schema.ts";
+import { OVERLAPS } from "../model/schedule.ts";
+import { jobFileSchema, NUMBER_SCHEMAS } from "./jobs/job-file-schema.ts";
 import { SCHEDULE_DESCRIPTIONS } from "./schedules/field-descriptions.ts";
+import { CATCH_UPS } from "./schedules/schedule-document.ts";
+import { parameterSchema } from "./templates/template.ts";
+import { shapeWithPlaceholders } from "./with-placeholders.ts";
 
-/** The documents that the REST API accepts, as OpenAPI publishes them. */
+/**
+ * The documents that nl reads, as OpenAPI and `nl schema` publish them. They accept every valid
+ * document; rules that involve several fields are left to the parsers.
+ */
 
-const jobFields = z.looseObject({
-  ...jobFileSchema("publish").shape,
+const plainFields = jobFileSchema("publish").shape;
+const openFields = shapeWithPlaceholders(plainFields);
+const { duration } = NUMBER_SCHEMAS;
+
+const values = z.record(z.string(), z.unknown());
+const declarations = z.array(parameterSchema.meta({ id: "ParameterDeclaration" }));
+
+const templateUse = {
   type: z.string().optional().describe("Template that supplies the fields that are not set here"),
-  parameters: z
-    .record(z.string(), z.unknown())
-    .optional()
-    .describe("Template parameter values, by name"),
+  parameters: values.optional().describe("Template parameter values, by name"),
   payload: z.unknown().optional().describe("Input data for the template's job"),
-});
+};
 
-const namedJobs = z.record(z.string(), jobFields.meta({ id: "JobDocument" }));
+export const jobFile = z.strictObject({ ...plainFields, ...templateUse });
 
-export const jobDocument = jobFields.extend({
-  id: z.string().optional().describe("Job id; reuse it to retry the same submission safely"),
-});
+export const jobDocument = jobFile
+  .extend({
+    id: z.string().optional().describe("Job id; reuse it to retry the same submission safely"),
+  })
+  .meta({ id: "JobDocument", description: "A job, with the fields of a job file" });
 
-const flowParameters = z.union([z.array(z.looseObject({})), z.record(z.string(), z.unknown())]);
+const step = z
+  .strictObject({ ...openFields, ...templateUse })
+  .meta({ id: "StepDocument", description: "A job of a flow; its values may have placeholders" });
 
-export const flowDocument = z.looseObject({
-  name: z.string().optional(),
+const steps = z.record(z.string(), step);
+const flowParameters = z.union([declarations, values]);
+
+const stepFields = {
+  defaults: step.optional().describe(SCHEDULE_DESCRIPTIONS.defaults),
+  jobs: steps.optional().describe("Jobs by name; `after` refers to these names"),
+  finally: steps.optional().describe("Jobs that run after all others, whatever their outcome"),
+};
+
+export const flowFile = z.strictObject({
+  name: z.string().optional().describe("Flow name; does not have to be unique"),
   type: z.string().optional().describe("Template that supplies the jobs; use instead of `jobs`"),
   parameters: flowParameters.optional().describe(SCHEDULE_DESCRIPTIONS.parameters),
-  defaults: z.looseObject({}).optional().describe(SCHEDULE_DESCRIPTIONS.defaults),
-  jobs: namedJobs.optional().describe("Jobs by name; `after` refers to these names"),
-  finally: namedJobs.optional().describe("Jobs that run after all others, whatever their outcome"),
-  timeout: z
-    .string()
-    .optional()
-    .describe("Maximum time until the `finally` jobs start, such as 3h"),
+  ...stepFields,
+  timeout: duration.optional().describe("Maximum time until the `finally` jobs start, such as 3h"),
+  notify: openFields["notify"] ?? z.never(),
 });
 
-const textOrNumber = z.union([z.string(), z.number()]);
+export const flowDocument = flowFile.meta({
+  id: "FlowDocument",
+  description: "A flow, with the fields of a flow file",
+});
+
+export const templateFile = z.strictObject({
+  description: z.string().optional().describe("What the template does, for `nl template ls`"),
+  parameters: declarations.optional().describe("The values that a submission can set"),
+  payload: z.string().optional().describe("Where a payload goes: `stdin`, or the path of a file"),
+  ...openFields,
+  ...stepFields,
+});
+
+export const templateDocument = templateFile.meta({
+  id: "TemplateDocument",
+  description: "A job or flow with parameters",
+});
 
 const SCHEDULE_TYPES: Readonly<Record<keyof typeof SCHEDULE_DESCRIPTIONS, z.ZodType>> = {
   cron: z.string(),
-  every: z.string(),
+  every: duration,
   at: z.string(),
   timezone: z.string(),
-  overlap: z.string(),
-  catch_up: textOrNumber,
-  jitter: textOrNumber,
-  alert: z.strictObject({ no_success_for: textOrNumber, running_for: textOrNumber }).partial(),
+  overlap: z.enum(OVERLAPS),
+  catch_up: z.union([z.enum([...CATCH_UPS.keys()]), z.int().min(0)]),
+  jitter: duration,
+  alert: z.strictObject({ no_success_for: duration, running_for: duration }).partial(),
   paused: z.boolean(),
   parameters: flowParameters,
-  defaults: z.looseObject({}),
-  jobs: namedJobs,
-  finally: namedJobs,
+  defaults: step,
+  jobs: steps,
+  finally: steps,
 };
 
-export const scheduleDocument = jobFields.extend(
-  Object.fromEntries(
-    Object.entries(SCHEDULE_DESCRIPTIONS).map(([name, description]) => [
-      name,
-      SCHEDULE_TYPES[name as keyof typeof SCHEDULE_TYPES].optional().describe(description),
-    ]),
-  ),
-);
+export const scheduleDocument = z
+  .strictObject({
+    ...jobFile.shape,
+    notify: flowFile.shape.notify,
+    ...Object.fromEntries(
+      Object.entries(SCHEDULE_DESCRIPTIONS).map(([name, description]) => [
+        name,
+        SCHEDULE_TYPES[name as keyof typeof SCHEDULE_TYPES].optional().describe(description),
+      ]),
+    ),
+  })
+  .meta({ id: "ScheduleDocument", description: "A schedule, with its job or jobs" });

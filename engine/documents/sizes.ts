@@ -16,6 +16,10 @@ const SIZE = /^(\d{1,15}(?:\.\d{1,6})?)\s?(Ki|Mi|Gi|Ti|K|M|G|T|)B?$/;
 const MILLIS = /^(\d{1,9})m$/;
 const CORES = /^\d{1,6}(?:\.\d{1,3})?$/;
 
+/** The texts that `parseSize` and `parseCpu` accept, for schemas. */
+export const SIZE_TEXT = SIZE;
+export const CPU_TEXT = new RegExp(`${MILLIS.source}|${CORES.source}`);
+
 /** Units as Docker and other tools spell them; a lowercase `m` could also mean thousandths. */
 const OTHER_SPELLING = /^(\d{1,15}(?:\.\d{1,6})?)\s*([kmgt])i?b?$/i;
 /** A smaller number of bytes almost certainly has a missing unit. */

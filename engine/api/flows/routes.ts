@@ -57,6 +57,7 @@ export const FLOW_ROUTES: readonly Route[] = [
   }),
   {
     ...routeOf(FlowsService.getFlow, "/cancel"),
+    operationId: "cancelFlow",
     summary: "Cancel a flow's unfinished jobs; its finally steps still run",
     query: NOTHING,
     body: {},

@@ -17,6 +17,9 @@ import { isJobId, JOB_ID_LENGTH } from "../../model/ids.ts";
 
 /** Parsing and validation of query strings and small request bodies. */
 
+/** The metadata key for the JSON Schema that OpenAPI publishes instead of that of the text. */
+export const PUBLISHED_AS = "x-published-as";
+
 /** `?stale`, `?stale=1`, `?stale=true`; in a body `true`. */
 export const flag = z
   .string()
@@ -26,7 +29,8 @@ export const flag = z
     if (meant !== undefined) return meant;
     context.addIssue({ code: "custom", message: "must be true or false" });
     return z.NEVER;
-  });
+  })
+  .meta({ [PUBLISHED_AS]: { type: "boolean" } });
 
 const FLAGS: ReadonlyMap<string, boolean> = new Map([
   ...["", "1", "true"].map((text) => [text, true] as const),
@@ -43,7 +47,8 @@ export const count = (max: number) =>
     .string()
     .regex(/^\d{1,15}$/, "must be a whole number")
     .transform(Number)
-    .refine((value) => value <= max, `must be at most ${max}`);
+    .refine((value) => value <= max, `must be at most ${max}`)
+    .meta({ [PUBLISHED_AS]: { type: "integer", minimum: 0, maximum: max } });
 
 /** `5m`, `1h30m`. */
 export const duration = z

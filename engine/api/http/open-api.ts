@@ -1,12 +1,21 @@
 import { z } from "zod";
 import { ERROR_CODES } from "../../model/error-code.ts";
+import { PUBLISHED_AS } from "./input.ts";
 import type { Contents, Route } from "./route.ts";
 import { ROUTES } from "./routes.ts";
+
+type JsonSchema = z.core.JSONSchema.BaseSchema;
+
+/** Schemas that have a name, collected for `components`. */
+type Schemas = Record<string, JsonSchema>;
+
+type Direction = "input" | "output";
 
 /** Generates the OpenAPI 3.1 document for `/v1` from the table that serves it. */
 export function openApi() {
   const paths: Record<string, Record<string, object>> = {};
   const named: Schemas = {};
+  named["Problem"] = schemaOf(problem, "output", named);
   for (const route of ROUTES) {
     paths[route.path] = { ...paths[route.path], [route.verb]: operationOf(route, named) };
   }
@@ -17,7 +26,7 @@ export function openApi() {
     paths,
     components: {
       securitySchemes: { token: { type: "http", scheme: "bearer", bearerFormat: "JWT" } },
-      schemas: { Problem: schemaOf(problem, "output", named), ...named },
+      schemas: named,
     },
   };
 }
@@ -34,58 +43,93 @@ const problem = z
   })
   .describe("RFC 9457");
 
-function operationOf(
-  { summary, path, query, header, body, answer }: Route,
-  named: Schemas,
-): object {
-  const names = ["id", "path"].filter((name) => path.includes(`{${name}}`));
-  const inPath = names.map((name) => ({
-    name,
-    in: "path",
-    required: true,
-    schema: { type: "string" },
-  }));
-  const inQuery = Object.entries(query.shape).map(([name, schema]) => ({
-    name,
-    in: "query",
-    required: false,
-    schema: schemaOf(schema as z.ZodType, "input", named),
-  }));
-  const inHeader =
-    header === undefined
-      ? []
-      : [{ ...header, in: "header", required: false, schema: { type: "string" } }];
+function operationOf(route: Route, named: Schemas): object {
+  const { operationId, summary, path, body, answer } = route;
+  const name = operationId.replace(/^./, (first) => first.toUpperCase());
+  const requestBody = {
+    required: isRequired(body),
+    content: contentOf(body, { io: "input", name: `${name}Request`, named }),
+  };
   return {
+    operationId,
+    // Generators group the operations into modules or classes by tag.
+    tags: [path.split("/")[2]],
     summary,
-    parameters: [...inPath, ...inQuery, ...inHeader],
-    ...(Object.keys(body).length === 0
-      ? {}
-      : { requestBody: { content: contentOf(body, "input", named) } }),
+    parameters: parametersOf(route, named),
+    ...(Object.keys(body).length === 0 ? {} : { requestBody }),
     responses: {
-      "2XX": { description: "done", content: contentOf(answer, "output", named) },
+      "2XX": {
+        description: "done",
+        content: contentOf(answer, { io: "output", name: `${name}Response`, named }),
+      },
       default: {
         description: "error",
-        content: {
-          "application/problem+json": { schema: { $ref: "#/components/schemas/Problem" } },
-        },
+        content: { "application/problem+json": { schema: referenceTo("Problem") } },
       },
     },
   };
 }
 
-/** Schemas that have an id, collected for `components`. */
-type Schemas = Record<string, unknown>;
+/** A named body is a document, whose parser requires more than its schema does. */
+function isRequired({ "application/json": json }: Contents): boolean {
+  return json !== undefined && (json.meta()?.id !== undefined || !json.safeParse({}).success);
+}
 
-const contentOf = (contents: Contents, io: "input" | "output", named: Schemas): object =>
-  Object.fromEntries(
+function parametersOf({ path, query, header }: Route, named: Schemas): readonly object[] {
+  const text = { type: "string" };
+  const inPath = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => ({
+    name,
+    in: "path",
+    required: true,
+    schema: text,
+  }));
+  const inQuery = Object.entries(query.shape).map(([name, field]) => {
+    const { description, ...schema } = schemaOf(field as z.ZodType, "input", named);
+    const required = !(field as z.ZodType).safeParse(undefined).success;
+    return { name, in: "query", required, ...(description && { description }), schema };
+  });
+  // OpenAPI describes query parameters of any name as one object, which is sent key by key.
+  const anyNames = {
+    name: "parameters",
+    in: "query",
+    required: false,
+    description: query.description ?? "",
+    schema: { type: "object", additionalProperties: text },
+  };
+  return [
+    ...inPath,
+    ...inQuery,
+    ...(query.def.catchall instanceof z.ZodUnknown ? [anyNames] : []),
+    ...(header === undefined ? [] : [{ ...header, in: "header", required: false, schema: text }]),
+  ];
+}
+
+const BINARY_TYPES = ["application/octet-stream", "application/x-tar"];
+
+/** `name` is given to a JSON body that has no name of its own. */
+function contentOf(
+  contents: Contents,
+  { io, name, named }: { readonly io: Direction; readonly name: string; readonly named: Schemas },
+): object {
+  const publish = (type: string, schema: JsonSchema): JsonSchema => {
+    if (BINARY_TYPES.includes(type)) return { ...schema, format: "binary" };
+    if (type !== "application/json" || schema.$ref !== undefined) return schema;
+    named[name] = schema;
+    return referenceTo(name);
+  };
+  return Object.fromEntries(
     Object.entries(contents).map(([type, schema]) => [
       type,
-      { schema: schemaOf(schema, io, named) },
+      { schema: publish(type, schemaOf(schema, io, named)) },
     ]),
   );
+}
 
-function schemaOf(schema: z.ZodType, io: "input" | "output", named: Schemas): object {
-  const converted = z.toJSONSchema(schema, {
+const referenceTo = (name: string): JsonSchema => ({ $ref: `#/components/schemas/${name}` });
+
+function schemaOf(schema: z.ZodType, io: Direction, named: Schemas): JsonSchema {
+  // zod inlines a named schema at the root, and refers to one that is nested.
+  const converted = z.toJSONSchema(z.array(schema), {
     io,
     unrepresentable: "any",
     override: ({ jsonSchema }) => {
@@ -95,7 +139,13 @@ function schemaOf(schema: z.ZodType, io: "input" | "output", named: Schemas): ob
     },
   });
   const text = JSON.stringify(converted).replaceAll('"#/$defs/', '"#/components/schemas/');
-  const { $schema: _, $defs, ...plain } = JSON.parse(text) as z.core.JSONSchema.BaseSchema;
+  const { items, $defs } = JSON.parse(text, asPublished) as JsonSchema;
   Object.assign(named, $defs);
-  return plain;
+  return items as JsonSchema;
+}
+
+function asPublished(_key: string, value: unknown): unknown {
+  if (typeof value !== "object" || value === null || !(PUBLISHED_AS in value)) return value;
+  const { description, [PUBLISHED_AS]: published } = value as JsonSchema;
+  return { ...(description && { description }), ...(published as JsonSchema) };
 }

@@ -1,5 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { join } from "node:path";
 import { z } from "zod";
+import { SCHEMA_KINDS } from "../../documents/schema-files.ts";
 import { LiveCluster, value } from "../testing/live-cluster.ts";
 import { openApi } from "./open-api.ts";
 import { ROUTES } from "./routes.ts";
@@ -96,4 +98,13 @@ test("every reference in the OpenAPI document resolves", () => {
   expect(new Set([...references].map(([, target]) => target))).toEqual(
     new Set(Object.keys(document.components.schemas).map((id) => `#/components/schemas/${id}`)),
   );
+});
+
+test("the checked-in JSON Schemas are served without authentication", async () => {
+  for (const kind of SCHEMA_KINDS) {
+    const response = await fetch(`${address}/v1/schemas/${kind}.json`);
+    const file = Bun.file(join(import.meta.dir, `../../../proto/schemas/${kind}.json`));
+
+    expect(await response.text()).toBe(await file.text());
+  }
 });

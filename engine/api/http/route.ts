@@ -29,6 +29,8 @@ export type Call = {
 export type Route = {
   readonly verb: "get" | "post" | "delete";
   readonly path: string;
+  /** The method name in generated clients. It must not change once it is released. */
+  readonly operationId: string;
   readonly summary: string;
   /** The gRPC paths that it calls. The caller needs access to all of them. */
   readonly serves: readonly string[];
@@ -76,20 +78,30 @@ export async function callApi<Req, Res>(
 
 /**
  * The verb and path that the table of operations declares for `rpc`. If its row lists several routes,
- * `suffix` selects one by the end of its path.
+ * `suffix` selects one by the end of its path. The operation id is the name of the RPC, followed by
+ * the end of the path for any route but its first.
  */
 export function routeOf(
   rpc: { readonly path: string },
   suffix = "",
-): Pick<Route, "verb" | "path" | "serves"> {
-  const route = OPERATIONS_BY_PATH.get(rpc.path)?.rest.find((one) => one.endsWith(suffix));
+): Pick<Route, "verb" | "path" | "serves" | "operationId"> {
+  const routes = OPERATIONS_BY_PATH.get(rpc.path)?.rest ?? [];
+  const route = routes.find((one) => one.endsWith(suffix));
   assert(route !== undefined, `${rpc.path} has no such route in engine/model/operations.ts`);
   const [verb = "", path = ""] = route.split(" ");
   const others = [...OPERATIONS_BY_PATH]
     .filter(([other, { rest }]) => other !== rpc.path && rest.includes(route))
     .map(([other]) => other);
-  // The type of `rest` allows only these verbs.
-  return { verb: verb.toLowerCase() as Route["verb"], path, serves: [rpc.path, ...others] };
+  const method = rpc.path.replace(/^.*\/(.)/, (_, first: string) => first.toLowerCase());
+  const words = route === routes[0] ? [] : (path.split("/").at(-1)?.match(/\w+/g) ?? []);
+  const ending = words.map((word) => word.replace(/^./, (first) => first.toUpperCase())).join("");
+  return {
+    // The type of `rest` allows only these verbs.
+    verb: verb.toLowerCase() as Route["verb"],
+    path,
+    operationId: method + ending,
+    serves: [rpc.path, ...others],
+  };
 }
 
 export const NOTHING = z.strictObject({});
@@ -107,6 +119,7 @@ export function translated<
   row: Pick<Route, "summary" | "header"> & {
     /** See `routeOf`. */
     readonly suffix?: string;
+    readonly operationId?: string;
     readonly query?: Query;
     readonly body?: Body;
     readonly request: (asked: {
@@ -120,7 +133,7 @@ export function translated<
     readonly show: (response: Res) => object;
   },
 ): Route {
-  const { verb, path, serves } = routeOf(rpc, row.suffix);
+  const { verb, path, serves, operationId } = routeOf(rpc, row.suffix);
   const { summary, header, answer, show } = row;
   const query = row.query ?? NOTHING;
   const handle = async (call: Call): Promise<Response> => {
@@ -139,6 +152,7 @@ export function translated<
   return {
     verb,
     path,
+    operationId: row.operationId ?? operationId,
     summary,
     query,
     handle,

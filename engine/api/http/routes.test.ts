@@ -12,6 +12,29 @@ describe("the table of routes", () => {
     expect(implemented.sort()).toEqual([...declared].sort());
   });
 
+  test("gives each route its own operation id", () => {
+    const ids = Map.groupBy(ROUTES, ({ operationId }) => operationId);
+
+    expect([...ids].filter(([, routes]) => routes.length > 1).map(([id]) => id)).toEqual([]);
+  });
+
+  test("publishes every JSON body under a name, and query parameters with their types", () => {
+    const { paths } = openApi();
+    const bodies = JSON.stringify(paths).match(/"application\/json":\{"schema":\{"[^"]*"/g) ?? [];
+
+    expect(new Set(bodies)).toEqual(new Set(['"application/json":{"schema":{"$ref"']));
+    expect(paths["/v1/jobs"]?.["get"]).toMatchObject({
+      operationId: "listJobs",
+      parameters: expect.arrayContaining([
+        expect.objectContaining({ name: "stale", schema: { type: "boolean" } }),
+        expect.objectContaining({
+          name: "limit",
+          schema: expect.objectContaining({ type: "integer" }),
+        }),
+      ]),
+    });
+  });
+
   test("matches proto/openapi.yaml (UPDATE=1 rewrites it)", async () => {
     const file = join(import.meta.dir, "../../../proto/openapi.yaml");
     const text = `${Bun.YAML.stringify(openApi(), null, 2)}\n`;

@@ -1,5 +1,6 @@
 import { type Context, Hono } from "hono";
 import { ClusterService } from "../../../proto/gen/nl/v1/cluster.ts";
+import { SCHEMA_KINDS, schemaText } from "../../documents/schema-files.ts";
 import { nlError } from "../../model/error-code.ts";
 import { serveCompat } from "../compat/rest.ts";
 import { internalError } from "../grpc/status.ts";
@@ -32,6 +33,13 @@ export function createWebApp(deps: WebDeps): WebApp {
   for (const path of ["/health/ready", "/ready"]) app.get(path, () => health(deps));
   app.get("/metrics", ({ req, env }) => metrics(deps, req.raw, env));
   app.get("/v1/openapi.json", () => Response.json(openApi()));
+  for (const kind of SCHEMA_KINDS) {
+    const headers = { "content-type": "application/schema+json" };
+    app.get(
+      `/v1/schemas/${kind}.json`,
+      async () => new Response(await schemaText(kind), { headers }),
+    );
+  }
   app.get("/login", ({ req }) => login(deps, req.raw));
   app.post("/logout", ({ req }) => endSession(deps, req.raw));
   servePages(app, deps.loadAssets);

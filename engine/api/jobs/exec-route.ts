@@ -24,6 +24,7 @@ const body = z.strictObject({
 
 export const execRoute: Route = {
   ...routeOf(ProgramsService.exchange),
+  operationId: "execInJob",
   query: NOTHING,
   summary: "Run a command inside a running job and wait for it to exit",
   body: { "application/json": body },

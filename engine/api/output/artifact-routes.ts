@@ -12,15 +12,18 @@ const QUERY = z.strictObject({
   attempt: count(1_000_000).default(0).describe("default: the latest finished attempt"),
 });
 
-const artifact = z.looseObject({
-  path: z.string().describe("absolute, or relative to the job's working directory"),
-  sizeBytes: z.number(),
-  executable: z.boolean(),
-});
+const artifact = z
+  .looseObject({
+    path: z.string().describe("absolute, or relative to the job's working directory"),
+    sizeBytes: z.number(),
+    executable: z.boolean(),
+  })
+  .meta({ id: "Artifact" });
 
 export const ARTIFACT_ROUTES: readonly Route[] = [
   {
     ...routeOf(JobsService.readArtifacts),
+    operationId: "listArtifacts",
     query: QUERY,
     body: {},
     summary: "List a job's artifacts",
@@ -29,6 +32,7 @@ export const ARTIFACT_ROUTES: readonly Route[] = [
   },
   {
     ...routeOf(JobsService.readArtifacts, "/{path}"),
+    operationId: "downloadArtifact",
     query: QUERY,
     body: {},
     summary: "Download an artifact",

@@ -108,6 +108,7 @@ export const SCHEDULE_ROUTES: readonly Route[] = [
   ...([true, false] as const).map((paused) =>
     translated(SchedulesService.pauseSchedule, {
       suffix: paused ? "/pause" : "/resume",
+      operationId: paused ? "pauseSchedule" : "resumeSchedule",
       summary: paused ? "Pause a schedule" : "Resume a schedule",
       request: ({ id }) => ({ name: id, paused }),
       answer: done,

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { type Template, TemplatesService } from "../../../proto/gen/nl/v1/templates.ts";
+import { templateDocument } from "../../documents/published-schemas.ts";
 import { fromFailure } from "../../model/error-code.ts";
 import { done } from "../../records/cluster-schema.ts";
 import { chosenId } from "../http/chosen-id.ts";
@@ -57,7 +58,7 @@ export const TEMPLATE_ROUTES: readonly Route[] = [
     summary: "Create or update a template from YAML or JSON",
     query: NOTHING,
     body: {
-      "application/json": z.looseObject({ parameters: z.array(parameter.partial()).optional() }),
+      "application/json": templateDocument,
       "application/yaml": z.string(),
     },
     answer: {
@@ -73,6 +74,7 @@ export const TEMPLATE_ROUTES: readonly Route[] = [
   }),
   {
     ...routeOf(TemplatesService.renderTemplate),
+    operationId: "submitTemplate",
     summary: "Submit a job from a template",
     header: IDEMPOTENCY_KEY,
     query: z.looseObject({}).describe("parameter values, by name"),

@@ -6,11 +6,14 @@ import { type Call, callApi, json, NOTHING, type Route, routeOf } from "../http/
 
 const CHUNK_BYTES_MAX = 1024 * 1024;
 
+const archive = z.string().describe("the tar archive; Content-Length is required");
+
 export const uploadRoute: Route = {
   ...routeOf(JobsService.putUpload),
   query: NOTHING,
   summary: "Upload a directory as a tar archive; {id} is its hex SHA-256, the `upload` of a spec",
-  body: { "application/x-tar": z.string().describe("the tar archive; Content-Length is required") },
+  // Client generators know only the second type.
+  body: { "application/x-tar": archive, "application/octet-stream": archive },
   answer: {
     "application/json": z.looseObject({
       offset: z.number().describe("number of bytes received"),

@@ -4,12 +4,14 @@ import type { Field, Fields, GroupField } from "../../model/job-fields/field.ts"
 import type { CustomKey } from "../../model/job-fields/field-list.ts";
 import { describeField } from "../../model/job-fields/format-value.ts";
 import { JOB_FIELDS } from "../../model/job-fields/job-fields.ts";
+import { DURATION_TEXT } from "../durations.ts";
+import { CPU_TEXT, SIZE_TEXT } from "../sizes.ts";
 import { CUSTOM_SYNTAX } from "./custom-syntax.ts";
 import { FIELD_DESCRIPTIONS } from "./field-descriptions.ts";
 
 /**
  * `parse` leaves open the fields whose parsers explain a wrong shape better than zod does. `publish`
- * spells out and describes every field, for OpenAPI.
+ * spells out and describes every field, for OpenAPI and editors.
  */
 type Purpose = "parse" | "publish";
 
@@ -39,6 +41,13 @@ const text = z.string();
 const texts = z.array(text);
 const mapping = z.record(text, text);
 
+export const NUMBER_SCHEMAS = {
+  // Any other number needs a unit.
+  duration: z.union([text.regex(DURATION_TEXT), z.literal(0)]),
+  size: z.union([text.regex(SIZE_TEXT), z.number()]),
+  cpu: z.union([text.regex(CPU_TEXT), z.number()]),
+} as const;
+
 function schemaOf(key: string, field: Field, purpose: Purpose): z.ZodType {
   switch (field.type) {
     case "text":
@@ -46,11 +55,13 @@ function schemaOf(key: string, field: Field, purpose: Purpose): z.ZodType {
     case "boolean":
       return z.boolean();
     case "number":
-      return z.number();
+      return purpose === "parse"
+        ? z.number()
+        : z.int().min(Math.min(field.min, field.default)).max(field.max);
     case "duration":
     case "size":
     case "cpu":
-      return purpose === "parse" ? z.unknown() : z.union([text, z.number()]);
+      return purpose === "parse" ? z.unknown() : NUMBER_SCHEMAS[field.type];
     case "choice":
       return z.enum(field.choices);
     case "list":

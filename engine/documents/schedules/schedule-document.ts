@@ -174,7 +174,7 @@ class FieldReader {
   }
 }
 
-const CATCH_UPS: ReadonlyMap<string, number> = new Map([
+export const CATCH_UPS: ReadonlyMap<string, number> = new Map([
   ...([
     ["latest", 1],
     ["all", CATCH_UP_ALL],

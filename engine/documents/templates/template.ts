@@ -33,7 +33,7 @@ export type Template = {
 const NAME = /^[A-Za-z][A-Za-z0-9_]{0,39}$/;
 const PARAMETERS_MAX = 64;
 
-const parameter = z.strictObject({
+export const parameterSchema = z.strictObject({
   name: z.string(),
   type: z.enum(TYPES).default("string"),
   default: z.unknown().optional(),
@@ -44,11 +44,11 @@ const parameter = z.strictObject({
 
 const head = z.object({
   description: z.string().default(""),
-  parameters: z.array(parameter).default([]),
+  parameters: z.array(parameterSchema).default([]),
   payload: z.string().default("stdin"),
 });
 
-const FIELDS = Object.keys(parameter.shape).join(", ");
+const FIELDS = Object.keys(parameterSchema.shape).join(", ");
 
 /** Parses a template except for its job, which can be validated only with parameter values. */
 export function parseTemplate(
@@ -104,7 +104,7 @@ export function definitionOfTemplate(template: Template): Record<string, unknown
 
 /** YAML reads `3.10` and `007` as numbers, which would reach the job as 3.1 and 7. */
 function changedDefault(
-  given: readonly z.infer<typeof parameter>[],
+  given: readonly z.infer<typeof parameterSchema>[],
   written: Written,
 ): SpecError | null {
   for (const [at, { type, default: value }] of given.entries()) {
@@ -117,7 +117,7 @@ function changedDefault(
 }
 
 function parametersOf(
-  given: readonly z.infer<typeof parameter>[],
+  given: readonly z.infer<typeof parameterSchema>[],
 ): Result<readonly Parameter[], SpecError> {
   if (given.length > PARAMETERS_MAX) {
     return err(

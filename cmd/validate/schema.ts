@@ -1,0 +1,14 @@
+import { SCHEMA_KINDS, schemaText } from "../../engine/documents/schema-files.ts";
+import { command } from "../cli/command.ts";
+import { oneOf } from "../jobs/submit/spec-values.ts";
+
+export const schema = command({
+  name: "schema",
+  summary: "Print the JSON Schema of job, flow, apply, template or node files",
+  examples: ["nl schema job >job.schema.json", "nl schema node"],
+  positionals: { name: "KIND", min: 1, max: 1 },
+  run: async (invocation, world) => {
+    world.out(await schemaText(oneOf("KIND", invocation.first(), SCHEMA_KINDS)));
+    return 0;
+  },
+});
