@@ -20,7 +20,9 @@ import { Pace } from "./pace.ts";
 import { PendingStarts } from "./pending-starts.ts";
 import { type Action, declineOf, reconcile } from "./reconcile.ts";
 import { Registration } from "./registration.ts";
+import { ReportDelay } from "./report-delay.ts";
 import type { ExecutorSettings } from "./settings.ts";
+import { queueOrdersOf, slotTurns } from "./slot-turns.ts";
 import { TaskTable } from "./task-table.ts";
 import { wantedAttempts } from "./wanted-attempts.ts";
 
@@ -72,6 +74,7 @@ class RunningExecutor implements Executor {
   readonly #hostPace: Pace;
   readonly #reportPace: Pace;
   readonly #removalPace: Pace;
+  readonly #reportDelay: ReportDelay;
   readonly #heartbeats: HeartbeatSender;
   readonly #registration: Registration;
   /** The local wall clock may be far off. It is read once, and used until the log has a time. */
@@ -91,6 +94,7 @@ class RunningExecutor implements Executor {
     this.#reportPace = new Pace(settings, random);
     this.#removalPace = new Pace(settings, random);
     const wake = (): void => this.#wake();
+    this.#reportDelay = new ReportDelay(options, wake);
     this.#heartbeats = new HeartbeatSender(options, this.#tasks, this.#lease, wake);
     const beat = (): void => this.#heartbeats.beatNow();
     this.#registration = new Registration(options, this.#tasks, beat);
@@ -147,6 +151,7 @@ class RunningExecutor implements Executor {
     const { nodeId, feed } = this.#options;
     switch (fact.kind) {
       case "attempt-changed":
+      case "attempt-recalled":
       case "node-changed":
       case "node-removed":
         return fact.nodeId === nodeId;
@@ -204,12 +209,14 @@ class RunningExecutor implements Executor {
       tasks: this.#tasks.open,
       specOf: this.#options.specOf,
     });
+    const turns = slotTurns(queueOrdersOf(feed.view, nodeId), (id) => this.#tasks.hasEnded(id));
     const actions = reconcile({
       nodeId,
       attempts,
       tasks: this.#tasks.open,
       starting: this.#tasks.starting,
       givenUp: this.#tasks.givenUp,
+      waiting: turns.waiting,
       isListed: this.#tasks.isListed,
       mayAct,
       drain: feed.view.nodes.get(nodeId)?.drain ?? null,
@@ -225,7 +232,8 @@ class RunningExecutor implements Executor {
       const isWanted = mayAct && attempts.get(id)?.standing === "live";
       if (!(isWanted || this.#tasks.has(id))) this.#options.taskHost.decline(declined, () => {});
     }
-    this.#perform(actions);
+    const isDeferred = this.#reportDelay.defers(turns);
+    this.#perform(isDeferred ? actions.filter(({ kind }) => kind !== "report") : actions);
     this.#removeOutdated();
   }
 
@@ -345,6 +353,7 @@ class RunningExecutor implements Executor {
   /** A report is repeated until the local replica shows it. A response alone is no proof. */
   #send(reports: readonly AttemptReport[]): void {
     const { controlLink, clock, timers, settings } = this.#options;
+    this.#reportDelay.onSent();
     controlLink.report(reports, (reported) => {
       if (reported.ok) return;
       const now = clock.monotonicMillis();

@@ -229,6 +229,7 @@ describe("reconcile", () => {
       const status = one.task === undefined ? [] : [[ID, statusOf(one.task, one.status)] as const];
 
       const actions = reconcile({
+        waiting: new Set(),
         nodeId: NODE,
         attempts: new Map(wanted),
         tasks: new Map(status),
@@ -287,6 +288,8 @@ function attemptIn(state: AttemptState): Attempt {
     cause: "first",
     assignedAt: NOW,
     memoryBytes: null,
+    ahead: "",
+    isRecalled: false,
     ...NOTHING_RAN,
   };
 }

@@ -29,6 +29,8 @@ export type ReconcileInput = {
    * Attempts that the task host has rejected for longer than the start timeout, with the reason.
    */
   readonly givenUp: ReadonlyMap<AttemptId, string>;
+  /** Queued attempts whose turn has not come. */
+  readonly waiting: Pick<ReadonlySet<AttemptId>, "has">;
   /** Whether the task host is connected and has listed every task. If not, nothing is concluded. */
   readonly isListed: boolean;
   /** Whether the lease is valid and its commit index has been applied on this node. */
@@ -96,10 +98,11 @@ function withoutTask(input: ReconcileInput, wanted: WantedAttempt): readonly Act
   if (input.starting.has(attempt.id)) return input.mayAct ? [{ kind: "start", attempt }] : [];
   const rejection = input.givenUp.get(attempt.id);
   if (rejection !== undefined) return [report(givenUpReport(input.nodeId, wanted, rejection))];
-  if (attempt.state !== "assigned" || wanted.isCancelling || input.drain !== null) {
+  const isLeaving = attempt.isRecalled || input.drain !== null;
+  if (attempt.state !== "assigned" || wanted.isCancelling || isLeaving) {
     return [{ kind: "decline", attempt }];
   }
-  return input.mayAct ? [{ kind: "start", attempt }] : [];
+  return input.mayAct && !input.waiting.has(attempt.id) ? [{ kind: "start", attempt }] : [];
 }
 
 /** The task host can record nothing, so the log must rule out a later start instead. */

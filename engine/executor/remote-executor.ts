@@ -10,6 +10,8 @@ import type { TaskHost, TaskHostEvent, TaskStatus } from "../platform/task-host.
 import type { Timers } from "../platform/timers.ts";
 import type { RegisterNode } from "../state/command.ts";
 import { PendingStarts } from "./pending-starts.ts";
+import { QueuedStarts } from "./queued-starts.ts";
+import { ReportDelay } from "./report-delay.ts";
 import { reportRejected } from "./report-rejected.ts";
 import type { ExecutorSettings } from "./settings.ts";
 import { TaskTable } from "./task-table.ts";
@@ -46,6 +48,8 @@ export class RemoteExecutor {
   readonly #options: RemoteExecutorOptions;
   readonly #tasks = new TaskTable();
   readonly #pendingStarts = new PendingStarts();
+  readonly #queued = new QueuedStarts(this.#tasks);
+  readonly #reportDelay: ReportDelay;
   #isRunning = false;
   #isRegistered = false;
   #isRegistering = false;
@@ -62,6 +66,9 @@ export class RemoteExecutor {
 
   constructor(options: RemoteExecutorOptions) {
     this.#options = options;
+    this.#reportDelay = new ReportDelay(options, () => {
+      if (this.#hasNews) this.#tell();
+    });
   }
 
   start(): void {
@@ -94,7 +101,14 @@ export class RemoteExecutor {
     this.#tasks.take(event);
     if (event.kind === "connected" || event.kind === "drivers") this.#register();
     if (event.kind === "listed") this.#listen();
-    if (event.kind === "task") this.#tell();
+    if (event.kind !== "task") return;
+    if (event.task.phase === "exited") this.#startQueued();
+    this.#tell();
+  }
+
+  #startQueued(): void {
+    if (!this.isLed || !this.#tasks.isListed) return;
+    for (const start of this.#queued.takeDue()) this.#startTask(start);
   }
 
   #register(): void {
@@ -134,15 +148,19 @@ export class RemoteExecutor {
     });
   }
 
-  /** Reports changes immediately. Changes during the call are reported right after it. */
+  /** Reports changes. Those during the call are reported after it. */
   #tell(): void {
     this.#hasNews = true;
     if (this.#isTelling || !this.#isReady()) return;
+    if (this.#reportDelay.defers(this.#queued.turns())) return;
+    this.#reportDelay.onSent();
     this.#isTelling = true;
     this.#options.timers.soon(() => {
       this.#hasNews = false;
       this.#beat(0, () => {
         this.#isTelling = false;
+        // The reports may free slots, and only a poll learns of new work at once.
+        this.#listen();
         if (this.#hasNews) this.#tell();
       });
     });
@@ -160,7 +178,12 @@ export class RemoteExecutor {
     this.#refused = [];
     if (refused.length > 0) this.#gaveUpAtMillis = sentAtMillis;
     const tasks = [...refused, ...this.#tasks.open.values()].slice(0, TASKS_REPORTED_MAX);
-    const agent = { ...stats(), version: registration.version, waitMillis };
+    const agent = {
+      ...stats(),
+      version: registration.version,
+      waitMillis,
+      queued: this.#queued.attemptIds(),
+    };
     link.holdTasks({ nodeId, tasks, agent }, (answer) => {
       if (!this.#isRunning) return;
       if (!this.isLed) this.#withdrawStarts();
@@ -176,6 +199,7 @@ export class RemoteExecutor {
 
   /** The lease has expired, so the cluster may give these attempts to other nodes. */
   #withdrawStarts(): void {
+    this.#queued.clear();
     for (const declined of this.#pendingStarts.declines().values()) {
       this.#options.taskHost.decline(declined, () => {});
     }
@@ -200,12 +224,19 @@ export class RemoteExecutor {
     });
     for (const stop of stops) taskHost.stopTask(stop, () => {});
     this.#refused = reportRejected(orders, this.#tasks.givenUp);
-    for (const declined of declines) taskHost.decline(declined, () => {});
+    for (const declined of declines) {
+      this.#queued.drop(declined.attemptId);
+      taskHost.decline(declined, () => {});
+    }
     for (const attemptId of settled) this.#tasks.settle(attemptId, clock.monotonicMillis());
     const current = sentAtMillis < this.#gaveUpAtMillis ? [] : starts;
     const due = current.filter(({ request: { attemptId } }) => this.#tasks.mayBegin(attemptId));
-    const fresh = due.filter(({ request }) => !this.#tasks.wasRefused(request.attemptId));
-    for (const start of due) this.#startTask(start);
+    const fresh = due.filter(
+      ({ request: { attemptId } }) =>
+        !(this.#tasks.wasRefused(attemptId) || this.#queued.has(attemptId)),
+    );
+    for (const start of this.#queued.take(due, orders.queues)) this.#startTask(start);
+    this.#startQueued();
     this.#removeOutdated();
     return fresh.length + settled.length > 0;
   }

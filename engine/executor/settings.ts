@@ -9,6 +9,8 @@ export type ExecutorSettings = {
   readonly repeatMillisMax: number;
   /** A slower start is reported on the next pass. A faster one is not worth a log entry. */
   readonly slowStartMillis: number;
+  /** The interval between the reports of a node that has queued attempts to keep it busy. */
+  readonly reportDelayMillis: number;
   /** Delay after a failed call to the leader. Doubles, with jitter, up to `repeatMillis`. */
   readonly failedCallMillis: number;
   /** Interval between passes when idle. */
@@ -25,6 +27,7 @@ export const EXECUTOR_DEFAULTS: ExecutorSettings = {
   repeatMillis: 1_000,
   repeatMillisMax: 10_000,
   slowStartMillis: 500,
+  reportDelayMillis: 100,
   failedCallMillis: 100,
   lookMillis: 1_000,
   finishedKept: 10_000,

@@ -49,6 +49,10 @@ export class TaskTable {
     return this.open.has(attemptId) || this.settled.has(attemptId);
   }
 
+  hasEnded(attemptId: AttemptId): boolean {
+    return this.open.get(attemptId)?.phase === "exited" || this.settled.has(attemptId);
+  }
+
   attemptIds(): readonly AttemptId[] {
     return [...this.open.keys()];
   }

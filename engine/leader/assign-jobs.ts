@@ -1,9 +1,11 @@
 import type { UnixMillis } from "../model/ids.ts";
-import { PLAN_LIMITS, type Plan, type PlanInput, plan } from "../scheduler/plan.ts";
-import type { Assignment } from "../state/command.ts";
+import { PLAN_LIMITS, type PlanInput, plan } from "../scheduler/plan.ts";
+import type { Assignment, CommandBody } from "../state/command.ts";
 import type { Fact } from "../state/fact.ts";
+import { STORE_LEVEL } from "../state/feature-level.ts";
 import { QUOTA } from "../state/quotas/quota.ts";
 import type { Leadership } from "./leadership.ts";
+import { RecentTurnover } from "./recent-turnover.ts";
 
 const NOTHING: readonly Assignment[] = [];
 
@@ -12,6 +14,10 @@ type Unfit = Pick<PlanInput, "suspects" | "unanswering" | "lowOnDisk">;
 
 /** The longest timer delay. A later deadline sets the timer again. */
 const DUE_MILLIS_MAX = 60_000;
+/** Keeps an entry well below 512 KiB. */
+const RECALLS_MAX = 4_096;
+/** Plans per turnover period while attempts are queued. */
+const QUEUE_CHECKS = 4;
 
 /**
  * Runs the scheduler when its inputs change or a retry is due. At most one plan is in flight, and
@@ -20,7 +26,8 @@ const DUE_MILLIS_MAX = 60_000;
 export class AssignJobs {
   readonly #leadership: Leadership;
   readonly #unfit: () => Unfit;
-  #inFlight = NOTHING;
+  readonly #turnover: RecentTurnover;
+  #isInFlight = false;
   #isPlanDue = false;
   #isDirty = false;
   #cancelDue: () => void = () => {};
@@ -28,16 +35,20 @@ export class AssignJobs {
   constructor(leadership: Leadership, unfit: () => Unfit) {
     this.#leadership = leadership;
     this.#unfit = unfit;
+    this.#turnover = new RecentTurnover(leadership.options.settings.turnoverMillis);
     this.planSoon();
   }
 
   onFacts(facts: readonly Fact[]): void {
+    const { replica, clock } = this.#leadership.options;
+    const { view } = replica;
+    if (view.featureLevel >= STORE_LEVEL) this.#turnover.note(facts, view, clock.monotonicMillis());
     if (facts.some(concernsPlacement)) this.planSoon();
   }
 
   planSoon(): void {
     this.#isDirty = true;
-    if (this.#isPlanDue || this.#inFlight.length > 0) return;
+    if (this.#isPlanDue || this.#isInFlight) return;
     this.#isPlanDue = true;
     this.#leadership.afterAnswers(() => this.#plan());
   }
@@ -51,19 +62,24 @@ export class AssignJobs {
       now: this.#now(),
       ...this.#unfit(),
       inFlight: NOTHING,
+      turnover: this.#turnover.at(this.#leadership.options.clock.monotonicMillis()),
       policy: this.#leadership.options.placement ?? "least-loaded",
       limits: PLAN_LIMITS,
     });
     const { replica, onPlanned } = this.#leadership.options;
     if (replica.view.counts.pending > 0) onPlanned?.(made.assignments.length);
     this.#wakeAt(made.nextDueAt);
-    if (made.assignments.length > 0) this.#propose(made);
+    const { assignments, recalls } = made;
+    // A recall is rare, so it goes alone. The next plan repeats the assignments.
+    if (recalls.length > 0) {
+      this.#propose({ kind: "recall-attempts", attemptIds: recalls.slice(0, RECALLS_MAX) });
+    } else if (assignments.length > 0) this.#propose({ kind: "assign-attempts", assignments });
   }
 
-  #propose({ assignments }: Plan): void {
-    this.#inFlight = assignments;
-    this.#leadership.propose({ kind: "assign-attempts", assignments }, (proposed) => {
-      this.#inFlight = NOTHING;
+  #propose(body: CommandBody): void {
+    this.#isInFlight = true;
+    this.#leadership.propose(body, (proposed) => {
+      this.#isInFlight = false;
       if (this.#leadership.isOver) return;
       // A full plan may have left jobs unassigned. A rejected plan has left all of them.
       if (proposed.ok) this.planSoon();
@@ -74,7 +90,11 @@ export class AssignJobs {
   #wakeAt(dueAt: UnixMillis | null): void {
     this.#cancelDue();
     this.#cancelDue = () => {};
-    if (dueAt !== null) this.#planAfter(Math.max(1, dueAt - this.#now()));
+    const { replica, settings } = this.#leadership.options;
+    const delays = dueAt === null ? [] : [Math.max(1, dueAt - this.#now())];
+    // No fact shows that a queue has stopped moving.
+    if (replica.view.slotQueues.hasQueued) delays.push(settings.turnoverMillis / QUEUE_CHECKS);
+    if (delays.length > 0) this.#planAfter(Math.min(...delays));
   }
 
   #planAfter(millis: number): void {
@@ -101,6 +121,7 @@ function concernsPlacement(fact: Fact): boolean {
       return true;
     case "record-changed":
       return fact.recordKind === QUOTA.name;
+    case "attempt-recalled":
     case "job-removed":
     case "members-changed":
     case "join-token-changed":

@@ -19,6 +19,7 @@ const AGENT = {
   lowDisk: false,
   version: "",
   waitMillis: 0,
+  queued: [],
 };
 
 const decideFor = (cluster: TestCluster, tasks: readonly TaskStatus[], now: UnixMillis) => {

@@ -4,22 +4,25 @@ import {
   reconcile,
   type WantedAttempt,
 } from "../executor/reconcile.ts";
+import { queueOrdersOf } from "../executor/slot-turns.ts";
 import { wantedAttempts } from "../executor/wanted-attempts.ts";
 import type { AttemptId, UnixMillis } from "../model/ids.ts";
 import type { HostBeat, HostOrders } from "../platform/host-link.ts";
 import type { TaskRequest, TaskStop } from "../platform/task-host.ts";
 import type { ClusterView } from "../state/cluster-state.ts";
 import type { AttemptReport } from "../state/command.ts";
+import { isQueued } from "../state/jobs/attempts/assigned-ahead.ts";
 import { specOf } from "../state/jobs/spec-of.ts";
 import { taskSpec } from "../state/jobs/task-spec.ts";
 
-export type Decided = Pick<HostOrders, "stops" | "declines" | "settled"> & {
+export type Decided = Pick<HostOrders, "stops" | "declines" | "settled" | "queues"> & {
   readonly starts: readonly TaskRequest[];
   /** Reports that the log does not show yet. */
   readonly reports: readonly AttemptReport[];
 };
 
-const NOTHING: Pick<ReconcileInput, "starting" | "givenUp"> = {
+const NOTHING: Pick<ReconcileInput, "starting" | "givenUp" | "waiting"> = {
+  waiting: new Set(),
   starting: new Set(),
   givenUp: new Map(),
 };
@@ -52,10 +55,14 @@ export function decideForHost(
   const missing = [...wanted.values()].filter(({ attempt }) => !tasks.has(attempt.id));
   const takesWork = agent !== null && drain === null;
   const mayStart = ({ attempt, isCancelling }: WantedAttempt): boolean =>
-    takesWork && attempt.state === "assigned" && !isCancelling;
-  const starts = missing.filter(mayStart).flatMap((one) => requestOf(view, one));
+    takesWork && attempt.state === "assigned" && !isCancelling && !attempt.isRecalled;
+  const kept = new Set(agent?.queued);
+  const isKept = ({ attempt }: WantedAttempt): boolean => isQueued(attempt) && kept.has(attempt.id);
+  const starts = missing
+    .filter((one) => mayStart(one) && !isKept(one))
+    .flatMap((one) => requestOf(view, one));
   const declines = missing.filter((one) => !mayStart(one)).map(({ attempt }) => declineOf(attempt));
-  return { starts, stops, declines, settled, reports };
+  return { starts, stops, declines, settled, queues: queueOrdersOf(view, nodeId), reports };
 }
 
 function requestOf(view: ClusterView, { attempt }: WantedAttempt): readonly TaskRequest[] {

@@ -16,6 +16,8 @@ export type LeaderSettings = {
   readonly ownStallMillis: number;
   /** Reports that arrive within this time of the last batch share the next one. */
   readonly reportBatchMillis: number;
+  /** The period over which short attempts are counted, to decide how many are assigned ahead. */
+  readonly turnoverMillis: number;
   /** Interval between a draining leader's attempts to transfer leadership. */
   readonly handOverRetryMillis: number;
   /** Interval between checks of members whose Raft role is changing. */
@@ -40,6 +42,7 @@ export const LEADER_DEFAULTS: LeaderSettings = {
   watchMillis: 1_000,
   ownStallMillis: 1_000,
   reportBatchMillis: 5,
+  turnoverMillis: 1_000,
   handOverRetryMillis: 1_000,
   membersRetryMillis: 200,
   planRetryMillis: 100,

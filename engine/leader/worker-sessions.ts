@@ -15,7 +15,14 @@ const REPORTS_AT_ONCE = 100;
 /** The leader's orders. The caller, which holds the key, adds the secrets of the starts. */
 export type Orders = Omit<HostOrders, "starts" | "servers"> & Pick<Decided, "starts">;
 
-const NOT_GRANTED: Orders = { granted: false, starts: [], stops: [], declines: [], settled: [] };
+const NOT_GRANTED: Orders = {
+  granted: false,
+  starts: [],
+  stops: [],
+  declines: [],
+  settled: [],
+  queues: [],
+};
 
 type Waiting = { readonly beat: HostBeat; readonly finish: () => void };
 
@@ -90,6 +97,7 @@ export class WorkerSessions {
   }
 
   #nodeOf(fact: Fact): NodeId | null | undefined {
+    if (fact.kind === "attempt-recalled") return fact.nodeId;
     if (fact.kind === "attempt-changed" || fact.kind === "node-changed") return fact.nodeId;
     if (fact.kind !== "job-changed") return undefined;
     return this.#leadership.options.replica.view.jobs.get(fact.jobId)?.run?.nodeId;

@@ -22,15 +22,25 @@ export type WorkerBeat = {
   readonly lowDisk: boolean;
   /** How long the leader may hold the call while there is nothing to do. */
   readonly waitMillis: number;
+  /** Attempts whose start it has received, and that wait for a slot. */
+  readonly queued: readonly AttemptId[];
 };
 
 export type TaskStart = { readonly request: TaskRequest; readonly secrets: readonly TaskSecret[] };
+
+/** Attempts that hold slots, and those that take over these slots, in order. */
+export type QueueOrder = {
+  readonly holders: readonly AttemptId[];
+  readonly queued: readonly AttemptId[];
+};
 
 /** What the node would do if it had a replica. */
 export type HostOrders = {
   /** False when this leader does not renew the node's lease now, so it will expire. */
   readonly granted: boolean;
   readonly starts: readonly TaskStart[];
+  /** A start that is queued in one of these must wait for its turn. */
+  readonly queues: readonly QueueOrder[];
   readonly stops: readonly TaskStop[];
   /**
    * Attempts that the host did not list. It records them as finished, unless it has them by now.

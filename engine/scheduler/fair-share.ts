@@ -1,26 +1,30 @@
 import type { ClusterView, Job } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
+import { freeParallel } from "../state/flows/max-parallel.ts";
 import { QUOTA, type Quota, quotaOf, quotaSubjectsOf } from "../state/quotas/quota.ts";
 import type { Capacity } from "./capacity.ts";
 import { closedTo } from "./feasibility.ts";
 
+const NONE: readonly string[] = [];
+
 /**
- * Decides which users and projects may start another job in this plan. Quotas are hard limits. With
- * fair shares, those above their share come last: they get what is left, without preemption.
+ * Decides which users and projects may start another job in this plan. Quotas and an array's
+ * `max_parallel` are hard limits. With fair shares, those above their share come last: they get what
+ * is left, without preemption.
  */
 export class FairShare {
   readonly #view: ClusterView;
   readonly #quotas: ReadonlyMap<string, Quota>;
   /** Jobs assigned by this plan and by the one still being committed. */
   readonly #given = new Map<string, number>();
-  /** Jobs per share; null if no shares are set, or in the pass for those above their share. */
-  #jobsPerShare: number | null;
+  /** Jobs per share; null if no shares are set. */
+  readonly #jobsPerShare: number | null;
+  #isSharing = true;
 
   constructor(view: ClusterView, capacities: readonly Capacity[], inFlight: readonly Assignment[]) {
     this.#view = view;
     this.#quotas = view.records(QUOTA);
     this.#jobsPerShare = this.#quotas.size === 0 ? null : this.#jobsForOne(capacities);
-    if (this.#quotas.size === 0) return;
     for (const { jobId } of inFlight) {
       const job = view.jobs.get(jobId);
       if (job?.state === "pending") this.take(job);
@@ -28,33 +32,72 @@ export class FairShare {
   }
 
   mayHaveMore(job: Job): boolean {
-    return (
-      this.#quotas.size === 0 || quotaSubjectsOf(job).every((subject) => this.#hasRoom(subject))
+    if (this.#freeParallel(job) <= 0) return false;
+    return this.#subjectsOf(job).every(
+      (subject) =>
+        this.#freeQuota(subject) > 0 && (!this.#isSharing || this.#freeShare(subject) > 0),
     );
   }
 
   take(job: Job): void {
-    if (this.#quotas.size === 0) return;
-    for (const subject of quotaSubjectsOf(job))
-      this.#given.set(subject, (this.#given.get(subject) ?? 0) + 1);
+    for (const limit of this.#limitsOf(job))
+      this.#given.set(limit, (this.#given.get(limit) ?? 0) + 1);
   }
 
-  #hasRoom(subject: string): boolean {
-    const quota = quotaOf(this.#quotas, subject);
-    const running = this.#view.owners.of(subject).running + (this.#given.get(subject) ?? 0);
-    if (quota !== undefined && quota.running > 0 && running >= quota.running) return false;
-    // A project has a share only if one was configured.
-    const isShared = subject.startsWith("user/") || (quota?.share ?? 0) > 0;
-    return (
-      this.#jobsPerShare === null || !isShared || running < this.#jobsPerShare * shareOf(quota)
-    );
+  /** The hard limits that keep the job from getting a slot: quota subjects, and its array. */
+  limitsReached(job: Job): readonly string[] {
+    const reached = this.#subjectsOf(job).filter((subject) => this.#freeQuota(subject) <= 0);
+    return this.#freeParallel(job) > 0 ? reached : [...reached, arrayOf(job)];
+  }
+
+  countsAgainst(job: Job, limit: string): boolean {
+    return this.#limitsOf(job).includes(limit);
+  }
+
+  /** Possible after a quota was lowered. */
+  isAboveQuota(job: Job): boolean {
+    return this.#subjectsOf(job).some((subject) => this.#freeQuota(subject) < 0);
+  }
+
+  isAboveShare(job: Job): boolean {
+    return this.#subjectsOf(job).some((subject) => this.#freeShare(subject) < 0);
   }
 
   /** Ends the fair-share pass. Returns false if shares held no job back. */
   giveTheRest(): boolean {
-    const wasShared = this.#jobsPerShare !== null;
-    this.#jobsPerShare = null;
+    const wasShared = this.#isSharing && this.#jobsPerShare !== null;
+    this.#isSharing = false;
     return wasShared;
+  }
+
+  #subjectsOf(job: Job): readonly string[] {
+    return this.#quotas.size === 0 ? NONE : quotaSubjectsOf(job);
+  }
+
+  #limitsOf(job: Job): readonly string[] {
+    const subjects = this.#subjectsOf(job);
+    return arrayOf(job) === "" ? subjects : [...subjects, arrayOf(job)];
+  }
+
+  #freeParallel(job: Job): number {
+    return freeParallel(this.#view, job) - (this.#given.get(arrayOf(job)) ?? 0);
+  }
+
+  #freeQuota(subject: string): number {
+    const limit = quotaOf(this.#quotas, subject)?.running || Number.POSITIVE_INFINITY;
+    return limit - this.#running(subject);
+  }
+
+  #freeShare(subject: string): number {
+    const quota = quotaOf(this.#quotas, subject);
+    // A project has a share only if one was configured.
+    const isShared = subject.startsWith("user/") || (quota?.share ?? 0) > 0;
+    if (this.#jobsPerShare === null || !isShared) return Number.POSITIVE_INFINITY;
+    return this.#jobsPerShare * shareOf(quota) - this.#running(subject);
+  }
+
+  #running(subject: string): number {
+    return this.#view.owners.of(subject).running + (this.#given.get(subject) ?? 0);
   }
 
   #jobsForOne(capacities: readonly Capacity[]): number | null {
@@ -85,3 +128,5 @@ function jobsWhenFull(capacity: Capacity): number {
 }
 
 const shareOf = (quota: Quota | undefined): number => quota?.share || 1;
+
+const arrayOf = ({ links }: Job): string => links?.array ?? "";

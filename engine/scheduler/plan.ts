@@ -1,10 +1,12 @@
-import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
+import type { AttemptId, JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { Placement } from "../model/job-spec.ts";
 import type { ClusterView, QueuedJob } from "../state/cluster-state.ts";
 import type { Assignment } from "../state/command.ts";
 import type { Demand } from "../state/store/demand.ts";
 import type { Least } from "../state/store/waiting-kinds.ts";
-import { type Capacity, capacitiesOf } from "./capacity.ts";
+import { planAhead, type Turnover } from "./ahead/plan-ahead.ts";
+import { QueuedAttempts } from "./ahead/queued-attempts.ts";
+import { type Capacity, capacitiesOf, demandOf } from "./capacity.ts";
 import { FairShare } from "./fair-share.ts";
 import { FreeCapacity } from "./free-capacity.ts";
 import { type Head, JobsInOrder } from "./jobs-in-order.ts";
@@ -24,6 +26,8 @@ export type PlanInput = {
    * Assignments proposed but not yet applied. Their capacity is taken and their jobs are skipped.
    */
   readonly inFlight: readonly Assignment[];
+  /** Jobs are assigned ahead only behind slots that are in it. Absent: behind none. */
+  readonly turnover?: Turnover;
   readonly policy: Placement;
   readonly limits: PlanLimits;
 };
@@ -38,6 +42,8 @@ export const PLAN_LIMITS: PlanLimits = { assignmentsMax: 256, keptMax: 64 };
 
 export type Plan = {
   readonly assignments: readonly Assignment[];
+  /** Queued attempts that their nodes are to decline. */
+  readonly recalls: readonly AttemptId[];
   /** When to plan again though nothing has changed: the next backoff's end. */
   readonly nextDueAt: UnixMillis | null;
 };
@@ -46,7 +52,8 @@ type Draft = {
   readonly input: PlanInput;
   readonly rooms: FreeCapacity;
   readonly assignments: Assignment[];
-  readonly placed: Set<JobId>;
+  readonly placed: Map<JobId, QueuedJob>;
+  readonly queued: QueuedAttempts;
   readonly inFlight: ReadonlySet<JobId>;
   readonly shares: FairShare;
   keptCount: number;
@@ -64,13 +71,20 @@ export function plan(input: PlanInput): Plan {
     rooms: new FreeCapacity(capacities),
     shares: new FairShare(input.view, capacities, input.inFlight),
     assignments: [],
-    placed: new Set(),
+    placed: new Map(),
+    queued: new QueuedAttempts(input.view),
     inFlight: new Set(input.inFlight.map(({ jobId }) => jobId)),
     keptCount: 0,
   };
   do fill(draft);
   while (draft.shares.giveTheRest());
-  return { assignments: draft.assignments, nextDueAt: input.view.nextDueAt(input.now) };
+  const { assignments, placed, shares } = draft;
+  const ahead = planAhead(input, { capacities, assignments, placed, shares });
+  return {
+    assignments: [...assignments, ...ahead.assignments],
+    recalls: ahead.recalls,
+    nextDueAt: input.view.nextDueAt(input.now),
+  };
 }
 
 /** Once nothing is left for one job, other jobs with the same demand are skipped. */
@@ -102,7 +116,18 @@ const mayKeep = ({ keptCount, input }: Draft): boolean => keptCount < input.limi
 /** Places the job or reserves a node. False if there is no node for it or for similar jobs. */
 function settle(draft: Draft, { job, demand }: Head): boolean {
   if (draft.inFlight.has(job.id) || draft.placed.has(job.id)) return true;
-  return place(draft, job, demand) || keep(draft, demand);
+  draft.queued.reserveBefore(job, (earlier) => reserve(draft, earlier));
+  return draft.shares.mayHaveMore(job) && (place(draft, job, demand) || keep(draft, demand));
+}
+
+/** Sets free capacity aside for a job that waits for a slot on a full node. */
+function reserve(draft: Draft, job: QueuedJob): boolean {
+  const demand = demandOf(job);
+  const capacity = draft.shares.mayHaveMore(job) ? bestFor(draft, job, demand) : undefined;
+  if (capacity === undefined) return false;
+  draft.rooms.take(capacity, demand);
+  draft.shares.take(job);
+  return true;
 }
 
 function place(draft: Draft, job: QueuedJob, demand: Demand): boolean {
@@ -110,7 +135,7 @@ function place(draft: Draft, job: QueuedJob, demand: Demand): boolean {
   if (capacity === undefined) return false;
   draft.rooms.take(capacity, demand);
   draft.shares.take(job);
-  draft.placed.add(job.id);
+  draft.placed.set(job.id, job);
   draft.assignments.push({
     jobId: job.id,
     number: (job.run?.attempt ?? 0) + 1,

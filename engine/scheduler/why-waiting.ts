@@ -1,6 +1,9 @@
 import { unreachable } from "../lib/assert.ts";
 import type { JobId, NodeId, UnixMillis } from "../model/ids.ts";
 import type { ClusterView, Job } from "../state/cluster-state.ts";
+import { freeParallel } from "../state/flows/max-parallel.ts";
+import { isQueued } from "../state/jobs/attempts/assigned-ahead.ts";
+import { specOf } from "../state/jobs/spec-of.ts";
 import { QUOTA, quotaOf, quotaSubjectsOf } from "../state/quotas/quota.ts";
 import type { Demand } from "../state/store/demand.ts";
 import { blockedBy } from "./blocked-by.ts";
@@ -43,7 +46,7 @@ export class WhyWaiting {
     const node = unavailableInput(view, job, suspects) ?? startProgress(view, job);
     if (node !== null) return { words: node, position: 0, nodes: [] };
     if (job.state !== "pending") return null;
-    const kept = keptBy(view, job, now) ?? keptByQuota(view, job);
+    const kept = keptBy(view, job, now) ?? keptByQuota(view, job) ?? keptByArray(view, job);
     if (kept !== null) return { words: kept, position: 0, nodes: [] };
     const { isForRoom, words, nodes } = this.#reasonsFor(demandOf(job));
     return { words, position: isForRoom ? view.countAhead(jobId, now) + 1 : 0, nodes };
@@ -75,9 +78,13 @@ const ORDINALS = new Intl.PluralRules("en", { type: "ordinal" });
 const ordinal = (position: number): string =>
   position === 1 ? "first" : `${position}${ENDINGS[ORDINALS.select(position)]}`;
 
-/** A slow step that the node is performing to start the job, such as an image pull; else null. */
-export const startProgress = (view: ClusterView, { id, state }: Job): string | null =>
-  (state === "assigned" && view.attemptsOf(id).at(-1)?.detail) || null;
+/** What an assigned job waits for on its node, such as a slot or an image pull; else null. */
+export function startProgress(view: ClusterView, { id, state }: Job): string | null {
+  const attempt = state === "assigned" ? view.attemptsOf(id).at(-1) : undefined;
+  if (attempt?.state !== "assigned") return attempt?.detail || null;
+  if (attempt.isRecalled) return `waits for ${attempt.nodeId} to return it to the queue`;
+  return isQueued(attempt) ? `waits for a slot on ${attempt.nodeId}` : null;
+}
 
 /** What prevents a job from starting regardless of capacity; null if nothing does. */
 function keptBy(view: ClusterView, job: Job, now: UnixMillis): string | null {
@@ -94,6 +101,11 @@ function keptByQuota(view: ClusterView, job: Job): string | null {
     return `${subject.replace(/^user\//, "")} has reached the quota of ${limit} running jobs`;
   }
   return null;
+}
+
+function keptByArray(view: ClusterView, job: Job): string | null {
+  if (freeParallel(view, job) > 0) return null;
+  return `its array has reached max_parallel (${specOf(job.spec).array?.maxParallel})`;
 }
 
 /** The obstacle to a demand on each node. */

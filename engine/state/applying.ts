@@ -104,6 +104,12 @@ export class Applying {
     });
   }
 
+  recallAttempt(attempt: Attempt): void {
+    this.state.putAttempt({ ...attempt, isRecalled: true });
+    const { id: attemptId, nodeId } = attempt;
+    this.facts.push({ ...this.#position(), kind: "attempt-recalled", attemptId, nodeId });
+  }
+
   putNode(node: NodeRecord): void {
     this.state.table(NODE).put(node);
     this.facts.push({ ...this.#position(), kind: "node-changed", nodeId: node.id });

@@ -12,6 +12,7 @@ import type { JobOwners } from "./store/job-owners.ts";
 import type { Held } from "./store/live-attempts.ts";
 import type { ReadyKinds } from "./store/pending-queue.ts";
 import type { RecordKind, SmallRecord } from "./store/record-kind.ts";
+import type { SlotQueues } from "./store/slot-queues.ts";
 
 export type JobState = "pending" | "assigned" | "running" | "completed" | "failed" | "cancelled";
 
@@ -105,6 +106,10 @@ export type Attempt = RunFacts & {
   readonly assignedAt: UnixMillis;
   /** The memory that it reserved if its job has `memory_max`. Otherwise null: see the spec. */
   readonly memoryBytes: number | null;
+  /** If it was assigned ahead of a free slot: `queued`, and `promoted` once it has a slot. */
+  readonly ahead: "" | "queued" | "promoted";
+  /** Its node is to decline it, unless it has started. */
+  readonly isRecalled: boolean;
 };
 
 /** A spec as its canonical bytes, interned: equal specs share one record. */
@@ -215,7 +220,7 @@ export interface ClusterView {
   /** Finished jobs in order of completion; those loaded from a snapshot are in submission order. */
   finished(): IterableIterator<Job>;
   /** Current job counts per user. */
-  readonly owners: Pick<JobOwners, "of" | "all">;
+  readonly owners: Pick<JobOwners, "of" | "all" | "runningElements">;
   readonly waits: Pick<JobWaits, "forItems" | "overdue">;
   /** The total size of the distinct specs of all stored jobs. */
   readonly specBytes: number;
@@ -224,7 +229,9 @@ export interface ClusterView {
   attemptsOf(jobId: JobId): readonly Attempt[];
   /** The unfinished attempts on this node. */
   liveAttempts(nodeId: NodeId): readonly Attempt[];
+  /** What the live attempts hold. Queued attempts hold nothing. */
   heldOn(nodeId: NodeId): Held;
+  readonly slotQueues: Pick<SlotQueues, "on" | "queuedOn" | "hasQueued">;
   /** The records of any kind that has no dedicated accessor. */
   records<R extends SmallRecord>(kind: RecordKind<R>): ReadonlyMap<R["id"], R>;
   /** Pending jobs by priority, then submission order. Waiting time adds to the priority. */

@@ -16,6 +16,7 @@ import { FAN_OUT } from "./flows/fan-out.ts";
 import { SUBMIT_FLOW } from "./flows/submit-flow.ts";
 import { TIME_OUT_FLOW } from "./flows/time-out-flow.ts";
 import { ASSIGN_ATTEMPTS } from "./jobs/attempts/assign-attempts.ts";
+import { RECALL_ATTEMPTS } from "./jobs/attempts/recall-attempts.ts";
 import { REPORT_ATTEMPTS } from "./jobs/attempts/report-attempts.ts";
 import { CANCEL_JOB } from "./jobs/cancel-job.ts";
 import { COLLECT_JOBS } from "./jobs/collect-jobs.ts";
@@ -55,6 +56,7 @@ export const COMMANDS = {
   collectJobs: COLLECT_JOBS,
   dropDeadLetters: DROP_DEAD_LETTERS,
   assignAttempts: ASSIGN_ATTEMPTS,
+  recallAttempts: RECALL_ATTEMPTS,
   reportAttempts: REPORT_ATTEMPTS,
 
   submitFlow: SUBMIT_FLOW,

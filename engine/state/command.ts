@@ -51,6 +51,8 @@ export type Assignment = {
   readonly number: number;
   readonly nodeId: NodeId;
   readonly cause: AttemptCause;
+  /** The attempt takes no free slot, but waits for the slot of a job with the same slot key. */
+  readonly isAhead?: boolean;
 };
 
 export type AttemptReport = RunFacts & {

@@ -15,6 +15,8 @@ export type Fact = { readonly index: Index; readonly ordinal: number } & (
       readonly nodeId: NodeId;
       readonly state: AttemptState;
     }
+  /** The node is to decline an attempt that was assigned ahead. Its state is unchanged. */
+  | { readonly kind: "attempt-recalled"; readonly attemptId: AttemptId; readonly nodeId: NodeId }
   | { readonly kind: "node-changed"; readonly nodeId: NodeId }
   /** The node left the cluster permanently and its record was deleted. */
   | { readonly kind: "node-removed"; readonly nodeId: NodeId }

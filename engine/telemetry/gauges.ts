@@ -132,7 +132,7 @@ export function workerGauges(register: Registry, view: () => ClusterView): void 
     collect() {
       this.reset();
       for (const { id: node, slots } of view().nodes.values()) {
-        const used = view().liveAttempts(node).length;
+        const used = view().heldOn(node).slots;
         this.set({ node, state: "used" }, used);
         this.set({ node, state: "free" }, Math.max(0, slots - used));
       }

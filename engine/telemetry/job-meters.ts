@@ -99,15 +99,27 @@ export class JobMeters {
   #onAttempt(state: AttemptState, attempt: Attempt | undefined, view: ClusterView): void {
     if (attempt === undefined) return;
     const { cause, end, startedAt } = attempt;
-    if (state === "assigned") {
-      this.#attempts.inc({ cause });
-      const job = view.jobs.get(attempt.jobId);
-      const waited = attempt.assignedAt - (job?.submittedAt ?? attempt.assignedAt);
-      if (cause === "first") this.#waited.observe(Math.max(0, waited) / 1000);
+    if (state === "assigned") this.#attempts.inc({ cause });
+    const slotAt = firstSlotAt(state, attempt, view);
+    if (slotAt !== null) {
+      const waited = slotAt - (view.jobs.get(attempt.jobId)?.submittedAt ?? slotAt);
+      this.#waited.observe(Math.max(0, waited) / 1000);
     }
     const hasEnded = state === "exited" || state === "declined" || state === "lost";
     if (hasEnded && startedAt === null) this.#failures.inc({ end: end ?? state });
   }
+}
+
+/**
+ * When the job first got a slot, if this change of its attempt is the one at which that is counted.
+ * Only the start of an attempt that was assigned ahead shows that time.
+ */
+function firstSlotAt(state: AttemptState, attempt: Attempt, view: ClusterView): number | null {
+  if (attempt.ahead !== "") return state === "exited" ? attempt.startedAt : null;
+  if (state !== "assigned") return null;
+  if (attempt.cause === "first") return attempt.assignedAt;
+  const first = attempt.number === 2 ? view.attemptsOf(attempt.jobId)[0] : undefined;
+  return first?.ahead && first.startedAt === null ? attempt.assignedAt : null;
 }
 
 /** The number of jobs in each state, identical on every node. */

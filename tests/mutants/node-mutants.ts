@@ -49,8 +49,8 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   }),
   node("N8", "an assignment is not checked again at apply", {
     file: "engine/state/jobs/attempts/assign-attempts.ts",
-    find: "&& holds(job, node, assignment)) {",
-    replace: ") {",
+    find: " && holds(job, node, assignment);",
+    replace: ";",
   }),
   node("N9", "a job that is being cancelled may still complete", {
     file: "engine/state/jobs/attempts/settle-job.ts",

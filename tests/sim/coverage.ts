@@ -18,6 +18,9 @@ export type Coverage = Record<Fault, number> & {
   followed: number;
   givenUp: number;
   elements: number;
+  /** Attempts that were assigned ahead, and those of them that were recalled. */
+  ahead: number;
+  recalled: number;
   held: number;
   lostNodes: number;
   heldByHost: number;
@@ -78,6 +81,8 @@ export const noCoverage = (): Coverage => ({
   followed: 0,
   givenUp: 0,
   elements: 0,
+  ahead: 0,
+  recalled: 0,
   held: 0,
   lostNodes: 0,
   heldByHost: 0,

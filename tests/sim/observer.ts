@@ -251,8 +251,14 @@ export class Observer {
       case "attempt-changed":
         this.say(() => `attempt ${fact.attemptId} on ${fact.nodeId} ${fact.state}`);
         if (fact.state === "assigned") this.#countRerun(view.attempt(fact.attemptId));
+        if (fact.state === "assigned" && view.attempt(fact.attemptId)?.ahead)
+          this.coverage.ahead += 1;
         if (fact.state === "lost" && !view.nodes.has(fact.nodeId)) this.#abandon(fact.attemptId);
         this.#call.onAttemptState(fact.attemptId, fact.state);
+        return;
+      case "attempt-recalled":
+        this.say(() => `attempt ${fact.attemptId} is recalled`);
+        this.coverage.recalled += 1;
         return;
       case "node-changed":
         this.#nodeChanged(view.nodes.get(fact.nodeId));

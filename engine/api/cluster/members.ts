@@ -53,7 +53,7 @@ export async function listMembers(
       known: peer?.known ?? false,
       active: peer?.active ?? false,
       liveness: node.liveness,
-      running: view.liveAttempts(node.id).length,
+      running: view.heldOn(node.id).slots,
     };
   });
   const silent = members.filter(

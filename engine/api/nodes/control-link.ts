@@ -73,7 +73,11 @@ export function createHostLink(call: CallServer): HostLink {
   return {
     holdTasks: ({ nodeId, tasks, agent }, done) => {
       const reports = tasks.map((task) => taskToWire(nodeId, task));
-      const request = { nodeId, tasks: reports, agent: agent ?? undefined };
+      const request = {
+        nodeId,
+        tasks: reports,
+        agent: agent === null ? undefined : { ...agent, queued: [...agent.queued] },
+      };
       answer(call(path, requestSerialize(request)), done, (bytes) =>
         ordersFromWire(responseDeserialize(bytes)),
       );
@@ -89,6 +93,10 @@ function ordersFromWire(wire: HoldTasksResponse): HostOrders {
   return {
     granted: wire.granted,
     starts,
+    queues: wire.queues.map(({ holders, queued }) => ({
+      holders: holders as AttemptId[],
+      queued: queued as AttemptId[],
+    })),
     stops: wire.stops.map(({ attemptId, reason, graceMillis }) => ({
       attemptId: attemptId as AttemptId,
       reason: reason as StopReason,

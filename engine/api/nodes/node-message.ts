@@ -23,7 +23,8 @@ export function nodeMessage(
     memoryBytes: node.memoryBytes,
     slots: node.slots,
     running,
-    assigned: live.length - running,
+    // Without queued attempts, because clients show the sum of both as the slots in use.
+    assigned: Math.max(0, view.heldOn(node.id).slots - running),
     drivers: [...node.drivers],
     labels: { ...node.labels },
     version: node.version,

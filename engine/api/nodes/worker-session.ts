@@ -3,7 +3,7 @@ import type { HoldTasksRequest, HoldTasksResponse } from "../../../proto/gen/nl/
 import type { StartTaskRequest } from "../../../proto/gen/nl/v1/task_host.ts";
 import { ok, type Result } from "../../lib/result.ts";
 import type { NlError } from "../../model/error-code.ts";
-import type { NodeId } from "../../model/ids.ts";
+import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { LinkedNode } from "../../platform/leader-link.ts";
 import type { TaskRequest, TaskStatus } from "../../platform/task-host.ts";
 import type { ClusterView } from "../../state/cluster-state.ts";
@@ -26,12 +26,13 @@ export async function holdTasks(
   const tasks = readWire(() => request.tasks.map(taskFromWire));
   if (!tasks.ok) return tasks;
   const nodeId = request.nodeId as NodeId;
-  const beat = { nodeId, tasks: tasks.value, agent: request.agent ?? null };
+  const agent = request.agent && { ...request.agent, queued: request.agent.queued as AttemptId[] };
+  const beat = { nodeId, tasks: tasks.value, agent: agent ?? null };
   const ordered = await new Promise<Parameters<HoldDone>[0]>((resolve) =>
     context.duties.holdTasks(beat, resolve),
   );
   if (!ordered.ok) return ordered;
-  const { granted, starts, stops, declines, settled } = ordered.value;
+  const { granted, starts, stops, declines, settled, queues } = ordered.value;
   const ready = await Promise.all(starts.map((start) => withInputs(context, start)));
   return ok({
     granted,
@@ -39,6 +40,7 @@ export async function holdTasks(
     declines: [...declines],
     settled: [...settled],
     starts: ready.flat(),
+    queues: queues.map(({ holders, queued }) => ({ holders: [...holders], queued: [...queued] })),
     servers: [...serversOf(context.replica.view)],
   });
 }

@@ -111,6 +111,8 @@ function described(fact: Fact): Pick<ClusterEvent, "subject" | "id" | "what" | "
       const severity = fact.state === "lost" ? "warn" : "info";
       return about("attempt", fact.attemptId, `${fact.state} on ${fact.nodeId}`, severity);
     }
+    case "attempt-recalled":
+      return about("attempt", fact.attemptId, `recalled from ${fact.nodeId}`, "info");
     case "node-changed":
       return about("node", fact.nodeId, "changed", "info");
     case "node-removed":

@@ -37,6 +37,8 @@ export class FakeTaskHost implements TaskHost {
   startMillis = 1;
   runMillis = 100;
   exitCode = 0;
+  /** Called before a task starts, so it may set the fields above. */
+  onStart: (request: TaskRequest) => void = () => {};
   readonly starts: AttemptId[] = [];
   readonly stops: { readonly attemptId: AttemptId; readonly reason: string }[] = [];
   readonly declined: Declined[] = [];
@@ -73,6 +75,7 @@ export class FakeTaskHost implements TaskHost {
     this.#later(done);
     const { attemptId, fence } = request;
     if (this.tasks.has(attemptId)) return;
+    this.onStart(request);
     this.starts.push(attemptId);
     this.#show({ ...taskStatus(attemptId, "starting"), fence });
     this.#timers.after(this.startMillis, () => this.#change(attemptId, { phase: "running" }));

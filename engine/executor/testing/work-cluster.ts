@@ -31,6 +31,7 @@ export class WorkCluster extends FakeCluster {
 
   readonly #settings: ExecutorSettings;
   readonly #featureLevel: number;
+  readonly #slots = new Map<NodeId, number>();
 
   constructor(
     size: number,
@@ -87,6 +88,11 @@ export class WorkCluster extends FakeCluster {
     return this.leadingNode().replica.view.attempt(id as AttemptId);
   }
 
+  setSlots(node: WorkNode, slots: number): void {
+    this.#slots.set(node.nodeId, slots);
+    this.restartExecutor(node);
+  }
+
   /** Restarts the agent. The task host and the replica keep running. */
   restartExecutor(node: WorkNode): void {
     node.executor.stop();
@@ -140,7 +146,7 @@ export class WorkCluster extends FakeCluster {
         httpAddress: `127.0.0.1:${7180 + node.peerId}`,
         cpuMillis: 4_000,
         memoryBytes: 4 * 1024 ** 3,
-        slots: 4,
+        slots: this.#slots.get(nodeId) ?? 4,
         labels: {},
         featureLevel: this.#featureLevel,
         version: "test",

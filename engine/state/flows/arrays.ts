@@ -4,7 +4,12 @@ import { lacksItems } from "../../model/job-fields/items-from.ts";
 import type { ArraySpec } from "../../model/job-spec.ts";
 import type { Applying } from "../applying.ts";
 import type { JobState } from "../cluster-state.ts";
-import { ACCESS_LEVEL } from "../feature-level.ts";
+import { ACCESS_LEVEL, STORE_LEVEL } from "../feature-level.ts";
+import {
+  isShortRun,
+  mayAssignAhead,
+  QUEUED_PER_SLOT_MAX,
+} from "../jobs/attempts/assigned-ahead.ts";
 import { NEVER_RUN } from "../jobs/attempts/never-run.ts";
 import type { Elements, JobLinks } from "../jobs/job-fields.ts";
 import { specOf } from "../jobs/spec-of.ts";
@@ -64,7 +69,18 @@ export function noteElementEnd(applying: Applying, element: StoredJob): void {
   const next = withElements(job, counted(elementsOf(job), element.state));
   // Otherwise each further element would wait for its own timeout, one batch after the other.
   const givesUp = element.reason === "pending-timeout" && !isCancelling(job);
-  advanceArray(applying, givesUp ? { ...next, reason: element.reason } : next, arrayIn(job));
+  const array = withSpareElements(applying, element, arrayIn(job));
+  advanceArray(applying, givesUp ? { ...next, reason: element.reason } : next, array);
+}
+
+/**
+ * While elements are short, more than `max_parallel` are created, so that some can be assigned
+ * ahead. Assignment then enforces the limit (`freeParallel`).
+ */
+function withSpareElements({ state }: Applying, ended: StoredJob, array: ArraySpec): ArraySpec {
+  if (state.featureLevel < STORE_LEVEL || array.maxParallel === 0) return array;
+  if (!isShortRun(ended.run ?? NEVER_RUN) || !mayAssignAhead(specOf(ended.spec))) return array;
+  return { ...array, maxParallel: array.maxParallel * (1 + QUEUED_PER_SLOT_MAX) };
 }
 
 /** Stops creating elements. Existing elements are cancelled like any other job. */

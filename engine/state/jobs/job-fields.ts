@@ -1,8 +1,9 @@
 import type { JobId } from "../../model/ids.ts";
+import type { Attempt } from "../cluster-state.ts";
 import { STORE_LEVEL } from "../feature-level.ts";
 import { SCHEDULE_LINK, type ScheduleLink } from "../schedules/schedule-link.ts";
 import { LaterFields } from "../store/later-fields.ts";
-import { type Field, later, optional } from "../store/record-fields.ts";
+import { choice, type Field, flag, later, optional } from "../store/record-fields.ts";
 
 /** Links to other jobs that are not part of the spec. */
 export type JobLinks = {
@@ -73,6 +74,8 @@ export type AttemptFields = {
   readonly cpuTimeMillis: number | null;
   readonly throttledMillis: number | null;
   readonly memoryBytes: number | null;
+  readonly ahead: Attempt["ahead"];
+  readonly isRecalled: boolean;
 };
 
 export const JOB_FIELDS = new LaterFields<JobFields>({ links, scheduled: SCHEDULE_LINK });
@@ -81,4 +84,6 @@ export const ATTEMPT_FIELDS = new LaterFields<AttemptFields>({
   cpuTimeMillis: later(STORE_LEVEL, null, optional()),
   throttledMillis: later(STORE_LEVEL, null, optional()),
   memoryBytes: later(STORE_LEVEL, null, optional()),
+  ahead: later(STORE_LEVEL, "", choice({ "": 0, queued: 1, promoted: 2 })),
+  isRecalled: later(STORE_LEVEL, false, flag()),
 });

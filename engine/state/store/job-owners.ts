@@ -1,5 +1,7 @@
-import type { Job } from "../cluster-state.ts";
+import type { JobId } from "../../model/ids.ts";
+import type { Attempt, Job } from "../cluster-state.ts";
 import { isElement } from "../flows/job-relations.ts";
+import { isQueued } from "../jobs/attempts/assigned-ahead.ts";
 import { isJobFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import { quotaSubjectsOf } from "../quotas/quota.ts";
 
@@ -7,7 +9,7 @@ import { quotaSubjectsOf } from "../quotas/quota.ts";
 export type OwnersJobs = {
   /** Unfinished jobs. An array counts as one, regardless of its elements. */
   readonly live: number;
-  /** Assigned or running jobs. */
+  /** Jobs that hold a slot. */
   readonly running: number;
 };
 
@@ -20,6 +22,8 @@ const NOTHING: OwnersJobs = { live: 0, running: 0 };
 export class JobOwners {
   readonly #jobs = new Map<string, { live: number; running: number }>();
 
+  readonly #elements = new Map<JobId, number>();
+
   of(subject: string): OwnersJobs {
     return this.#jobs.get(subject) ?? NOTHING;
   }
@@ -29,12 +33,32 @@ export class JobOwners {
     return this.#jobs.keys();
   }
 
+  /** The elements of an array that hold a slot. */
+  runningElements(array: JobId): number {
+    return this.#elements.get(array) ?? 0;
+  }
+
   note(before: Job | null, job: Job): void {
     const isCounted = (one: Job): boolean => !isJobFinished(one) && !isElement(one);
     const live = Number(isCounted(job)) - Number(before !== null && isCounted(before));
     const running = Number(isOnNode(job)) - Number(before !== null && isOnNode(before));
+    this.#countJob(job, live, running);
+  }
+
+  /** The job of a queued attempt is assigned, but holds no slot. */
+  noteAttempt(before: Attempt | undefined, attempt: Attempt, job: Job): void {
+    const wasQueued = before !== undefined && isQueued(before);
+    this.#countJob(job, 0, Number(wasQueued) - Number(isQueued(attempt)));
+  }
+
+  #countJob(job: Job, live: number, running: number): void {
     if (live === 0 && running === 0) return;
     for (const subject of quotaSubjectsOf(job)) this.#count(subject, live, running);
+    const array = job.links?.array ?? "";
+    if (array === "") return;
+    const elements = this.runningElements(array) + running;
+    if (elements === 0) this.#elements.delete(array);
+    else this.#elements.set(array, elements);
   }
 
   #count(subject: string, live: number, running: number): void {

@@ -1,5 +1,6 @@
 import type { AttemptId, NodeId } from "../../model/ids.ts";
 import type { Attempt } from "../cluster-state.ts";
+import { isQueued } from "../jobs/attempts/assigned-ahead.ts";
 import { isFinished } from "../jobs/attempts/attempt-lifecycle.ts";
 import type { Demand } from "./demand.ts";
 
@@ -25,13 +26,15 @@ export class LiveAttempts {
   put(attempt: Attempt, demand: () => Demand): void {
     const { id, nodeId } = attempt;
     const there = this.#nodes.get(nodeId) ?? { attempts: new Map(), held: NOTHING };
-    if (isFinished(attempt)) {
-      if (there.attempts.delete(id)) there.held = changed(there.held, demand(), -1);
-      return;
-    }
-    if (!there.attempts.has(id)) {
+    const [had, has] = [holdsSlot(there.attempts.get(id)), holdsSlot(attempt)];
+    if (had && !has) there.held = changed(there.held, demand(), -1);
+    if (has && !had) {
       this.#turn += 1;
       there.held = { ...changed(there.held, demand(), 1), turn: this.#turn };
+    }
+    if (isFinished(attempt)) {
+      there.attempts.delete(id);
+      return;
     }
     there.attempts.set(id, attempt);
     this.#nodes.set(nodeId, there);
@@ -50,6 +53,9 @@ export class LiveAttempts {
     this.#nodes.delete(nodeId);
   }
 }
+
+const holdsSlot = (attempt: Attempt | undefined): boolean =>
+  attempt !== undefined && !isFinished(attempt) && !isQueued(attempt);
 
 const changed = (held: Held, demand: Demand, sign: 1 | -1): Held => ({
   ...held,

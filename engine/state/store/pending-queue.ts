@@ -23,6 +23,9 @@ export const firstOrdinalOf = (submittedIndex: Index): number =>
 
 export const ordinalOf = (key: number): number => key % ORDINALS;
 
+export const priorityOf = (job: QueuePosition): number =>
+  PRIORITY_MAX - Math.floor(job.queueKey / ORDINALS);
+
 /** The job fields that the queue reads. */
 export type Waiting = {
   readonly queueKey: number;

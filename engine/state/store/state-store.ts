@@ -42,6 +42,7 @@ import { RECORD_KINDS } from "./record-kinds.ts";
 import { RecordTable } from "./record-table.ts";
 import { SharedWords } from "./shared-words.ts";
 import { NO_SLOT, SlotLists } from "./slot-lists.ts";
+import { SlotQueues } from "./slot-queues.ts";
 import { type InternedSpec, SpecTable } from "./spec-table.ts";
 
 /** A stored job. Its queue key is computed once, at submission. */
@@ -86,6 +87,7 @@ export class StateStore implements ClusterView {
   readonly scheduledJobs = this.relations.scheduled.of.bind(this.relations.scheduled);
   readonly #queue = new PendingQueue<StoredJob>(demandOf);
   readonly owners = new JobOwners();
+  readonly slotQueues = new SlotQueues();
   readonly waits = new JobWaits();
   readonly #specs = new SpecTable();
   readonly #words = new SharedWords();
@@ -414,6 +416,8 @@ export class StateStore implements ClusterView {
     if (before !== undefined) this.#hash.subtract(hashAttempt(before));
     this.#hash.add(hashAttempt(attempt));
     this.#attempts.set(attempt);
+    this.slotQueues.note(before, attempt, job);
+    this.owners.noteAttempt(before, attempt, job);
     this.#live.put(attempt, () => demandOf(job));
   }
 

@@ -4,7 +4,7 @@ import { SortedChunks } from "./sorted-chunks.ts";
 
 type Compare<Position> = (a: Position, b: Position) => number;
 
-/** A group of jobs with the same owner, project and demand. */
+/** A group of jobs with the same owner, project, array and demand. */
 export type WaitingKind<J> = {
   readonly demand: Demand;
   /** The group's first job in queue order. */
@@ -28,7 +28,11 @@ export type Least = {
 };
 
 /** When all jobs differ, most groups have one job, so the list of others is created lazily. */
-type Owned = { readonly principal: string; readonly spec: { readonly project: string } };
+type Owned = {
+  readonly principal: string;
+  readonly spec: { readonly project: string };
+  readonly links?: { readonly array: string } | null;
+};
 
 class Kind<J extends Position, Position> implements WaitingKind<J> {
   readonly demand: Demand;
@@ -115,9 +119,9 @@ export class WaitingKinds<J extends Position & Owned, Position> {
   }
 }
 
-/** The key includes the owner, so that one user's quota does not block other users' jobs. */
-const keyOf = ({ key }: Demand, { principal, spec }: Owned): string =>
-  `${principal} ${spec.project} ${key}`;
+/** The key includes the owner and the array, so that their limits do not block other jobs. */
+const keyOf = ({ key }: Demand, { principal, spec, links }: Owned): string =>
+  `${principal} ${spec.project} ${links?.array ?? ""} ${key}`;
 
 function leastOf(kinds: readonly { readonly demand: Demand }[]): readonly Least[] {
   const least = new Map<NodeRequirements, Least>();

@@ -16,6 +16,7 @@ const LEASE: Lease = {
 const NO_ORDERS: HostOrders = {
   servers: [],
   starts: [],
+  queues: [],
   granted: true,
   stops: [],
   declines: [],

@@ -3,10 +3,13 @@ import { NOTHING_RAN } from "../../../model/run-facts.ts";
 import type { Applying } from "../../applying.ts";
 import type { Attempt, AttemptCause, JobRun, NodeRecord } from "../../cluster-state.ts";
 import type { Assignment, Outcome } from "../../command.ts";
+import { STORE_LEVEL } from "../../feature-level.ts";
+import { freeParallel } from "../../flows/max-parallel.ts";
 import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
 import { parseEnum } from "../../parse-enum.ts";
 import { isParked } from "../../store/pending-queue.ts";
 import type { StoredJob } from "../../store/state-store.ts";
+import { QUEUED_PER_NODE_MAX, QUEUED_PER_SLOT_MAX, slotKeyOf } from "./assigned-ahead.ts";
 
 type AssignAttempts = {
   readonly kind: "assign-attempts";
@@ -17,7 +20,9 @@ export const ASSIGN_ATTEMPTS: LogCommand<AssignAttempts, "assignAttempts"> = {
   kind: "assign-attempts",
   wireCase: "assignAttempts",
   level: 1,
-  encode: ({ assignments }) => ({ assignments: [...assignments] }),
+  encode: ({ assignments }) => ({
+    assignments: assignments.map((one) => ({ ...one, ahead: one.isAhead === true })),
+  }),
   decode: ({ assignments }) => ({
     kind: "assign-attempts",
     assignments: assignments.map(assignmentFromWire),
@@ -34,7 +39,8 @@ function applyAssignAttempts(applying: Applying, command: AssignAttempts): Outco
   for (const assignment of command.assignments) {
     const job = applying.state.jobs.get(assignment.jobId);
     const node = applying.state.nodes.get(assignment.nodeId);
-    if (job !== undefined && node !== undefined && holds(job, node, assignment)) {
+    const isValid = job !== undefined && node !== undefined && holds(job, node, assignment);
+    if (isValid && hasSlot(applying, job, assignment)) {
       assign(applying, { job, node, assignment });
     } else {
       applying.ignore(attemptId(assignment.jobId, assignment.number));
@@ -48,6 +54,19 @@ const holds = (job: StoredJob, node: NodeRecord, assignment: Assignment): boolea
   !isParked(job) &&
   assignment.number === (job.run?.attempt ?? 0) + 1 &&
   acceptsWork(node);
+
+/** A queued attempt needs a slot to wait for. Any other counts against its array's limit. */
+function hasSlot({ state }: Applying, job: StoredJob, assignment: Assignment): boolean {
+  const { isAhead, nodeId, number } = assignment;
+  if (state.featureLevel < STORE_LEVEL) return !isAhead;
+  if (!isAhead) return freeParallel(state, job) > 0;
+  const queue = state.slotQueues.on(nodeId).get(slotKeyOf(job, number) ?? "");
+  return (
+    queue !== undefined &&
+    queue.queued.length < queue.holders.length * QUEUED_PER_SLOT_MAX &&
+    state.slotQueues.queuedOn(nodeId) < QUEUED_PER_NODE_MAX
+  );
+}
 
 /** Uses replicated state only: suspected nodes are known only to the leader. */
 const acceptsWork = (node: NodeRecord): boolean =>
@@ -73,6 +92,8 @@ function assign(applying: Applying, { job, node, assignment }: Chosen): void {
     cause: assignment.cause,
     assignedAt: applying.at,
     memoryBytes: null,
+    ahead: assignment.isAhead ? "queued" : "",
+    isRecalled: false,
     ...NOTHING_RAN,
   };
   applying.putJob({
@@ -110,6 +131,7 @@ const assignmentFromWire = (assignment: WireAssignment): Assignment => ({
   number: assignment.number,
   nodeId: assignment.nodeId as NodeId,
   cause: parseEnum(CAUSES, assignment.cause),
+  ...(assignment.ahead ? { isAhead: true } : {}),
 });
 
 const CAUSES = [

@@ -8,7 +8,8 @@ import type { AttemptReport, Outcome } from "../../command.ts";
 import { PROGRESS_LEVEL, STORE_LEVEL, UNBEGUN_LEVEL } from "../../feature-level.ts";
 import { type LogCommand, summarize, type WireMessage } from "../../log-command.ts";
 import { parseEnum } from "../../parse-enum.ts";
-import { mayBecome } from "./attempt-lifecycle.ts";
+import { isQueued, slotKeyOf } from "./assigned-ahead.ts";
+import { isFinished, mayBecome } from "./attempt-lifecycle.ts";
 import { isLateResult } from "./late-result.ts";
 import { settleJob } from "./settle-job.ts";
 
@@ -68,6 +69,8 @@ const isDraining = (applying: Applying, { nodeId }: AttemptReport): boolean =>
 function take(applying: Applying, before: Attempt, report: AttemptReport): void {
   const attempt = merged(before, report, applying.state.featureLevel);
   applying.putAttempt(attempt);
+  if (isFinished(attempt) && !isFinished(before) && !isQueued(before))
+    passSlotOn(applying, attempt);
   switch (report.phase) {
     case "starting":
       break;
@@ -92,6 +95,16 @@ function take(applying: Applying, before: Attempt, report: AttemptReport): void 
   }
 }
 
+/** The first attempt that is queued for the slot gets it. Its node may have started it already. */
+function passSlotOn({ state }: Applying, { jobId, nodeId, number }: Attempt): void {
+  const job = state.slotQueues.queuedOn(nodeId) === 0 ? undefined : state.jobs.get(jobId);
+  if (job === undefined) return;
+  const [first] = state.slotQueues.on(nodeId).get(slotKeyOf(job, number) ?? "")?.queued ?? [];
+  const next = first && state.attempt(first.id);
+  // Without a fact: the end of the slot's last holder has already notified the node.
+  if (next !== undefined) state.putAttempt({ ...next, ahead: "promoted" });
+}
+
 function settleDeclined(applying: Applying, attempt: Attempt): void {
   const declinesInARow = declinesUpTo(applying, attempt);
   settleJob(applying, attempt, { kind: "declined", declinesInARow });
@@ -100,6 +113,8 @@ function settleDeclined(applying: Applying, attempt: Attempt): void {
 /** The task host ended the attempt before it chose a driver, which is treated as a decline. */
 const neverBegan = ({ state }: Applying, attempt: Attempt): boolean =>
   state.featureLevel >= UNBEGUN_LEVEL && neverStarted(attempt);
+
+const RECALLED = "recalled while it waited for a slot on its node";
 
 function merged(before: Attempt, report: AttemptReport, level: number): Attempt {
   const times = level >= STORE_LEVEL ? report : NOT_MEASURED;
@@ -112,7 +127,7 @@ function merged(before: Attempt, report: AttemptReport, level: number): Attempt 
     end: report.end ?? (report.phase === "exited" ? "agent-fault" : null),
     exitCode: report.exitCode,
     signal: report.signal,
-    detail: report.detail,
+    detail: before.isRecalled && neverStarted(report) ? RECALLED : report.detail,
     stdoutBytes: report.stdoutBytes,
     stderrBytes: report.stderrBytes,
     outputAtLeast: report.outputAtLeast,

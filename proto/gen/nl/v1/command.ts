@@ -78,6 +78,7 @@ export interface Command {
     | { $case: "advanceBackfill"; value: AdvanceBackfill }
     | { $case: "cancelBackfill"; value: CancelBackfill }
     | { $case: "reviewAlerts"; value: ReviewAlerts }
+    | { $case: "recallAttempts"; value: RecallAttempts }
     | undefined;
 }
 
@@ -198,6 +199,13 @@ export interface Assignment {
   nodeId: string;
   /** Why this attempt begins: "first", "retry", "node-lost", "drain", "declined", "agent-fault". */
   cause: string;
+  /** The attempt waits on its node for the slot of a similar job; since feature level 6. */
+  ahead: boolean;
+}
+
+/** Requests that nodes decline attempts that were assigned ahead; since feature level 6. */
+export interface RecallAttempts {
+  attemptIds: string[];
 }
 
 export interface ReportAttempts {
@@ -537,6 +545,9 @@ export const Command: MessageFns<Command> = {
         break;
       case "reviewAlerts":
         ReviewAlerts.encode(message.kind.value, writer.uint32(602).fork()).join();
+        break;
+      case "recallAttempts":
+        RecallAttempts.encode(message.kind.value, writer.uint32(882).fork()).join();
         break;
     }
     return writer;
@@ -939,6 +950,14 @@ export const Command: MessageFns<Command> = {
             message.kind = { $case: "reviewAlerts", value: ReviewAlerts.decode(reader, reader.uint32()) };
             continue;
           }
+          case 110: {
+            if (tag !== 882) {
+              break;
+            }
+
+            message.kind = { $case: "recallAttempts", value: RecallAttempts.decode(reader, reader.uint32()) };
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1227,6 +1246,12 @@ export const Command: MessageFns<Command> = {
       case "reviewAlerts": {
         if (object.kind?.value !== undefined && object.kind?.value !== null) {
           message.kind = { $case: "reviewAlerts", value: ReviewAlerts.fromPartial(object.kind.value) };
+        }
+        break;
+      }
+      case "recallAttempts": {
+        if (object.kind?.value !== undefined && object.kind?.value !== null) {
+          message.kind = { $case: "recallAttempts", value: RecallAttempts.fromPartial(object.kind.value) };
         }
         break;
       }
@@ -2478,7 +2503,7 @@ export const AssignAttempts: MessageFns<AssignAttempts> = {
 };
 
 function createBaseAssignment(): Assignment {
-  return { jobId: "", number: 0, nodeId: "", cause: "" };
+  return { jobId: "", number: 0, nodeId: "", cause: "", ahead: false };
 }
 
 export const Assignment: MessageFns<Assignment> = {
@@ -2494,6 +2519,9 @@ export const Assignment: MessageFns<Assignment> = {
     }
     if (message.cause !== "") {
       writer.uint32(34).string(message.cause);
+    }
+    if (message.ahead !== false) {
+      writer.uint32(40).bool(message.ahead);
     }
     return writer;
   },
@@ -2543,6 +2571,14 @@ export const Assignment: MessageFns<Assignment> = {
             message.cause = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.ahead = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2564,6 +2600,62 @@ export const Assignment: MessageFns<Assignment> = {
     message.number = object.number ?? 0;
     message.nodeId = object.nodeId ?? "";
     message.cause = object.cause ?? "";
+    message.ahead = object.ahead ?? false;
+    return message;
+  },
+};
+
+function createBaseRecallAttempts(): RecallAttempts {
+  return { attemptIds: [] };
+}
+
+export const RecallAttempts: MessageFns<RecallAttempts> = {
+  encode(message: RecallAttempts, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.attemptIds) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RecallAttempts {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRecallAttempts();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.attemptIds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RecallAttempts>): RecallAttempts {
+    return RecallAttempts.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RecallAttempts>): RecallAttempts {
+    const message = createBaseRecallAttempts();
+    message.attemptIds = object.attemptIds?.map((e) => e) || [];
     return message;
   },
 };

@@ -41,6 +41,8 @@ export interface WorkerBeat {
   waitMillis: number;
   /** The node is low on disk space and accepts no new jobs. */
   lowDisk: boolean;
+  /** Attempts whose start the node has received, and that wait for a slot. */
+  queued: string[];
 }
 
 export interface HoldTasksResponse {
@@ -55,6 +57,14 @@ export interface HoldTasksResponse {
   starts: StartTaskRequest[];
   /** The servers to use for the next call. */
   servers: LeaseServer[];
+  /** An attempt that is queued in one of these must wait for its turn. */
+  queues: QueueOrder[];
+}
+
+/** Attempts that hold slots, and those that take over these slots, in order. */
+export interface QueueOrder {
+  holders: string[];
+  queued: string[];
 }
 
 export interface TaskStop {
@@ -153,7 +163,7 @@ export const HoldTasksRequest: MessageFns<HoldTasksRequest> = {
 };
 
 function createBaseWorkerBeat(): WorkerBeat {
-  return { memoryUsedBytes: 0, cpuUsedMillis: 0, version: "", waitMillis: 0, lowDisk: false };
+  return { memoryUsedBytes: 0, cpuUsedMillis: 0, version: "", waitMillis: 0, lowDisk: false, queued: [] };
 }
 
 export const WorkerBeat: MessageFns<WorkerBeat> = {
@@ -172,6 +182,9 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
     }
     if (message.lowDisk !== false) {
       writer.uint32(40).bool(message.lowDisk);
+    }
+    for (const v of message.queued) {
+      writer.uint32(882).string(v!);
     }
     return writer;
   },
@@ -229,6 +242,14 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
             message.lowDisk = reader.bool();
             continue;
           }
+          case 110: {
+            if (tag !== 882) {
+              break;
+            }
+
+            message.queued.push(reader.string());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -251,12 +272,13 @@ export const WorkerBeat: MessageFns<WorkerBeat> = {
     message.version = object.version ?? "";
     message.waitMillis = object.waitMillis ?? 0;
     message.lowDisk = object.lowDisk ?? false;
+    message.queued = object.queued?.map((e) => e) || [];
     return message;
   },
 };
 
 function createBaseHoldTasksResponse(): HoldTasksResponse {
-  return { granted: false, stops: [], declines: [], settled: [], starts: [], servers: [] };
+  return { granted: false, stops: [], declines: [], settled: [], starts: [], servers: [], queues: [] };
 }
 
 export const HoldTasksResponse: MessageFns<HoldTasksResponse> = {
@@ -278,6 +300,9 @@ export const HoldTasksResponse: MessageFns<HoldTasksResponse> = {
     }
     for (const v of message.servers) {
       LeaseServer.encode(v!, writer.uint32(50).fork()).join();
+    }
+    for (const v of message.queues) {
+      QueueOrder.encode(v!, writer.uint32(882).fork()).join();
     }
     return writer;
   },
@@ -343,6 +368,14 @@ export const HoldTasksResponse: MessageFns<HoldTasksResponse> = {
             message.servers.push(LeaseServer.decode(reader, reader.uint32()));
             continue;
           }
+          case 110: {
+            if (tag !== 882) {
+              break;
+            }
+
+            message.queues.push(QueueOrder.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -366,6 +399,74 @@ export const HoldTasksResponse: MessageFns<HoldTasksResponse> = {
     message.settled = object.settled?.map((e) => e) || [];
     message.starts = object.starts?.map((e) => StartTaskRequest.fromPartial(e)) || [];
     message.servers = object.servers?.map((e) => LeaseServer.fromPartial(e)) || [];
+    message.queues = object.queues?.map((e) => QueueOrder.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseQueueOrder(): QueueOrder {
+  return { holders: [], queued: [] };
+}
+
+export const QueueOrder: MessageFns<QueueOrder> = {
+  encode(message: QueueOrder, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.holders) {
+      writer.uint32(10).string(v!);
+    }
+    for (const v of message.queued) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): QueueOrder {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseQueueOrder();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.holders.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.queued.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<QueueOrder>): QueueOrder {
+    return QueueOrder.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<QueueOrder>): QueueOrder {
+    const message = createBaseQueueOrder();
+    message.holders = object.holders?.map((e) => e) || [];
+    message.queued = object.queued?.map((e) => e) || [];
     return message;
   },
 };

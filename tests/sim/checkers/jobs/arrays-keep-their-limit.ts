@@ -2,6 +2,7 @@ import type { JobId } from "../../../../engine/model/ids.ts";
 import type { Job, JobState } from "../../../../engine/state/cluster-state.ts";
 import { sizeOf } from "../../../../engine/state/flows/arrays.ts";
 import { isElement } from "../../../../engine/state/flows/job-relations.ts";
+import { QUEUED_PER_SLOT_MAX } from "../../../../engine/state/jobs/attempts/assigned-ahead.ts";
 import { isJobFinished } from "../../../../engine/state/jobs/attempts/attempt-lifecycle.ts";
 import { specOf } from "../../../../engine/state/jobs/spec-of.ts";
 import { type Checker, must } from "../../checker.ts";
@@ -16,7 +17,8 @@ type Elements = {
 };
 
 /**
- * An array never exceeds `max_parallel`. It finishes after its last element, and unless it was
+ * An array begins with at most `max_parallel` elements (`tasksKeepLimits` checks those that run).
+ * It finishes after its last element, and unless it was
  * cancelled, every index has finished exactly once by then.
  */
 export function arraysKeepTheirLimit(): Checker {
@@ -40,7 +42,8 @@ export function arraysKeepTheirLimit(): Checker {
       return;
     }
     live.set(index, id);
-    must(live.size <= limit, NAME, () => `${id} is one more than the ${limit} of its array`);
+    const max = ended.size === 0 ? limit : limit * (1 + QUEUED_PER_SLOT_MAX);
+    must(live.size <= max, NAME, () => `${id} is one more than the ${limit} of its array`);
   };
   const onEnd = ({ id, reason }: Job, state: JobState, { size, live, ended }: Elements): void => {
     must(live.size === 0, NAME, () => `${id} is over before its index ${[...live.keys()]}`);

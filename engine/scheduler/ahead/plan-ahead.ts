@@ -1,0 +1,204 @@
+import type { AttemptId, JobId, NodeId } from "../../model/ids.ts";
+import type { QueuedJob } from "../../state/cluster-state.ts";
+import type { Assignment } from "../../state/command.ts";
+import {
+  QUEUED_PER_NODE_MAX,
+  QUEUED_PER_SLOT_MAX,
+  slotKeyOf,
+} from "../../state/jobs/attempts/assigned-ahead.ts";
+import type { Demand } from "../../state/store/demand.ts";
+import { isBefore, priorityOf } from "../../state/store/pending-queue.ts";
+import type { QueueMember } from "../../state/store/slot-queues.ts";
+import type { Capacity } from "../capacity.ts";
+import type { FairShare } from "../fair-share.ts";
+import { closedTo, permanentObstacle } from "../feasibility.ts";
+import { JobsInOrder } from "../jobs-in-order.ts";
+import type { PlanInput } from "../plan.ts";
+
+/** The number of short attempts that ended in the last `windowMillis`, by node and slot key. */
+export type Turnover = {
+  readonly windowMillis: number;
+  readonly counts: ReadonlyMap<NodeId, ReadonlyMap<string, number>>;
+};
+
+export type AheadPlan = {
+  readonly assignments: readonly Assignment[];
+  readonly recalls: readonly AttemptId[];
+};
+
+/** The part of the plan that fills free slots. */
+type Filled = {
+  readonly capacities: readonly Capacity[];
+  readonly assignments: readonly Assignment[];
+  readonly placed: ReadonlyMap<JobId, QueuedJob>;
+  readonly shares: FairShare;
+};
+
+/** A slot queue as this plan changes it. */
+type Queue = {
+  readonly capacity: Capacity;
+  readonly key: string;
+  /** Any job with this key. */
+  readonly job: QueuedJob;
+  readonly queued: readonly QueueMember[];
+  readonly turnover: number;
+  readonly slots: number;
+  added: number;
+  /** False if the queue is to run empty, so that its slots become free. */
+  isOpen: boolean;
+};
+
+/** How much of the recent turnover a queue is filled with, and above how much it is too slow. */
+const FILL = 1 / 2;
+const EXCESS = 2;
+/** If this many kinds of jobs wait without a queue, the remaining ones are not considered. */
+const KINDS_MAX = 256;
+
+/**
+ * Queues pending jobs behind slots whose jobs have been short, and recalls queued attempts (ADR 35).
+ * Slots stay with their queue until it is empty, so a queue is filled only with jobs that would have
+ * been the next to get its slots anyway.
+ */
+export function planAhead(input: PlanInput, filled: Filled): AheadPlan {
+  if (!input.turnover?.counts.size && !input.view.slotQueues.hasQueued) {
+    return { assignments: [], recalls: [] };
+  }
+  return new AheadDraft(input, filled).plan();
+}
+
+class AheadDraft {
+  readonly #input: PlanInput;
+  readonly #filled: Filled;
+  readonly #queues: readonly Queue[];
+  readonly #assignments: Assignment[] = [];
+  readonly #recalls = new Set<AttemptId>();
+  readonly #addedOn = new Map<NodeId, number>();
+
+  constructor(input: PlanInput, filled: Filled) {
+    this.#input = input;
+    this.#filled = filled;
+    this.#queues = queuesOf(input, filled);
+  }
+
+  plan(): AheadPlan {
+    for (const queue of this.#queues) this.#review(queue);
+    if (this.#queues.length > 0) this.#fill();
+    return { assignments: this.#assignments, recalls: [...this.#recalls] };
+  }
+
+  #review(queue: Queue): void {
+    const { view, now, unanswering } = this.#input;
+    const windowMillis = this.#input.turnover?.windowMillis ?? 0;
+    const { capacity, job, queued, turnover } = queue;
+    const { shares } = this.#filled;
+    const isOverfull =
+      Math.min(capacity.freeSlots, capacity.freeCpuMillis, capacity.freeMemoryBytes) < 0;
+    if (isOverfull || shares.isAboveQuota(job)) this.#recall(queue, queued);
+    // These would wait behind a long job, while other slots may become free sooner.
+    const isLate = ({ id }: QueueMember): boolean =>
+      now - (view.attempt(id)?.assignedAt ?? now) >= windowMillis;
+    this.#recall(queue, queued.slice(EXCESS * turnover).filter(isLate));
+    const isClosed = closedTo(capacity) !== null || unanswering.has(capacity.node.id);
+    const awaitsRecall = queued.some(({ id }) => view.attempt(id)?.isRecalled);
+    if (isOverfull || isClosed || awaitsRecall || shares.isAboveShare(job)) queue.isOpen = false;
+  }
+
+  #fill(): void {
+    const { view, now, limits } = this.#input;
+    const { assignments, placed } = this.#filled;
+    const jobs = new JobsInOrder(view.readyKinds(now), {
+      isOpen: () => true,
+      suit: () => true,
+      mayHaveMore: () => true,
+    });
+    for (let kinds = 0, head = jobs.next(); head !== undefined; head = jobs.next()) {
+      if (assignments.length + this.#assignments.length >= limits.assignmentsMax) return;
+      if (placed.has(head.job.id) || this.#enqueue(head.job, head.demand)) {
+        jobs.goOn(head);
+        continue;
+      }
+      this.#yieldTo(head.job, head.demand);
+      kinds += 1;
+      if (kinds === KINDS_MAX) return;
+    }
+  }
+
+  #enqueue(job: QueuedJob, demand: Demand): boolean {
+    const key = slotKeyOf(job, (job.run?.attempt ?? 0) + 1);
+    let best: Queue | undefined;
+    for (const queue of this.#queues) {
+      if (queue.key !== key || !this.#hasSpace(queue)) continue;
+      if (permanentObstacle(queue.capacity, demand) !== null) continue;
+      if (best === undefined || fullness(queue) < fullness(best)) best = queue;
+    }
+    if (best === undefined) return false;
+    const nodeId = best.capacity.node.id;
+    best.added += 1;
+    this.#addedOn.set(nodeId, (this.#addedOn.get(nodeId) ?? 0) + 1);
+    this.#assignments.push({ jobId: job.id, number: 1, nodeId, cause: "first", isAhead: true });
+    return true;
+  }
+
+  #hasSpace(queue: Queue): boolean {
+    const { id } = queue.capacity.node;
+    const onNode = this.#input.view.slotQueues.queuedOn(id) + (this.#addedOn.get(id) ?? 0);
+    return queue.isOpen && fullness(queue) < 1 && onNode < QUEUED_PER_NODE_MAX;
+  }
+
+  /** No later job may be queued for a slot that this job waits for. */
+  #yieldTo(job: QueuedJob, demand: Demand): void {
+    const { shares } = this.#filled;
+    const reached = shares.limitsReached(job);
+    for (const queue of this.#queues) {
+      const isInTheWay =
+        reached.length > 0
+          ? reached.every((limit) => shares.countsAgainst(queue.job, limit))
+          : permanentObstacle(queue.capacity, demand) === null;
+      if (!isInTheWay) continue;
+      queue.isOpen = false;
+      if (priorityOf(job) <= priorityOf(queue.job)) continue;
+      this.#recall(
+        queue,
+        queue.queued.filter((member) => isBefore(job, member.job)),
+      );
+    }
+  }
+
+  #recall(queue: Queue, members: readonly QueueMember[]): void {
+    for (const { id } of members) {
+      const attempt = this.#input.view.attempt(id);
+      queue.isOpen = false;
+      if (attempt?.state === "assigned" && !attempt.isRecalled) this.#recalls.add(id);
+    }
+  }
+}
+
+function fullness({ queued, added, turnover, slots }: Queue): number {
+  const wanted = Math.min(Math.floor(turnover * FILL), slots * QUEUED_PER_SLOT_MAX);
+  return wanted === 0 ? 1 : (queued.length + added) / wanted;
+}
+
+/** The queues that have attempts or may get some, including those that this plan begins. */
+function queuesOf(input: PlanInput, filled: Filled): readonly Queue[] {
+  const assignedTo = Map.groupBy(filled.assignments, ({ nodeId }) => nodeId);
+  return filled.capacities.flatMap((capacity) => {
+    const nodeId = capacity.node.id;
+    const recent = input.turnover?.counts.get(nodeId);
+    if (recent === undefined && input.view.slotQueues.queuedOn(nodeId) === 0) return [];
+    const existing = input.view.slotQueues.on(nodeId);
+    const holders = [
+      ...existing.values().flatMap((queue) => queue.holders.map(({ job }) => job)),
+      ...(assignedTo.get(nodeId) ?? [])
+        .filter(({ number }) => number === 1)
+        .flatMap(({ jobId }) => filled.placed.get(jobId) ?? []),
+    ];
+    return [...Map.groupBy(holders, (job) => slotKeyOf(job, 1))].flatMap(([key, jobs]) => {
+      const [job] = jobs;
+      if (key === null || job === undefined) return [];
+      const queued = existing.get(key)?.queued ?? [];
+      const turnover = recent?.get(key) ?? 0;
+      if (turnover === 0 && queued.length === 0) return [];
+      return { capacity, key, job, queued, turnover, slots: jobs.length, added: 0, isOpen: true };
+    });
+  });
+}
